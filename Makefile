@@ -1,4 +1,4 @@
-# `make help` lists the everyday commands, and `make help-all` lists all commands. They first install missing system packages
+# `make help` lists the everyday commands, and `make help-all` lists all commands. Most commands first install missing system packages
 # (scripts/install-deps).
 
 .DEFAULT_GOAL := help
@@ -12,7 +12,7 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
-.PHONY: help help-all demo test verify fix build docs release deps test-build \
+.PHONY: help help-all demo test verify fix build docs release deps \
 	long simulate chaos fleet later power conform adapter-test api-test page monitoring mutants \
 	bench bench-schedule bench-system bench-archive \
 	release-build image deb compose-test kubernetes-test package-test \
@@ -68,7 +68,7 @@ chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=2
 fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet -- --ignored --nocapture
 
-later: deps ## Measure how punctual orders for later are at 80% load, in simulation
+later: deps ## Simulate orders for later at 80% load, and measure their punctuality
 	$(TEST) --test later -- --ignored --nocapture
 
 power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
@@ -80,14 +80,14 @@ conform: deps ## Test the conformance kit with 87 devices that each break one ru
 adapter-test: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
 	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
 
-api-test: test-build ## Send generated requests to the kitchen's and the backend's API: SECONDS=120 SEED=7
+api-test: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) scripts/api-test
 
-page: test-build ## Test the web pages in Chromium, and save screenshots in target/page
+page: build ## Test the web pages in Chromium, and save screenshots in target/page
 	@scripts/install-deps page
 	npm install --silent --no-audit --ignore-scripts --prefix $(TARGET)/axe axe-core@4.14.1
-	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
 	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page $(TARGET)/axe/node_modules/axe-core/axe.min.js
+	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
 
 monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(TEST) --test monitoring
@@ -96,16 +96,16 @@ mutants: deps ## Apply each deliberate defect and run the test that must catch i
 	scripts/mutants $(DEFECTS)
 
 ## Examples
-examples: test-build ## Test the Python package, and the shell, Universal Robots, Modbus and camera examples
+examples: build ## Test the Python package, and the shell, Universal Robots, Modbus and camera examples
 	scripts/test-examples $(TARGET)/debug/brigade light
 
-example-opcua: test-build ## Test the OPC UA example
+example-opcua: build ## Test the OPC UA example
 	scripts/test-examples $(TARGET)/debug/brigade opcua
 
-example-ros: test-build ## Test the ROS 2 example
+example-ros: build ## Test the ROS 2 example
 	scripts/test-examples $(TARGET)/debug/brigade ros2
 
-film: build ## Record a demo, and draw the README's animated picture from it
+film: build ## Record a demo, and generate the README's animation from it
 	python3 scripts/film/record.py $(TARGET)/debug/brigade $(TARGET)/film
 	python3 scripts/film/draw.py $(TARGET)/film docs/images/failover.svg
 
@@ -116,7 +116,7 @@ bench: deps ## Measure commands applied per second, and the quality and speed of
 bench-schedule: deps ## Compare schedules with their lower bounds; ONLY=pass measures only the speed
 	$(CARGO) bench --bench schedule -- $(ONLY)
 
-bench-system: deps ## Measure orders and failovers, compared with etcd, NATS and RabbitMQ: TRIALS=50
+bench-system: deps ## Benchmark orders and failovers against etcd, NATS and RabbitMQ: TRIALS=50
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
 	$(TARGET)/release/brigade-bench --trials $(or $(TRIALS),10) --svg $(TARGET)/plots
 
@@ -124,7 +124,7 @@ bench-archive: deps ## Measure the restart and replacement of a replica with 1,0
 	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
 
 ## Packages
-release-build: deps ## Build the optimized programs
+release-build: deps ## Build the optimised programs
 	$(CARGO) build --release --locked --package brigade --package brigade-conform --package brigade-check-history
 
 image: release-build ## Build the container image brigade:latest
@@ -141,11 +141,6 @@ kubernetes-test: build ## Validate the Kubernetes manifests, and run their pods 
 
 package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
-
-# Builds the program together with the smallest suite. After `make test`, `cargo build` would compile most crates again, because the tests
-# turn on additional features.
-test-build: deps
-	$(TEST) --no-run --test layers
 
 deps:
 	@scripts/install-deps

@@ -6,14 +6,14 @@
 #   MOSQUITTOS=0 docker compose --profile embedded up   # with Brigade's own brokers instead of mosquitto
 #
 # cluster/README.md explains the setup and its variables: KITCHEN, KITCHEN_BIND, KITCHEN_NAMES, KITCHEN_SPEED, MOSQUITTOS, BRIGADE_IMAGE and others.
-# The file works with Compose 1.29 and 2. `make compose-test` tests it, including failures of its services.
+# The file works with Compose 1.29 and 2. `make compose-test` tests it, and injects faults into its services.
 
 x-hardened: &hardened
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # Docker can't distinguish exit codes. So it also restarts a service with an invalid configuration (2) or damaged storage (70), at increasing
-  # intervals of up to a minute. These failed starts change nothing. `docker compose ps` and the log show them.
+  # Docker can't distinguish exit codes, so it also restarts a service with an invalid configuration (2) or damaged storage (70). The delay
+  # grows to at most a minute. These failed starts change nothing, and appear in `docker compose ps` and the log.
   restart: unless-stopped
   pids_limit: 512
   logging: { driver: json-file, options: { max-size: 10m, max-file: "5" } }
@@ -25,8 +25,8 @@ x-brigade: &brigade
   user: "7300:7300"
   tmpfs: ["/tmp:size=64m"]
 
-# Services that write files for other services and then exit. Only these start as root, with three capabilities, because the other services run as
-# different users.
+# Services that write files for other services and then exit. Only these run as root, with three capabilities, because the files must belong to
+# the other services' users.
 x-provisioner: &provisioner
   <<: *brigade
   user: "0:0"
@@ -44,7 +44,7 @@ x-controller: &controller
   stop_grace_period: 30s
   mem_limit: 1g
   cpus: 2.0
-  # Eight times the default: if a leader gets no CPU time for 150 ms, the other replicas consider it dead.
+  # Eight times the default CPU share: if a leader gets no CPU time for 150 ms, the other replicas consider it dead.
   cpu_shares: 8192
   healthcheck:
     test: [CMD, brigade, health, "https://localhost:7400", --ca, /run/brigade/certs/ca.pem]
@@ -65,13 +65,13 @@ x-mosquitto: &mosquitto
   command: [mosquitto, -c, /run/brigade/brigade.conf]
   depends_on: { site: { condition: service_completed_successfully } }
   networks: [kitchen]
-  # With the profile `embedded`, set MOSQUITTOS=0. Otherwise, both kinds of broker use the same ports, and the start fails.
+  # With the profile `embedded`, set MOSQUITTOS=0. Otherwise, both kinds of broker use the same ports, and startup fails.
   scale: ${MOSQUITTOS:-1}
   tmpfs: ["/tmp:size=16m"]
   mem_limit: 256m
   cpus: 1.0
   healthcheck:
-    # The check has no password. If the broker rejects it for that reason (exit code 5), TLS and MQTT are working.
+    # The check sends no password. If the broker refuses the connection for that reason (exit code 5), TLS and MQTT are working.
     test: [CMD-SHELL, "mosquitto_sub -h localhost -p 8883 --cafile /run/brigade/certs/ca.pem -i health -t health -C 1 -W 3 2>/dev/null; [ $$? = 5 ]"]
     interval: 15s
     timeout: 5s
@@ -83,7 +83,7 @@ x-embedded: &embedded
   <<: *brigade
   profiles: [embedded]
   user: "1883:1883"
-  # This user can't enter the image's default directory.
+  # This user can't access the image's default working directory.
   working_dir: /
   command: [broker, --listen, "0.0.0.0:8883", --password-file, /run/brigade/brigade.passwd, --acl-file, /run/brigade/brigade.acl, --tls-dir, /run/brigade/certs]
   depends_on: { site: { condition: service_completed_successfully } }

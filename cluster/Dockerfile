@@ -3,14 +3,14 @@
 #   docker build -f cluster/Dockerfile -t brigade .    # builds the program from source; takes 20 to 30 minutes, mostly for RocksDB
 #   make image                                         # builds the program on this machine, and copies it into the image
 #
-# Both images consist of the stage `base` and the program. `make compose-test` tests only the second one.
+# Both images consist of the stage `base` and the program. `make compose-test` tests only the image from `make image`.
 
 FROM debian:bookworm-slim AS debian
 # Remove packages that Brigade's containers don't need: the package manager, Perl, login and file system tools. Keep the libraries that the program
 # is linked against: libc, libm, libgcc and libstdc++. dpkg's package list remains correct, so that vulnerability scanners can use it. This step needs
 # no network. The user ID is fixed, so that volumes keep their owner.
-# The same base image and program must produce the same layers, so no layer may contain the build time. That is why this step does not use useradd,
-# which writes the date, and why the program is copied to the root directory: a new directory would get the current time.
+# The same base image and program must produce the same layers, so no layer may contain the build time. This step therefore avoids useradd, which
+# records the date. Likewise, the program is copied to the root directory, because a new directory would get the current time as its timestamp.
 RUN dpkg --force-all --purge apt libapt-pkg6.0 gpgv libgnutls30 libp11-kit0 libhogweed6 libnettle8 libgmp10 libidn2-0 libunistring2 \
         e2fsprogs libext2fs2 logsave adduser passwd login mount util-linux util-linux-extra tzdata perl-base debconf >/dev/null 2>&1 \
  && rm -rf /var/log/* /var/cache/* /var/lib/apt /var/lib/dpkg/*-old /etc/apt /etc/passwd- /etc/group- /etc/shadow- /etc/gshadow- \

@@ -1,5 +1,5 @@
-//! Tests a real controller process that requires tokens: the first token, `brigade ctl` with and without tokens, and restarts. Also checks
-//! that no token leaks into logs or data.
+//! Tests a real controller process that requires tokens. Covers the initial admin token, `brigade ctl` with and without a token, and
+//! restarts. Also checks that no token leaks into logs or data.
 
 #[path = "support/process.rs"]
 mod process;
@@ -110,7 +110,7 @@ fn tokens_survive_crash_and_first_token_is_not_recreated() {
 }
 
 #[test]
-fn token_file_without_log_entry_is_replaced() {
+fn token_file_left_by_crash_is_replaced() {
     let left = "brigade_left-by-a-crash-before-it-was-proposed";
     let mut kitchen = Kitchen::open_with(|node| {
         node.access = "mode = \"tokens\"".to_owned();
@@ -140,7 +140,7 @@ fn files_with(dir: &Path, text: &str) -> Vec<String> {
 #[test]
 fn tokens_never_appear_in_log_or_data() {
     let mut kitchen = start_kitchen_with_tokens();
-    let admin = kitchen.token.clone().expect("a kitchen that requires tokens has a first one");
+    let admin = kitchen.token.clone().expect("a kitchen in token mode has an initial token");
     let token = add(&kitchen, "ann", "viewer");
     let wrong = "brigade_a-token-that-was-mistyped";
     for shown in [&token, wrong] {
@@ -151,7 +151,7 @@ fn tokens_never_appear_in_log_or_data() {
         kitchen.get("/v1/nothing");
     }
     kitchen.token = Some(admin.clone());
-    // Restart the controller to flush any leaked token to the database or a snapshot.
+    // Restart the controller, so that any leaked token is written to the database or a snapshot, where the test can find it.
     kitchen.restart();
     let log = kitchen.log_text();
     assert!(log.contains("TRACE") && log.contains("does not allow it"), "the log is not detailed enough for this test");
@@ -162,7 +162,7 @@ fn tokens_never_appear_in_log_or_data() {
 }
 
 #[test]
-fn configured_admin_token_disables_first_token() {
+fn configured_admin_token_prevents_creation_of_initial_token() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let path = dir.path().join("token");
     let token = "0123456789abcdef0123456789abcdef";

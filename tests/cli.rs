@@ -235,14 +235,14 @@ fn times_are_local_in_tables_and_utc_in_json() {
     };
     let day = brigade::web::rfc3339(brigade::clock::wall_ms() + 3 * 86_400_000)[..10].to_owned();
     let until = format!("{day}T10:04:00.000Z");
-    // A new kitchen may still have to raise its rules version.
+    // A new kitchen may reject this command until it has raised its rules version.
     let mark = || show(&["sold-out", "recipe", "funghi", "--until", &until, "--json"]);
-    wait_for("the time in JSON", || mark().contains(&until).then_some(()));
+    wait_for("the end time to appear in the JSON output", || mark().contains(&until).then_some(()));
     assert!(show(&[]).contains(&format!("until {day}T19:04 ")), "{}", show(&[]));
 }
 
 #[test]
-fn destructive_commands_without_terminal_need_yes() {
+fn destructive_commands_require_yes_flag_without_terminal() {
     let commands = [
         "orders cancel a",
         "orders cancel-pizza 1.0.0",
@@ -255,7 +255,7 @@ fn destructive_commands_without_terminal_need_yes() {
         "cluster leave --node 2",
         "cluster replace --node 2 --with 4 --peer a:1 --node-api a:2",
     ];
-    // Exit code 3 shows that a command has tried to send its request.
+    // Nothing listens on this address, so exit code 3 (unreachable) proves that a command tried to send its request.
     let nobody = free_address();
     for command in commands {
         let refused = ctl(&nobody, &command.split(' ').collect::<Vec<_>>());
@@ -342,7 +342,7 @@ fn food_safety_verification_detects_changed_records() {
     }
     let verify = |more: &[&str]| ctl(&api, &[&["food-safety", "verify", &file], more].concat());
     assert!(verify(&[]).stdout.starts_with("4 records, 1 to 4: the chain is intact."), "{}", verify(&[]).stderr);
-    assert!(verify(&["--live"]).stdout.contains("the same records, and no more"), "{}", verify(&["--live"]).stderr);
+    assert!(verify(&["--live"]).stdout.contains("the same records, and no newer"), "{}", verify(&["--live"]).stderr);
     let nobody = ctl(&free_address(), &["food-safety", "verify", &file]);
     assert_eq!(nobody.code(), 0, "verification must work without a kitchen: {}", nobody.stderr);
     let lines: Vec<&str> = text.split_inclusive("\r\n").collect();

@@ -52,7 +52,7 @@ fn compose_kitchen_file_is_valid_for_each_node() {
         for name in ["admin-token", "controller-password", "kitchen-token", "signing-key"] {
             std::fs::write(secret(name), "0123456789abcdef".repeat(4)).expect("the directory is writable");
         }
-        // Use the directory layout that `first-start` creates, but below the test's directory.
+        // Rewrite the paths to point into the test's directory, keeping the layout that `first-start` creates.
         let text = std::fs::read_to_string(&path).expect("the file exists");
         let certs = secret(&format!("node-{n}"));
         let text = text.replace("/run/brigade/certs", &certs.to_string_lossy());
@@ -93,7 +93,8 @@ enum BrokerKind {
     Embedded,
 }
 
-/// Starts a broker with the example's access rules on a free port. Mosquitto also uses the example's configuration.
+/// Starts a broker that listens on a free port and enforces the example access rules. A mosquitto broker also uses the example
+/// configuration.
 fn broker(kind: BrokerKind, dir: &Path) -> (Process, String) {
     let address = free_address();
     let passwords = dir.join("passwd");
@@ -122,12 +123,12 @@ fn mosquitto(dir: &Path, address: &str, passwords: &Path) -> Command {
     let (host, port) = address.split_once(':').expect("an address has a port");
     let text = std::fs::read_to_string(file("mosquitto.conf")).expect("the file exists");
     // Leave out the TLS listeners, which `tests/enrol.rs` covers.
-    let common = text.find("use_username_as_clientid").expect("the example binds client IDs");
+    let common = text.find("use_username_as_clientid").expect("the example sets use_username_as_clientid");
     let text = format!("listener {port} {host}\n{}", &text[common..]);
     let text = text.replace("/etc/mosquitto/brigade.passwd", &passwords.to_string_lossy());
     let text = text.replace("/etc/mosquitto/brigade.acl", &file("mosquitto.acl").to_string_lossy());
     let config = dir.join("mosquitto.conf");
-    // If started as root, mosquitto would switch to another user, who can't read the temporary directory.
+    // If started as root, mosquitto would switch to another user that can't read the temporary directory.
     std::fs::write(&config, format!("{text}user root\n")).expect("the directory is writable");
     let path = std::env::var("PATH").unwrap_or_default();
     let mut command = Command::new("mosquitto");
@@ -135,7 +136,7 @@ fn mosquitto(dir: &Path, address: &str, passwords: &Path) -> Command {
     command
 }
 
-/// Connects a device to the broker with its user name.
+/// Connects to the broker as a device, using the given user name.
 fn device(kitchen: &Kitchen, user: &str) -> Client {
     let credentials = Some((user.to_owned(), "secret".to_owned()));
     kitchen.block_on(async {
@@ -146,7 +147,7 @@ fn device(kitchen: &Kitchen, user: &str) -> Client {
 fn publish_facts(kitchen: &Kitchen, from: &Client, device: &str) {
     let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [] }).to_string();
     let publication = Publication::new(format!("brigade/v1/main-street/{device}/facts"), facts, Qos::AtLeastOnce);
-    // An MQTT 5 broker reports the refusal, but the test checks only which devices the kitchen has registered.
+    // Ignore the error that an MQTT 5 broker returns for a forbidden topic. The test checks only which devices the kitchen has registered.
     let _ = kitchen.block_on(from.publisher.publish_acknowledged(publication));
 }
 

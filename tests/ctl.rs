@@ -92,10 +92,10 @@ fn debug_bundle_covers_every_replica_and_contains_no_secrets() {
         node.more.push_str("[broker_user]\nname = \"controller\"\npassword = \"hunter2-secret\"\n");
     });
     let path = |name: &str| kitchen.dir.path().join(name).to_string_lossy().into_owned();
-    let token = kitchen.token.clone().expect("a kitchen that requires tokens has a first one");
+    let token = kitchen.token.clone().expect("a kitchen in token mode has an initial token");
     std::fs::write(path("token"), &token).expect("the directory is writable");
     let ask = |api: &str, words: &[&str]| ctl(api, &[&["--token-file", &path("token")], words].concat());
-    // Include a token in a reason, as an operator might do by mistake.
+    // Place an order, then cancel it with a reason that contains the token, as an operator might do by mistake.
     ask(&kitchen.api(), &["orders", "place", "--recipe", "margherita", "--id", "table-7"]);
     ask(&kitchen.api(), &["orders", "cancel", "table-7", "--yes", "--reason", &format!("oops {token}")]);
     let dead = format!("http://{}", free_address());

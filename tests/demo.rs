@@ -68,7 +68,7 @@ fn leader_crashes_cause_no_loss_or_duplication() {
 }
 
 #[test]
-fn closed_demo_refuses_strangers_and_delivers_with_signatures_across_failovers() {
+fn secured_demo_rejects_unknown_clients_and_completes_orders_across_failovers() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let keep = dir.path().to_string_lossy().into_owned();
     let demo = std::thread::spawn(move || {
@@ -80,7 +80,7 @@ fn closed_demo_refuses_strangers_and_delivers_with_signatures_across_failovers()
     for broker in &line.brokers {
         let connect = async || Client::connect(Options::new(broker, "stranger")).ok()?.events.next().await;
         let is_refusal = |event: &Event| matches!(event, Event::Ended(Error::Refused { .. }));
-        wait_for("the broker to refuse a stranger", || runtime.block_on(connect()).filter(is_refusal));
+        wait_for("the broker to refuse an unknown client", || runtime.block_on(connect()).filter(is_refusal));
     }
     let (report, _) = demo.join().expect("the demo prints a report");
     assert_all_delivered_once(&report, 2, 4);
@@ -95,7 +95,7 @@ fn demo_works_with_real_mosquitto() {
     assert!(output.status.success());
 }
 
-/// A line file without before-oven robots. The test runs these robots as separate programs.
+/// A line file that omits the before-oven robots, because the test runs those as separate programs.
 const LINE_WITHOUT_PREP: &str = r#"
     kitchen = "demo"
     brokers = ["mqtt://127.0.0.1:1883"]

@@ -1,5 +1,5 @@
-//! Tests the documentation: every link must lead to an existing page and heading, and the summary must list every page. `make docs` builds the
-//! website.
+//! Tests the documentation: every link must point to an existing page and heading, and the summary must list every page. `make docs` builds
+//! the website.
 
 #[path = "support/pages.rs"]
 mod pages;
@@ -25,7 +25,7 @@ fn anchor(heading: &str) -> String {
 }
 
 #[test]
-fn links_lead_to_existing_pages_and_headings() {
+fn links_point_to_existing_pages_and_headings() {
     let mut broken = Vec::new();
     for (page, text) in pages() {
         for link in links(&text).filter(|link| !link.contains("://") && !link.starts_with("mailto:")) {
@@ -63,7 +63,7 @@ fn summary_lists_every_page() {
     }
 }
 
-/// Returns the words of each inline code span and of each line in a code block.
+/// Splits each inline code span and each line of a code block into words.
 fn examples(text: &str) -> Vec<Vec<&str>> {
     let mut code = Vec::new();
     for (n, part) in text.split("```").enumerate() {
@@ -89,7 +89,7 @@ fn unknown_argument<'a>(command: &clap::Command, words: &[&'a str]) -> Option<&'
     }
 }
 
-/// Returns the first make target, subcommand or option in an example that does not exist.
+/// Returns the first unknown make target, subcommand or option in an example.
 fn unknown_word<'a>(cli: &clap::Command, words: &[&'a str]) -> Option<&'a str> {
     match words {
         ["make", target, ..] => (!include_str!("../Makefile").contains(&format!("\n{target}:"))).then_some(target),

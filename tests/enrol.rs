@@ -1,6 +1,6 @@
-//! Tests `brigade ctl devices enrol` as an operator would use it at a real site. A real mosquitto or the embedded broker uses the files created
-//! by the enrolment, and the controller and the devices connect over TLS with their new keys. The broker must refuse clients without a key, and
-//! clients with another device's key.
+//! Tests `brigade ctl devices enrol` as an operator would use it at a real site. The broker (a real mosquitto or the embedded one) is
+//! configured with the files that enrolment creates. The controller and the devices connect over TLS with their new keys. The broker must
+//! refuse clients without a key, and clients with another device's key.
 
 #[path = "enrol/adapter.rs"]
 mod adapter;
@@ -25,7 +25,7 @@ use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-/// A site before startup: a configuration, certificates, and a directory for the enrolment files.
+/// A site that has not been started yet. It consists of a configuration, certificates, and a directory for the enrolment files.
 struct Site {
     dir: tempfile::TempDir,
     api: String,
@@ -132,7 +132,7 @@ impl Site {
         wait_for(&format!("{text:?} in {log}"), || self.read(log).contains(text).then_some(()));
     }
 
-    /// Starts a broker with the files created by the enrolment.
+    /// Starts a broker that uses the files created during enrolment.
     fn broker(&self, kind: BrokerKind) -> Process {
         let command = match kind {
             BrokerKind::Mosquitto => self.mosquitto(),
@@ -158,7 +158,7 @@ impl Site {
         let text = self.read("mosquitto/brigade.conf");
         assert!(text.contains(&format!("\nlistener {port}\n")), "{text}");
         let text = text.replace(&format!("listener {port}"), &format!("listener {port} {host}"));
-        // If started as root, mosquitto would switch to another user, who can't read the temporary directory.
+        // If started as root, mosquitto would switch to another user that can't read the temporary directory.
         let config = self.write("mosquitto.conf", &format!("{text}user root\n"));
         let path = std::env::var("PATH").unwrap_or_default();
         let mut command = Command::new("mosquitto");
@@ -193,7 +193,7 @@ impl Site {
             .expect("the broker closes the connection");
     }
 
-    /// Connects a client, and waits until it is subscribed. A broker is also allowed to close the connection when it refuses a subscription.
+    /// Connects a client, and waits until the broker either confirms the subscription or refuses it by closing the connection.
     fn subscriber(&self, id: &str, credentials: Option<(&str, &str)>, leaves: &[&str]) -> Client {
         let credentials = credentials.map(|(user, key)| (user.to_owned(), key.to_owned()));
         let dialer =
@@ -212,7 +212,7 @@ impl Site {
 
     fn publish(&self, from: &Client, leaf: &str) {
         let publication = Publication::new(format!("brigade/v1/k1/{leaf}"), "{}", Qos::AtLeastOnce);
-        // With MQTT 5, the broker reports the refusal. The test checks only what other clients receive.
+        // Ignore the error that an MQTT 5 broker returns for a forbidden topic. The test checks only what other clients receive.
         let _ = self.runtime.block_on(from.publisher.publish_acknowledged(publication));
     }
 
@@ -238,7 +238,7 @@ impl Site {
         let keys = [self.public_key()];
         let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [], "controller_keys": keys }).to_string();
         let publication = Publication::new(format!("brigade/v1/k1/{device}/facts"), facts, Qos::AtLeastOnce);
-        // With MQTT 5, the broker reports the refusal. The test checks only what the kitchen receives.
+        // Ignore the error that an MQTT 5 broker returns for a forbidden topic. The test checks only what the kitchen receives.
         let _ = self.runtime.block_on(from.publisher.publish_acknowledged(publication));
     }
 
@@ -256,7 +256,7 @@ enum BrokerKind {
     Embedded,
 }
 
-/// Tells a broker to reload its files. The embedded broker detects changes automatically.
+/// Tells a broker to reload its files. The embedded broker does not need to be told, because it detects changes automatically.
 fn reload(kind: BrokerKind, broker: &Process) {
     match kind {
         BrokerKind::Mosquitto => send_sighup(broker),
@@ -265,8 +265,8 @@ fn reload(kind: BrokerKind, broker: &Process) {
 }
 
 fn send_sighup(mosquitto: &Process) {
-    let told = Command::new("kill").arg("-HUP").arg(mosquitto.id().to_string()).status();
-    assert!(told.is_ok_and(|status| status.success()), "can't send SIGHUP to the broker");
+    let signalled = Command::new("kill").arg("-HUP").arg(mosquitto.id().to_string()).status();
+    assert!(signalled.is_ok_and(|status| status.success()), "can't send SIGHUP to the broker");
 }
 
 #[test]
@@ -288,8 +288,8 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
     site.enrol_successfully(&["spare", "--kind", "oven"]);
     let broker = site.broker(kind);
     let _node = site.start(&["controller", "--config", &site.path("node.toml")], "node.log");
-    // Simulated pizzas can't move between processes, so merge the line files of three devices into one and increase the speed. The camera uses
-    // its own file unchanged.
+    // Simulated pizzas can't move between processes, so the two robots and the oven must run in one process. Merge their line files, and
+    // increase the simulation speed. The camera's file is used unchanged.
     let line =
         ["robot1", "oven1", "robot3"].map(|id| std::fs::read_to_string(site.device_file(id)).unwrap_or_default());
     let devices: String =
@@ -317,7 +317,7 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
 
     assert!(!site.accepts(&mut site.client("nobody", None)), "a client without a key must be refused");
     assert!(!site.accepts(&mut site.client("robot3", Some(("robot3", &key)))), "another device's key must be refused");
-    // mosquitto allows only one connection for each user.
+    // Stop the camera before connecting with its credentials, because mosquitto allows only one connection per user.
     drop(camera);
     let mut before = site.client("camera1", Some(("camera1", &site.key("camera1"))));
     assert!(site.accepts(&mut before));
@@ -402,7 +402,7 @@ fn conformance_kit_works_over_tls() {
             broker: broker.clone(),
             signing_key: site.read("mosquitto/nodes/signing-key").parse().ok(),
             credentials: Some(("controller@1".to_owned(), password.clone())),
-            dialer: Dialer::towards([broker.as_str()], ca).expect("the CA can be read"),
+            dialer: Dialer::for_urls([broker.as_str()], ca).expect("the CA can be read"),
             kitchen: "k1".parse().expect("the ID is valid"),
             device: "camera1".parse().expect("the ID is valid"),
             only: vec!["M5".to_owned()],
@@ -444,7 +444,7 @@ fn enrolling_again_preserves_keys_and_edited_files() {
 
     site.write("mosquitto/brigade.acl", "# ours\n");
     let stays = site.enrol_successfully(&["robot1", "--kind", "robot.before_oven", "--rotate"]);
-    assert!(stays.contains("brigade.acl was edited and is kept") && stays.contains("its key is new"), "{stays}");
+    assert!(stays.contains("brigade.acl has been edited") && stays.contains("its key is new"), "{stays}");
     assert_eq!(site.read("mosquitto/brigade.acl"), "# ours\n");
     assert!(!site.read("mosquitto/brigade.passwd").contains(before[0].lines().last().unwrap_or_default()));
     let controllers = site.read("mosquitto/nodes/password-1");

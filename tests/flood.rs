@@ -1,6 +1,6 @@
-//! Floods a controller process with thousands of concurrent clients that send bad requests, send very slowly or stream events. The
-//! controller must keep accepting orders with bounded memory. `--nocapture` prints the measurements; see docs/orders/api.md for results
-//! from one machine.
+//! Floods a controller process with thousands of concurrent clients that send bad requests, send data very slowly, or stream events. The
+//! controller must keep accepting orders, and its memory use must stay bounded. `--nocapture` prints the measurements; see
+//! docs/orders/api.md for sample results from one machine.
 
 #[path = "support/process.rs"]
 mod process;
@@ -23,12 +23,14 @@ const FOLLOWERS: usize = 1_000;
 const BYTE_EVERY: Duration = Duration::from_millis(200);
 /// Interval between orders. The resulting load exceeds that of any real kitchen of this size.
 const ORDER_EVERY: Duration = Duration::from_millis(20);
-/// Maximum growth in resident memory, in MiB. Leaves room for hyper to buffer 1,000 connections, and for memory retained by the allocator.
+/// Maximum growth in resident memory, in MiB. This allows for hyper's buffers for 1,000 connections, and for memory retained by the
+/// allocator.
 const EXTRA_MIB_MAX: f64 = 150.0;
-/// CPU budget for streaming the events of 100 orders to 1,000 subscribers, in milliseconds. A typical run uses less than half. Reading and
-/// encoding the events separately for each subscriber would exceed it.
+/// CPU budget for streaming the events of 100 orders to 1,000 subscribers, in milliseconds. A typical run uses less than half of this. The
+/// controller would exceed the budget if it read and encoded the events separately for each subscriber.
 const FOLLOWERS_MS_MAX: u64 = 5_000;
-/// Maximum median time to accept an order, in milliseconds. It allows for a two-core machine that also runs all clients.
+/// Upper limit on the median time to accept an order, in milliseconds. The limit is high enough for a two-core machine that also runs all
+/// the clients.
 const ACCEPTED_MS_MAX: u64 = 2_000;
 
 /// Returns the resident memory of the controller, in MiB.
@@ -65,7 +67,7 @@ impl std::fmt::Display for ResponseTimes {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
-            "{} orders accepted: p50 {} ms, p95 {} ms, at most {} ms",
+            "{} orders accepted: p50 {} ms, p95 {} ms, max {} ms",
             self.0.len(),
             self.ms(50),
             self.ms(95),
@@ -74,7 +76,8 @@ impl std::fmt::Display for ResponseTimes {
     }
 }
 
-/// Places `at_least` orders sequentially, then continues while `go_on` is true. Every order must be accepted.
+/// Places orders one at a time. The first `at_least` orders are always placed, and more follow for as long as `go_on` is true. Every order
+/// must be accepted.
 async fn place_orders(api: String, name: &str, at_least: usize, go_on: Arc<AtomicBool>) -> ResponseTimes {
     let (client, mut took) = (client(), Vec::new());
     let mut interval = tokio::time::interval(ORDER_EVERY);
@@ -82,8 +85,8 @@ async fn place_orders(api: String, name: &str, at_least: usize, go_on: Arc<Atomi
         interval.tick().await;
         let began = Instant::now();
         let url = format!("{api}/v1/orders/{name}-{}", took.len());
-        // A disk stall of several seconds causes a 503 with an unknown outcome. Retry as a client would, and count the retries towards the
-        // latency.
+        // If the disk stalls for several seconds, the server responds with 503 and the outcome is unknown. Retry as a real client would,
+        // and include the retries in the latency.
         loop {
             let placed =
                 client.put(&url).json(&json!({ "items": ["margherita"] })).send().await.expect("the API responds");
@@ -111,7 +114,7 @@ async fn send_bad_request(client: &reqwest::Client, api: &str, n: usize) {
         5 => (client.put(format!("{api}/v1/orders/bad")).body("{}"), 415),
         6 => (client.get(format!("{api}/v1/orders?limit=-1")), 400),
         7 => (client.get(format!("{api}/v1/events")).header("last-event-id", "yesterday"), 400),
-        // Large bodies are expensive to send, so only one in nine of these requests has one.
+        // Oversized bodies are expensive to send, so use them for only one in nine of the remaining requests.
         _ if n % 81 == 8 => (put("/v1/orders/bad").body(vec![b' '; 2 << 20]), 413),
         _ => (put("/v1/orders/%ff").body("{}"), 400),
     };
@@ -181,8 +184,8 @@ fn bad_and_slow_clients_do_not_delay_orders() {
         (tokio::spawn(slow.join_all()), orders, tokio::spawn(send_bad_requests(api.clone())))
     });
     let (began, mut took, mut most) = (Instant::now(), None, before);
-    // The server waits for a complete header or body for at most 15 s, even while bytes are still arriving.
-    wait_for("responses to all bad requests, and the disconnection of all slow clients", || {
+    // The server times out an incomplete header or body after 15 s, even if bytes are still arriving.
+    wait_for("all bad requests to be answered and all slow clients to be disconnected", || {
         most = most.max(resident_mib(&kitchen));
         took = took.or_else(|| bad.is_finished().then(|| began.elapsed()));
         (bad.is_finished() && slow.is_finished()).then_some(())
@@ -209,7 +212,7 @@ fn bad_and_slow_clients_do_not_delay_orders() {
     kitchen.assert_well();
 }
 
-/// Follows the event stream until it contains the given text. Returns the number of bytes received.
+/// Reads the event stream until the given text appears. Returns the number of bytes received.
 async fn follow(address: String, until: String, open: Arc<AtomicU64>) -> usize {
     let mut socket = TcpStream::connect(address).await.expect("the server accepts the connection");
     socket.write_all(b"GET /v1/events HTTP/1.1\r\nhost: localhost\r\n\r\n").await.expect("the request can be sent");
@@ -226,7 +229,7 @@ async fn follow(address: String, until: String, open: Arc<AtomicU64>) -> usize {
         if text.contains(&until) {
             return bytes;
         }
-        // Keep the tail, because the text may span two chunks.
+        // Keep the end of the buffer, because the expected text may be split across two chunks.
         text = text.split_off(text.len().saturating_sub(2 * until.len()).min(text.len()));
     }
 }
@@ -254,7 +257,7 @@ fn many_event_streams_do_not_delay_orders() {
     let bytes = bytes.expect("every follower receives the last event");
     let (lag, with, followed_ms) = (placed_at.elapsed(), resident_mib(&kitchen), cpu_ms(&kitchen) - idle_ms);
     println!("without followers: {alone}");
-    println!("with {FOLLOWERS} followers: {followed}; all of them had received the last event {lag:.1?} later");
+    println!("with {FOLLOWERS} followers: {followed}; all followers received the last event within {lag:.1?}");
     println!("CPU time of the controller: {alone_ms} ms without followers, {followed_ms} ms with them");
     println!(
         "resident memory: {before:.0} MiB without followers, {with:.0} MiB with them; {} bytes sent to each",

@@ -50,7 +50,7 @@ impl Site {
         });
         let http = Dialer::plain().http().build().unwrap();
         let site = Self { kitchen, line: Arc::new(line), tablet, stop, http };
-        site.slow_down_recipe();
+        site.adapt_recipe_to_test();
         wait_for("all four devices to be adopted", || {
             let devices = site.kitchen.devices();
             (devices.len() == 4 && devices.iter().all(|d| d["standing"] == "ADOPTED")).then_some(())
@@ -58,8 +58,9 @@ impl Site {
         site
     }
 
-    /// Shortens the recipe's steps and extends its window, because the simulated person is slow relative to the accelerated kitchen.
-    fn slow_down_recipe(&self) {
+    /// Shortens the recipe's steps, and lets a baked pizza stay in the oven for longer. This is needed because the simulated person is slow
+    /// compared with the accelerated kitchen.
+    fn adapt_recipe_to_test(&self) {
         let mut recipe = self.kitchen.get("/v1/recipes/margherita").body;
         let fields = recipe.as_object_mut().unwrap();
         fields.retain(|name, _| name != "id" && name != "version");
@@ -134,7 +135,7 @@ impl Person {
     }
 }
 
-/// Starts the task if it is waiting. Otherwise, performs it and reports that it is done.
+/// Starts the task if it has not been started yet. Otherwise, performs the task and reports it as done.
 async fn do_step(http: &reqwest::Client, tablet: SocketAddr, world: &World, task: &Value, done: &Mutex<Vec<String>>) {
     let word = if task["state"] == "WAITING" { "start" } else { "done" };
     if word == "done" {
@@ -157,7 +158,7 @@ async fn do_step(http: &reqwest::Client, tablet: SocketAddr, world: &World, task
 fn person_takes_over_from_lost_robot() {
     let site = Site::open(PageAccess::default());
     assert_eq!(site.person()["kind"], "human");
-    // The kitchen must not schedule tasks for a person who has not started work.
+    // The kitchen must not schedule tasks for a person who has not started their shift.
     wait_for("the person to be unavailable", || (site.person()["mode"] == "MANUAL").then_some(()));
     assert!(site.line.kill(&"robot3".parse().unwrap()));
     wait_for("the kitchen to be unable to finish pizzas", || {
@@ -186,7 +187,7 @@ fn person_is_available_only_while_page_is_open() {
         (site.person()["mode"] == "AUTOMATIC").then_some(())
     });
     site.post("/desk/presence", json!({ "works": false }));
-    wait_for("the person to be unavailable after ending work", || {
+    wait_for("the person to be unavailable after ending their shift", || {
         site.get("/desk");
         (site.person()["mode"] == "MANUAL").then_some(())
     });
@@ -200,13 +201,17 @@ fn task_survives_page_reload_and_invalid_reports_are_refused() {
     site.kitchen.order("a");
     let task = wait_for("a task to be shown", || Some(site.get("/desk")["task"].clone()).filter(Value::is_object));
     assert_eq!(
-        (&task["act"], &task["state"], &task["from"]),
-        (&json!("unload"), &json!("WAITING"), &json!("oven1, slot 0"))
+        (&task["act"], &task["state"], &task["from"]["values"]),
+        (&json!("unload"), &json!("WAITING"), &json!({ "name": "oven1", "slot": "0" }))
     );
+    let names_robot = |desk: &Value| desk["headline"]["messages"][0]["values"]["devices"] == "robot3";
+    let desk = wait_for("the headline to name the dead robot", || Some(site.get("/desk")).filter(names_robot));
+    assert_eq!(desk["headline"]["level"], "warning");
     let again = site.get("/desk")["task"].clone();
     assert_eq!((&again["task"], &again["att"]), (&task["task"], &task["att"]));
     let word = |word: &str, att: &Value| json!({ "task": task["task"], "att": att, "word": word, "code": "BLOCKED" });
-    // These reports must be refused: the task has not been started, or the attempt number is wrong.
+    // Both reports must be refused. The first claims that a task is done although it was never started, and the second has the wrong
+    // attempt number.
     assert_eq!(site.post("/desk/word", word("done", &task["att"])).0, 409);
     assert_eq!(site.post("/desk/word", word("start", &json!(99))).0, 409);
     assert_eq!(site.post("/desk/word", word("start", &task["att"])).0, 200);
@@ -238,7 +243,7 @@ fn tablet_refuses_wrong_tokens_and_foreign_origins() {
     assert_eq!(send(&|r| r.bearer_auth(token).header("origin", "null")), 403);
     // DNS rebinding: a foreign host name resolves to this machine.
     assert_eq!(send(&|r| r.bearer_auth(token).header("host", "elsewhere.example")), 421);
-    // Any website can submit a form, but not with a JSON content type.
+    // Any website can make a browser submit a form to this server, but a form can't have a JSON content type.
     let form = site.http.post(format!("http://{}/desk/presence", site.tablet)).body("{\"works\":true}");
     let form = form.header("content-type", "text/plain").bearer_auth(token);
     assert_eq!(site.kitchen.block_on(async { form.send().await.unwrap().status().as_u16() }), 422);

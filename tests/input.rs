@@ -39,7 +39,7 @@ impl TestClient {
     fn publish(&self, kitchen: &Kitchen, topic: &str, payload: Vec<u8>, retained: bool) {
         let topic = format!("brigade/v1/{topic}");
         let publication = Publication::new(topic, payload, Qos::AtLeastOnce).retained(retained);
-        // A broker may also refuse a message that is too large.
+        // Ignore errors, because the broker itself may refuse a message that is too large.
         let _ = kitchen.block_on(self.0.publisher.publish_acknowledged(publication));
     }
 }
@@ -47,7 +47,7 @@ impl TestClient {
 /// Number of devices in the built-in line.
 const DEVICES: usize = 11;
 
-/// Returns the topics of the retained messages for this kitchen. Waits until there is a retained state for each device.
+/// Waits until every device has a retained state, then returns the topics of this kitchen's retained messages.
 fn retained_topics(kitchen: &Kitchen) -> Vec<String> {
     let subscriptions = ["brigade/v1/k1/+/cmd", "brigade/v1/k1/+/state"].map(|t| (t.to_owned(), Qos::AtLeastOnce));
     let options = Options { subscriptions: subscriptions.into(), ..Options::new(&kitchen.node.broker, "newcomer") };
@@ -122,7 +122,7 @@ fn facts(kind: &str, lanes: serde_json::Value, max_ms: u64) -> Vec<u8> {
         "oven" => vec![action("bake")],
         _ => vec![action("prep"), action("load"), action("discard")],
     };
-    // `orphan_ms` has a lower maximum than `max_ms`, so clamp it whenever `max_ms` is valid.
+    // `orphan_ms` has a lower maximum than `max_ms`. If `max_ms` is valid, clamp `orphan_ms` so that both values are valid.
     let orphan_ms = if max_ms > SPAN_MS_MAX { max_ms } else { max_ms.min(600_000) };
     let facts = json!({
         "v": 1, "kind": kind, "fw": "1", "proto": 1, "lanes": lanes, "actions": actions, "hb_ms": 1_000, "orphan_ms": orphan_ms,
@@ -174,7 +174,7 @@ fn invalid_payloads_are_counted_and_change_nothing() {
         for topic in ["k2/oven1/state", "k1/oven1/coffee", "k1/ctl/leader", "k1/all/cmd", "k1/oven1/state/more"] {
             client.send(&kitchen, topic, "not JSON");
         }
-        // The broker is allowed to drop payloads that are too large for the controller, so the last payload for each topic might never arrive.
+        // The last payload sent to each topic is too large for the controller. The broker may drop it, so don't wait for it to be refused.
         wait_for("40 payloads to be refused", || (kitchen.payloads_refused() >= 40).then_some(()));
         assert_eq!((kitchen.state(), kitchen.devices().len()), (before, 0), "{}", broker.name());
         kitchen.order("t1");
@@ -261,7 +261,7 @@ fn extreme_numbers_do_not_stop_kitchen() {
         let device = kitchen.get("/v1/devices/extreme").body;
         let has_work = |l: &serde_json::Value| l["attempts"].as_array().is_some_and(|a| !a.is_empty());
         let works = device["lanes"].as_array().is_some_and(|lanes| lanes.iter().any(has_work));
-        assert!(beats < 400 || works, "the robot gets no tasks: {device}; {}", kitchen.get("/v1/orders/t1").body);
+        assert!(beats < 400 || works, "the robot got no task: {device}; {}", kitchen.get("/v1/orders/t1").body);
         works.then_some(())
     });
     robot.send(&kitchen, "k1/extreme/state", state(u64::MAX, u64::MAX));

@@ -1,4 +1,5 @@
-//! Measures how punctual scheduled orders are at 80% load. Uses the real state machine, scheduler and recipe times.
+//! Measures the difference between the requested and the actual ready times of scheduled orders, at 80% load. Uses the real state machine,
+//! scheduler and recipe times.
 
 use brigade::kitchen::recipe::built_in_menu;
 use brigade::simulate::arrivals::{Rate, at_rate};
@@ -6,7 +7,8 @@ use brigade::simulate::{Plan, run};
 
 const HOUR: u64 = 3_600_000;
 
-/// Simulates a service in which every fifth order was placed an hour earlier. Returns how late each such order was, in seconds.
+/// Simulates a period of service in which every fifth order is placed an hour in advance. Returns the lateness of each scheduled order, in
+/// seconds.
 fn measure_lateness(line: &str, hours: u64, seed: u64) -> Vec<i64> {
     let mut plan = Plan { seed, noise_permille: 100, ..Plan::new(line.parse().unwrap(), built_in_menu()) };
     let pizzas_per_hour = 0.8 * plan.line.steady_rate(&plan.menu).unwrap().milli_per_hour as f64 / 1_000.0;
@@ -37,13 +39,13 @@ fn assert_punctual(line: &str, hours: u64, seeds: u64) {
 }
 
 #[test]
-fn orders_for_later_are_ready_within_two_minutes_of_their_time() {
+fn scheduled_orders_are_ready_within_two_minutes_of_requested_time() {
     assert_punctual("2/4/2", 4, 1);
 }
 
 #[test]
 #[ignore = "simulates 160 hours: make later"]
-fn orders_for_later_are_punctual_on_many_days() {
+fn scheduled_orders_are_on_time_across_many_simulated_days() {
     assert_punctual("2/4/2", 8, 15);
     assert_punctual("4/8/4", 8, 5);
 }

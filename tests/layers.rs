@@ -1,8 +1,12 @@
 //! Tests architecture rules that the compiler can't enforce: certain external libraries may be used only by the listed packages, and the state
 //! machine must be deterministic. The layers themselves are enforced by the dependencies between the crates (docs/develop/architecture.md).
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use serde_json::Value;
 
 /// External libraries, and the only packages that may depend on them.
 const LIBRARIES: &[(&str, &[&str])] = &[
@@ -18,7 +22,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("hyper", &["crates/web", "tools/bench"]),
     ("plotters", &["tools/bench"]),
     ("ratatui", &["."]),
-    ("flate2", &[".", "tools/simulation"]),
+    ("flate2", &[".", "crates/web", "tools/simulation"]),
 ];
 
 fn root() -> &'static Path {
@@ -67,7 +71,8 @@ fn external_libraries_are_used_only_by_listed_packages() {
     }
 }
 
-/// Only `replica` and `backend` may use databases, so firmware that avoids these crates builds without one.
+/// Only the `replica` and `backend` crates may use a database. Firmware that does not depend on those two crates can therefore be built
+/// without a database library.
 #[test]
 fn device_library_depends_on_no_database() {
     let allowed = ["device", "mqtt", "net", "protocol", "types"];
@@ -138,4 +143,49 @@ fn readme_and_crate_docs_refer_to_existing_entry_points() {
         let text = fs::read_to_string(root().join(file)).unwrap_or_default();
         assert!(text.contains(item), "{file} does not contain `{item}`");
     }
+}
+
+/// Returns the operations in an OpenAPI document, keyed by method and path. Each value contains the operation ID and the JSON schemas of
+/// the request and of the successful responses.
+fn list_operations(file: &str) -> BTreeMap<String, [Value; 4]> {
+    let text = fs::read_to_string(root().join("tests/golden").join(file)).expect("the description exists");
+    let description: Value = serde_json::from_str(&text).expect("the description is JSON");
+    let mut operations = BTreeMap::new();
+    for (path, methods) in description["paths"].as_object().expect("the description has paths") {
+        for (method, operation) in methods.as_object().expect("a path has methods") {
+            let bodies = [&operation["requestBody"], &operation["responses"]["200"], &operation["responses"]["201"]];
+            let [request, ok, created] =
+                bodies.map(|body| body["content"]["application/json"]["schema"]["$ref"].clone());
+            operations.insert(format!("{method} {path}"), [operation["operationId"].clone(), request, ok, created]);
+        }
+    }
+    operations
+}
+
+#[test]
+fn kitchen_and_backend_use_same_names_for_shared_routes() {
+    let (kitchen, backend) = (list_operations("openapi.json"), list_operations("backend_openapi.json"));
+    let shared: Vec<_> =
+        kitchen.iter().filter_map(|(route, names)| Some((route, names, backend.get(route)?))).collect();
+    assert!(shared.len() > 20);
+    for (route, names, others) in shared {
+        let agree = |(name, other): (&Value, &Value)| name == other || name.is_null() || other.is_null();
+        assert!(names.iter().zip(others).all(agree), "{route}: {names:?} and {others:?}");
+    }
+}
+
+/// Each crate must have the same features enabled in the program build as in the test build. Otherwise, that crate and all its dependents
+/// are compiled twice.
+#[test]
+fn program_and_tests_use_same_features() {
+    let list_crates = |arguments: &[&str]| -> BTreeSet<String> {
+        let mut tree = Command::new(env!("CARGO"));
+        tree.current_dir(root()).args(["tree", "--offline", "--prefix", "none", "--format", "{p} [{f}]"]);
+        let output = tree.args(arguments).output().expect("cargo runs");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8_lossy(&output.stdout).lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+    };
+    let (program, tests) = (list_crates(&["--edges", "normal,build"]), list_crates(&["--workspace"]));
+    let different: Vec<_> = program.difference(&tests).collect();
+    assert!(different.is_empty(), "the tests use extra crate features; enable them in Cargo.toml: {different:#?}");
 }

@@ -31,7 +31,7 @@ struct Site {
     broker: String,
     addresses: BTreeMap<u64, Addresses>,
     witness: Option<u64>,
-    /// Environment variables for the next start of each node.
+    /// Environment variables to set the next time each node starts.
     environment: BTreeMap<u64, Vec<(String, PathBuf)>>,
     controllers: BTreeMap<u64, Process>,
     others: Vec<Process>,
@@ -87,7 +87,7 @@ impl Site {
         self.dir.path().join(format!("data{node}"))
     }
 
-    /// Starts a node. Its configuration lists the nodes in `named`.
+    /// Starts `node`. Its configuration lists the nodes in `named` as the cluster's members.
     fn start(&mut self, node: u64, named: &[u64]) {
         let entry = |n: &u64| {
             let (Addresses { peer, api }, witness) = (&self.addresses[n], self.witness == Some(*n));
@@ -260,12 +260,13 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
         .collect();
     assert_eq!(members, named);
     site.cook("after");
-    // Of the three voters, only the leader and the new node remain. They have a majority only if the new node votes.
+    // Kill the third voter, so that only the leader and the new node are left. These two form a majority only if the new node can vote.
     let other = named.into_iter().find(|n| ![leader, 4].contains(n)).expect("there is a third node");
     site.kill(other);
     site.cook("with-the-new-one");
     wait_for("a refusal that lists the missing node", || {
-        // Leadership can change on a busy machine, so try to remove whichever remaining node is not in charge.
+        // Try to remove whichever running node is not in charge. Look that node up on every try, because leadership can change on a busy
+        // machine.
         let removed = if site.in_charge()? == 4 { leader } else { 4 };
         let refused = site.ctl(&["cluster", "leave", "--yes", "--node", &removed.to_string()]);
         assert_ne!(refused.code(), 0, "{}", refused.stdout);
@@ -321,7 +322,7 @@ fn node_in_maintenance_is_never_in_charge() {
     site.kill(first);
     site.start(first, &nodes);
     site.cook("meanwhile");
-    wait_for("the maintenance to be shown", || {
+    wait_for("the status to show the node in maintenance", || {
         let shown = site.ctl_done(&["cluster", "status"]);
         shown.contains("(maintenance)").then_some(())
     });

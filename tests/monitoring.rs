@@ -1,5 +1,5 @@
-//! Tests the files in cluster/monitoring/: alerts and dashboard may use only metrics that the program exports, and promtool must accept all
-//! files.
+//! Tests the files in cluster/monitoring/. The alerts and the dashboard may use only metrics that the program exports, and promtool must
+//! accept every file.
 
 #[path = "support/process.rs"]
 mod process;
@@ -21,7 +21,7 @@ fn text(name: &str) -> String {
     std::fs::read_to_string(directory().join(name)).expect("the file exists")
 }
 
-/// Returns the names of all metrics in a text, without histogram suffixes.
+/// Returns all metric names that occur in `text`, without histogram suffixes.
 fn metrics_in(text: &str) -> BTreeSet<String> {
     let is_name_character = |c: char| c.is_ascii_alphanumeric() || c == '_';
     let words = text.split(|c: char| !is_name_character(c)).filter(|word| word.starts_with("brigade_"));
@@ -80,7 +80,7 @@ fn every_alert_has_severity_summary_and_action() {
         let has_severity = alert.contains("severity: page") || alert.contains("severity: ticket");
         assert!(
             has_severity && alert.contains("summary:") && alert.contains("action:"),
-            "{name} has no severity, summary or action"
+            "{name} must have a severity, a summary and an action"
         );
     }
 }

@@ -40,7 +40,7 @@ fn id(text: &str) -> DeviceId {
     text.parse().unwrap()
 }
 
-/// Loads and bakes a pizza. The oven must accept the baking task before the robot gets the loading task.
+/// Loads and bakes a pizza. The oven must accept the bake task before the load task is sent to the robot.
 async fn load_and_bake(controller: &mut Controller, robot: &str, bake_ms: u64) {
     let mut bake = task("bake", Action::Bake, bake_ms);
     bake.after = Some(After::loaded(0));
@@ -146,7 +146,7 @@ async fn devices_switch_broker_and_finish_running_tasks() {
 }
 
 #[tokio::test]
-async fn devices_leave_broker_with_no_controller() {
+async fn devices_disconnect_from_broker_that_has_no_controller() {
     let [without_controller, with_controller] =
         [0, 1].map(|_| brigade::mqtt::broker::Broker::start(brigade::mqtt::broker::Options::loopback()).unwrap());
     let (_line, _stop) = start(vec![without_controller.url(), with_controller.url()], &["robot1"]);

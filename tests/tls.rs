@@ -1,4 +1,4 @@
-//! Tests a kitchen of three nodes that uses TLS for the API, the broker and the connections between replicas. Clients without the required
+//! Tests a three-node kitchen that uses TLS for the API, the broker and the connections between replicas. Clients without the required
 //! certificate must get no response.
 
 #[path = "tls/networks.rs"]
@@ -204,7 +204,7 @@ fn renewed_certificate_is_used_without_restart() {
     let kitchen = Kitchen::open();
     kitchen.wait_until_normal();
     let before = kitchen.presented_certificate(&kitchen.apis[2]);
-    assert!(issue(kitchen.dir.path(), &[]).contains("node-3/node.pem is kept"));
+    assert!(issue(kitchen.dir.path(), &[]).contains("node-3/node.pem: it is still valid"));
     assert_eq!(kitchen.presented_certificate(&kitchen.apis[2]), before);
     issue(kitchen.dir.path(), &["--renew"]);
     wait_for("the new certificate", || (kitchen.presented_certificate(&kitchen.apis[2]) != before).then_some(()));

@@ -4,7 +4,8 @@
 //
 // The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
-import { t as text, translate } from "./page/text.js";
+import { drawHeadline } from "./page/dom.js";
+import { capital, describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
 
 const at = id => document.getElementById(id);
 const KEY = `brigade-tablet-token${location.pathname.slice(0, -1)}`, STALE_MS = 5_000, DRAW_MS = 200;
@@ -20,7 +21,7 @@ async function ask(path, body) {
   const answer = await fetch(`.${path}`, options);
   if (answer.status === 401) await askForToken();
   const json = await answer.json();
-  if (!answer.ok) throw Object.assign(new Error(json.detail), { isProblem: true });
+  if (!answer.ok) throw Object.assign(new Error(describeProblem(json)), { isProblem: true });
   return json;
 }
 
@@ -85,8 +86,18 @@ function buttons() {
   return [["d", text("desk.done"), "good large", () => answerTask("done")], failed];
 }
 
-/** Returns the headline, the state that sets its colour, and a note. */
-function headline() {
+/** Returns the text of a message from the server. */
+const say = message => (message ? text(message.key, { ...message.values, task: translate("desk.task", message.values.task), stage: translate("step", message.values.stage) }) : "");
+
+/** Returns the level and the sentences of the kitchen's headline. */
+function readKitchenHeadline() {
+  if (isStale() || desk.light === "nobody") return ["warning", translate("desk.light", isStale() ? "offline" : "nobody")];
+  if (desk.light === "broker") return ["alarm", text("desk.no_kitchen")];
+  return desk.headline ? [desk.headline.level, ...sayHeadline(desk.headline)] : ["", ""];
+}
+
+/** Returns the person's instruction, the state that sets its colour, and a note. */
+function readInstruction() {
   const t = desk.task;
   if (t?.stops) return [text("desk.stop"), "stop", text("desk.stop.note")];
   if (desk.held) return [text("desk.hold"), "held", text("desk.hold.note")];
@@ -99,28 +110,29 @@ function headline() {
 
 function draw() {
   if (!desk) return;
-  const t = desk.task, [what, state, note] = headline();
+  const t = desk.task, [what, state, note] = readInstruction();
   document.body.dataset.state = state;
   at("who").textContent = `${desk.device} · ${translate("desk.station", desk.station)}`;
   set("what", what); set("note", note);
-  set("pizza", t ? t.recipe || t.pizza : "");
+  set("pizza", capital(t?.recipe?.replaceAll("-", " ") ?? ""));
   set("extras", t?.extras ?? ""); set("wishes", t?.notes.length ? text("desk.guest", { notes: t.notes.map(note => `“${note}”`).join(" ") }) : "");
-  set("from", t?.from ?? ""); set("to", t?.to ?? "");
+  set("from", say(t?.from)); set("to", say(t?.to));
   at("way").classList.toggle("none", !t || !(t.from || t.to));
-  set("last", desk.last ?? "");
+  set("last", say(desk.last));
+  drawHeadline(readKitchenHeadline());
   const light = isStale() ? "offline" : desk.light;
   at("light").className = `pill ${LIGHTS[light]}`; set("light", translate("desk.light", light));
   at("fault").hidden = !fault; set("fault", fault);
   at("presence").hidden = !desk.works; set("presence", text("desk.pause"));
-  document.title = t ? `${what}: ${t.pizza}` : `${desk.device}: ${what}`;
+  document.title = t ? what : `${desk.device}: ${what}`;
   drawHands(); drawButtons(buttons()); tick();
 }
 
 function set(id, value) { if (at(id).textContent !== value) at(id).textContent = value; }
 
-/** Shows which pizza the person is holding, according to the kitchen. Between tasks, the person can correct this. */
+/** Shows whether the person is holding a pizza, according to the kitchen. Between tasks, the person can correct this. */
 function drawHands() {
-  const is = at("hands"), held = desk.hands ? text("desk.holding", { pizza: desk.hands }) : "";
+  const is = at("hands"), held = desk.hands ? text("desk.holding") : "";
   if (is.dataset.text === held + Boolean(desk.task)) return;
   is.dataset.text = held + Boolean(desk.task);
   is.replaceChildren(held);

@@ -3,8 +3,8 @@
 import { confirm, describeFailure } from "./dialog.js";
 import { ask, askAny } from "./link.js";
 import { left, nameDish, store } from "./store.js";
-import { t, translate } from "./text.js";
-import { capital, clock, formatTime, nameOrder } from "./words.js";
+import { capital, t, translate } from "./text.js";
+import { clock, formatTime, listAllergens, nameOrder } from "./words.js";
 
 /** Returns a choice for the dialog. Its texts are `action.NAME` and `action.NAME.note`. */
 export const choice = (name, path, more = {}) => ({ label: t(`action.${name}`), note: t(`action.${name}.note`), path, ...more });
@@ -44,13 +44,25 @@ export function aboutZones(zones) {
   confirm(t("zone.title"), zones.flatMap(zone => [store.kitchen.held_zones.includes(zone) && offer("resume", zone), offer("hold", zone)]).filter(Boolean), describeZoneHolds());
 }
 
+/** The API's reason codes, by the text that explains them. */
+const REASONS = { nothing: "nothing-to-do nothing-waits nothing-bakes", working: "working told baking under-way entry-taken next", unknown: "unknown", unavailable: "unavailable held",
+  resting: "resting", person: "incident belt-blocked lane-taken", verdict: "verdict", pizza: "reserved awaits-prep awaits-bake", ingredient: "no-ingredient",
+  oven: "no-oven no-slot slots-taken spacing just-in-time", robot: "no-exit exit-taken awaits-robot", together: "together", risk: "burn-risk n-1" };
+
+/** Returns what a device is doing or waiting for. Returns nothing if the kitchen does not respond at once. */
+async function explainDevice(id) {
+  const { json } = await ask(`/v1/devices/${encodeURIComponent(id)}/explanation?consistency=stale`, { limitMs: 300 }).catch(() => ({}));
+  const key = Object.keys(REASONS).find(key => REASONS[key].split(" ").includes(json?.items[0]?.reason));
+  return key && t(`why.${key}`);
+}
+
 /** Offers the actions that are possible in the device's state. The kitchen checks this again. */
-export function aboutDevice(d) {
-  const stands = (...standings) => standings.includes(d.standing), limit = findHoldLimit(d), why = store.why.get(d.id);
+export async function aboutDevice(d) {
+  const stands = (...standings) => standings.includes(d.standing), limit = findHoldLimit(d), why = await explainDevice(d.id);
   const fits = { adopt: stands("PENDING", "RETIRED"), release: d.quarantine, resume: d.held || stands("DRAINING", "MAINTENANCE"), hold: !stands("RETIRED"),
     drain: stands("ADOPTED"), maintenance: stands("ADOPTED", "DRAINING", "MAINTENANCE"), retire: !stands("RETIRED") };
   const choices = Object.keys(fits).filter(action => fits[action]).map(action => choice(action, `/v1/devices/${d.id}/${action}`, { danger: action === "retire" }));
-  const facts = [t("device.facts", { ...d, state: capital(translate("state", d.state)) }), why && capital(why), limit !== null && t("hold.limit", { time: clock(limit) }),
+  const facts = [t("device.facts", { ...d, state: capital(translate("state", d.state)) }), why, limit !== null && t("hold.limit", { time: clock(limit) }),
     ...d.holds.map(describeHold), d.errors.length > 0 && t("device.errors", { errors: d.errors.join(", ") })];
   confirm(d.id, choices, facts.filter(Boolean));
 }
@@ -60,7 +72,7 @@ export const describeWishes = p => [p.extras, p.note && `“${p.note}”`].filte
 
 /** Returns a line for each pizza, and one for the order's note. A guest's text always comes last. */
 export function listWishes(o) {
-  const describe = p => [nameDish(p.recipe), p.allergens?.length && t("menu.contains", { allergens: p.allergens.join(", ") }), describeWishes(p)];
+  const describe = p => [nameDish(p.recipe), p.allergens?.length && t("menu.contains", { allergens: listAllergens(p.allergens) }), describeWishes(p)];
   return [...o.pizzas.map(p => describe(p).filter(Boolean).join(" · ")), o.note && `“${o.note}”`].filter(Boolean);
 }
 
@@ -99,7 +111,7 @@ export function decide(incident, decision) {
   const label = translate("decision", decision), danger = decision === "take_over";
   const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
   // These incidents need an engineer, who needs the kitchen's full text.
-  const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions"].includes(incident.kind);
+  const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions", "twin_devices"].includes(incident.kind);
   confirm(t(incident.message.key, incident.message.values), [only], isTechnical ? [incident.question] : []);
 }
 

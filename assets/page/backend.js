@@ -1,7 +1,7 @@
 // The main backend's page: all kitchens and orders, and the order form. It reads the API every two seconds.
 
 import { createCounter } from "./counter.js";
-import { h, patch } from "./dom.js";
+import { drawHeadline, h, patch } from "./dom.js";
 import { t, translate } from "./text.js";
 import { askForToken, closeTokenDialog, describeRefusal, request, signOutButton } from "./token.js";
 import { formatTime, header, nameOrder, table, tone } from "./words.js";
@@ -14,10 +14,9 @@ const counter = createCounter(ask, draw);
 let data = null, lostAt = null;
 
 function draw() {
-  const view = location.hash === "#counter" ? "counter" : "kitchens", [level, text] = headline();
+  const view = location.hash === "#counter" ? "counter" : "kitchens";
   patch(at("head"), header("Brigade", ["kitchens", "counter"], view, data && signOutButton()));
-  at("banner").dataset.level = level;
-  patch(at("headline"), [text]);
+  drawHeadline(headline());
   patch(at("main"), !data ? [] : [h("div", { key: view }, view === "counter" ? counter(data.menu) : overview())]);
 }
 
@@ -27,7 +26,7 @@ function headline() {
   const name = (...states) => data.kitchens.items.filter(k => states.includes(k.status)).map(k => k.name).join(", ");
   const [out, slow] = [name("OUT_OF_ORDER", "UNREACHABLE"), name("DEGRADED", "DRAINING")], asking = data.kitchens.items.filter(k => k.report?.open_incidents).map(k => k.name).join(", ");
   const problems = [out && t("backend.out", { kitchens: out }), asking && t("backend.asking", { kitchens: asking }), slow && t("backend.slow", { kitchens: slow })].filter(Boolean);
-  return !name("NORMAL") && !problems.length ? ["warning", t("backend.none")] : [out ? "alarm" : problems.length ? "warning" : "ok", problems.join(" ") || t("headline.ok")];
+  return !name("NORMAL") && !problems.length ? ["warning", t("backend.none")] : problems.length ? [out ? "alarm" : "warning", ...problems] : ["ok", t("headline.ok")];
 }
 
 function overview() {

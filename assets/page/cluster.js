@@ -54,10 +54,10 @@ function backend() {
     b.outcomes_dropped > 0 && h("p.bad", {}, t("cluster.dropped", { count: b.outcomes_dropped }))];
 }
 
-/** Returns the state of the page's connection, and the number of replicas that are ready. */
+/** Returns the state of the page's connection. A failed probe is shown only once the headline reports a problem too. */
 export function linked() {
   const count = { up: [...store.ready.values()].filter(Boolean).length, of: store.ready.size };
-  const isLive = link.state === "live" && !isOld(), isShort = isMember() && count.up < count.of;
+  const isLive = link.state === "live" && !isOld(), isShort = isMember() && count.up < count.of && (isLost() || store.headline?.messages.some(m => m.key === "headline.replica") || store.headline?.level === "alarm");
   return h("span.pill", { key: "link", title: link.at, class: isLost() || !isLive ? "bad" : isShort ? "warn" : "soft" },
-    !isLive ? t("link.connecting") : isMember() && count.of ? t("link.replicas", count) : t("link.live"));
+    !isLive ? t("link.connecting") : isShort ? t("link.replicas", count) : t("link.live"));
 }

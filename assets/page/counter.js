@@ -1,8 +1,8 @@
 // The order form for the counter. Kitchens and the main backend have the same routes for it, so both pages use this module.
 
 import { h } from "./dom.js";
-import { t } from "./text.js";
-import { capital, formatPrice, formatTime, nameOrder } from "./words.js";
+import { describeProblem, t } from "./text.js";
+import { formatPrice, formatTime, listAllergens, nameOrder } from "./words.js";
 
 const PENDING = `brigade-order${location.pathname}`;
 
@@ -16,9 +16,9 @@ export function createCounter(ask, changed) {
   const change = edit => event => { edit(event.target); changed(); };
 
   const dish = offer => h("button.dish", { key: offer.recipe, disabled: draft.busy || Boolean(offer.sold_out), onclick: change(() => { receipt = null; draft.lines.push({ key: draft.added++, offer, options: {} }); }) },
-    picture(offer.recipe), offer.title || offer.recipe,
+    picture(offer.recipe), chosen(draft.lines.filter(line => line.offer.recipe === offer.recipe).length), offer.title || offer.recipe,
     h("small", {}, offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency)),
-    h("small.soft", {}, offer.allergens.join(", ")));
+    h("small.soft", {}, listAllergens(offer.allergens)));
 
   const cartLine = line => h("li", { key: line.key },
     h("div.row", {}, h("b", {}, line.offer.title || line.offer.recipe), h("span.end", {}, formatTotal([line])),
@@ -33,7 +33,7 @@ export function createCounter(ask, changed) {
     draft.lines.length ? h("ul.cart", {}, draft.lines.map(cartLine)) : h("p.soft", {}, t("counter.empty")),
     h("div", { key: "fields" }, h("div.names", {}, field("display_number", 16, (Number(localStorage.getItem("number")) || 0) % 999 + 1), field("guest_name", 100)), field("note", 200)),
     draft.fault && h("p.bad", { role: "alert" }, draft.fault),
-    h("button.main", { key: "place", type: "submit", disabled: draft.busy || !draft.lines.length }, [t("counter.place"), formatTotal(draft.lines)].filter(Boolean).join(" · ")));
+    h("button.main", { key: "place", type: "submit", disabled: draft.busy || !draft.lines.length }, [t("counter.place", { count: draft.lines.length }), formatTotal(draft.lines)].filter(Boolean).join(" · ")));
 
   async function place(event) {
     event.preventDefault();
@@ -54,7 +54,7 @@ export function createCounter(ask, changed) {
   }
 
   async function explain(error, path) {
-    if (!/:(idempotency-key-reused|order-ended)$/.test(error.problem?.type)) return error.status < 500 ? capital(error.message) : t("counter.retry");
+    if (!/:(idempotency-key-reused|order-ended)$/.test(error.problem?.type)) return error.status < 500 ? describeProblem(error.problem) : t("counter.retry");
     // An earlier request had no response, but placed a different order. Staff must decide whether this one is needed too.
     const { json: earlier } = await ask(path).catch(() => ({}));
     if (!earlier) return t("counter.retry");
@@ -66,6 +66,8 @@ export function createCounter(ask, changed) {
     h("div", {}, h("h2", {}, t("counter.menu")), h("div.dishes", {}, [...menu?.items ?? [], ...menu?.sold_out ?? []].map(dish))),
     h("div", {}, h("h2", {}, t("counter.order")), receipt ? showReceipt(receipt) : form()))];
 }
+
+const chosen = count => h("span.chosen", { hidden: !count }, `${count} ×`);
 
 const listSizes = offer => [h("option", { value: "" }, t("counter.regular")), Object.entries(offer.sizes).map(([id, size]) => h("option", { value: id, disabled: Boolean(size.sold_out) }, size.title || id))];
 

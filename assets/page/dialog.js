@@ -4,8 +4,7 @@ import { may } from "./access.js";
 import { h, patch } from "./dom.js";
 import { ask } from "./link.js";
 import { store } from "./store.js";
-import { t } from "./text.js";
-import { capital } from "./words.js";
+import { describeProblem, t } from "./text.js";
 
 const dialog = document.getElementById("dialog");
 let asked = null, opened = 0;
@@ -27,7 +26,7 @@ export function confirm(title, all, facts = [], close = t("dialog.cancel")) {
 }
 
 /** Returns the message for a failed request. All actions can safely be sent again: the second request is rejected or changes nothing. */
-export const describeFailure = error => (error.problem ? capital(error.message) : t("dialog.no_response"));
+export const describeFailure = error => (error.problem ? describeProblem(error.problem) : t("dialog.no_response"));
 
 function draw() {
   const { title, facts, choices, close, chosen, busy, fault, owners } = asked, label = chosen?.label ?? t("dialog.confirm");

@@ -29,6 +29,12 @@ export function patch(parent, wanted) {
   }
 }
 
+/** Shows a headline in the page's banner: the first sentence in large type, and the others below it. */
+export function drawHeadline([level, first, ...others]) {
+  document.getElementById("banner").dataset.level = level;
+  patch(document.getElementById("headline"), [first, others.length > 0 && h("small", {}, ` ${others.join(" ")}`)].filter(Boolean));
+}
+
 /** Returns the existing node for this description, or null. */
 function fitting(want, place, keyed) {
   if (typeof want !== "object") return place?.nodeType === Node.TEXT_NODE ? place : null;

@@ -1,12 +1,12 @@
 // Shows the kitchen's headline, and alerts staff with a sound and a notification.
 //
-// The kitchen computes the headline. The page adds only what no replica can report: that replicas do not respond, or that the data is old.
+// The kitchen computes the headline. The page adds only what no replica can report: that none of them responds, or that the data is old.
 
 import { access } from "./access.js";
 import { h } from "./dom.js";
-import { isMember, isReady, link } from "./link.js";
+import { isReady, link } from "./link.js";
 import { store } from "./store.js";
-import { t } from "./text.js";
+import { sayHeadline, t } from "./text.js";
 import { formatTime } from "./words.js";
 
 /** Time without control after which the page shows the alarm. An election takes less than a second. */
@@ -14,14 +14,17 @@ const ALARM_MS = 3_000;
 const OLD_MS = 5_000;
 const ASK_MS = 1_000;
 
-/** `lostAt` is the time since which no replica has been in control, and `shortAt` the time since which any replica has been missing. */
-let lostAt = null, shortAt = null, hasLeader = true;
+/** `lostAt` is the time since which no replica has been in control. */
+let lostAt = null, hasLeader = true;
 
 /** Returns true if nobody controls the kitchen. Returns false during an election. */
 export const isLost = () => access.in && lostAt !== null && Date.now() - lostAt >= ALARM_MS;
 
 /** Returns true if the alarm is on because no replica is ready, and not because the devices are silent. */
 export const isLeaderless = () => isLost() && !hasLeader;
+
+/** Returns true if staff must empty the ovens, because no robot will. */
+export const needsHands = () => isLost() || Boolean(store.headline?.messages.some(m => m.key === "headline.empty_ovens"));
 
 export const isOld = () => !access.in || performance.now() - Math.min(store.readAt, store.headlineAt ?? Infinity) >= OLD_MS;
 
@@ -37,37 +40,36 @@ export async function watch() {
     // A busy browser can miss the short timeout of all probes. A recent headline from a replica with a majority also proves control.
     hasLeader = ready.some(([, answer]) => answer) || (performance.now() - store.headlineAt < 2 * ASK_MS && !reportsNobody());
     lostAt = hasLeader && !reportsNobody() ? null : lostAt ?? Date.now();
-    shortAt = isMember() && ready.some(([, answer]) => !answer) ? shortAt ?? Date.now() : null;
     alertStaff();
     await new Promise(resolve => setTimeout(resolve, ASK_MS));
   }
 }
 
-/** Returns the level and the text. The text has no countdown, because screen readers read every change aloud. */
+/** Returns the level, followed by the sentences. They have no countdown, because screen readers read every change aloud. */
 export function headline() {
   const known = store.headline;
   if (!access.in || (!known && !isLost())) return ["", t("page.loading")];
-  if (isLost()) return ["alarm", `${reportsNobody() ? say(known) : sayNobody(known?.ovens_in_use ?? [])} ${t("headline.since", { time: formatTime(lostAt) })}`];
+  if (isLost()) {
+    const since = t(hasLeader ? "headline.since" : "headline.down_since", { time: formatTime(lostAt) });
+    return ["alarm", ...(reportsNobody() ? sayHeadline(known) : sayNobody(known?.ovens_in_use ?? [])), since];
+  }
   if (isOld()) {
     const old = t("headline.old", { time: formatTime(Date.now() - performance.now() + Math.min(store.readAt, store.headlineAt)) });
-    return known.level === "alarm" ? ["alarm", `${say(known)} ${old}`] : ["warning", old];
+    return known.level === "alarm" ? ["alarm", ...sayHeadline(known), old] : ["warning", old];
   }
   if (lostAt !== null || reportsNobody()) return ["warning", t("headline.switching")];
-  return known.level !== "alarm" && shortAt !== null && Date.now() - shortAt >= OLD_MS
-    ? ["warning", [known.level !== "ok" && say(known), t("headline.replica")].filter(Boolean).join(" ")] : [known.level, say(known)];
+  return [known.level, ...sayHeadline(known)];
 }
 
-const say = ({ messages, next_order_at }) => messages.map(m => t(m.key, { ...m.values, time: next_order_at && formatTime(next_order_at) })).join(" ");
-
-const sayNobody = ovens => [t("headline.nobody"), ovens.length ? t("headline.empty_ovens", { ovens: ovens.join(", ") }) : t("headline.check_ovens"), t("headline.stop_robots")].join(" ");
+const sayNobody = ovens => [t("headline.nobody"), t("headline.stop_robots"), ovens.length ? t("headline.empty_ovens", { ovens: ovens.join(", ") }) : t("headline.check_ovens")];
 
 let alerted = new Set(), audio = null;
 const wantsAlerts = () => localStorage.getItem("alerts") === "on";
 
 /** Alerts once for each new question, and once for each alarm. */
 function alertStaff() {
-  const [level, text] = headline(), open = new Map((store.incidents ?? []).map(i => [i.id, t(i.message.key, i.message.values)]));
-  if (level === "alarm") open.set(isLost() ? "lost" : "alarm", text);
+  const [level, ...sentences] = headline(), text = sentences.join(" "), open = new Map((store.incidents ?? []).map(i => [i.id, t(i.message.key, i.message.values)]));
+  if (level === "alarm") open.set(isLost() ? "lost" : store.headline.messages[0].key, text);
   document.title = [level === "ok" ? "" : text, store.kitchen?.title ?? "Brigade"].filter(Boolean).join(" · ");
   const fresh = [...open].filter(([id]) => !alerted.has(id));
   alerted = new Set(open.keys());

@@ -4,9 +4,8 @@ import { confirm, describeFailure } from "./dialog.js";
 import { h } from "./dom.js";
 import { link } from "./link.js";
 import { store } from "./store.js";
-import { t } from "./text.js";
+import { formatHour, t } from "./text.js";
 import { request } from "./token.js";
-import { formatHour } from "./words.js";
 
 const QUARTER_MS = 900_000, DAY = 96, HEIGHT = 100;
 /** Minimum width of the chart, in quarter hours. */

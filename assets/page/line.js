@@ -3,6 +3,7 @@
 import { aboutDevice, describeHold, findHoldLimit } from "./actions.js";
 import { belt, isRiding } from "./belt.js";
 import { h } from "./dom.js";
+import { isLost, isOld, needsHands } from "./headline.js";
 import { ahead, idPizzas, left, nameDish, store } from "./store.js";
 import { t, translate } from "./text.js";
 import { clock, formatTime, nameOrder, tone } from "./words.js";
@@ -26,8 +27,8 @@ function retired() {
   return devices.length > 0 && h("p.row", { key: "retired" }, h("span.soft", {}, t("line.retired")), devices.map(d => h("button.quiet", { key: d.id, onclick: () => aboutDevice(d) }, d.id)));
 }
 
-/** Returns a device's state. A hold on its zone counts too. */
-export const findState = d => (d.held && ["IDLE", "BUSY"].includes(d.state) ? "HELD" : d.state);
+/** Returns a device's state, taking holds on its zone into account. During an outage, every device is shown as uncontrolled. */
+export const findState = d => (isLost() ? "UNCONTROLLED" : d.held && ["IDLE", "BUSY"].includes(d.state) ? "HELD" : d.state);
 
 function device(d, pizzas) {
   const state = findState(d), [level, problem] = findProblem(d) ?? [];
@@ -42,12 +43,12 @@ const listLanes = d => (d.kind === "oven" ? d.lanes : [d.lanes.find(l => l.attem
 
 /** Returns the colour and the text of a device's most important problem. */
 function findProblem(d) {
-  const limit = findHoldLimit(d), ends = d.quarantine?.ends_in_ms;
-  if (d.held && limit !== null) return ["bad", t("line.hold_limit", { time: clock(limit) })];
+  const ends = d.quarantine?.ends_in_ms;
   if (d.lanes.some(l => l.incident)) return ["bad", t("line.blocked")];
   if (d.lanes.some(l => l.content === "unknown" || (d.conveyor && l.content && !isRiding(l)))) return ["warn", t("line.unknown")];
   if (d.errors.length) return ["bad", d.errors.join(", ")];
   if (d.holds.length) return ["warn", d.holds.map(describeHold).join(" · ")];
+  if (d.quarantine && store.incidents?.some(i => i.device === d.id && i.message.key === "question.twin_devices")) return ["bad", t("line.twin")];
   if (d.quarantine) return ["bad", ends === null ? t("line.quarantine") : t("line.quarantine_until", { time: formatTime(Date.now() + left(ends, "devices")) })];
   return d.recovery === "READY" ? null : ["warn", t("line.recovering")];
 }
@@ -60,17 +61,39 @@ export function readLane(l, pizzas) {
 
 function lane(d, l, pizzas) {
   const { pizza, step } = readLane(l, pizzas), order = store.open?.find(o => o.id === pizza?.order);
-  return pizza ? [h("p.one-line", { title: pizza.id }, h("b", {}, nameDish(pizza.recipe)), " ", h("small.soft", {}, order ? nameOrder(order) : pizza.order)),
-    d.kind === "oven" && pizza.baked_in_ms !== undefined ? bake(pizza) : h("p.soft", {}, step)] : [];
+  const bake = d.kind === "oven" && describeSlot(l, pizza);
+  return [pizza ? h("p.one-line", { title: pizza.id }, h("b", {}, nameDish(pizza.recipe)), " ", h("small.soft", {}, order ? nameOrder(order) : pizza.order)) : l.content && h("p.warn", {}, t("line.occupied")),
+    bake ? countdown(bake) : (pizza || d.held) && work(d, pizza && step)];
 }
 
-/** Returns the countdown for an oven slot: first until the pizza is done, then until it burns. */
-function bake(pizza) {
+/** Returns a robot's current step. During a hold, returns the time until its pizza is lost. */
+function work(d, step) {
+  const limit = d.held ? findHoldLimit(d) : null;
+  return limit === null ? h("p.soft", {}, isLost() ? "" : step) : h("div.row.bad", {}, h("span.count", {}, clock(limit)), h("small", {}, t("line.until_lost")));
+}
+
+/** Returns the colour, the time and the label for a pizza in an oven, and the filled share of its bar. The label says who takes the pizza out. */
+function describeBake(pizza) {
   const window = store.recipes?.find(r => r.id === pizza.recipe)?.window_ms ?? 1;
   const done = ahead(pizza, pizza.baked_in_ms), burns = ahead(pizza, pizza.burns_in_ms ?? pizza.baked_in_ms + window);
-  if (done > 0) return countdown("busy", done, t("line.until_done"), 1 - done / Math.max(1, pizza.since_ms + pizza.baked_in_ms));
-  return countdown(burns < window / 3 ? "bad" : "warn", burns, t(burns > 0 ? "line.until_burnt" : "line.burnt"), burns / window);
+  if (done > 0) return [needsHands() ? "warn" : "busy", clock(done), t(needsHands() ? "line.take_later" : "line.until_done"), 1 - done / Math.max(1, pizza.since_ms + pizza.baked_in_ms)];
+  if (needsHands()) return ["bad act", t("line.now"), t(burns > 0 ? "line.take_out" : "line.take_burnt"), burns / window];
+  if (burns <= 0) return ["bad", clock(0), t("line.burnt"), 0];
+  const isAtRisk = (burns < window / 3 && !isBeingUnloaded(pizza)) || isOld() || store.headline?.level === "alarm";
+  return isAtRisk ? ["bad", clock(burns), t("line.until_burnt"), burns / window] : ["good", t("line.done"), t("line.robot_comes"), 1];
 }
 
-const countdown = (level, ms, text, share) => h("div", { class: level }, h("div.row", {}, h("span.count", {}, clock(ms)), h("small.one-line", {}, text)),
+/** Like `describeBake`, but for an oven's slot. Returns null if the slot is empty, or has no timer and needs no person. */
+export function describeSlot(l, pizza) {
+  if (pizza?.baked_in_ms !== undefined) return describeBake(pizza);
+  if (!needsHands() || !isInUse(l)) return null;
+  return l.content ? ["bad act", t("line.now"), t("line.take_out"), 0] : ["bad act", t("line.look"), t("line.no_timer"), 0];
+}
+
+const isBeingUnloaded = pizza => pizza.state === "UNLOADING" &&
+  store.devices.some(d => findState(d) === "BUSY" && d.lanes.some(l => l.attempts.some(id => id.startsWith(`${pizza.id}-unload`))));
+
+export const isInUse = l => Boolean(l.content || l.attempts.length);
+
+const countdown = ([level, time, text, share]) => h("div", { class: level }, h("div.row", {}, h("span.count", {}, time), h("small", {}, text)),
   h("div.bar", { style: { "--share": Math.min(1, Math.max(0, share)).toFixed(3) } }));

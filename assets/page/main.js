@@ -5,7 +5,7 @@ import { aboutKitchen, aboutZones, holdAll } from "./actions.js";
 import { cluster, linked } from "./cluster.js";
 import { createCounter } from "./counter.js";
 import { demo } from "./demo.js";
-import { h, patch } from "./dom.js";
+import { drawHeadline, h, patch } from "./dom.js";
 import { alertButton, headline, isLeaderless, isLost, isOld, watch } from "./headline.js";
 import { history } from "./history.js";
 import { line } from "./line.js";
@@ -14,7 +14,7 @@ import { menu } from "./menu.js";
 import { ended, later, orders } from "./orders.js";
 import { handleEntry, listeners, pump, startIndex, store } from "./store.js";
 import { t } from "./text.js";
-import { questions, tickets, undoable } from "./todo.js";
+import { checklist, count, questions, tickets, undoable } from "./todo.js";
 import { wall } from "./wall.js";
 import { header } from "./words.js";
 
@@ -26,10 +26,10 @@ const counts = (globalThis.brigade = { link, store, draws: 0, behindMs: 0, drawM
 
 const counter = createCounter(ask, changed);
 const summary = () => (store.kitchen ? [t("orders.summary", store.kitchen)] : []);
-const TABLET = { incidents: questions, ready: tickets, undo: undoable, menu };
+const TABLET = { checklist, incidents: questions, ready: tickets, undo: undoable, menu };
 
 /** For each view, the IDs of its elements, and the functions that return their content. */
-const VIEWS = { whole: { ...TABLET, line, summary, orders, later, history, cluster, ended }, counter: { counter: () => counter(store.menu) }, tablet: TABLET, wall: { wall } };
+const VIEWS = { whole: { ...TABLET, count, line, summary, orders, later, history, cluster, ended }, counter: { counter: () => counter(store.menu) }, tablet: TABLET, wall: { wall } };
 
 /** Returns the current view. `?view=wall` is for screens that can't open an address with a #. */
 const view = () => [location.hash.slice(1), new URLSearchParams(location.search).get("view")].find(name => Object.hasOwn(VIEWS, name)) ?? "whole";
@@ -49,16 +49,15 @@ function draw() {
   document.body.dataset.view = view();
   drawTop();
   for (const [id, content] of Object.entries(VIEWS[view()])) patch(at(id), content());
-  at("nothing").hidden = Boolean(store.incidents?.length || store.handout?.length);
+  at("nothing").hidden = Boolean(at("todo").querySelector(".card"));
   counts.draws += 1;
   counts.drawMs = performance.now() - drawn;
 }
 
 function drawTop() {
-  const views = Object.keys(VIEWS).filter(name => name !== "counter" || may("/v1/orders")), [level, text] = headline();
+  const views = Object.keys(VIEWS).filter(name => name !== "counter" || may("/v1/orders"));
   patch(at("head"), header(store.kitchen?.title ?? "Brigade", views, view(), [linked(), who(), alertButton()]));
-  at("banner").dataset.level = level;
-  patch(at("headline"), [text]);
+  drawHeadline(headline());
   patch(at("controls"), store.kitchen && may("/v1/kitchen/hold") && !isLeaderless() ? controls(store.kitchen) : []);
   at("demo").hidden = !store.kitchen?.demo_url;
   if (store.kitchen?.demo_url) patch(at("demo"), demo());
@@ -69,7 +68,7 @@ function drawTop() {
 /** Returns the buttons for the whole kitchen. "Hold all" comes last, so that it is always in the same place. */
 function controls(k) {
   const zones = [...new Set((store.devices ?? []).map(d => d.zone))].filter(Boolean).sort();
-  const button = action => h("button", { key: action, onclick: () => aboutKitchen(action) }, t(`action.kitchen_${action}`));
+  const button = action => h("button", { key: action, class: action === "resume" && "main", onclick: () => aboutKitchen(action) }, t(`action.kitchen_${action}`));
   return [zones.length > 0 && h("button", { key: "zones", onclick: () => aboutZones(zones) }, t("zone.title")),
     button(k.held_zones.includes("") ? "resume" : k.draining ? "undrain" : "drain"),
     h("button.danger", { key: "hold", onclick: holdAll }, t("hold.all"))].filter(Boolean);

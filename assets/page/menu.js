@@ -6,7 +6,7 @@ import { h } from "./dom.js";
 import { link } from "./link.js";
 import { left, store } from "./store.js";
 import { t } from "./text.js";
-import { formatTime, table } from "./words.js";
+import { formatTime, listAllergens, table } from "./words.js";
 
 const findMark = (kind, id) => store.menu?.marks.find(mark => mark.kind === kind && mark.id === id);
 const describeLack = (lack, id) => (lack.until ? t("menu.sold_out_until", { time: formatTime(lack.until) }) : t("menu.sold_out")) + (lack.id === id ? "" : ` (${lack.id})`);
@@ -23,7 +23,7 @@ export function menu() {
 const status = (lack, id, otherwise) => h("td", { class: lack && "bad" }, lack ? describeLack(lack, id) : otherwise || t("menu.available"));
 
 const offerRow = o => h("tr", { key: o.recipe }, button("recipe", o.recipe, o.title),
-  status(o.sold_out, o.recipe, o.left !== undefined && t("menu.left", { count: o.left })), h("td", {}, o.allergens.join(", ") || t("menu.undeclared")));
+  status(o.sold_out, o.recipe, o.left !== undefined && t("menu.left", { count: o.left })), h("td", {}, listAllergens(o.allergens) || t("menu.undeclared")));
 
 /** Returns each size and option once, with its offers in all recipes. */
 function listOptions() {
@@ -32,7 +32,7 @@ function listOptions() {
 }
 
 const optionRow = ([id, offers]) => h("tr", { key: id }, button("option", id, offers[0].title),
-  status(findMark("option", id) ?? (offers.every(o => o.sold_out) && offers[0].sold_out), id), h("td", {}, [...new Set(offers.flatMap(o => o.allergens))].join(", ")));
+  status(findMark("option", id) ?? (offers.every(o => o.sold_out) && offers[0].sold_out), id), h("td", {}, listAllergens(offers.flatMap(o => o.allergens))));
 
 function stockRow(i) {
   const forecast = (ms, key) => ms !== null && t(key, { time: formatTime(Date.now() + left(ms, "ingredients")) });

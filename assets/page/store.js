@@ -4,7 +4,7 @@
 import { access } from "./access.js";
 import { ask, isMember, leave, learn, link } from "./link.js";
 
-export const store = { why: new Map(), pizzas: new Map(), ready: new Map(), failovers: [], last: null, events: 0, readAt: performance.now() };
+export const store = { pizzas: new Map(), ready: new Map(), failovers: [], last: null, events: 0, readAt: performance.now() };
 
 /** `changed` is called when the page must be redrawn. main.js sets it. */
 export const listeners = { changed: () => {} };
@@ -29,7 +29,6 @@ const READS = [
   { name: "menu", path: `/v1/menu?${STALE}`, gap: 1_000, idle: 10_000, wakes: /recipe|menu|order|incident/, whole: true },
   { name: "ingredients", path: `/v1/ingredients?${STALE}`, gap: 1_000, idle: 5_000, wakes: /recipe|menu|order|incident/ },
   { name: "cluster", read: readCluster, gap: 300, idle: 2_000, wakes: /charge/ },
-  { name: "explanations", read: explainIdle, gap: 2_000, idle: 3_000, wakes: /device|attempt/ },
   { name: "strays", read: findStrays, gap: 500, idle: 1_500, wakes: /$^/ },
 ].map(read => ({ ...read, asked: -Infinity, waits: true, runs: false }));
 
@@ -37,8 +36,9 @@ const READS = [
 export const left = (ms, name) => ms - (performance.now() - (store[`${name}At`] ?? performance.now()));
 export const since = (ms, name) => ms + (performance.now() - (store[`${name}At`] ?? performance.now()));
 
-/** Triggers all reads, because a change made on this page may not cause an event. */
-link.onWrite = () => READS.forEach(read => { read.waits = true; });
+/** Triggers all reads at once, because some changes, such as a hold, cause no event. */
+const readAll = () => READS.forEach(read => Object.assign(read, { waits: true, asked: -Infinity }));
+link.onWrite = readAll;
 
 /** Prepares for a new connection: triggers all reads, and returns the log index after which the event stream continues. */
 export async function startIndex() {
@@ -81,6 +81,7 @@ async function start(read, now) {
       const { json } = await ask(read.path);
       // The replica read its state about halfway through the round trip. Countdowns start at that time.
       store[`${read.name}At`] = (asked + performance.now()) / 2;
+      if (read.name === "headline" && store.headline && json.level !== store.headline.level) readAll();
       store[read.name] = read.whole ? json : json.items ?? json;
       if (read.reversed) json.items.reverse();
       if (read.name === "kitchen") noteCharge(json.in_charge);
@@ -121,17 +122,6 @@ async function readCluster() {
   const leader = addresses.find(([node]) => node === store.cluster.leader && node !== store.cluster.seen_by);
   if (leader && !isMember()) store.led = null;
   else store.led = leader ? (await ask("/v1/cluster", { at: leader[1], limitMs: 1_000 }).catch(() => ({}))).json : store.cluster;
-}
-
-/** Reads why each idle device is idle. A device that only holds a pizza is also considered idle. */
-async function explainIdle() {
-  const works = d => d.state === "BUSY" && d.lanes.every(l => !l.content || l.attempts.length);
-  const idle = (store.devices ?? []).filter(d => !works(d) && d.standing !== "RETIRED").slice(0, 40);
-  for (const id of store.why.keys()) if (!idle.some(d => d.id === id)) store.why.delete(id);
-  for (const { id } of idle) {
-    const { json } = await ask(`/v1/devices/${encodeURIComponent(id)}/explanation?${STALE}`);
-    store.why.set(id, json.items[0]?.text);
-  }
 }
 
 /** Reads the pizzas that are on a device, but not in the list of open orders. */

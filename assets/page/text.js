@@ -8,6 +8,10 @@ const texts = await (await fetch(new URL(`../text/${language}.json`, import.meta
 /** Locale for numbers and dates. */
 export const locale = navigator.languages.find(tag => tag.startsWith(language)) ?? language;
 
+export const HOUR = new Intl.DateTimeFormat(locale, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+
+export const formatHour = time => HOUR.format(new Date(time));
+
 /** Returns a text with its placeholders filled in. If `values.count` is 1, a text with the suffix `.one` takes precedence. */
 export function t(key, values = {}) {
   const text = (Number(values.count) === 1 && texts[`${key}.one`]) || texts[key] || key;
@@ -16,6 +20,21 @@ export function t(key, values = {}) {
 
 /** Translates a value from the API, such as a state. A value from a newer release is shown as it is. */
 export const translate = (group, value) => texts[`${group}.${value}`] ?? String(value).toLowerCase().replaceAll("_", " ");
+
+export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Problem types that occur when the page acts on outdated data. */
+const CHANGED = /^(not-(now|ready|on-menu)|\w+-(state|ended|changed)|unknown-(?!field|route).*|no-such-.*|nothing-to-remake)$/;
+
+/** Returns the text for an RFC 9457 problem document. Only invalid input is shown with the API's English details, which name the field. */
+export function describeProblem({ type = "", status, detail }) {
+  const name = type.split(":").at(-1);
+  return texts[`problem.${name}`] ?? t(CHANGED.test(name) ? "problem.changed" : status >= 500 || status === 409 || status === 429 ? "problem.unavailable" : "problem.other", { detail });
+}
+
+/** Returns the sentences of a headline from the API, most important first. */
+export const sayHeadline = ({ messages, next_order_at }) =>
+  messages.map(m => t(m.key, { ...m.values, time: next_order_at && formatHour(next_order_at) }));
 
 const codes = Object.keys(LANGUAGES), next = codes[(codes.indexOf(language) + 1) % codes.length];
 

@@ -2,10 +2,11 @@
 
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
-import { findState, readLane } from "./line.js";
-import { ahead, idPizzas, left, nameDish, store } from "./store.js";
-import { t, translate } from "./text.js";
-import { clock, formatHour, tone } from "./words.js";
+import { isLost } from "./headline.js";
+import { describeSlot, findState, isInUse, readLane } from "./line.js";
+import { idPizzas, left, nameDish, store } from "./store.js";
+import { formatHour, t, translate } from "./text.js";
+import { tone } from "./words.js";
 
 const KINDS = ["robot.before_oven", "oven", "robot.after_oven", "human", "camera"];
 const TILES_MAX = 20, READY_MAX = 4;
@@ -18,23 +19,24 @@ export function wall() {
   if (!store.devices) return [];
   const pizzas = idPizzas();
   const here = store.devices.filter(d => d.standing !== "RETIRED").sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
-  // Cameras are shown only if they have failed.
-  const shown = here.filter(d => d.kind !== "camera" || tone(d.state) === "bad");
+  // Cameras are shown only if they are not working.
+  const shown = here.filter(d => d.kind !== "camera" || ["bad", "warn"].includes(tone(d.state)));
   const columns = shown.length > 12 ? 4 : shown.length > 4 ? 3 : 2;
   return [
     h("section.wall-line", { "aria-label": t("line.title"), class: `columns-${columns}` }, shown.slice(0, TILES_MAX).map(d => tile(d, pizzas)),
       shown.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: shown.length - TILES_MAX }))),
-    h("section.wall-orders", { "aria-label": t("orders.title") }, ready(), next()),
+    h("section.wall-orders", { "aria-label": t("orders.title") }, ready(), !isLost() && next()),
   ];
 }
 
 /** Returns the tile for a device: its name, and the most important fact about it. */
 function tile(d, pizzas) {
-  const state = findState(d), [first] = riders(d, pizzas), slots = d.lanes.filter(l => l.content || l.attempts.length).slice(0, 2);
-  // An oven keeps baking during a hold, so its countdown matters more than its state.
-  const showsState = ["bad", "warn"].includes(tone(state)) && !(state === "HELD" && d.kind === "oven" && slots.length);
+  const state = findState(d), [first] = riders(d, pizzas), slots = d.lanes.filter(isInUse).slice(0, 2);
+  // An oven keeps baking during a hold or an outage, so its countdown matters more than its state.
+  const showsState = ["bad", "warn"].includes(tone(state)) && !((state === "HELD" || isLost()) && d.kind === "oven" && slots.length);
   return h("article.tile", { key: d.id, class: tone(state) }, h("span.tile-name", {}, d.id),
-    showsState ? h("b.tile-word", { key: "state" }, translate("state", state)) : first ? arrival(first)
+    isLost() && d.kind.startsWith("robot") ? fact("stop", "bad act", "word", t("todo.stop"), t("wall.stop_first"))
+      : showsState ? h("b.tile-word", { key: "state" }, translate("state", state)) : first ? arrival(first)
       : slots.length ? slots.map(l => doing(d, l, pizzas)) : h("b.tile-word.soft", { key: "state" }, translate("state", "IDLE")));
 }
 
@@ -49,14 +51,15 @@ function arrival(rider) {
 function doing(d, l, pizzas) {
   const { pizza, step } = readLane(l, pizzas), dish = pizza ? nameDish(pizza.recipe) : "";
   if (l.incident) return fact(l.lane, "bad", "word", t("wall.check"), dish);
-  if (d.kind !== "oven" || pizza?.baked_in_ms === undefined) return fact(l.lane, "", "word", step, dish);
-  const done = ahead(pizza, pizza.baked_in_ms);
-  return done > 0 ? fact(l.lane, "", "count", clock(done), dish) : fact(l.lane, "bad", "count", clock(ahead(pizza, pizza.burns_in_ms ?? 0)), t("wall.take_out"));
+  const bake = d.kind === "oven" && describeSlot(l, pizza);
+  if (!bake) return fact(l.lane, "", "word", step, dish);
+  const [level, time, text] = bake;
+  return fact(l.lane, level, "count", time, level === "busy" ? dish : text);
 }
 
 function ready() {
   const all = store.handout ?? [];
-  return h("div", { key: "ready" }, h("h2", {}, t("wall.ready"), h("small.soft", {}, all.length ? ` ${all.length}` : "")),
+  return h("div", { key: "ready" }, h("h2", {}, t("wall.ready"), all.length > READY_MAX && ` · ${t("wall.first", { count: READY_MAX, of: all.length })}`),
     all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, shortName(o)))) : h("p.wall-word.soft", {}, "–"));
 }
 
@@ -66,13 +69,11 @@ function lines() {
   return LINES - Math.max(1, Math.ceil(ready.length / side));
 }
 
-/** Returns the open orders by promised time, late ones first. */
+/** Returns the open orders by expected time, late ones first. */
 function next() {
-  const open = [...(store.open ?? [])].sort((a, b) => a.promised_in_ms - b.promised_in_ms);
+  const isLate = o => left(o.promised_in_ms, "open") < 0, expected = o => o.ready_at_p50 ?? o.promised_at;
+  const open = [...(store.open ?? [])].sort((a, b) => isLate(b) - isLate(a) || expected(a).localeCompare(expected(b)));
   const more = (store.kitchen?.open_orders ?? open.length) - Math.min(open.length, lines());
-  const row = o => {
-    const due = left(o.promised_in_ms, "open"), packed = o.pizzas.filter(p => p.state === "PACKED").length;
-    return h("li", { key: o.id, class: due < 0 ? "bad" : "" }, h("b", {}, shortName(o)), h("span.soft", {}, `${packed}/${o.items.length}`), h("span.due", {}, formatHour(o.ready_at_p50 ?? o.promised_at)));
-  };
+  const row = o => h("li", { key: o.id, class: isLate(o) && "bad" }, h("b", {}, shortName(o)), isLate(o) && h("small", {}, t("wall.late")), h("span.due", {}, formatHour(expected(o))));
   return h("div", { key: "next" }, h("h2", {}, t("wall.next")), h("ul.wall-next", {}, open.slice(0, lines()).map(row)), more > 0 && h("p.soft", {}, t("page.more", { count: more })));
 }

@@ -1,7 +1,7 @@
 // Formats times, prices and orders for people. A time of day is always "19:04", and a countdown is always "3:20".
 
 import { h } from "./dom.js";
-import { locale, otherLanguage, t } from "./text.js";
+import { HOUR, locale, otherLanguage, t, translate } from "./text.js";
 
 /** Formats a duration: "0:07", "3:20" or "1:02:05". A negative duration is shown as "0:00". */
 export function clock(ms) {
@@ -11,21 +11,16 @@ export function clock(ms) {
 
 export const minutes = ms => t("time.minutes", { count: Math.ceil(Math.abs(ms) / 60_000) });
 
-const TIME = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
-const [TODAY, OTHER_DAY] = [TIME, { ...TIME, weekday: "short", day: "numeric", month: "short" }].map(format => new Intl.DateTimeFormat(locale, format));
-
-export const formatHour = time => TODAY.format(new Date(time));
+const DAY = new Intl.DateTimeFormat(locale, { ...HOUR.resolvedOptions(), weekday: "short", day: "numeric", month: "short" });
 
 /** Formats a time of day, with the date if it is more than 12 hours away. */
-export const formatTime = time => (Math.abs(new Date(time) - Date.now()) < 43_200_000 ? TODAY : OTHER_DAY).format(new Date(time));
+export const formatTime = time => (Math.abs(new Date(time) - Date.now()) < 43_200_000 ? HOUR : DAY).format(new Date(time));
 
 /** Formats an amount that is given in the currency's minor unit. */
 export function formatPrice(amount, currency) {
   const format = new Intl.NumberFormat(locale, { style: "currency", currency });
   return format.format(amount / 10 ** format.resolvedOptions().maximumFractionDigits);
 }
-
-export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 
 const TONES = { good: "NORMAL READY COLLECTED PACKED", busy: "BUSY PREPPING PREPPED UNLOADING UNLOADED SHELVED FINISHING FINISHED IN_PROGRESS",
   warn: "DEGRADED DRAINING HELD SUSPENDED SUSPECT PENDING MAINTENANCE LOADING BAKING BAKED RETURNED WAITING",
@@ -34,6 +29,8 @@ const TONE = new Map(Object.entries(TONES).flatMap(([tone, words]) => words.spli
 
 /** Returns the colour class of a state: good, busy, warn or bad. Idle states have none. The page also shows each state in words. */
 export const tone = state => TONE.get(state) ?? "";
+
+export const listAllergens = tags => [...new Set(tags)].filter(Boolean).map(tag => translate("allergen", tag)).join(", ");
 
 /** Returns the name by which staff call out an order. */
 export const nameOrder = o => [o.display_number, o.guest_name].filter(Boolean).join(" · ") || o.id;

@@ -1,5 +1,5 @@
 // Draws the average wait by time of day, with one curve for each line. Coordinates are pixels, so that labels keep their size on a phone.
-import { byId, shape, texts, whole } from "./dom.js";
+import { byId, minutes as formatMinutes, say, shape, whole } from "./dom.js";
 
 const [LEFT, TOP, BOTTOM, RIGHT] = [62, 8, 22, 18];
 const MINUTE_MS = 60_000;
@@ -21,7 +21,7 @@ export function drawChart(comparison) {
   const y = minutes => height - BOTTOM - ((height - TOP - BOTTOM) * minutes) / highest;
   const grid = listSteps(0, highest, step).flatMap(minutes => [
     shape("line", { x1: LEFT, x2: width - RIGHT, y1: y(minutes), y2: y(minutes) }),
-    shape("text", { x: LEFT - 8, y: y(minutes) + 4, "text-anchor": "end" }, texts.minutes(minutes)),
+    shape("text", { x: LEFT - 8, y: y(minutes) + 4, "text-anchor": "end" }, formatMinutes(minutes)),
   ]);
   const marks = listMarks(start_ms, until, width).map(([at, label]) => shape("text", { x: x(at), y: height - 4, "text-anchor": "middle" }, label));
   const curves = lines.map((line, n) =>
@@ -31,13 +31,13 @@ export function drawChart(comparison) {
     }));
   byId("chart").replaceChildren(...grid, ...marks, ...curves.reverse());
   const peak = line => whole(Math.max(...line.waits.map(([, wait]) => wait)));
-  byId("chart").setAttribute("aria-label", texts.chart(peak(lines[0]), peak(lines[verdict.choice])));
+  byId("chart").setAttribute("aria-label", say("chart", { now: peak(lines[0]), then: peak(lines[verdict.choice]) }));
 }
 
 /** Returns pairs of minutes since the start and a label: round times of day if the start is known. */
 function listMarks(startMs, until, width) {
   const start = (startMs ?? 0) / MINUTE_MS;
-  const label = minutes => (startMs === null ? `+${texts.minutes(minutes)}` : new Date(minutes * MINUTE_MS).toISOString().slice(11, 16));
+  const label = minutes => (startMs === null ? `+${formatMinutes(minutes)}` : new Date(minutes * MINUTE_MS).toISOString().slice(11, 16));
   return listSteps(start, start + until, chooseStep(until, (width - LEFT) / 70)).map(minutes => [minutes - start, label(minutes)]);
 }
 

@@ -1,8 +1,6 @@
-// Chooses the language, and creates elements. Values are always inserted as text.
-import de from "./de.js";
-import en from "./en.js";
+// Creates elements, and formats texts and numbers. Values are always inserted as text.
+import { locale, t } from "./page/text.js";
 
-export const texts = navigator.language.toLowerCase().startsWith("de") ? de : en;
 export const STAGES = ["prep", "oven", "finish"];
 
 export const byId = id => document.getElementById(id);
@@ -19,4 +17,13 @@ function fill(node, attributes, children) {
 }
 
 /** Formats a number without decimals. */
-export const whole = number => Math.round(number).toLocaleString(texts.language);
+export const whole = number => Math.round(number).toLocaleString(locale);
+
+/** Returns one of the planner's texts. */
+export const say = (key, values) => t(`planner.${key}`, values);
+
+export const percent = number => say("percent", { number });
+export const minutes = number => say("minutes", { number });
+
+/** Returns the name of a stage's devices, in the singular if `count` is 1. */
+export const noun = (stage, count) => say(stage, { count });

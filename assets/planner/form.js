@@ -1,5 +1,6 @@
 // Builds the form, and reads the question from it.
-import { STAGES, byId, element, texts } from "./dom.js";
+import { STAGES, byId, element, noun, percent, say } from "./dom.js";
+import { capital, locale } from "./page/text.js";
 
 const PRICES = [...STAGES, "late"];
 
@@ -7,16 +8,16 @@ const PRICES = [...STAGES, "late"];
 export function buildForm(setup, onChange) {
   buildDays(setup);
   const demand = { min: 10, max: 300, step: setup.demand_percent % 10 ? 1 : 10, value: setup.demand_percent };
-  byId("orders").append(slider("demand", texts.demand, demand, texts.percent));
+  byId("orders").append(slider("demand", say("demand"), demand, percent));
   for (const stage of STAGES) {
     const counts = { min: 1, max: setup.devices_max, value: setup.today[stage] };
-    byId("planned").append(slider(`planned-${stage}`, texts.stages[stage], counts, String));
-    byId("today").append(numberField(`today-${stage}`, texts.stages[stage], { ...counts, required: "" }));
+    byId("planned").append(slider(`planned-${stage}`, capital(noun(stage)), counts, String));
+    byId("today").append(numberField(`today-${stage}`, capital(noun(stage)), { ...counts, required: "" }));
     fitSlider(stage, setup.devices_max);
     byId(`today-${stage}`).addEventListener("change", () => fitSlider(stage, setup.devices_max));
   }
   for (const name of PRICES) {
-    byId("prices").append(numberField(`price-${name}`, texts.priceOf[name], { min: 0, max: 1e12, step: "any", value: setup.prices[name] ?? "" }));
+    byId("prices").append(numberField(`price-${name}`, capital(noun(name, 1)), { min: 0, max: 1e12, step: "any", value: setup.prices[name] ?? "" }));
   }
   const form = byId("form");
   form.addEventListener("change", () => form.reportValidity() && onChange());
@@ -39,8 +40,8 @@ export function readQuestion() {
 const readNumber = id => (byId(id).value === "" ? null : Number(byId(id).value));
 
 function buildDays({ days, day }) {
-  const format = new Intl.DateTimeFormat(texts.language, { weekday: "short", day: "numeric", month: "short", timeZone: "UTC" });
-  byId("day").append(...days.map(one => element("option", { value: one.day }, texts.dayOption(format.format(new Date(one.day)), one.orders))));
+  const format = new Intl.DateTimeFormat(locale, { weekday: "short", day: "numeric", month: "short", timeZone: "UTC" });
+  byId("day").append(...days.map(one => element("option", { value: one.day }, say("day_option", { date: format.format(new Date(one.day)), count: one.orders }))));
   byId("day").value = day;
   byId("days").hidden = day === null;
   byId("invented").hidden = day !== null;

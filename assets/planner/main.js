@@ -1,5 +1,5 @@
 // The page "What if": sends the form's question to `brigade simulate --serve`, and shows the answer.
-import { byId, texts } from "./dom.js";
+import { byId, say } from "./dom.js";
 import { buildForm, readQuestion } from "./form.js";
 import { showAnswer, showResult } from "./result.js";
 
@@ -52,21 +52,19 @@ async function* readLines(response) {
 }
 
 function showBusy() {
-  showAnswer("busy", texts.busy, []);
+  showAnswer("busy", say("busy"), []);
   Object.assign(byId("progress"), { hidden: false, value: 0 });
   byId("retry").hidden = true;
   byId("result").classList.add("stale");
 }
 
 function showError({ error, detail }) {
-  showAnswer("bad", texts.errors[error], error === "failed" ? [detail] : []);
+  showAnswer("bad", say(error), error === "failed" ? [detail] : []);
   byId("progress").hidden = byId("result").hidden = true;
   byId("retry").hidden = error !== "unreachable";
 }
 
-document.documentElement.lang = texts.language;
-document.title = `${texts.title} · Brigade`;
-for (const node of document.querySelectorAll("[data-text]")) node.textContent = texts[node.dataset.text];
-byId("progress").setAttribute("aria-label", texts.busy);
+document.title = `${say("title")} · Brigade`;
+byId("progress").setAttribute("aria-label", say("busy"));
 byId("retry").addEventListener("click", () => (byId("form").hidden ? start() : compare()));
 start();

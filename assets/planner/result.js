@@ -1,6 +1,7 @@
 // Shows a comparison. The server chooses the line (src/simulate/compare/verdict.rs); this file only puts the verdict into words.
 import { drawChart } from "./chart.js";
-import { STAGES, byId, element, texts, whole } from "./dom.js";
+import { STAGES, byId, element, minutes, noun, percent, say, whole } from "./dom.js";
+import { locale } from "./page/text.js";
 
 const GAINS = {
   throughput: line => line.pizzas_per_hour.mean,
@@ -19,7 +20,7 @@ export function showResult(comparison, picture, planned) {
   const { lines, verdict, goal } = comparison;
   showAnswer(verdict.is_enough ? "good" : "warn", writeHeadline(comparison), [...listReasons(comparison), ...describePlanned(comparison, planned)]);
   byId("lines").replaceChildren(...lines.map((_, n) => buildRow(comparison, n)));
-  byId("note").textContent = [texts.goal(goal.on_time_percent), lines[0].runs > 1 ? texts.runs(lines[0].runs) : ""].join(" ");
+  byId("note").textContent = [say("goal", { share: percent(goal.on_time_percent) }), lines[0].runs > 1 ? say("runs", { count: lines[0].runs }) : ""].join(" ");
   URL.revokeObjectURL(byId("download").href);
   byId("download").href = URL.createObjectURL(new Blob([picture], { type: "image/svg+xml" }));
   Object.assign(byId("result"), { hidden: false, className: "" });
@@ -28,23 +29,20 @@ export function showResult(comparison, picture, planned) {
 
 function writeHeadline({ lines, verdict }) {
   const [today, chosen] = [lines[0], lines[verdict.choice]];
-  const gains = verdict.gains.map(gain => texts.gains[gain](whole(GAINS[gain](chosen)), whole(GAINS[gain](today)))).join(", ");
-  const onTime = whole(chosen.on_time_percent.mean);
-  if (verdict.advice === "buy") return texts.buy(describePurchase(today.line, chosen.line), gains);
-  if (verdict.advice === "switch") return texts.switchTo(describeLine(chosen.line), gains);
-  if (verdict.advice === "shrink") return texts.shrink(describeLine(chosen.line), onTime);
-  return verdict.is_enough ? texts.keep(onTime) : texts.nothingHelps(onTime);
+  const gains = verdict.gains.map(gain => say(`gain.${gain}`, { then: whole(GAINS[gain](chosen)), now: whole(GAINS[gain](today)) })).join(", ");
+  const values = { gains, share: percent(whole(chosen.on_time_percent.mean)), line: describeLine(chosen.line), purchase: describePurchase(today.line, chosen.line) };
+  return say(verdict.advice === "keep" && !verdict.is_enough ? "no_help" : verdict.advice, values);
 }
 
 function listReasons({ lines, verdict, goal }) {
   const chosen = lines[verdict.choice];
   const reasons = [];
-  if (chosen.price) reasons.push(texts.price(whole(chosen.price)));
-  if (verdict.savings) reasons.push(texts.savings(whole(verdict.savings)));
-  if (verdict.payback_days) reasons.push(texts.payback(whole(verdict.payback_days)));
-  if (verdict.useless.length) reasons.push(texts.useless(verdict.useless));
-  if (verdict.at_least) reasons.push(texts.atLeast(whole(goal.pizzas_per_hour), describeLine(verdict.at_least)));
-  else if (!verdict.is_enough) reasons.push(texts.notEnough(chosen.bottleneck));
+  if (chosen.price) reasons.push(say("price", { amount: whole(chosen.price) }));
+  if (verdict.savings) reasons.push(say("savings", { amount: whole(verdict.savings) }));
+  if (verdict.payback_days) reasons.push(say("payback", { count: Math.round(verdict.payback_days) }));
+  if (verdict.useless.length) reasons.push(say("useless", { noun: join(verdict.useless.map(stage => noun(stage, 1)), "disjunction") }));
+  if (verdict.at_least) reasons.push(say("at_least", { rate: whole(goal.pizzas_per_hour), line: describeLine(verdict.at_least) }));
+  else if (!verdict.is_enough) reasons.push(say("not_enough", { noun: noun(chosen.bottleneck) }));
   return reasons;
 }
 
@@ -53,36 +51,41 @@ function describePlanned({ lines, verdict }, planned) {
   const n = lines.findIndex(({ line }) => STAGES.every(stage => line[stage] === planned[stage]));
   if (n <= 0 || n === verdict.choice) return [];
   const { line, on_time_percent, wait_minutes } = lines[n];
-  return [texts.yourIdea(describeChange(lines[0].line, line), whole(on_time_percent.mean), whole(wait_minutes.mean))];
+  return [say("idea", { change: describeChange(lines[0].line, line), share: percent(whole(on_time_percent.mean)), wait: minutes(whole(wait_minutes.mean)) })];
 }
 
-const join = parts => new Intl.ListFormat(texts.language).format(parts);
+const join = (parts, type) => new Intl.ListFormat(locale, { type }).format(parts);
 
-const describeLine = line => join(STAGES.map(stage => texts.devices(stage, line[stage])));
+const countDevices = (stage, count) => `${count} ${noun(stage, count)}`;
+
+const describeLine = line => join(STAGES.map(stage => countDevices(stage, line[stage])));
 
 function describePurchase(today, line) {
   const grown = STAGES.filter(stage => line[stage] > today[stage]);
-  return join(grown.map(stage => texts.purchase(stage, line[stage] - today[stage], line[stage])));
+  return join(grown.map(stage => {
+    const count = line[stage] - today[stage], ordinal = say("ordinals").split(" ")[line[stage] - 2];
+    return say(count === 1 && ordinal ? "nth" : "more", { count, ordinal, noun: noun(stage, count) });
+  }));
 }
 
 function describeChange(today, line) {
-  const describe = stage => (line[stage] > today[stage] ? "+" : "−") + texts.devices(stage, Math.abs(line[stage] - today[stage]));
-  return STAGES.filter(stage => line[stage] !== today[stage]).map(describe).join(", ") || texts.today;
+  const describe = stage => (line[stage] > today[stage] ? "+" : "−") + countDevices(stage, Math.abs(line[stage] - today[stage]));
+  return STAGES.filter(stage => line[stage] !== today[stage]).map(describe).join(", ") || say("today");
 }
 
 function buildRow({ lines, verdict }, n) {
   const [summary, isChosen] = [lines[n], n === verdict.choice];
-  const notes = [summary.line.name, summary.price ? texts.costs(whole(summary.price)) : "", summary.burnt >= 0.5 ? texts.burnt(whole(summary.burnt)) : ""];
+  const notes = [summary.line.name, summary.price ? say("costs", { amount: whole(summary.price) }) : "", summary.burnt >= 0.5 ? say("burnt", { count: whole(summary.burnt) }) : ""];
   const name = element("div", { class: "name" },
     element("b", {}, describeChange(lines[0].line, summary.line)),
     element("span", { class: "soft" }, notes.filter(Boolean).join(" · ")),
-    isChosen ? element("strong", { class: "good" }, ` ✓ ${texts.best}`) : "");
+    isChosen ? element("strong", { class: "good" }, ` ✓ ${say("best")}`) : "");
   const highest = of => Math.max(1, ...lines.map(of));
   const limit = summary.limit_per_hour;
   return element("li", { class: `series${n}${isChosen ? " chosen" : ""}` }, name,
-    buildMeasure(summary.on_time_percent, 100, texts.percent, texts.onTime),
-    buildMeasure(summary.wait_minutes, highest(line => line.wait_minutes.max), texts.minutes, texts.wait),
-    buildMeasure({ mean: limit, min: limit, max: limit }, highest(line => line.limit_per_hour), String, texts.limit));
+    buildMeasure(summary.on_time_percent, 100, percent, say("on_time")),
+    buildMeasure(summary.wait_minutes, highest(line => line.wait_minutes.max), minutes, say("wait")),
+    buildMeasure({ mean: limit, min: limit, max: limit }, highest(line => line.limit_per_hour), String, say("limit")));
 }
 
 /** Returns a figure with a bar for its mean, and a thin line for its range over all runs. */

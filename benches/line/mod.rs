@@ -32,14 +32,15 @@ pub struct Bench {
     pub spent: Duration,
     pub applied: u64,
     pub bytes: u64,
-    /// Duration of each full scheduling pass. An entry triggers one if a before-oven robot is idle.
+    /// Duration of each full scheduling pass. An entry triggers a full pass if a before-oven robot is idle.
     pub passes: Vec<Duration>,
     devices: BTreeMap<DeviceId, QuickDevice>,
     holds: BTreeMap<(DeviceId, u8), Content>,
 }
 
 impl Bench {
-    /// Creates a kitchen with the given numbers of before-oven robots, ovens, after-oven robots and cameras. `run` keeps `open` pizzas open.
+    /// Creates a kitchen with the given numbers of before-oven robots, ovens, after-oven robots and cameras. `open` is the number of open
+    /// pizzas that `run` maintains.
     pub fn new([before, ovens, after, cameras]: [u8; 4], open: u32) -> Self {
         let mut bench = Self {
             kitchen: Kitchen::default(),
@@ -152,7 +153,7 @@ impl Bench {
         let menu = ["margherita", "funghi", "diavola", "marinara"];
         let item = |n: u64| menu[((self.orders + n) % 4) as usize].parse().expect("the recipe names are valid IDs");
         let items = (0..1 + self.orders % 3).map(item).collect();
-        let id = format!("order-{}", self.orders).parse().expect("an order number is part of a valid ID");
+        let id = format!("order-{}", self.orders).parse().expect("`order-` plus a number is a valid ID");
         self.apply(Command::PlaceOrder(NewOrder::new(id, items)));
     }
 
@@ -181,7 +182,7 @@ impl Bench {
         }
     }
 
-    /// Advances each task by at most one state, and sends a report from each device that changed.
+    /// Advances each task by at most one state, and sends a report from each device whose state changed.
     fn advance_tasks(&mut self) {
         let ids: Vec<DeviceId> = self.devices.keys().cloned().collect();
         for id in ids {
@@ -200,14 +201,14 @@ impl Bench {
     /// Advances a task by at most one state. Returns true if the device has something new to report.
     fn advance_task(&mut self, id: &DeviceId, attempt: AttemptId) -> bool {
         let now = self.now;
-        let device = self.devices.get_mut(id).expect("a device of this line");
+        let device = self.devices.get_mut(id).expect("the device belongs to this line");
         let Some((task, state, end, accepted)) = device.tasks.get_mut(&attempt) else { return false };
         let lane = (id.clone(), task.lane);
         let pizza = Content::Pizza(attempt.task.pizza);
         match state {
             TaskState::Waiting => {
                 if task.action == Action::Bake && !self.holds.contains_key(&lane) {
-                    // Report once that the oven has accepted the bake and is waiting for the pizza.
+                    // Report that the oven has accepted the bake and is waiting for the pizza. Send this report only once.
                     return !std::mem::replace(accepted, true);
                 }
                 *state = TaskState::Running;
@@ -238,7 +239,7 @@ impl Bench {
     }
 
     fn report(&mut self, id: &DeviceId) {
-        let device = self.devices.get_mut(id).expect("a device of this line");
+        let device = self.devices.get_mut(id).expect("the device belongs to this line");
         device.rev += 1;
         let code = |a: &AttemptId| if a.task.job.action() == Action::Inspect { "PASS" } else { "" };
         let task = |(attempt, (_, state, ..)): (&AttemptId, &(Task, TaskState, u64, bool))| TaskReport {

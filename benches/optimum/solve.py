@@ -1,4 +1,4 @@
-"""Computes the shortest possible makespan for small kitchens with a constraint solver, and compares it with that of the kitchen's own schedule.
+"""Uses a constraint solver to compute the shortest possible makespan for small kitchens, and compares it with the kitchen's own schedule.
 
     python3 -m venv venv && venv/bin/pip install ortools
     cargo bench --bench schedule -- optimum > instances.json

@@ -1,7 +1,9 @@
-//! Benchmarks the scheduler: burnt and remade pizzas, makespan divided by its lower bound, and the duration of a scheduling pass.
+//! Benchmarks the scheduler. Reports the numbers of burnt and remade pizzas, the ratio of the makespan to its lower bound, and the duration
+//! of a scheduling pass.
 //!
-//! Run `cargo bench --bench schedule` or `make bench-schedule`. An argument selects one part: `reference`, `orders`, `shops` or `pass`. `optimum`
-//! writes the instances for benches/optimum as JSON, with the kitchen's makespans. The benchmarks only print results, and can't fail.
+//! Run `cargo bench --bench schedule` or `make bench-schedule`. Pass an argument to run only one part: `reference`, `orders`, `shops` or
+//! `pass`. The argument `optimum` writes the instances for benches/optimum as JSON, along with the makespans that the kitchen achieves. The
+//! benchmarks only print results, and can't fail.
 
 #[path = "../line/mod.rs"]
 mod line;
@@ -18,7 +20,7 @@ For comparison, the reference set without noise or failures (an earlier model, 1
 ";
 
 fn main() {
-    // Ignore options, because cargo passes --bench.
+    // Ignore arguments that start with `--`, because cargo passes --bench.
     let words: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
     let wants = |part: &str| words.is_empty() || words.iter().any(|word| word == part);
     if words.iter().any(|word| word == "optimum") {
@@ -29,7 +31,7 @@ fn main() {
         pass::measure();
     }
     if wants("reference") {
-        table::print("Reference set, 150 pizzas ordered at the start, means of 12 seeds", &sets::reference());
+        table::print("Reference set, 150 pizzas ordered at the start, averaged over 12 seeds", &sets::reference());
         println!("{BASELINE}");
     }
     if wants("orders") {

@@ -5,7 +5,7 @@ resources: [services.yaml, statefulset.yaml]
 images:
   - { name: brigade, newName: registry.example/brigade, newTag: 0.1.0 }
 
-# A changed configuration gets a new name, which restarts the pods one at a time.
+# Changing the configuration changes the ConfigMap's name, which triggers a rolling restart of the pods.
 configMapGenerator:
   - { name: brigade, files: [kitchen.toml] }
 

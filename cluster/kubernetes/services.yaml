@@ -1,4 +1,4 @@
-# The API and the web page, on the pods that are ready.
+# The API and the web page, served by the pods that are ready.
 apiVersion: v1
 kind: Service
 metadata: { name: brigade }

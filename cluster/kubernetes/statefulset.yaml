@@ -6,7 +6,7 @@ spec:
   # Scaling does not change the membership: see docs/operate/replicas.md.
   replicas: 3
   ordinals: { start: 1 }
-  # No pod is ready until a majority is running, so they must not wait for each other.
+  # No pod is ready until a majority is running, so the pods must not wait for each other.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:

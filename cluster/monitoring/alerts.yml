@@ -98,7 +98,7 @@ groups:
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: a replica's clock may be wrong, and with it the times in food-safety records"
+          summary: "Kitchen {{ $labels.kitchen }}: a replica's clock may be wrong, which would affect the times in food-safety records"
           action: "Read /readyz on each replica, and run chronyc tracking on its machine"
       - alert: BrigadeLeadershipUnsteady
         expr: sum by (kitchen) (increase(brigade_tenures_total[10m])) > 5
@@ -112,14 +112,14 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: the disk of {{ $labels.instance }} is nearly full, so this replica accepts no new orders"
-          action: "Free space in data_dir"
+          action: "Free up space in data_dir"
       - alert: BrigadeStorageFillsUp
         expr: predict_linear(brigade_storage_free_bytes[6h], 86400) < 0
         for: 30m
         labels: { severity: ticket }
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: the disk of {{ $labels.instance }} will be full within a day"
-          action: "Free space in data_dir"
+          action: "Free up space in data_dir"
       - alert: BrigadeBrokerLost
         expr: min by (kitchen, broker) (brigade_broker_connected and on (kitchen, instance) brigade_in_charge == 1) == 0
         for: 30s
@@ -147,7 +147,7 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "Kitchen {{ $labels.kitchen }}: more than 5% of API requests fail"
+          summary: "Kitchen {{ $labels.kitchen }}: more than 5% of API requests are failing"
           action: "Read the replicas' logs"
 
   - name: backend

@@ -9,7 +9,7 @@ rule_files:
 scrape_configs:
   - job_name: brigade
     # If the kitchen uses TLS (tls.dir), copy its ca.pem and enable the next two lines. Unless access.mode is `open`, also enable the third line.
-    # `brigade ctl tokens add --name prometheus --role viewer` creates the token. Store it in a file that only Prometheus can read.
+    # `brigade ctl tokens add --name prometheus --role viewer` creates the token. Store the token in a file that only Prometheus can read.
     # scheme: https
     # tls_config: { ca_file: /etc/prometheus/brigade-ca.pem }
     # authorization: { credentials_file: /etc/prometheus/brigade-token }

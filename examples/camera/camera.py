@@ -8,7 +8,7 @@ from brigade import Camera, Failed, Job, Verdict, run
 
 class SauceCamera(Camera):
     def inspect(self, job: Job) -> Verdict:
-        # Connect for each pizza: an open stream would buffer pictures of the previous one.
+        # Reconnect for each pizza: an open stream would buffer frames of the previous pizza.
         stream = cv2.VideoCapture(sys.argv[1])
         has_picture, picture = stream.read()
         stream.release()

@@ -28,7 +28,7 @@ class Arm(Robot):
     def command(self, register: int, values: list[int]) -> None:
         if plc.write_registers(register, values).isError():
             raise Failed("REFUSED", f"the PLC rejected a write to register {register}")
-        while self.read(register):  # The PLC clears the register once the machine stands still.
+        while self.read(register):  # The PLC clears the register once the machine has stopped.
             time.sleep(0.05)
 
     def read(self, register: int) -> int:

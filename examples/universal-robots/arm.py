@@ -1,4 +1,4 @@
-"""Plays one taught program per action on a Universal Robots arm. Usage: arm.py HOST PORT ACTION"""
+"""Runs one stored program per action on a Universal Robots arm. Usage: arm.py HOST PORT ACTION"""
 
 import os
 import socket

@@ -1,4 +1,4 @@
-"""Draws the README's animated picture from a history that record.py has written. `make film` runs both.
+"""Draws the README's animation from a history written by record.py. `make film` runs both scripts.
 
 Usage: draw.py DIRECTORY PICTURE.svg
 """

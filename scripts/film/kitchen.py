@@ -1,6 +1,6 @@
 """Draws the demo's robots, ovens and pizzas from above, with the ovens at x = 0.
 
-The history determines when each task starts and ends, and which robot and oven it uses. The arms' paths and the toppings are illustrations.
+The history determines when each task starts and ends, and which robot and oven it uses. The arms' paths and the toppings are made up.
 """
 
 from cmath import phase, rect

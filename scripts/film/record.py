@@ -16,7 +16,7 @@ DEMO = "demo --random-ports --orders 7 --speed 20 --kill-leader-every 16 --exit 
 
 
 def record_kills(lines):
-    """Yields a fact for each kill that the demo announces. The demo does not write them to its history."""
+    """Yields a history record for each kill that the demo announces. The demo's own history does not include kills."""
     for line in lines:
         if found := re.match(r"Killed node (\d+)", line):
             now_ms = time.clock_gettime_ns(time.CLOCK_BOOTTIME) // 1_000_000

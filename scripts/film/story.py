@@ -1,12 +1,12 @@
-"""Reads a recorded history, and converts its times to seconds of the film. The film shows the first kill."""
+"""Reads a recorded history, and converts its timestamps to film time, in seconds. The film shows the first kill."""
 
 import json
 from collections import defaultdict
 from dataclasses import dataclass
 
-# Seconds of the film. The failover lies between the first two, and is slowed down to fit.
+# Film time, in seconds. The failover is slowed down to last from KILL to TAKEOVER.
 KILL, TAKEOVER, END = 3.4, 5.6, 13.0
-# Recorded milliseconds per second of the rest of the film.
+# Milliseconds of recorded time per second of film, except during the failover.
 PACE = 500
 
 

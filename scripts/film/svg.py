@@ -1,4 +1,4 @@
-"""Writes SVG elements. An attribute that is a function of time becomes an animation, which needs no script."""
+"""Writes SVG elements. An attribute that is a function of time becomes an animation that runs without JavaScript."""
 
 from story import END
 
@@ -59,7 +59,7 @@ def animate(tag, function):
 
 
 def format_value(value):
-    """Positions are complex numbers."""
+    """Formats an attribute value. A complex number represents a position."""
     if isinstance(value, complex):
         return f"{round(value.real, 1):g} {round(value.imag, 1):g}"
     return value if isinstance(value, str) else f"{round(value, 2):g}"

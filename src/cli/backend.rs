@@ -21,10 +21,11 @@ use crate::{protocol, shutdown, telemetry};
 
 /// Exit code for an invalid configuration.
 const INVALID_CONFIGURATION: u8 = 2;
-/// Maximum number of connections. Each kitchen holds one open, as does each client following an order.
+/// Maximum number of connections. Each kitchen keeps one connection open, as does each client that is tracking an order.
 const CONNECTIONS_MAX: usize = 20_000;
 
-/// Arguments of `brigade backend`. They override environment variables, which override the configuration file.
+/// Arguments of `brigade backend`. Arguments take precedence over environment variables, and environment variables take precedence over the
+/// configuration file.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = false)]
 pub struct Args {
@@ -50,7 +51,7 @@ enum Command {
         /// Role to grant to the token
         #[arg(long, value_enum)]
         role: TokenRole,
-        /// Name of the token's owner; clients with the same name share orders
+        /// Owner's name; tokens with the same owner can access the same orders
         #[arg(long)]
         name: String,
         /// Token lifetime, such as 90d, 12h or 30m [default: no expiry]
@@ -82,13 +83,13 @@ enum Command {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum TokenRole {
-    /// Can place orders, and follow and cancel its own
+    /// Can place orders, and track and cancel its own orders
     Client,
     /// Can use every endpoint except the one reserved for kitchens
     Operator,
 }
 
-/// Runs the backend or a subcommand. Exit codes: 1 for possibly transient errors, 2 for an invalid configuration.
+/// Runs the backend or a subcommand. Exit codes: 1 for errors that may be transient, 2 for an invalid configuration.
 pub async fn run(args: Args) -> ExitCode {
     let options = match args.options() {
         Ok(options) => options,
@@ -175,7 +176,7 @@ async fn print_token(options: Options, role: TokenRole, name: String, life_ms: O
     let new = NewToken::new(Holder { role, name }, life_ms);
     let entry = AuditEntry::of_command("add_token", format!("tokens/{}", new.id));
     let (_, secret) = open(options).await?.issue_token(new, entry).await?;
-    println!("{}", secret.context("the random token ID is in use: try again")?);
+    println!("{}", secret.context("the generated token ID is already in use: try again")?);
     Ok(())
 }
 

@@ -95,7 +95,8 @@ impl Issue {
         Ok(())
     }
 
-    /// The secret is not in the nodes' directories, so that a copy of one directory is not enough to act as a replica.
+    /// Creates the cluster secret if it does not exist. The secret is stored outside the nodes' directories, so that stealing one of those
+    /// directories is not enough to impersonate a replica.
     fn create_cluster_secret(&self) -> Result<()> {
         let path = self.out.join("cluster-secret");
         if !path.exists() {
@@ -126,7 +127,7 @@ impl Issue {
             );
         }
         let peer_names: Vec<String> = names.iter().cloned().collect();
-        // Names for local clients.
+        // Add the names that clients on the same machine use.
         names.extend(["localhost".to_owned(), "127.0.0.1".to_owned()]);
         names.extend(self.names.iter().cloned());
         let public_names: Vec<String> = names.into_iter().collect();
@@ -135,7 +136,7 @@ impl Issue {
         self.issue_if_needed(peers, &subject, &peer_names, &dir.join(PEER), &dir.join(PEER_KEY))
     }
 
-    /// Issues a certificate for a non-replica server. The server gets no peer certificate, so it can't impersonate a replica.
+    /// Issues a certificate for a server that is not a replica. The server gets no peer certificate, so it can't impersonate a replica.
     fn issue_service(&self, config: &Config, name: &str, public: &Authority) -> Result<()> {
         let dir = self.out.join(name);
         std::fs::create_dir_all(&dir).with_context(|| format!("can't create directory {}", dir.display()))?;
@@ -160,7 +161,7 @@ impl Issue {
             summary.days_left() >= RENEW_DAYS && names.iter().all(|name| summary.names.contains(name))
         };
         if existing.as_ref().is_some_and(|summary| is_valid(summary) && !self.renew) {
-            println!("{} is kept: it is still valid", certificate.display());
+            println!("Kept {}: it is still valid", certificate.display());
             return Ok(());
         }
         authority.issue(subject, names, certificate, key)?;

@@ -20,8 +20,7 @@ pub struct Args {
     check: bool,
 }
 
-/// Runs the controller. Exit codes: 1 for possibly transient errors, 2 for an invalid configuration, 70 if the storage can't be
-/// trusted.
+/// Runs the controller. Exit codes: 1 for errors that may be transient, 2 for an invalid configuration, 70 if the storage can't be trusted.
 pub async fn run(args: Args) -> ExitCode {
     if args.check {
         return check(&args.config);

@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 use crate::device::line::{self, Line, LineHandle};
 use crate::{protocol, shutdown, telemetry};
 
-/// Arguments of `brigade device`. They override the line file.
+/// Arguments of `brigade device`. They override the settings in the line file.
 #[derive(clap::Args)]
 pub struct Args {
     /// TOML file that defines the kitchen, brokers, devices and injected faults [default: 4 robots, 4 ovens, 3 cameras]
@@ -29,18 +29,18 @@ pub struct Args {
     /// Record physical events in this file (JSON Lines)
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
-    /// Read faults from standard input, as `brigade demo` sends them
+    /// Read fault commands from standard input; used by `brigade demo`
     #[arg(long, hide = true)]
     faults_from_stdin: bool,
 }
 
-/// A change to a running device, sent as one line of JSON.
+/// A command to break or repair a running device, sent as one line of JSON.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {
-    /// Cuts the device's power.
+    /// Cuts power to the device.
     Break(protocol::DeviceId),
-    /// Empties the device's lanes as a person would, and restores its power.
+    /// Empties the device's lanes, as a person would, and then restores power to the device.
     Repair(protocol::DeviceId),
 }
 
@@ -61,9 +61,9 @@ pub async fn run(args: Args) -> Result<()> {
     Ok(())
 }
 
-/// Reads standard input in a separate thread, because a blocked read would delay the shutdown of the runtime.
+/// Reads standard input on a separate thread, because a blocking read would delay runtime shutdown.
 fn read_faults() -> mpsc::Receiver<Fault> {
-    // The pipe already buffers the lines.
+    // A capacity of 1 is enough, because the pipe already buffers the input.
     let (sender, receiver) = mpsc::channel(1);
     std::thread::spawn(move || {
         let lines = std::io::stdin().lines().map_while(Result::ok);

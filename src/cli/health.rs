@@ -1,4 +1,5 @@
-//! `brigade health URL`: a health check for container images without curl. It needs no credentials, and prints nothing on success.
+//! `brigade health URL`: a health check for container images that do not include curl. It needs no credentials, and prints nothing on
+//! success.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -36,7 +37,7 @@ pub async fn run(args: Args) -> Result<()> {
     }
     let path = if args.live { "livez" } else { "readyz" };
     let url = format!("{}/{path}", with_scheme(&args.url));
-    let dialer = Dialer::towards([url.as_str()], args.ca.as_deref())?;
+    let dialer = Dialer::for_urls([url.as_str()], args.ca.as_deref())?;
     let client = dialer.http().timeout(Duration::from_secs(args.limit)).build()?;
     let answer = client.get(&url).send().await.map_err(|error| add_hint(&url, error))?;
     let status = answer.status();
@@ -55,9 +56,9 @@ fn add_hint(url: &str, error: reqwest::Error) -> anyhow::Error {
     )
 }
 
-/// Checks a broker. A refused login also counts as healthy, because it proves that the broker speaks TLS and MQTT.
+/// Checks a broker's health. A rejected login is treated as success, because it proves that the broker speaks TLS and MQTT.
 async fn broker(args: &Args) -> Result<()> {
-    let dialer = Dialer::towards([args.url.as_str()], args.ca.as_deref())?;
+    let dialer = Dialer::for_urls([args.url.as_str()], args.ca.as_deref())?;
     let client_id = format!("health-{}", std::process::id());
     let mut client = Client::connect(Options { dialer, ..Options::new(&args.url, client_id) })?;
     let answer = timeout(Duration::from_secs(args.limit), client.events.next()).await;

@@ -18,9 +18,7 @@ use crate::{shutdown, telemetry};
 const TOKEN_CHARACTERS_MIN: usize = 16;
 
 #[derive(clap::Args)]
-#[command(
-    after_help = "Open the printed address on the tablet. docs/operate/pages.md describes the page and its setup."
-)]
+#[command(after_help = "On the tablet, open the URL that this command prints. See docs/operate/pages.md for setup.")]
 pub struct Args {
     /// Device ID to connect as
     #[arg(long)]
@@ -56,7 +54,7 @@ pub struct Args {
     /// The token must have at least 16 characters.
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// Additional host name to serve the page under; repeatable
+    /// Additional host name at which the page is served; repeatable
     #[arg(long, value_name = "HOST")]
     name: Vec<String>,
     /// Serve the page over https with this certificate (PEM)
@@ -88,7 +86,7 @@ impl Args {
         let token = self.token_file.as_deref().map(secret).transpose()?;
         ensure!(
             token.is_some() || self.listen.ip().is_loopback(),
-            "anyone who can reach {} could impersonate the person: add a --token-file, or listen on loopback",
+            "anyone who can reach {} could impersonate the tablet's user: add a --token-file, or listen on loopback",
             self.listen
         );
         let long = token.as_ref().is_none_or(|token| token.chars().count() >= TOKEN_CHARACTERS_MIN);

@@ -57,8 +57,8 @@ enum Command {
     Completions(completions::Args),
 }
 
-/// Runs the program. Exit codes: 0 success, 1 failed or refused, 2 invalid arguments or configuration, 3 kitchen unreachable, 70 storage
-/// can't be trusted.
+/// Runs the program. The exit code is 0 on success, 1 if the command failed or was refused, 2 for invalid arguments or configuration, 3 if
+/// the kitchen is unreachable, and 70 if the stored data can't be trusted.
 pub fn main() -> ExitCode {
     let cli = Cli::parse();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();

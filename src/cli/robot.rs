@@ -18,10 +18,10 @@ pub struct Args {
     /// Kind of machine
     #[arg(long, required_unless_present_any = ["file", "last_stop"])]
     kind: Option<Kind>,
-    /// Device ID [default: the kind]
+    /// Device ID [default: the value of --kind]
     #[arg(long, conflicts_with = "file")]
     name: Option<DeviceId>,
-    /// File from `brigade ctl devices enrol`, or a cell of several devices
+    /// File from `brigade ctl devices enrol`, or a multi-device cell file
     #[arg(long, alias = "line")]
     file: Option<PathBuf>,
     /// Run `COMMAND ACTION` for each action; exit code 0 means done
@@ -33,10 +33,10 @@ pub struct Args {
     /// Send `POST URL/ACTION` for each action
     #[arg(long, value_name = "URL", group = "form")]
     http: Option<String>,
-    /// Command that stops the robot, and succeeds once it stands still [default: the action `stop`]
+    /// Command that stops the robot and succeeds once it is stationary [default: the `stop` action]
     #[arg(long, value_name = "COMMAND")]
     stop: Option<String>,
-    /// Command that prints the sensors' status, such as {"occupied": [0]}
+    /// Command that prints the sensor status, such as {"occupied": [0]}
     #[arg(long, value_name = "COMMAND")]
     status: Option<String>,
     /// Oven slots or camera views, separated by commas
@@ -48,10 +48,10 @@ pub struct Args {
     /// Kitchen name [default: from --file or the broker, or demo]
     #[arg(long)]
     kitchen: Option<Id>,
-    /// Share pizzas with simulated devices; automatic in the kitchen `demo`
+    /// Exchange pizzas with simulated devices; always on in the `demo` kitchen
     #[arg(long)]
     simulated: bool,
-    /// Directory that records occupied lanes [default: ~/.local/state/brigade]
+    /// Directory where lane occupancy is saved [default: ~/.local/state/brigade]
     #[arg(long, value_name = "DIR")]
     state_dir: Option<PathBuf>,
     /// Stop an HTTP-controlled machine after its adapter has been killed
@@ -70,7 +70,7 @@ enum Kind {
 }
 
 impl Kind {
-    /// Returns the protocol's kind, and the default device ID.
+    /// Returns the device kind used in the protocol, and the default device ID.
     fn describe(self) -> (DeviceKind, &'static str) {
         match self {
             Self::BeforeOven => (DeviceKind::BeforeOven, "before-oven"),
@@ -140,7 +140,9 @@ impl Args {
             return Ok(());
         }
         let [Machine { exec, lines, http, stop, status, dir, .. }] = machines else {
-            bail!("the file must have exactly one device, or contain each device's commands");
+            bail!(
+                "commands can be given as options only if the file has exactly one device: put the commands in the file instead"
+            );
         };
         for (field, command) in [exec, lines, http, stop, status].into_iter().zip(given) {
             ensure!(field.is_none(), "specify commands either in the file or as options, not both");

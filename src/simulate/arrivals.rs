@@ -21,12 +21,12 @@ pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Ve
     (0..pizzas).map(order).collect()
 }
 
-/// Returns recipes like those in the reference set (docs/plan/scheduling.md): random times, a window of 25 s, no cameras. Every pizza in
-/// the set has its own recipe, so that the kitchen can't learn times from previous pizzas.
+/// Returns recipes like those in the reference set (docs/plan/scheduling.md): random times, a window of 25 s, no cameras. Generates a
+/// separate recipe for each simulated pizza, so that the kitchen can't learn durations from earlier pizzas.
 pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
     let mut chance = Chance::new(seed.wrapping_mul(7_919).wrapping_add(13));
     let mut recipe = |n: usize| Recipe {
-        id: format!("p{n}").parse().expect("a letter and a number are a valid ID"),
+        id: format!("p{n}").parse().expect("a letter followed by digits is a valid ID"),
         version: 0,
         title: format!("Pizza {n} of the reference set"),
         prep_ms: chance.between(45_000, 90_000),
@@ -61,12 +61,12 @@ pub struct Rate {
     pub items_max: u64,
 }
 
-/// Returns orders that arrive independently of each other (a Poisson process), with a peak in the middle third of the time.
+/// Returns orders that arrive independently of each other (a Poisson process), with a peak in the middle third of the ordering period.
 pub fn at_rate(menu: &[Recipe], rate: Rate, seed: u64) -> Vec<Arrival> {
     at_rate_with_peak(menu, rate, rate.span_ms / 3..2 * rate.span_ms / 3, seed)
 }
 
-/// Like `at_rate`, with the peak in the given period since the start.
+/// Like `at_rate`, but the peak period is given by the `peak` argument. Its times are measured from the start of the run.
 pub fn at_rate_with_peak(menu: &[Recipe], rate: Rate, peak: Range<Millis>, seed: u64) -> Vec<Arrival> {
     let mut chance = Chance::new(seed ^ 0x5EED_0F0D_DE55);
     let items_mean = (1 + rate.items_max) as f64 / 2.0;
@@ -89,7 +89,8 @@ pub fn at_rate_with_peak(menu: &[Recipe], rate: Rate, peak: Range<Millis>, seed:
     }
 }
 
-/// Returns `percent` percent as many orders, by dropping or copying random ones. A copy arrives up to ten minutes after its original.
+/// Scales the number of orders to `percent` percent by dropping or duplicating orders at random. A duplicate arrives up to ten minutes
+/// after its original.
 pub fn scale(arrivals: Vec<Arrival>, percent: u32, seed: u64) -> Vec<Arrival> {
     let mut chance = Chance::new(seed ^ 0x5CA1_ED00);
     let mut scaled = Vec::new();
@@ -103,8 +104,8 @@ pub fn scale(arrivals: Vec<Arrival>, percent: u32, seed: u64) -> Vec<Arrival> {
     scaled
 }
 
-/// Parses orders, one per line: `time recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment. The time is a number of
-/// seconds or a time of day. With times of day, the run starts at the first order.
+/// Parses orders, one per line: `time recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment. The time is a number of seconds
+/// or a time of day. If times of day are used, the run starts when the first order arrives.
 pub fn from_text(text: &str, menu: &[Recipe]) -> Result<Vec<Arrival>, BadPlan> {
     let (mut arrivals, has_times_of_day) = parse_lines(text, menu)?;
     let start = arrivals.first().filter(|_| has_times_of_day).map_or(0, |a| a.at);
@@ -118,7 +119,7 @@ pub fn find_start(text: &str, menu: &[Recipe]) -> Option<Millis> {
     arrivals.first().filter(|_| has_times_of_day).map(|a| a.at)
 }
 
-/// Returns the sorted orders, and whether they have times of day.
+/// Returns the sorted orders, and whether their times are given as times of day.
 fn parse_lines(text: &str, menu: &[Recipe]) -> Result<(Vec<Arrival>, bool), BadPlan> {
     let (mut arrivals, mut has_times_of_day) = (Vec::<Arrival>::new(), None);
     let lines = text.lines().map(|line| line.split('#').next().unwrap_or("").trim());
@@ -127,9 +128,9 @@ fn parse_lines(text: &str, menu: &[Recipe]) -> Result<(Vec<Arrival>, bool), BadP
         let mut arrival = from_line(line, menu).map_err(bad)?;
         let is_time_of_day = line.split_whitespace().next().is_some_and(|time| time.contains(':'));
         if *has_times_of_day.get_or_insert(is_time_of_day) != is_time_of_day {
-            return Err(bad("use either seconds or times of day in all lines".to_owned()));
+            return Err(bad("can't mix seconds and times of day: use one format throughout".to_owned()));
         }
-        // A time more than 12 hours before that of the previous line belongs to the next day.
+        // If a time is more than 12 hours earlier than the time on the previous line, assume that it refers to the next day.
         while is_time_of_day && arrivals.last().is_some_and(|last| arrival.at + DAY_MS / 2 < last.at) {
             arrival.at += DAY_MS;
         }
@@ -189,7 +190,7 @@ mod tests {
         assert_eq!(find_start(text, &menu).map(time_of_day::format), Some("23:40".to_owned()));
         assert_eq!(find_start("90 funghi", &menu), None);
         let mixed = from_text("19:00 funghi\n90 funghi", &menu).unwrap_err();
-        assert_eq!(mixed.to_string(), "line 2: use either seconds or times of day in all lines");
+        assert_eq!(mixed.to_string(), "line 2: can't mix seconds and times of day: use one format throughout");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Simulates several plans on all processors. The outcomes do not depend on the number of threads.
+//! Simulates several plans in parallel on all cores. The outcomes do not depend on the number of threads.
 
 use std::ops::ControlFlow;
 use std::sync::OnceLock;
@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::{Outcome, Plan, run_while};
 
-/// Receives the number of packed pizzas and the total, over all plans. `Break` cancels the batch.
+/// Progress callback. Receives the packed and total pizza counts, summed over all plans. Returning `Break` cancels the batch.
 pub type Watch<'a> = &'a (dyn Fn(u64, u64) -> ControlFlow<()> + Sync);
 
 /// Error returned when the `Watch` has cancelled the batch.
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn batch_keeps_order_of_plans_and_counts_every_pizza() {
+    fn batch_preserves_plan_order_and_counts_every_pizza() {
         let highest = AtomicU64::new(0);
         let watch = |packed, total| {
             assert_eq!(total, 15);
@@ -66,9 +66,9 @@ mod tests {
     }
 
     #[test]
-    fn cancelled_batch_stops_within_a_run() {
+    fn cancelled_batch_stops_mid_run() {
         let watch = |packed, total| {
-            assert!(packed < total, "the run went on to its end");
+            assert!(packed < total, "the run was not cancelled before it finished");
             ControlFlow::Break(())
         };
         assert_eq!(run_all(&[plan(40)], &watch).err(), Some(Cancelled));

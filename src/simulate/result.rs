@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::kitchen::limit::{Bottleneck, Line, lower_bound};
 use crate::kitchen::report::Job;
 use crate::kitchen::{
-    Event, Kitchen, Millis, OrderId, OrderStatus, PizzaId, PizzaState, Recipe, RecipeId, Reply, Spoiled,
+    DiscardReason, Event, Kitchen, Millis, OrderId, OrderStatus, PizzaId, PizzaState, Recipe, RecipeId, Reply,
 };
 
 use super::plan::{Arrival, Plan};
@@ -44,7 +44,7 @@ pub struct OrderResult {
     pub pizzas: usize,
     /// Time at which the first pizza was packed.
     pub first_packed_at: Option<Millis>,
-    /// 95th percentile of `ready_at`, as quoted on arrival. The kitchen records it for at most one order per second.
+    /// 95th-percentile estimate of `ready_at`, quoted when the order arrived. The kitchen records a quote for at most one order per second.
     pub quoted_p95_at: Option<Millis>,
     /// True if the order was meant to be ready at its promised time, and not before.
     pub is_for_later: bool,
@@ -80,16 +80,16 @@ pub struct Outcome {
     pub makespan_ms: Millis,
     /// Lower bound on the makespan of any schedule, assuming nominal recipe times and no failures.
     pub lower_bound_ms: Millis,
-    /// The limit that determines the lower bound.
+    /// The bottleneck that determines `lower_bound_ms`.
     pub bounded_by: &'static str,
     /// Makespan divided by lower bound.
     pub makespan_by_bound: f64,
     pub pizzas_per_hour: f64,
     /// Upper bound on sustained throughput, in pizzas per hour.
     pub limit_per_hour: f64,
-    /// The stage that determines the upper bound.
+    /// The stage that determines `limit_per_hour`.
     pub bottleneck: &'static str,
-    /// Throughput gain from adding one executor to the bottleneck stage, in percent.
+    /// Throughput gain from adding one robot or oven slot to the bottleneck stage, in percent.
     pub one_more_gives_percent: f64,
     /// Median time from an order's arrival until it is ready.
     pub flow_p50_ms: Millis,
@@ -97,13 +97,13 @@ pub struct Outcome {
     pub flow_p95_ms: Millis,
     /// Median time between the first and the last packed pizza, for orders with several pizzas.
     pub spread_p50_ms: Millis,
-    /// 90th percentile of that time.
+    /// 90th percentile of the time between the first and the last packed pizza, for orders with several pizzas.
     pub spread_p90_ms: Millis,
-    /// Orders that were ready by their quoted 95th percentile.
+    /// Orders that were ready no later than their quoted 95th-percentile estimate.
     pub quotes_kept: u64,
-    /// Orders that were ready later.
+    /// Orders that missed their quoted 95th-percentile estimate.
     pub quotes_missed: u64,
-    /// Orders that were ready in time.
+    /// Orders that were ready on time.
     pub promises_kept: usize,
     pub device_failures: u64,
     /// Utilization of each kind of device: the percentage of time spent working or occupied.
@@ -226,8 +226,10 @@ impl Tally {
 /// Maximum number of arrival times that `bound_of` samples, in addition to the last one.
 const SAMPLES_MAX: usize = 64;
 
-/// Returns a lower bound on the makespan, and the bottleneck that determines it. For any time t, the run can't end before t plus the
-/// minimum time needed for the orders that arrive at or after t. Samples several arrival times as t, and returns the highest bound.
+/// Returns a lower bound on the makespan, and the bottleneck that determines it.
+///
+/// Consider the orders that arrive at or after time t. If they need at least a duration d to complete, the run can't end before t + d. This
+/// function evaluates t + d for a sample of arrival times, and returns the highest value.
 fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Millis, Bottleneck)> {
     let mut moments: Vec<Millis> = plan.arrivals.iter().map(|a| a.at).collect();
     moments.sort_unstable();
@@ -242,7 +244,7 @@ fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Mill
     moments.into_iter().step_by(step).chain([last]).filter_map(from).max_by_key(|(ms, _)| *ms)
 }
 
-/// Returns the line in the form that `lower_bound` and `steady_rate` need.
+/// Converts the plan's line layout to the `Line` type used by `lower_bound` and `steady_rate`.
 pub fn limits_of(plan: &Plan) -> Line {
     let line = plan.line;
     let places = line.conveyor.map_or(u32::MAX, |belt| belt.count_places());
@@ -257,7 +259,7 @@ pub fn quantile(sorted: &[Millis], percent: usize) -> Millis {
     }
 }
 
-fn word(reason: &Spoiled) -> String {
+fn word(reason: &DiscardReason) -> String {
     serde_json::to_value(reason).ok().and_then(|v| v.as_str().map(str::to_owned)).unwrap_or_default()
 }
 

@@ -31,7 +31,7 @@ enum Event {
     Falls(usize, PizzaId),
     /// A device's report reaches the kitchen.
     Report(usize, Box<Report>),
-    /// A device fails; the second number is its boot ID.
+    /// A device fails. The second field is the device's boot ID.
     Fails(usize, u64),
     /// A device has been silent for `LOST_MS`.
     Silent(usize, u64),
@@ -61,10 +61,10 @@ struct Simulation<'a> {
 
 /// Simulates a plan.
 pub fn run(plan: &Plan) -> Outcome {
-    run_while(plan, &mut |_| ControlFlow::Continue(())).expect("only the watch cancels a run")
+    run_while(plan, &mut |_| ControlFlow::Continue(())).expect("this callback never cancels the run")
 }
 
-/// Simulates a plan, and regularly calls `watch` with the number of packed pizzas. Returns None if `watch` cancels the run.
+/// Simulates a plan, and periodically passes the number of packed pizzas to `watch`. Returns None if `watch` cancels the run.
 pub fn run_while(plan: &Plan, watch: &mut dyn FnMut(u64) -> ControlFlow<()>) -> Option<Outcome> {
     let mut sim = Simulation::new(plan);
     sim.open();
@@ -99,7 +99,7 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    /// Takes charge, applies the settings and the menu, registers the devices, and schedules the orders.
+    /// Takes charge of the kitchen, applies the settings and the menu, registers the devices, and schedules the orders.
     fn open(&mut self) {
         self.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         self.apply(Command::RaiseRules { to: self.plan.rules });
@@ -132,7 +132,7 @@ impl<'a> Simulation<'a> {
     /// Processes the next event. Returns false if there is none.
     fn step(&mut self) -> bool {
         let Some(Reverse((at, number))) = self.agenda.pop() else { return false };
-        let event = self.events.remove(&number).expect("each number on the agenda has an event");
+        let event = self.events.remove(&number).expect("every queued sequence number has an event");
         self.now = self.now.max(at);
         self.handle(event);
         for started in self.world.start_tasks(self.now) {
@@ -165,7 +165,7 @@ impl<'a> Simulation<'a> {
                 self.schedule_failure(machine);
             }
             Event::Answer(incident) => self.answer_incident(incident),
-            // An earlier deadline has replaced this one.
+            // Ignore this event if it has been superseded by an earlier deadline.
             Event::Deadline if self.deadline_at.is_none_or(|at| at > self.now) => {}
             Event::Deadline => {
                 self.deadline_at = None;
@@ -194,7 +194,7 @@ impl<'a> Simulation<'a> {
         self.schedule_effects(applied)
     }
 
-    /// Schedules the effects of an entry: instructions for devices, incident resolutions, and the next deadline.
+    /// Schedules the effects of a log entry: instructions for devices, incident resolutions, and the next deadline.
     fn schedule_effects(&mut self, applied: Applied) -> Reply {
         rows::write(&mut self.archive, &applied.archive);
         self.tally.count(&applied.events, self.now);
@@ -204,7 +204,7 @@ impl<'a> Simulation<'a> {
             let at = self.now + self.plan.link_ms;
             self.schedule(at, Event::Instruction(Box::new(instruction)));
         }
-        self.ask_people();
+        self.schedule_incident_answers();
         let next = self.kitchen.next_deadline();
         if let Some(at) = next.filter(|at| self.deadline_at.is_none_or(|before| *at < before)) {
             self.deadline_at = Some(at);
@@ -213,7 +213,7 @@ impl<'a> Simulation<'a> {
         applied.reply
     }
 
-    fn ask_people(&mut self) {
+    fn schedule_incident_answers(&mut self) {
         let asked = self.asked;
         let new: Vec<u64> = self.kitchen.incidents().rev().map(|i| i.id).take_while(|id| *id > asked).collect();
         for id in new {
@@ -236,7 +236,7 @@ impl<'a> Simulation<'a> {
     fn place_order(&mut self, n: usize) {
         self.orders_to_come -= 1;
         let arrival = &self.plan.arrivals[n];
-        let id = format!("order-{n}").parse().expect("an order number is part of a valid ID");
+        let id = format!("order-{n}").parse().expect("`order-` plus a number is a valid ID");
         let ready_wall = arrival.promise_ms.filter(|_| arrival.is_for_later).map(|ms| self.now + ms);
         let promise_ms = arrival.promise_ms.filter(|_| !arrival.is_for_later);
         let items = arrival.items.iter().cloned().map(Into::into).collect();

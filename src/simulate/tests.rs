@@ -94,7 +94,7 @@ fn conveyor_is_limited_by_spacing_and_drops_pizzas_only_if_robots_fail() {
 }
 
 #[test]
-fn noisy_line_stays_near_bound_without_burning() {
+fn makespan_stays_near_lower_bound_and_nothing_burns_despite_timing_noise() {
     let mut plan = plan("6/10/3", 100);
     (plan.noise_permille, plan.settings.n_minus_one) = (100, NMinusOne::Priced);
     let outcome = run(&plan);
@@ -102,7 +102,7 @@ fn noisy_line_stays_near_bound_without_burning() {
 }
 
 #[test]
-fn orders_at_life_speed_are_ready_together_and_as_quoted() {
+fn pizzas_in_an_order_finish_together_and_quotes_are_met_under_realistic_load() {
     let mut plan = Plan::new("2/4/2".parse().expect("the text describes a line"), built_in_menu());
     let rate = arrivals::Rate { pizzas_per_hour: 57.6, span_ms: 12 * 3_600_000, peak: 1.0, items_max: 4 };
     (plan.arrivals, plan.noise_permille) = (arrivals::at_rate(&plan.menu, rate, 1), 100);

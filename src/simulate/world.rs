@@ -60,7 +60,7 @@ impl World {
         self.by_id[id]
     }
 
-    /// Delivers an instruction to its device. Drops instructions for an earlier boot ID.
+    /// Delivers an instruction to its device. The instruction is dropped if it is addressed to an earlier boot ID.
     pub fn deliver(&mut self, instruction: Instruction) {
         let number = self.number(&instruction.device);
         let machine = &mut self.machines[number];
@@ -101,7 +101,7 @@ impl World {
             task.params.travel_ms.or(timer_ms).unwrap_or_else(|| self.chance.about(task.params.ms, self.noise_permille))
         };
         let machine = &mut self.machines[number];
-        let work = machine.tasks.get_mut(&attempt).expect("this task was listed as able to start");
+        let work = machine.tasks.get_mut(&attempt).expect("the task was looked up above");
         work.state = TaskState::Running;
         (work.started_at, work.takes_ms) = (now, takes_ms);
         let (action, lane) = (work.task.action, work.task.lane);
@@ -138,7 +138,7 @@ impl World {
         machine.is_changed = true;
     }
 
-    /// Removes a pizza that has reached the end of a running belt, unless a robot has taken it.
+    /// Drops a pizza off the end of a running belt. Does nothing if a robot has already taken the pizza.
     pub fn drop_from_belt(&mut self, number: usize, pizza: PizzaId) {
         let oven = &mut self.machines[number];
         let before = oven.holds.len();
@@ -186,7 +186,8 @@ impl World {
         machine.is_changed = true;
     }
 
-    /// Injects a device failure. An interrupted unload counts as having removed the pizza if it was at least half done.
+    /// Injects a device failure. If the failure interrupts an unload task that was at least half done, the pizza is treated as already out
+    /// of the oven.
     pub fn fail(&mut self, number: usize, now: Millis) {
         let running: Vec<AttemptId> = self.machines[number]
             .tasks

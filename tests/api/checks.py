@@ -36,7 +36,7 @@ RULES = {
     "import_order": "the body must have the platform's format",
     "export_order": "the order must have been imported",
     "exchange": "the numbers of the outcomes start at `first` and have no gaps",
-    "heed_backend": "as_of must not be in the future, and v must be 1",
+    "put_exchange_answer": "as_of must not be in the future, and v must be 1",
     "put_settings": "the names of zones and shelves must not be empty",
     "hold_kitchen": "the length of a zone's name is limited in bytes, not in characters",
     "resume_kitchen": "the length of a zone's name is limited in bytes, not in characters",
@@ -44,6 +44,9 @@ RULES = {
     "maintain_device": "a device has at most 8 holds",
     "resume_device": "the length of an owner's name is limited",
     "retire_device": "the length of an owner's name is limited",
+    "join_cluster": "addresses must have the form host:port",
+    "replace_replica": "addresses must have the form host:port",
+    "set_address": "addresses must have the form host:port",
     "put_recipe": "the lengths of title and program are limited in bytes, not in characters",
 }
 

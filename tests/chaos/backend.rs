@@ -4,9 +4,9 @@ use brigade_check_history::Need;
 
 use crate::harness::{Plan, TestKitchen};
 
-/// Rows 23 and 24 of the failure catalogue, and invariant 7.
+/// Covers rows 23 and 24 of the failure catalogue, and invariant 7.
 #[test]
-fn faulty_backend_receives_every_outcome_if_leader_is_killed() {
+fn faulty_backend_receives_every_outcome_despite_leader_crash() {
     let mut kitchen = TestKitchen::open(&Plan { has_backend: true, ..Plan::default() });
     (0..3).for_each(|_| kitchen.assign_order(2));
     kitchen.order(1);

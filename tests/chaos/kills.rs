@@ -43,7 +43,7 @@ fn orders_survive_follower_crash_and_device_reboot() {
 
 /// Row 26 of the failure catalogue.
 #[test]
-fn resumed_leader_does_not_control_devices() {
+fn former_leader_does_not_control_devices_after_being_resumed() {
     let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
     kitchen.start_guests(2);
     kitchen.wait_until_baking();
@@ -85,19 +85,19 @@ fn kitchen_pauses_until_quorum_is_restored() {
         (200, Some("unknown")),
         "the response to a stale read must say that its age is unknown"
     );
-    // A lease lasts 3 s, and devices may start certain tasks up to 3 s after its expiry. After these 6 s and a margin, no device may start
-    // anything.
+    // A lease lasts 3 s, and devices may start certain tasks up to 3 s after it expires. After those 6 s plus a safety margin, no device
+    // may start anything.
     let quiet_from = at + 3_000 + 3_000 + 500;
     let until = Instant::now() + Duration::from_millis(9_000);
-    kitchen.wait_until("the waiting time has passed", |_| Instant::now() >= until);
+    kitchen.wait_until("the observation period has ended", |_| Instant::now() >= until);
     let late = kitchen.history().devices().filter(|(_, f)| f.event == "started" && f.t_ms > quiet_from).count();
     assert_eq!(late, 0, "devices started tasks without a majority");
     kitchen.start(&lost);
-    // Any of the three nodes can now become the leader, including the former one.
+    // Any of the three nodes can now win the election, including the former leader.
     kitchen.finish_and_verify(&[Need::Kill]);
 }
 
-/// Invariants 6 and 9: after a long absence, a replica catches up by installing a snapshot, and then has the same state as the others.
+/// Invariants 6 and 9: after a long outage, a replica catches up by installing a snapshot, and ends up in the same state as the others.
 #[test]
 fn lagging_replica_catches_up_from_snapshot() {
     let mut kitchen = TestKitchen::open(&Plan { snapshot_every: 40, ..Plan::default() });
@@ -109,7 +109,7 @@ fn lagging_replica_catches_up_from_snapshot() {
     });
     kitchen.start(&[follower]);
     kitchen.wait_until("the replica has installed a snapshot", |d| Need::Snapshot.is_met(&d.history()));
-    // The replica now applies log entries again. `finish_and_verify` compares its state with that of the other replicas.
+    // The replica is now applying log entries again. `finish_and_verify` compares its state with that of the other replicas.
     let leader = kitchen.leader();
     kitchen.kill(&[leader]);
     kitchen.start(&[leader]);

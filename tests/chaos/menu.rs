@@ -1,4 +1,4 @@
-//! Tests sold-out marks and stock across failovers. The history checker validates every response.
+//! Tests that stock levels and the sold-out status of menu items survive failovers. The history checker validates every response.
 
 use brigade_check_history::{Answer, Ask, MenuAsk, Need};
 use reqwest::Method;
@@ -45,7 +45,7 @@ fn change_and_show(kitchen: &TestKitchen, change: MenuAsk) {
 }
 
 #[test]
-fn marks_and_deliveries_survive_failover_exactly_once() {
+fn sold_out_changes_and_stock_deliveries_are_applied_exactly_once_across_failover() {
     let mut kitchen = TestKitchen::with_orders(&Plan::default(), 1);
     kitchen.wait_until("the recipe is added", |k| {
         let Some(mut recipe) = k.get("/v1/recipes/quick") else { return false };

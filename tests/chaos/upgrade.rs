@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use brigade::kitchen::Rules;
-use brigade_check_history::{Answer, DeviceFact, History, Need, ReplicaDeed, calls};
+use brigade_check_history::{Answer, DeviceFact, History, Need, ReplicaEvent, calls};
 use reqwest::Method;
 use serde_json::json;
 
@@ -16,7 +16,7 @@ use crate::harness::{Brokers, Plan, TestKitchen};
 /// The second-newest rules version.
 const PREVIOUS: u32 = Rules::NEWEST.0 - 1;
 
-/// Rules version of the last release, which does not support the request that `send_new_request` sends.
+/// Rules version of the previous release. That release does not support the request sent by `send_new_request`.
 const RELEASED: u32 = Rules::SAFE_FOOD.0 - 1;
 
 fn rules_version(kitchen: &TestKitchen) -> u64 {
@@ -60,7 +60,7 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
     kitchen.wait_until("the newest rules version is active", |d| rules_version(d) == u64::from(Rules::NEWEST.0));
     kitchen.wait_until("the new request is supported", |d| send_new_request(d).1 == "unknown-device");
     kitchen.order(1);
-    // The new rules version is part of the replicated state, so any node can take charge.
+    // The new rules version is part of the replicated state, so it stays active no matter which node takes charge.
     let leader = kitchen.leader();
     kitchen.kill(&[leader]);
     kitchen.start(&[leader]);
@@ -68,8 +68,8 @@ fn rolling_upgrade_activates_new_rules_version_without_losing_orders() {
     println!("{}", describe_delays(&history));
 }
 
-/// Restarts the nodes one at a time, as in a rolling update, with the node in charge last. Guests retry failed requests with the same
-/// idempotency key, so every order is created exactly once.
+/// Restarts the nodes one at a time, as in a rolling update. The node in charge is restarted last. Guests retry failed requests with the
+/// same idempotency key, so every order is created exactly once.
 #[test]
 fn no_requests_are_lost_during_rolling_restart_under_load() {
     let mut kitchen = TestKitchen::with_orders(&Plan { brokers: Brokers::Mosquitto(1), ..Plan::default() }, 2);
@@ -108,11 +108,12 @@ fn downgraded_binary_refuses_to_start() {
     kitchen.finish_and_verify(&[Need::Kill]);
 }
 
-/// Summarizes the latency of `task.start` instructions, from when the log entry is first applied until the device receives the instruction.
+/// Summarizes the latency of `task.start` instructions. Latency is measured from when the log entry is first applied until the device
+/// receives the instruction.
 fn describe_delays(history: &History) -> String {
     let mut applied: BTreeMap<u64, u64> = BTreeMap::new();
     for (_, fact) in history.replicas() {
-        if let ReplicaDeed::Applied { index, .. } = fact.deed {
+        if let ReplicaEvent::Applied { index, .. } = fact.deed {
             let first = applied.entry(index).or_insert(fact.t_ms);
             *first = fact.t_ms.min(*first);
         }
@@ -131,7 +132,7 @@ fn describe_delays(history: &History) -> String {
     let at =
         |share: usize| late.get((late.len() * share / 100).min(late.len().saturating_sub(1))).copied().unwrap_or(0);
     format!(
-        "{} instructions reached their devices after {} ms (p50), {} (p99), {} (max)",
+        "delivery latency across {} instructions: p50 {} ms, p99 {} ms, max {} ms",
         late.len(),
         at(50),
         at(99),

@@ -1,4 +1,4 @@
-//! Tests the commands that manage the main backend's tokens, and how `brigade backend` treats secrets.
+//! Tests the commands that manage the main backend's tokens, and how `brigade backend` handles secrets.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ fn run_backend(dir: &Path, words: &[&str]) -> Ended {
 }
 
 #[test]
-fn token_revoked_by_command_is_rejected_by_running_backend() {
+fn running_backend_rejects_token_revoked_from_command_line() {
     let (dir, address) = (tempfile::tempdir().unwrap(), free_address());
     let token =
         run_backend(dir.path(), &["token", "--role", "operator", "--name", "ann", "--expires-in", "90d"]).stdout;

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::process::{Kitchen, brigade, run};
 
 #[test]
-fn replay_uses_kitchens_time_zone_and_keeps_sequence_of_orders() {
+fn replay_uses_kitchen_time_zone_and_preserves_order_sequence() {
     let kitchen = Kitchen::open_with(|node| node.more += "[site]\ntime_zone = \"Asia/Tokyo\"\n");
     let placed = kitchen.put("/v1/orders/a", r#"{"items": ["funghi", "funghi"]}"#);
     let simulate = |more: &[&str]| {
@@ -16,7 +16,7 @@ fn replay_uses_kitchens_time_zone_and_keeps_sequence_of_orders() {
     let placed_ms = brigade::web::parse_rfc3339(placed.body["placed_at"].as_str().unwrap()).unwrap();
     kitchen.order("b");
     let (all, stderr) = simulate(&[]);
-    assert!(stderr.contains("set yours with --line"), "a kitchen without devices has no line: {stderr}");
+    assert!(stderr.contains("To override it, use --line"), "a kitchen without devices has no line: {stderr}");
     assert_eq!([0, 1].map(|n| all["runs"][0]["order_results"][n]["pizzas"].as_u64()), [Some(2), Some(1)]);
     let local = brigade::web::rfc3339(placed_ms + 9 * 3_600_000);
     let (day, _) = simulate(&["--day", &local[..10]]);

@@ -54,7 +54,7 @@ class Firewall:
         for rules in self.rules.values():
             run(["iptables-restore"], check=False, input=rules)
         for path in filter(os.path.exists, SWITCHES):
-            # If dockerd has created the setting, switch it off.
+            # If the setting did not exist before dockerd started, switch it off.
             with open(path, "w") as file:
                 file.write(self.switches.get(path, "0"))
         run(["ip", "link", "delete", "docker0"], check=False)
@@ -119,7 +119,7 @@ class Engine:
 
 
 def compose():
-    """Returns the command for Compose. Prefers version 2, and installs version 1.29 if there is none."""
+    """Returns the command for Compose. Prefers version 2, and falls back to version 1.29, installing it if necessary."""
     if docker("compose", "version", check=False).returncode == 0:
         return ["docker", "compose"]
     install("docker-compose")

@@ -82,7 +82,7 @@ def build_substitute(name, folder):
 
 
 def provide(folder, names=SUBSTITUTES):
-    """Ensures that all images exist. Returns the names of all substitutes, and the names of those that were just built."""
+    """Ensures that all images exist. Returns two lists of names: all substitutes, and the substitutes that this call built."""
     made = []
     missing = [name for name in names if docker("image", "inspect", name, check=False).returncode != 0]
     for name in missing:

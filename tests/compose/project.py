@@ -26,7 +26,7 @@ def free_port():
 
 
 def wait_for(what, condition, limit_s=90):
-    """Waits until a condition is true. Returns the waiting time in seconds."""
+    """Waits until a condition is true. Returns the elapsed time in seconds."""
     begun = time.monotonic()
     while not condition():
         if time.monotonic() > begun + limit_s:
@@ -63,7 +63,7 @@ class Site:
         return run([*self.words, *words], check, env=self.env)
 
     def up(self):
-        """Starts the project, and waits until all services are healthy (or running if they have no health check). Returns the time in seconds."""
+        """Starts the project, and waits until all services are healthy (or running, if they have no health check). Returns the elapsed seconds."""
         begun = time.monotonic()
         self.compose("up", "--detach", "--no-build", *self.services())
         self.ids = {name: self.compose("ps", "--quiet", name).stdout.strip() for name in self.services()}
@@ -114,7 +114,7 @@ class Site:
             return json.load(answer)
 
     def any(self, path, body=None, method=None):
-        """Sends a request to one controller after another until one responds. It must be safe to repeat the request."""
+        """Sends a request to each controller in turn until one responds. The request must be idempotent."""
         until, why = time.monotonic() + 60, None
         while time.monotonic() < until:
             for name in CONTROLLERS:
@@ -130,7 +130,7 @@ class Site:
         raise TimeoutError(f"no controller responds to {path}: {why}")
 
     def everything(self, name, path, token=None):
-        """Returns the items on all pages of a list."""
+        """Returns all items of a paginated list."""
         items, cursor = [], ""
         while True:
             page = self.ask(name, f"{path}{cursor}", token=token) if name else self.any(f"{path}{cursor}")

@@ -23,13 +23,13 @@ from project import Site, wait_for
 
 IMAGE = "brigade:compose-test"
 IMAGE_MB_MAX = 120
-# The kitchen runs at 5 times real time. A baked pizza can then stay in its oven for 12 s, which is enough for a failover on a busy two-core machine.
+# At five times normal speed, a baked pizza can stay in its oven for 12 s, which is enough for a failover on a busy two-core machine.
 SPEED = 5
 ORDERS_MIN = 20
 
 
 def build(program):
-    """Builds the release image with the given program twice. Returns the size in MB, and whether both builds have the same layers."""
+    """Builds the release image twice from the given program. Returns the size in MB, and whether both builds have the same layers."""
     layers = []
     for more in ["", "--no-cache"]:
         run(["scripts/image", IMAGE], env={**os.environ, "PROGRAM": program, "BUILD_OPTIONS": more})
@@ -98,7 +98,7 @@ def in_charge(site):
 
 
 def wait_for_later_epoch(site, epoch):
-    """Waits until a controller has taken charge with a later epoch. Returns the waiting time in seconds."""
+    """Waits until a controller has taken charge with a later epoch. Returns the elapsed time in seconds."""
     return wait_for("a controller has taken charge with a later epoch", lambda: site.leader_and_epoch()[1] > epoch)
 
 
@@ -141,8 +141,8 @@ def cut_leader(site):
 
 
 def cut_brokers(site):
-    """Disconnects the leader from the brokers. It must hand over leadership, although the other controllers can still reach it through the
-    backend's network."""
+    """Disconnects the leader from the brokers. It must hand over leadership, even though the other controllers can still reach it through
+    the backend's network."""
     leader, epoch = in_charge(site)
     site.cut(leader, "kitchen")
     took = wait_for_later_epoch(site, epoch)
@@ -215,7 +215,7 @@ def main(program, folder, *more):
         substitutes, made = provide(folder)
         if substitutes:
             print("substitutes built from Debian packages:", ", ".join(substitutes))
-        # Don't leave substitutes with the names of public images in an engine that was already running.
+        # Substitutes have the names of public images, so don't leave them in an engine that was already running.
         engine.remove_at_end(made)
         size, same = build(program)
         for profile in ["monitoring", "embedded"]:

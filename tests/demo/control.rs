@@ -1,4 +1,4 @@
-//! Uses a demo that stays open, as a visitor would: presses its buttons, and kills replicas.
+//! Interacts with a running demo as a visitor would, by pressing its buttons and killing replicas.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::process::{Process, brigade, wait_for};
 
-/// A demo whose own order is closed. It is stopped on drop.
+/// A running demo whose initial order is already closed. The demo is stopped on drop.
 struct Demo {
     process: Process,
     dir: tempfile::TempDir,
@@ -36,7 +36,7 @@ impl Demo {
         demo
     }
 
-    /// Cancels the order, because cooking it takes long on a busy machine.
+    /// Cancels the demo's initial order, because cooking it takes a long time on a busy machine.
     fn cancel_own_order(&self) {
         let output = wait_for("the order", || Some(self.read("output")).filter(|text| text.contains("accepted 1")));
         let page = output.split_once("  Open ").and_then(|(_, rest)| rest.split_once(" in your browser"));
@@ -60,7 +60,7 @@ impl Demo {
         })
     }
 
-    /// Repeats a request until a replica accepts it.
+    /// Retries a request until a replica accepts it.
     fn insist(&self, method: Method, path: &str, body: Option<&Value>) -> Value {
         let ask = |api| self.send(method.clone(), &format!("{api}{path}"), &[], body);
         wait_for(path, || self.apis.iter().map(ask).find(|answer| matches!(answer.0, 200..300))).2
@@ -78,7 +78,8 @@ impl Demo {
         self.ask_control(Method::POST, &format!("/demo/{button}"), &[])
     }
 
-    /// Presses a button until it works, and returns the response. Until `busy` has passed, a second press must be refused.
+    /// Presses a button repeatedly until the request succeeds, and returns that response. Then presses the button once more, and asserts
+    /// that this request is refused unless the `busy` period has already elapsed.
     fn press_twice(&self, button: &str, busy: Duration) -> Value {
         let press = || Some((Instant::now(), self.press(button))).filter(|(_, answer)| answer.0 == 200);
         let (since, first) = wait_for(button, press);
@@ -116,9 +117,9 @@ impl Drop for Demo {
     }
 }
 
-/// The steps share one demo, because starting a demo is expensive.
+/// Runs all checks against a single demo, because starting one is expensive.
 #[test]
-fn open_demo_can_be_controlled_and_recovers() {
+fn running_demo_recovers_from_faults_injected_through_control_api() {
     let demo = Demo::open();
     assert_only_own_pages_are_allowed(&demo);
     let boot = demo.get("/v1/devices/robot2")["boot"].take();

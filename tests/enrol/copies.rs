@@ -2,14 +2,14 @@
 
 use super::*;
 
-fn assert_copy_leaves_production_cooking(kind: BrokerKind) {
+fn assert_copy_does_not_disrupt_production(kind: BrokerKind) {
     let site = Site::with_line();
     let (line, _processes) = site.open_kitchen(kind);
     let mut command = brigade(&["controller", "--config", &site.path("node.toml")]);
     command.env("BRIGADE_DATA_DIR", site.path("copy"));
     command.env("BRIGADE_LISTEN_PEER", free_address()).env("BRIGADE_LISTEN_API", free_address());
     let _copy = Process::start(command, Path::new(&site.path("copy.log")));
-    site.wait_for_log("copy.log", "so this one instructs no devices");
+    site.wait_for_log("copy.log", "so this cluster is not sending instructions");
     site.wait_for_incident("another_cluster");
 
     let read_boot = || site.ask(&["devices", "show", "robot1"])["boot"].clone();
@@ -21,11 +21,11 @@ fn assert_copy_leaves_production_cooking(kind: BrokerKind) {
 }
 
 #[test]
-fn complete_copy_leaves_production_cooking_with_mosquitto() {
-    assert_copy_leaves_production_cooking(BrokerKind::Mosquitto);
+fn cloned_cluster_does_not_disrupt_production_with_mosquitto() {
+    assert_copy_does_not_disrupt_production(BrokerKind::Mosquitto);
 }
 
 #[test]
-fn complete_copy_leaves_production_cooking_with_embedded_broker() {
-    assert_copy_leaves_production_cooking(BrokerKind::Embedded);
+fn cloned_cluster_does_not_disrupt_production_with_embedded_broker() {
+    assert_copy_does_not_disrupt_production(BrokerKind::Embedded);
 }

@@ -1,4 +1,4 @@
-//! Tests the format of signatures. The test vector in the protocol page was created with Python's `cryptography` package.
+//! Tests the signature format. The test vector in the protocol documentation was created with Python's `cryptography` package.
 
 use brigade::protocol::signature::{Rejection, SigningKey, sign, verify};
 use brigade::protocol::{EPOCH_MAX, Epoch, InstructionId, Lease, decode, encode};
@@ -30,11 +30,11 @@ fn changed_or_truncated_message_is_rejected() {
     assert_eq!(verify(&keys, TOPIC, &[b' '; 4_097]), Err(Rejection::TooLarge));
 }
 
-/// A device has at most 16 lanes with 8 tasks each.
+/// A lease is largest when the device has the maximum of 16 lanes, with 8 tasks per lane.
 #[test]
-fn largest_lease_fits_with_signature() {
+fn largest_signed_lease_fits_within_size_limit() {
     let open = vec![InstructionId { index: 1 << 40, n: u32::MAX }; 16 * 8];
-    let lease = Lease { boot: 1, seq: u64::MAX, epoch: EPOCH_MAX, l_ms: u64::MAX, held: false, open };
+    let lease = Lease { boot: 1, seq: u64::MAX, epoch: EPOCH_MAX, l_ms: u64::MAX, held: false, open, headline: None };
     assert_eq!(decode(&sign(&key(), TOPIC, &encode(&lease), 1)), Ok(lease));
 }
 

@@ -1,4 +1,4 @@
-//! Tests the life cycle of the nodes' keys: upgrading an older site, rotation, and the diagnosis of wrong keys.
+//! Tests the life cycle of node keys: upgrading an older site, rotating keys, and diagnosing incorrect keys.
 
 use super::*;
 
@@ -15,7 +15,7 @@ impl Site {
         self.start(&["device", "--line", &self.device_file(id)], &format!("{id}.log"))
     }
 
-    /// Waits until the device has adopted an epoch above `before`, and returns that epoch.
+    /// Waits until the device has adopted an epoch higher than `before`, and returns that epoch.
     fn wait_for_fence(&self, id: &str, before: u64) -> u64 {
         wait_for("a new epoch", || self.ask(&["devices", "show", id])["fence"].as_u64().filter(|fence| *fence > before))
     }
@@ -57,7 +57,7 @@ fn unsigned_device_joins_only_if_allowed_and_survives_upgrade() {
 }
 
 #[test]
-fn key_rotation_keeps_updated_device_and_reports_outdated_device() {
+fn key_rotation_keeps_updated_device_working_and_reports_outdated_device() {
     let site = Site::new();
     site.enrol_successfully(&["outdated", "--kind", "oven"]);
     std::fs::rename(site.path("mosquitto/nodes/signing-key"), site.path("mosquitto/nodes/signing-key.old")).unwrap();
@@ -101,7 +101,7 @@ fn invalid_signing_key_is_refused_and_not_printed() {
 }
 
 #[test]
-fn tablet_with_key_rejects_other_signer() {
+fn tablet_rejects_messages_signed_with_untrusted_key() {
     let site = Site::new();
     site.enrol_successfully(&["ann", "--kind", "human"]);
     let (_broker, _node) = (site.broker(BrokerKind::Mosquitto), site.start_node());
@@ -113,8 +113,8 @@ fn tablet_with_key_rejects_other_signer() {
     site.wait_for_log("ann.log", "matches no trusted key");
 }
 
-/// The device tries its brokers in order. If it allowed unencrypted connections, it would connect to the plain broker before the TLS
-/// broker.
+/// The device tries its brokers in order, and the unencrypted broker is listed first. The device would therefore connect to that broker if
+/// it allowed unencrypted connections.
 #[test]
 fn device_with_tls_never_uses_plain_broker() {
     let site = Site::new();

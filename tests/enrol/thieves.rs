@@ -1,4 +1,4 @@
-//! Attacks a running kitchen with one stolen credential: a device's key, a node's broker password, or a whole broker.
+//! Tests attacks on a running kitchen. The attacker has a stolen device key, a node's broker password, or control of the broker.
 
 use brigade::device::line::{self, Line, LineHandle};
 use brigade::protocol::signature::sign;
@@ -10,7 +10,7 @@ const BROKERS: [BrokerKind; 2] = [BrokerKind::Mosquitto, BrokerKind::Embedded];
 const DEVICES: [(&str, &str); 3] = [("oven1", "oven"), ("robot1", "robot.before_oven"), ("robot3", "robot.after_oven")];
 
 impl Site {
-    /// Enrols a line of devices, and a camera `evil` that never runs.
+    /// Enrols a line of devices, plus a camera named `evil` that never runs.
     pub fn with_line() -> Self {
         let site = Self::new();
         for (id, kind) in DEVICES.into_iter().chain([("evil", "camera")]) {
@@ -19,7 +19,7 @@ impl Site {
         site
     }
 
-    /// Like `with_line`, but `evil` can read and write every topic, as a broker can.
+    /// Like `with_line`, but simulates a compromised broker by letting `evil` read and write every topic.
     fn with_stolen_broker() -> Self {
         let site = Self::with_line();
         site.write("mosquitto/brigade.acl", &(site.read("mosquitto/brigade.acl") + "user evil\ntopic readwrite #\n"));
@@ -72,7 +72,7 @@ impl Site {
     }
 
     /// Returns the next message that matches `wanted`, both parsed and as raw bytes.
-    fn overhear(&self, client: &mut Client, wanted: impl Fn(&Value) -> bool) -> (Value, Vec<u8>) {
+    fn wait_for_message(&self, client: &mut Client, wanted: impl Fn(&Value) -> bool) -> (Value, Vec<u8>) {
         let find = async {
             loop {
                 let Event::Message(message) = client.events.next().await.expect("the connection is open") else {
@@ -86,10 +86,11 @@ impl Site {
         self.runtime.block_on(async { tokio::time::timeout(process::PATIENCE, find).await }).expect("a message arrives")
     }
 
-    /// Tries to start robot1 during a hold and to lock the kitchen out. `thief` must be subscribed to the robot's heartbeats.
+    /// Asserts that forged messages can't make robot1 start a task while it is on hold, and can't lock out the controllers. `thief` must be
+    /// subscribed to the robot's heartbeats.
     fn assert_forgeries_have_no_effect(&self, line: &LineHandle, thief: &mut Client) {
         self.direct_kitchen("hold");
-        let (beat, _) = self.overhear(thief, |_| true);
+        let (beat, _) = self.wait_for_message(thief, |_| true);
         let (epoch, own_key) = (1_u64 << 50, "01".repeat(32).parse().unwrap());
         let task = json!({ "id": "forged", "att": 1, "pizza": "p", "act": "prep" });
         let forgeries = [
@@ -112,7 +113,7 @@ impl Site {
                 sign(&own_key, &format!("brigade/v1/k1/{leaf}"), message.to_string().as_bytes(), u64::MAX),
             );
         }
-        // This message exceeds the clients' packet limit, but must not disconnect them.
+        // This message exceeds the clients' maximum packet size, but must not cause them to disconnect.
         self.send(thief, "ctl/leader", vec![b' '; 100_000]);
         self.wait_for_log("node.log", "Ignored a ctl/leader message");
         self.direct_kitchen("resume");
@@ -137,7 +138,7 @@ fn forge_state(rev: u64, epoch: u64, estop: bool) -> String {
 fn stolen_key_or_password_cannot_disconnect_other_users() {
     for kind in BROKERS {
         let site = Site::new();
-        // Each thief's name is a prefix or a suffix of a victim's client ID, or equal to it.
+        // Each attacker's user name is identical to a victim's client ID, or is a prefix or suffix of it.
         let names = ["arm.left", "left", "arm", "k1", "k1.arm.left", "brigade-k1-1"];
         names.iter().for_each(|id| drop(site.enrol_successfully(&[id, "--kind", "camera"])));
         let second_node = ("controller@2", site.enrol_second_node());
@@ -147,7 +148,8 @@ fn stolen_key_or_password_cannot_disconnect_other_users() {
         let arm = site.subscriber("k1.arm.left", Some(("arm.left", &site.key("arm.left"))), &[]);
         for (user, key) in names[1..].iter().map(|id| (*id, site.key(id))).chain([second_node]) {
             for id in ["k1.arm.left", "arm.left", "brigade-k1-1", "controller@1"] {
-                // The embedded broker refuses the client ID, and mosquitto replaces it.
+                // If a client presents another user's client ID, the embedded broker rejects the connection. mosquitto accepts it, but
+                // replaces the client ID with the user name.
                 let is_accepted = site.accepts(&mut site.client(id, Some((user, &key))));
                 assert_eq!(is_accepted, matches!(kind, BrokerKind::Mosquitto), "{user} as {id}");
             }
@@ -172,7 +174,7 @@ fn stolen_device_key_cannot_lock_kitchen_out_but_can_report_emergency_stop() {
 }
 
 #[test]
-fn stolen_node_password_reads_reports_but_cannot_move_or_impersonate_devices() {
+fn stolen_node_password_allows_eavesdropping_but_not_control_or_impersonation() {
     for kind in BROKERS {
         let site = Site::with_line();
         let password = site.enrol_second_node();
@@ -197,20 +199,21 @@ fn stolen_broker_cannot_end_hold_by_replay_after_reboot() {
     let site = Site::with_stolen_broker();
     let (line, _processes) = site.open_kitchen(BrokerKind::Mosquitto);
     let mut thief = site.connect_evil(&["all/cmd", "robot1/state"]);
-    let (state, _) = site.overhear(&mut thief, |m| m["boot"].is_string());
+    let (state, _) = site.wait_for_message(&mut thief, |m| m["boot"].is_string());
     let [_, (resume, replay), _] = ["hold", "resume", "hold"].map(|op| {
         site.direct_kitchen(op);
-        site.overhear(&mut thief, |m| m["op"] == op)
+        site.wait_for_message(&mut thief, |m| m["op"] == op)
     });
     assert!(site.runtime.block_on(async { line.crash(&"robot1".parse().unwrap()) }));
-    site.overhear(&mut thief, |m| m["cond"] == "HELD" && m["boot"] != state["boot"]);
+    site.wait_for_message(&mut thief, |m| m["cond"] == "HELD" && m["boot"] != state["boot"]);
     assert!(site.send(&thief, "all/cmd", replay));
-    // Announce a new epoch with a valid signature. Once the robot adopts it, the robot must have processed the replay too.
+    // Announce a new epoch with a valid signature. By the time the robot adopts that epoch, it must also have processed the replayed
+    // message.
     let epoch = resume["epoch"].as_u64().unwrap() + 1;
     let leader =
         json!({ "v": 1, "epoch": epoch, "node": 1, "st": "DOWN", "brokers": [], "cluster": resume["cluster"] });
     site.send(&thief, "ctl/leader", site.sign("ctl/leader", &leader));
-    let (state, _) = site.overhear(&mut thief, |m| m["cond"] == "IDLE" || m["fence"]["epoch"] == epoch);
+    let (state, _) = site.wait_for_message(&mut thief, |m| m["cond"] == "IDLE" || m["fence"]["epoch"] == epoch);
     assert_eq!(state["cond"], "HELD");
 }
 
@@ -221,7 +224,7 @@ fn stolen_broker_can_forge_reports_and_collect_leases_in_advance() {
     let _kitchen = site.open_kitchen(BrokerKind::Mosquitto);
     let mut thief = site.connect_evil(&["robot1/lease"]);
     wait_for("a lease for a future heartbeat", || {
-        let (lease, _) = site.overhear(&mut thief, |_| true);
+        let (lease, _) = site.wait_for_message(&mut thief, |_| true);
         site.send(&thief, "robot1/hb", json!({ "b": lease["b"], "s": 9_999, "r": 1, "up": 1 }).to_string());
         (lease["s"] == 9_999).then_some(())
     });
@@ -229,7 +232,8 @@ fn stolen_broker_can_forge_reports_and_collect_leases_in_advance() {
     site.wait_for_incident("emergency_stop");
 }
 
-/// Connects with MQTT 5 as user `controller@2`, sends one PUBLISH body, and waits until the broker closes the connection. `will` is a topic.
+/// Python script that connects over MQTT 5 as user `controller@2`, sends one PUBLISH packet, and waits until the broker closes the
+/// connection. The script's `will` argument is the topic of its last-will message.
 const RAW_CLIENT: &str = r#"
 import socket, ssl, sys
 ca, address, password, will, properties = sys.argv[1:]
@@ -261,7 +265,8 @@ fn malformed_message_disconnects_only_its_sender() {
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
     };
-    // The properties encode a reason string and a session expiry interval. The victim receives only the sender's will message.
+    // These bytes encode two MQTT properties that are not allowed in a PUBLISH packet: a reason string and a session expiry interval. The
+    // victim must receive only the sender's last-will message.
     for properties in ["041f000161", "051100000001"] {
         assert_eq!(send("brigade/v1/k1/evil/cmd", properties), "disconnected\n");
         assert_eq!(site.received(&mut victim, 1), ["evil/cmd"]);

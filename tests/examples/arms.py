@@ -1,11 +1,11 @@
-"""The tests that every example robot must pass, and the motor behind each protocol's server."""
+"""The tests that every example robot must pass, and the simulated motor that each protocol's test server drives."""
 
 import math
 import threading
 
 from support import wait_until
 
-# A motion lasts for this many steps, and so does braking. Counting steps instead of time makes an early answer fail on every run.
+# Duration of a motion, and of braking, in steps. Counting steps instead of time ensures that a premature response always fails the test.
 STEPS = 4
 
 

@@ -1,4 +1,4 @@
-"""Tests clients/python and examples/ with a real kitchen. scripts/test-examples installs their dependencies, and calls this.
+"""Tests clients/python and examples/ with a real kitchen. scripts/test-examples installs their dependencies, and runs this script.
 
 Usage: run.py BRIGADE TEST...
 """

@@ -1,4 +1,4 @@
-"""Runs a kitchen with one replica for each test. Its recipe is quick, but has generous deadlines, so a slow machine burns nothing."""
+"""Runs a single-replica kitchen for each test. Its recipe is quick, but has generous deadlines, so no pizza burns on a slow machine."""
 
 import os
 import socket
@@ -13,7 +13,7 @@ from brigade import Kitchen
 
 PROGRAM, ROOT = os.environ["PROGRAM"], Path(__file__).resolve().parents[2]
 TIMEOUT = 90
-# Outgoing connections use 127.0.0.1, so they can't take a free port of this address.
+# Outgoing connections come from 127.0.0.1, so they can't take a port that a test has chosen on this address.
 HOST = "127.0.0.2"
 KINDS = {"robot1": "robot.before_oven", "oven1": "oven", "robot2": "robot.after_oven"}
 NODE = """
@@ -41,7 +41,7 @@ used_ports = set()
 
 
 class Case(unittest.TestCase):
-    """Ends its processes after each test, and prints their log after a failure."""
+    """Stops each test's processes afterwards, and prints their log if the test failed."""
 
     def run(self, result):
         with tempfile.TemporaryDirectory() as directory, open(f"{directory}/log", "a") as self.log:
@@ -85,7 +85,7 @@ class Case(unittest.TestCase):
         return self.start(PROGRAM, "robot", "--broker", self.broker, "--state-dir", self.dir / "state", *arguments, **options)
 
     def connect(self, kind, *arguments):
-        """Adds a device to the simulated ones. Its ID is its kind."""
+        """Connects a device alongside the simulated devices, using `kind` as its ID."""
         adapter = self.start_adapter("--kind", kind, "--kitchen", "k1", "--simulated", *arguments)
         wait_until(lambda: self.find_device(kind).get("up"))
         return adapter

@@ -10,7 +10,7 @@ from support import HOST, KINDS, PROGRAM, TIMEOUT, Case, find_port, wait_until
 
 
 class LossyProxy(http.server.BaseHTTPRequestHandler):
-    """Forwards a request, and loses its response."""
+    """Forwards a request, and drops the response."""
 
     def do_PUT(self):
         self.server.kitchen.request(self.command, self.path, json.loads(self.rfile.read(int(self.headers["content-length"]))))

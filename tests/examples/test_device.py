@@ -1,4 +1,4 @@
-"""Tests the Python package's side of the JSON lines, including sequences that are hard to provoke through the adapter."""
+"""Tests the Python package's side of the JSON lines protocol, including sequences that are hard to trigger through the adapter."""
 
 import json
 import threading

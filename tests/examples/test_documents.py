@@ -1,4 +1,4 @@
-"""Runs the code in the tutorial, the page about ovens, and the README of the Python package."""
+"""Runs the code in the tutorial and in the README of the Python package."""
 
 import os
 import re
@@ -21,7 +21,7 @@ class Documents(Case):
 
     def cook_in_cell(self, keys=""):
         robots = "".join(f'[[device]]\nid = "{id}"\nkind = "robot.{side}_oven"\nexec = "{SCRIPT}"\n' for id, side in ARMS.items())
-        oven = read_blocks("docs/devices/ovens.md", "toml")[0]
+        oven = read_blocks("docs/devices/tutorial.md", "toml")[0]
         self.open_kitchen()
         (self.dir / "cell.toml").write_text(f'kitchen = "k1"\nbrokers = ["{self.broker}"]\n{robots}{oven}{keys}')
         self.start_adapter("--file", self.dir / "cell.toml", env=os.environ | {"PATH": f"{self.dir}:{os.environ['PATH']}"})
@@ -41,7 +41,7 @@ class Documents(Case):
         self.cook_in_cell()
 
     def test_oven_with_timer_gets_baking_time(self):
-        self.write_script("oven.sh", read_blocks("docs/devices/ovens.md", "sh")[0])
+        self.write_script("oven.sh", next(block for block in read_blocks("docs/devices/tutorial.md", "sh") if "ovenctl" in block))
         self.write_script("ovenctl", '#!/bin/sh\necho "$@" >>calls')
         self.cook_in_cell('exec = "./oven.sh"')
         self.assertRegex((self.dir / "calls").read_text(), r"start [01] 0.500")

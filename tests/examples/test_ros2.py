@@ -20,7 +20,7 @@ from websocket import create_connection
 
 
 class Ros2(ArmTests, Case):
-    """The goal's only field is the number of a motion. Any other action type would have to be compiled."""
+    """Uses the Fibonacci action, because any other type would have to be compiled. The goal's only field identifies the motion."""
 
     PREP, LOAD, DISCARD, FAILURE = 1, 2, 3, "GOAL_FAILED"
 
@@ -57,7 +57,7 @@ class Ros2(ArmTests, Case):
         wait_until(lambda: self.is_node_discovered(port))
 
     def is_node_discovered(self, port):
-        """The bridge loses requests until it has discovered the node."""
+        """The bridge drops requests until it has discovered the node."""
         with closing(create_connection(f"ws://{HOST}:{port}")) as bridge:
             bridge.send(json.dumps({"op": "call_service", "service": f"/arm{port}/stop", "type": "std_srvs/srv/Trigger", "timeout": 1}))
             return json.loads(bridge.recv()).get("result")

@@ -1,4 +1,4 @@
-"""Tests examples/universal-robots. The server is our own, because the maker's simulator is not available as a package."""
+"""Tests examples/universal-robots. Uses a fake server, because the manufacturer's simulator is not available as a package."""
 
 import platform
 import socketserver
@@ -17,7 +17,7 @@ class Dashboard(socketserver.StreamRequestHandler):
             for line in self.rfile:
                 self.wfile.write(f"{self.reply(line.decode().strip(), self.server.motor)}\n".encode())
         except ConnectionError:
-            pass  # The adapter kills a cancelled action.
+            pass  # The adapter kills the client when its action is cancelled.
 
     def reply(self, command, motor):
         match command.split():

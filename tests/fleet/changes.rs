@@ -1,4 +1,5 @@
-//! Follows a scheduled order from the backend to the counter, with changes made in both the backend and the kitchen.
+//! Tests a scheduled order end to end, from the backend to the counter. The test changes the order through both the backend and the
+//! kitchen.
 
 use brigade::clock::wall_ms;
 use brigade::web::rfc3339;
@@ -24,7 +25,7 @@ async fn retry(what: &str, attempt: impl AsyncFn() -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn changes_travel_between_backend_and_kitchen() {
+async fn order_changes_propagate_between_backend_and_kitchen() {
     let _alone = crate::ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan::of(1)).await;
     fleet.order(1, 1).await;
@@ -51,6 +52,7 @@ async fn changes_travel_between_backend_and_kitchen() {
         post(&format!("/v1/orders/f0/{action}")).await;
         wait_for_field(&fleet, "f0", "status", status.into()).await;
     }
-    // The verdict does not apply, because it expects each order to become READY only once.
+    // Ignore the result of the final checks. Those checks expect each order to become READY only once, but order `f0` became READY a second
+    // time when its collection was undone.
     fleet.close().await;
 }

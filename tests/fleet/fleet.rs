@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use crate::link::Link;
 use crate::verdict::Verdict;
 
-/// Timeout for closing all orders after the last fault.
+/// How long to wait for all orders to close after the last fault.
 const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Options for a fleet.
@@ -23,12 +23,12 @@ pub struct Plan {
     pub speed: u64,
     /// Whether the backend polls the kitchens. Otherwise the kitchens connect to the backend.
     pub polled: bool,
-    /// Whether to shorten assignment leases to 5 s, so that they expire during a test.
+    /// Whether to shorten assignment leases to 5 s, so that they can expire during a test.
     pub short_leases: bool,
 }
 
 impl Plan {
-    /// Returns options for the given number of kitchens, with the highest speed that a small machine can sustain.
+    /// Returns a plan with the given number of kitchens. It uses the highest speed-up factor that a small machine can sustain.
     pub fn of(kitchens: usize) -> Self {
         Self { kitchens, speed: 60, polled: false, short_leases: false }
     }
@@ -52,7 +52,7 @@ pub struct Kitchen {
 pub struct Fleet {
     pub backend: Backend,
     pub kitchens: Vec<Kitchen>,
-    /// Links from each kitchen to the backend.
+    /// Network links from each kitchen to the backend.
     pub links: Vec<Link>,
     placed: Vec<Placed>,
     menu: Vec<String>,
@@ -91,7 +91,7 @@ impl Fleet {
             let (keep, config) = (Some(dir.path().join(&name)), Some(config));
             let (speed, name, closed) = (plan.speed, name.clone(), plan.polled);
             let site = SitePlan { speed, keep, name: name.clone(), backend: config, closed, ..SitePlan::default() };
-            let site = Site::lay_out(&site).expect("the kitchen's files can be written");
+            let site = Site::prepare_files(&site).expect("the kitchen's files can be written");
             let processes = Processes::start(&site).expect("the kitchen can be started");
             let client = site.client();
             kitchens.push(Kitchen { name, site, client, processes });
@@ -101,7 +101,7 @@ impl Fleet {
             let open = wait_until_open(&kitchen.client, &kitchen.site, &mut kitchen.processes, &stop).await;
             open.expect("the kitchen opens");
             if plan.polled {
-                // Polled kitchens require tokens. The backend gets its own token, with the role `backend`.
+                // Polled kitchens require tokens, so give the backend its own token with the `backend` role.
                 let token = kitchen.client.add_token("main-backend", "backend").await.expect("a token can be added");
                 let registered = backend.register_polled(&kitchen.name, &kitchen.site.apis(), &token).await;
                 registered.expect("the kitchen can be registered");
@@ -199,7 +199,7 @@ impl Fleet {
                 let ms = rng.random_range(200..6_000);
                 self.backend_is_dead_until = Some(Instant::now() + Duration::from_millis(ms));
                 *self.faults.entry("backends killed").or_default() += 1;
-                // The backend stays down during this time.
+                // Keep the backend down for a while.
                 self.run_for(Duration::from_millis(ms)).await;
             }
             _ => {}

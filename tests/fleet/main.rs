@@ -1,8 +1,9 @@
-//! Tests several kitchens and their main backend, using real processes. Controllers, whole kitchens and the backend are killed while clients
-//! place orders.
+//! Tests several kitchens and their main backend, using real processes. Controllers, whole kitchens and the backend are killed while
+//! clients place orders.
 //!
-//! Every order must be closed once, and every pizza must be packed in exactly one kitchen. The checks don't rely on the controllers: clients
-//! record the accepted orders, the backend's history shows the assignments, and the devices' own records show where each pizza was packed.
+//! Every order must be closed once, and every pizza must be packed in exactly one kitchen. The checks don't rely on the controllers.
+//! Instead, the clients record which orders were accepted, the backend's history shows the assignments, and the devices' records show where
+//! each pizza was packed.
 
 mod changes;
 mod fleet;
@@ -37,7 +38,7 @@ async fn polling_backend_crash_causes_no_loss_or_duplication() {
     run_with_kills(true).await;
 }
 
-/// Ensures that only one fleet runs at a time, because each has at least a dozen processes.
+/// Ensures that only one fleet runs at a time, because each fleet needs at least a dozen processes.
 static ONE_FLEET: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
 async fn run_with_kills(polled: bool) {
@@ -55,7 +56,7 @@ async fn run_with_kills(polled: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pending_orders_fail_over_from_disconnected_kitchen_without_duplicates() {
+async fn pending_orders_of_disconnected_kitchen_are_reassigned_without_duplicates() {
     let _alone = ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan { short_leases: true, ..Plan::of(2) }).await;
     fleet.order(24, 8).await;
@@ -70,7 +71,7 @@ async fn pending_orders_fail_over_from_disconnected_kitchen_without_duplicates()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes minutes; `make fleet` runs it"]
-async fn orders_are_closed_once_despite_random_kills() {
+async fn orders_are_closed_exactly_once_despite_random_kills() {
     let seed: u64 = setting("FLEET_SEED").unwrap_or_else(rand::random);
     let orders: usize = setting("FLEET_ORDERS").unwrap_or(500);
     let polled = setting("FLEET_POLLED").unwrap_or(false);

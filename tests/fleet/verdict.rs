@@ -61,7 +61,7 @@ impl Verdict {
         let unordered = packed.into_iter().filter(|((id, _), makers)| !makers.is_empty() && id != "local");
         verdict
             .errors
-            .extend(unordered.map(|(what, makers)| format!("{makers:?} packed {what:?}, which nobody ordered")));
+            .extend(unordered.map(|(what, makers)| format!("{makers:?} packed {what:?}, which was never ordered")));
         verdict
     }
 

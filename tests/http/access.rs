@@ -1,5 +1,5 @@
 //! Tests API tokens: a token is shown only once, and every replica accepts it until it expires or is revoked. Also tests the first admin
-//! token, rate limits, and the actor's name.
+//! token, rate limits, and how the actor's name is recorded.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ fn adding(kitchen: &Kitchen, node: u64, key: &str, body: &Value) -> RequestBuild
     request.header("idempotency-key", key).json(body)
 }
 
-/// Adds a token whose ID is its name. Returns the token.
+/// Adds a token whose ID is the same as its name. Returns the token.
 async fn add(kitchen: &Kitchen, node: u64, name: &str, role: Role, life_ms: Option<u64>) -> String {
     let mut body = json!({ "name": name, "role": role });
     if let Some(life_ms) = life_ms {
@@ -39,7 +39,7 @@ async fn add(kitchen: &Kitchen, node: u64, name: &str, role: Role, life_ms: Opti
     added["token"].as_str().expect("the response contains the token").to_owned()
 }
 
-/// Waits until a replica returns `status` for requests with the given token.
+/// Sends requests with the given token until the replica responds with `status`.
 async fn until(kitchen: &Kitchen, node: u64, token: &str, status: StatusCode) -> Answer {
     let limit = tokio::time::Instant::now() + Duration::from_secs(30);
     loop {
@@ -47,7 +47,7 @@ async fn until(kitchen: &Kitchen, node: u64, token: &str, status: StatusCode) ->
         if answer.status == status {
             return answer;
         }
-        assert!(tokio::time::Instant::now() < limit, "timed out: node {node} responds with {}", answer.status);
+        assert!(tokio::time::Instant::now() < limit, "timed out: node {node} still returns {}", answer.status);
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
@@ -80,7 +80,7 @@ async fn new_token_is_valid_on_every_replica() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn revoking_token_ends_its_event_streams() {
+async fn revoking_token_closes_its_event_streams() {
     let kitchen = Kitchen::with_access(3, closed()).await;
     let (leader, follower) = (kitchen.leader().await, kitchen.follower().await);
     let token = add(&kitchen, leader, "ann", Role::Viewer, None).await;
@@ -92,7 +92,7 @@ async fn revoking_token_ends_its_event_streams() {
     for node in [1, 2, 3] {
         until(&kitchen, node, &token, StatusCode::UNAUTHORIZED).await;
     }
-    // The revocation is itself an event. It wakes up the stream, which then checks its token.
+    // Revoking a token emits an event. That event wakes the stream, which then rechecks its token and closes.
     let ended =
         tokio::time::timeout(Duration::from_secs(20), async { while stream.chunk().await.unwrap().is_some() {} });
     ended.await.expect("the stream ends");
@@ -146,7 +146,7 @@ async fn forwarded_write_preserves_caller_role_and_name() {
     };
     drain(viewer).await.problem(403, "forbidden");
     drain(operator.clone()).await.expect(StatusCode::OK);
-    // The recorded actor always starts with the token's name, whatever name the caller claims.
+    // The recorded actor always starts with the token's name, regardless of the name that the caller supplies.
     for (claimed, id) in [("ann", "a"), ("admin", "b")] {
         ask(kitchen, follower, ADMIN, Method::POST, "/v1/kitchen/undrain", Some(json!({})))
             .await
@@ -166,7 +166,7 @@ async fn forwarded_write_preserves_caller_role_and_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn first_token_can_be_revoked_only_by_root_and_never_last() {
+async fn revoking_first_token_requires_root_token_and_another_admin() {
     let kitchen = Kitchen::with_access(1, Options { admin: None, ..closed() }).await;
     let dir = tempfile::tempdir().unwrap();
     let token = first_token(&kitchen, dir.path()).await;
@@ -175,7 +175,7 @@ async fn first_token_can_be_revoked_only_by_root_and_never_last() {
     ask(&kitchen, 1, &token, Method::DELETE, &path, None).await.problem(409, "last-admin");
     let body = json!({ "name": "admin", "role": "admin" });
     let request = client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(&token).header("idempotency-key", "first-0");
-    // This token imitates the name, ID and author of the first one.
+    // Create a second token that imitates the first token's name, ID and creator.
     let request = request.header("brigade-actor", "node-1");
     let other = send(request.json(&body)).await.expect(StatusCode::CREATED)["token"].as_str().unwrap().to_owned();
     ask(&kitchen, 1, &other, Method::POST, "/v1/tokens", Some(body)).await.problem(403, "forbidden");
@@ -184,7 +184,7 @@ async fn first_token_can_be_revoked_only_by_root_and_never_last() {
     get(&kitchen, 1, &token, "/v1/access").await.problem(401, "unauthenticated");
 }
 
-/// Has node 1 create the first admin token in the given directory. Returns the token.
+/// Makes node 1 create the first admin token in the given directory. Returns the token.
 async fn first_token(kitchen: &Kitchen, dir: &std::path::Path) -> String {
     let options = Options { first_token_dir: Some(dir.to_owned()), ..Options::default() };
     let founding = ensure_admin_token(kitchen.members[&1].node.clone(), options, CancellationToken::new());
@@ -255,7 +255,7 @@ async fn rate_limit_applies_to_each_token_separately() {
             break;
         }
     }
-    let limited = limited.expect("a request is refused because of the limit");
+    let limited = limited.expect("at least one request is rate-limited");
     assert!(limited.header("retry-after").parse::<u32>().unwrap() >= 1);
     limited.problem(429, "too-many-requests");
     get(&kitchen, 1, &calm, "/v1/access").await.expect(StatusCode::OK);
@@ -264,7 +264,7 @@ async fn rate_limit_applies_to_each_token_separately() {
         failed.push(get(&kitchen, 1, "brigade_nobodys", "/v1/access").await.status.as_u16());
     }
     assert_eq!((failed[0], failed[9], failed[11]), (401, 401, 429), "{failed:?}");
-    // Failed attempts must not block a valid token that is used from the same address.
+    // Failed authentication attempts must not block a valid token that is used from the same address.
     get(&kitchen, 1, &calm, "/v1/access").await.expect(StatusCode::OK);
 }
 
@@ -273,7 +273,7 @@ async fn default_rate_limit_allows_fast_polling() {
     let kitchen = Kitchen::with_access(1, Options { failures_per_min: 60, ..closed() }).await;
     let token = add(&kitchen, 1, "screens", Role::Viewer, None).await;
     let http = client();
-    // Send requests back to back, faster than the web page ever polls.
+    // Send requests back to back, faster than the web page would ever poll.
     for _ in 0..1_500 {
         let answer =
             http.get(kitchen.url(1, "/v1/devices?consistency=stale")).bearer_auth(&token).send().await.unwrap();
@@ -294,7 +294,7 @@ async fn cors_allows_authorization_header_from_replica_origins() {
         "a preflight request has no token, and must be accepted without one"
     );
     assert!(allowed.header("access-control-allow-headers").contains("authorization"));
-    // The page must be able to read the response even if the token is missing.
+    // The web page must be able to read the response even if the request has no token.
     let refused = send(client().get(kitchen.url(1, "/v1/kitchen")).header("origin", &origin)).await;
     assert_eq!(refused.header("access-control-allow-origin"), origin);
     refused.problem(401, "unauthenticated");

@@ -35,9 +35,9 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
         "/v1/pizzas/{id}/remake" => json!({ "actor": "ann", "reason": "seen" }),
         "/v1/incidents/{id}/decision" => json!({ "decision": "good", "actor": "ann", "reason": "seen" }),
         "/v1/tokens" => json!({ "name": "ann", "role": "viewer" }),
-        // These replicas send no webhooks.
+        // This URL is never contacted, because the replicas in this test don't deliver webhooks.
         "/v1/webhooks/{id}" if method == "PUT" => json!({ "url": "https://192.0.43.8/" }),
-        // Node 1 is already a member, at another address, so the request is refused immediately.
+        // The request is refused immediately, because node 1 is already a member with a different address.
         "/v1/cluster/join" => json!({ "node": 1, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
         "/v1/cluster/maintenance" => json!({ "node": 1, "on": false }),
         "/v1/cluster/address" => json!({ "node": 99, "peer": "127.0.0.1:1", "api": "127.0.0.1:1" }),
@@ -97,8 +97,8 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         let page = call(&router, "GET", "/v1/audit", None).await;
         let new: Vec<&Value> =
             page["items"].as_array().unwrap().iter().take_while(|r| r["number"].as_u64() > Some(known)).collect();
-        // Backend exchanges are audited only if they assign orders, and this one does not. A pizza's cancellation is recorded under its
-        // order, but this pizza has no order.
+        // Two of the write requests leave no audit record in this test. A backend exchange is audited only if it assigns orders, and this
+        // one assigns none. Cancelling a pizza is audited as an action on its order, and the pizza used here does not belong to any order.
         let is_read =
             method == "GET" || ["/v1/quotes", "/v1/backend/exchange", "/v1/pizzas/{id}/cancellation"].contains(&path);
         assert_eq!(new.is_empty(), is_read, "{method} {path}: {new:?} for {answer}");
@@ -114,11 +114,11 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         };
         assert_eq!(first["action"], operation, "{method} {path}");
         let object = path.trim_start_matches("/v1/").replace("{id}", id_in(path));
-        // A sold-out mark is recorded under the article in the body.
+        // For a request that marks a menu item as sold out, the audit record's `object` comes from the request body, not from the path.
         let object = if path.starts_with("/v1/menu/") { "recipes/7".to_owned() } else { object };
         let named = first["object"].as_str().unwrap();
-        // If the action creates an object, the record also contains the new ID, which is not in the path. For actions on the kitchen or the
-        // cluster, it contains only the first part of the path.
+        // The record's `object` must be a prefix of the request path, or vice versa. If the action creates an object, the record contains
+        // the path followed by the new ID. For actions on the kitchen or the cluster, the record contains only the first part of the path.
         assert!(object.starts_with(named) || named.starts_with(&object), "{method} {path}: {first}");
         let decides = path.ends_with("/decision") || path.ends_with("/remake");
         let (actor, reason) = if decides { ("admin: ann", "seen") } else { ("admin: jürgen", "a walk") };
@@ -173,7 +173,7 @@ async fn records_can_be_filtered_and_paged() {
     }
     kitchen.post("/v1/kitchen/drain", json!({ "actor": "ann" })).await.expect(StatusCode::OK);
     assert_eq!(audit(&kitchen, "?actor=ann").await.len(), 5);
-    assert_eq!(audit(&kitchen, "?actor=bob").await.len(), 3, "the name before the colon must be sufficient");
+    assert_eq!(audit(&kitchen, "?actor=bob").await.len(), 3, "the filter must match the name before the colon");
     assert_eq!(audit(&kitchen, "?actor=bob:%20the%20cook&outcome=done").await.len(), 3);
     assert_eq!(audit(&kitchen, "?action=drain_kitchen&object=kitchen").await.len(), 1);
     assert_eq!(audit(&kitchen, "?outcome=refused").await.len(), 0);

@@ -154,8 +154,9 @@ async fn node_in_maintenance_hands_over_leadership() {
     };
     set(9, true).await.problem(409, "members-unchanged");
     set(first, true).await.expect(StatusCode::OK);
-    // A node normally hands over leadership when its tenure ends. No node is in charge in this test, so trigger the handover manually.
-    kitchen.members[&first].node.hand_back().await;
+    // A node normally hands over leadership when its tenure ends. In this test, no node ever takes charge, so trigger the handover
+    // manually.
+    kitchen.members[&first].node.hand_back_leadership().await;
     let handed_over = || kitchen.members[&first].node.leader().is_some_and(|leader| leader.node != first);
     wait_for("another leader to be elected", || handed_over().then_some(())).await;
     let second = kitchen.leader().await;
@@ -179,4 +180,16 @@ async fn node_in_maintenance_hands_over_leadership() {
     let audit = ask(Method::GET, kitchen.url(second, "/v1/audit?limit=50"), None).await.expect(StatusCode::OK);
     let what = format!("maintenance of node {first} begins");
     assert!(audit.to_string().contains(&what), "{audit}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn membership_change_rejects_address_without_port() {
+    let kitchen = Kitchen::without_menu(1).await;
+    for path in ["/v1/cluster/join", "/v1/cluster/replace", "/v1/cluster/address"] {
+        for field in ["peer", "api"] {
+            let mut body = crate::audit::body("POST", path, &json!(null));
+            body[field] = "10.0.0.14".into();
+            kitchen.post(path, body).await.problem(422, "invalid");
+        }
+    }
 }

@@ -99,7 +99,7 @@ async fn exit_code_distinguishes_refusal_from_unreachable_api() {
     let words = ["incidents", "decide", "7", "on-device", "--place", "robot1/0", "--reason", "I see it"];
     let refused = ctl(&api, &words).await.unwrap_err();
     assert!(matches!(&refused, Failure::Refused(r) if r.word == "unknown-incident"), "{refused}");
-    // Nothing listens on this address, so the client must fall back to any other URLs.
+    // Nothing listens on this address, so the client must try the next URL, if there is one.
     let dead = dead_url();
     let unreachable = ctl(&dead, &["status"]).await.unwrap_err();
     assert_eq!(unreachable.exit_code(), 3);
@@ -115,7 +115,7 @@ fn dead_url() -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn noun_without_verb_lists() {
+async fn command_group_without_subcommand_defaults_to_list() {
     let kitchen = Kitchen::open(1).await;
     kitchen.order("t7").await;
     let lists = [

@@ -1,4 +1,4 @@
-//! Tests access to every route with every role. The table `RULES` must contain all routes, and the API must enforce it.
+//! Tests access to every route with every role. The `RULES` table must list every route, and the API must enforce those rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,7 @@ use crate::support::{Kitchen, send, sources};
 pub const ADMIN: &str = "an-admins-token-of-the-configuration";
 
 pub fn closed() -> Options {
-    // These tests cause many authentication failures, which must not trigger the rate limit.
+    // Raise the rate limit, because these tests deliberately cause many authentication failures.
     Options { admin: Some(hash(ADMIN)), failures_per_min: 100_000, ..Options::default() }
 }
 
@@ -82,7 +82,7 @@ impl ClosedApi {
     }
 }
 
-/// Creates and returns a token, authenticating with the configured admin token.
+/// Creates a token and returns it. The request is authenticated with the configured admin token.
 pub async fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
     let request = crate::support::client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(ADMIN);
     let request = request.header("idempotency-key", name).json(&json!({ "name": name, "role": role }));
@@ -104,13 +104,13 @@ async fn access_rules_match_router() {
     let of_table: BTreeSet<_> = OPEN.iter().chain(&RULES).map(|(m, p, _)| ((*m).to_owned(), (*p).to_owned())).collect();
     let missing: Vec<_> = of_router.difference(&of_table).filter(|(_, path)| !is_page(path)).collect();
     assert!(missing.is_empty(), "the access rules do not contain {missing:?}, so only admins can use these routes");
-    // The router's debug output contains all routes except `/openapi.json`.
+    // Skip `/openapi.json`, which is the only route that does not appear in the router's debug output.
     let more: Vec<_> = of_table.difference(&of_router).filter(|(_, path)| path != "/openapi.json").collect();
     assert!(more.is_empty(), "these routes do not exist: {more:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_health_checks_pages_and_guest_links_are_public() {
+async fn all_routes_require_token_except_health_checks_web_pages_and_guest_links() {
     let api = ClosedApi::open().await;
     let mut open = BTreeSet::new();
     for (method, path) in api.routes().await {

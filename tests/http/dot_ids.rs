@@ -1,4 +1,5 @@
-//! Tests that `.` and `..` are refused as IDs, and that objects with these IDs from earlier releases can still be removed.
+//! Tests that `.` and `..` are refused as IDs. Earlier releases allowed these IDs, so the tests also check that existing objects with such
+//! an ID can still be removed.
 
 use std::path::Path;
 
@@ -18,7 +19,7 @@ use crate::remake::facts;
 use crate::support::{Kitchen, client, send};
 
 #[test]
-fn commands_configuration_and_topics_refuse_dot_ids() {
+fn dot_ids_are_rejected_in_cli_arguments_configuration_and_topics() {
     let commands =
         ["ctl devices unenrol", "ctl devices enrol --kind camera --config c", "certs issue --config c --service"];
     for (id, is_valid) in [(".", false), ("..", false), ("a..b", true)] {
@@ -34,7 +35,7 @@ fn commands_configuration_and_topics_refuse_dot_ids() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn api_and_exchange_refuse_dot_ids() {
+async fn api_and_backend_exchange_reject_dot_ids() {
     let kitchen = Kitchen::open(1).await;
     for (version, id) in [(1, "."), (2, "..")] {
         for path in ["/v1/orders", "/v1/tokens"] {

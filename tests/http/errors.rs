@@ -1,4 +1,4 @@
-//! Tests that bad requests get a problem document with a specific type.
+//! Tests that the response to a bad request is a problem document with a specific error type.
 
 use std::time::Duration;
 
@@ -90,7 +90,7 @@ async fn invalid_paths_and_queries_get_specific_problem_types() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn resolution_requires_incident_actor_and_reason() {
+async fn resolving_incident_requires_valid_id_actor_and_reason() {
     let kitchen = Kitchen::without_menu(1).await;
     let decide = |body| kitchen.post("/v1/incidents/7/decision", body);
     let good = json!({ "decision": "good", "actor": "ann", "reason": "I see it" });

@@ -1,4 +1,4 @@
-//! Tests event streams and long polling. Clients must be able to resume after the last entry they received.
+//! Tests event streams and long polling. A client must be able to resume from the point where it left off.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ impl Stream {
         Self { answer, text: String::new() }
     }
 
-    /// Returns the ID and content of the next message that has events.
+    /// Returns the ID and content of the next message that contains events.
     pub async fn next(&mut self) -> (u64, Value) {
         loop {
             if let Some((message, rest)) = self.text.split_once("\n\n") {
@@ -44,7 +44,7 @@ impl Stream {
         }
     }
 
-    /// Reads and returns messages until `order` is accepted.
+    /// Reads messages until one reports that `order` was accepted, and returns them.
     pub async fn until_accepted(&mut self, order: &str) -> Vec<(u64, Value)> {
         let mut all = vec![];
         loop {
@@ -113,7 +113,7 @@ async fn long_poll_waits_for_next_event() {
     assert!(reports_acceptance(&page["items"][0], "a"), "{page}");
     assert!(page["items"][0]["at"].as_str().unwrap().ends_with('Z'));
     assert!(page["next"].as_u64().unwrap() >= page["items"][0]["index"].as_u64().unwrap());
-    // Reading one entry per page must not skip any entries.
+    // No entries may be skipped when the page size is 1.
     let all = kitchen.get("/v1/events?after=0&wait=0&limit=1000").await.expect(StatusCode::OK);
     let (mut after, mut count) = (json!(0), 0);
     loop {
@@ -132,7 +132,7 @@ async fn streams_from_different_indexes_contain_the_same_entries() {
     let (mut early, mut late) = (Stream::open(kitchen.url(1, "/v1/events?after=0"), None).await, vec![]);
     for n in 0..40 {
         kitchen.order(&format!("o{n}")).await;
-        // Open another stream at the current index, while the others are active.
+        // Open another stream at the current index, while the earlier streams are still open.
         let from = early.next().await.0;
         late.push((from, Stream::open(kitchen.url(1, &format!("/v1/events?after={from}")), None).await));
     }
@@ -140,9 +140,10 @@ async fn streams_from_different_indexes_contain_the_same_entries() {
     for (from, mut stream) in late {
         let seen = stream.until_accepted("o39").await;
         let expected: Vec<_> = all.iter().filter(|(index, _)| *index > from).collect();
-        // Ignore entries before the first one in `all`, which `early` has already returned.
+        // Compare only the entries that `all` covers. Older entries are missing from `all`, because the loop above already consumed them
+        // from the `early` stream.
         let seen: Vec<_> = seen.iter().filter(|(index, _)| *index >= all[0].0).collect();
-        assert_eq!(seen, expected, "stream that starts after index {from}");
+        assert_eq!(seen, expected, "wrong events in the stream starting after index {from}");
     }
 }
 
@@ -206,7 +207,7 @@ async fn events_can_be_filtered_by_kind_and_order() {
     let mut stream = Stream::open(kitchen.url(1, "/v1/events?after=0&order=o2&event=order_changed"), None).await;
     let wanted = json!([{ "event": "order_changed", "order": "o2", "to": "CANCELLED" }]);
     assert_eq!(stream.next().await.1["events"], wanted);
-    // The first pages contain no selected event.
+    // The first pages contain no matching events, so the poll must skip them.
     let page = kitchen.get("/v1/events?after=0&wait=60&limit=1&order=o3").await.expect(StatusCode::OK);
     assert!(reports_acceptance(&page["items"][0], "o3"), "{page}");
     kitchen.get("/v1/events?event=order_ready").await.problem(400, "bad-query");

@@ -1,4 +1,4 @@
-//! Tests that holds and maintenance end only when their owners resume them, or with a recorded override.
+//! Tests that only the owner can lift a hold or end maintenance. Other users need an override, which is audited.
 
 use brigade::kitchen::{Command, DeviceKind, Facts};
 use brigade::leader::dispatch::zones_due;
@@ -11,7 +11,7 @@ use crate::remake::{announce_devices, facts};
 use crate::site::{Site, User};
 use crate::support::Kitchen;
 
-/// Each way to stop work: the object's path, the action, and the zone.
+/// All the ways to stop work. Each tuple contains the resource's URL path, the action and the zone.
 const STOPS: [(&str, &str, Option<&str>); 4] = [
     ("/v1/devices/a1", "hold", None),
     ("/v1/devices/b1", "maintenance", None),
@@ -43,7 +43,7 @@ async fn move_robot(site: &Site, zone: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn other_person_needs_owner_and_reason_to_resume() {
+async fn overriding_hold_requires_owner_name_and_reason() {
     let (site, ann, bob) = open_with_two_operators().await;
     for (object, stop, zone) in STOPS {
         let (stop, resume) = (format!("{object}/{stop}"), format!("{object}/resume"));
@@ -83,7 +83,7 @@ async fn shared_hold_lasts_until_last_owner_resumes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn other_directives_do_not_end_hold_or_maintenance() {
+async fn other_directives_do_not_lift_hold_or_maintenance() {
     let (_site, ann, bob) = open_with_two_operators().await;
     for (device, stop, _) in &STOPS[..2] {
         ann.post(&format!("{device}/{stop}"), json!({})).await.expect(StatusCode::OK);
@@ -96,7 +96,7 @@ async fn other_directives_do_not_end_hold_or_maintenance() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn zone_resume_is_not_published_while_another_hold_applies() {
+async fn resume_message_for_zone_is_not_sent_while_another_hold_applies() {
     let (site, ann, bob) = open_with_two_operators().await;
     let mut memory = Memory::default();
     let mut count_messages = || site.node().with_kitchen(|k| zones_due(k, &mut memory, k.epoch()).len());
@@ -120,7 +120,7 @@ async fn device_that_leaves_held_zone_stays_held() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ctl_shows_owner_and_overrides_hold() {
+async fn ctl_shows_hold_owner_and_can_override_hold() {
     let kitchen = Kitchen::open(1).await;
     announce_devices(&kitchen.members[&1].node).await;
     let run = async |line: String| ctl(&kitchen.url(1, ""), &line.split(' ').collect::<Vec<_>>()).await;

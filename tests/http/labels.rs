@@ -1,4 +1,4 @@
-//! Tests box labels. After `UPDATE_GOLDEN=1`, look at tests/golden/label.png and scan its QR code.
+//! Tests box labels. After running the tests with `UPDATE_GOLDEN=1`, inspect tests/golden/label.png and scan its QR code.
 
 use brigade_label::Label;
 use reqwest::StatusCode;
@@ -21,7 +21,7 @@ fn build_example() -> Label {
     }
 }
 
-/// Returns the dots as hexadecimal digits, in which a set bit is black.
+/// Returns the pixels as a hexadecimal string, with a 1 bit for each black pixel.
 fn decode_png(file: &[u8]) -> String {
     let mut reader = png::Decoder::new(std::io::Cursor::new(file)).read_info().unwrap();
     let mut dots = vec![0; reader.output_buffer_size().unwrap()];
@@ -30,7 +30,7 @@ fn decode_png(file: &[u8]) -> String {
 }
 
 #[test]
-fn png_and_zpl_contain_only_the_golden_picture() {
+fn png_and_zpl_output_match_golden_image() {
     let (bitmap, path) = (build_example().draw(), concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/label.png"));
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(path, bitmap.encode_png()).unwrap();
@@ -41,7 +41,7 @@ fn png_and_zpl_contain_only_the_golden_picture() {
 }
 
 #[test]
-fn end_of_long_note_is_drawn_in_any_script() {
+fn long_note_is_not_truncated_in_any_writing_system() {
     let sample: String = ('\0'..=char::MAX).step_by(997).chain('\u{590}'..'\u{700}').collect();
     for text in ["word ".repeat(99), "x".repeat(3_000), "لا الله ﷲ لاَ".repeat(20), sample] {
         let draw = |end| Label { notes: vec![format!("{text}{end}")], ..build_example() }.draw().encode_png();
@@ -50,7 +50,7 @@ fn end_of_long_note_is_drawn_in_any_script() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn label_shows_fields_of_order_and_recipe() {
+async fn label_shows_order_and_recipe_fields() {
     let (kitchen, example, file) =
         (Kitchen::without_menu(1).await, build_example(), tempfile::NamedTempFile::new().unwrap());
     let mut recipe = crate::audit::body("PUT", "/v1/recipes/{id}", &Value::Null);
@@ -73,7 +73,7 @@ async fn label_shows_fields_of_order_and_recipe() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn label_of_another_shop_is_unknown() {
+async fn label_for_order_from_another_shop_returns_not_found() {
     let site = Site::open().await;
     let (owner, other) = (site.add_user("owner", "shop").await, site.add_user("other", "shop").await);
     let order = owner.ask("PUT", "/v1/orders/o1", json!({ "items": ["margherita"] })).await.expect(StatusCode::CREATED);

@@ -28,7 +28,7 @@ async fn run_ctl(kitchen: &Kitchen, line: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn order_keeps_options_and_notes_and_recognizes_its_retry() {
+async fn order_with_options_and_notes_is_stored_and_idempotent() {
     let kitchen = open_kitchen().await;
     run_ctl(&kitchen, "orders place --id a --note ring --recipe dish,size=large,tuna/left=1.5,basil=0,note=hot,thin")
         .await;
@@ -46,7 +46,7 @@ async fn order_keeps_options_and_notes_and_recognizes_its_retry() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn invalid_items_are_refused_and_place_nothing() {
+async fn invalid_items_are_refused_without_creating_order() {
     let kitchen = open_kitchen().await;
     let with = |field: &str, value: Value| json!({ "items": [{ "recipe": "dish", field: value }] });
     let tuna = |quantity: f64| with("options", json!([{ "id": "tuna", "quantity": quantity }]));
@@ -101,7 +101,7 @@ async fn invalid_menu_changes_are_refused_and_change_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn menu_and_orders_follow_marks_stock_and_removal() {
+async fn menu_and_ordering_reflect_sold_out_marks_stock_and_recipe_removal() {
     let kitchen = open_kitchen().await;
     let order = || kitchen.put("/v1/orders/a", json!({ "items": ["dish"] }));
     assert!(run_ctl(&kitchen, "menu pause recipe dish").await.contains("sold out (recipe dish)"));
@@ -120,7 +120,7 @@ async fn menu_and_orders_follow_marks_stock_and_removal() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn backend_can_assign_options_and_remove_recipes() {
+async fn backend_can_assign_order_with_options_and_remove_recipes() {
     let kitchen = open_kitchen().await;
     let items = json!([{ "recipe": "dish", "size": "large" }]);
     let order =
@@ -136,7 +136,7 @@ async fn backend_can_assign_options_and_remove_recipes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn new_fields_stay_out_of_the_log_during_upgrade() {
+async fn new_fields_are_refused_under_older_rules_version() {
     let kitchen = Kitchen::under(Rules(5), 1, Options::open()).await;
     kitchen.put("/v1/recipes/dish", build_dish()).await.problem(409, "rules-too-old");
     kitchen.put("/v1/orders/a", json!({ "items": ["dish"], "note": "x" })).await.problem(409, "rules-too-old");

@@ -1,4 +1,4 @@
-//! Tests scheduled orders, order names and order changes, over HTTP and on the command line.
+//! Tests scheduled orders, ticket details and order changes, over HTTP and on the command line.
 
 use brigade::clock::wall_ms;
 use brigade::web::rfc3339;
@@ -13,7 +13,7 @@ fn in_days(days: u64) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn order_for_later_is_listed_with_its_names_but_not_counted() {
+async fn scheduled_order_is_listed_with_its_details_but_not_counted_as_open() {
     let kitchen = Kitchen::open(1).await;
     let mut body = json!({ "items": ["funghi"], "ready_at": in_days(3), "display_number": "7", "guest_name": "Zoë" });
     body["reference"] = "é/#".repeat(85).into();
@@ -47,7 +47,7 @@ async fn invalid_times_and_names_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn order_that_follows_its_cancellation_is_cancelled() {
+async fn order_that_arrives_after_its_cancellation_is_cancelled() {
     let kitchen = Kitchen::open(1).await;
     kitchen.post("/v1/orders/a/cancellation", json!({ "reason": "guest left" })).await.problem(404, "unknown-order");
     let order = kitchen.order("a").await;
@@ -55,7 +55,7 @@ async fn order_that_follows_its_cancellation_is_cancelled() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn invalid_change_leaves_order_as_it_was() {
+async fn invalid_change_leaves_order_unchanged() {
     let kitchen = Kitchen::open(1).await;
     let before = kitchen.order("a").await;
     for (body, status, word) in [
@@ -76,7 +76,7 @@ async fn invalid_change_leaves_order_as_it_was() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ctl_changes_order_until_last_pizza_is_cancelled() {
+async fn ctl_can_add_replace_and_cancel_pizzas_in_order() {
     let kitchen = Kitchen::open(1).await;
     let run = async |line: &str| -> Value {
         let words: Vec<&str> = ["--json", "orders"].into_iter().chain(line.split(' ')).collect();

@@ -45,13 +45,13 @@ async fn reused_order_id_with_different_content_is_refused() {
     assert_eq!(problem["order"], "a");
     kitchen.post("/v1/orders/a/cancellation", json!({})).await.expect(StatusCode::OK);
     kitchen.put("/v1/orders/a", other).await.problem(422, "idempotency-key-reused");
-    // A request with the same content refers to the same order, which stays cancelled.
+    // Repeating the request with the same content returns the existing order, which stays cancelled.
     let again = kitchen.put("/v1/orders/a", json!({ "items": ["margherita"] })).await.expect(StatusCode::OK);
     assert_eq!(again["status"], "CANCELLED");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn post_uses_required_idempotency_key_as_order_id() {
+async fn post_requires_idempotency_key_and_uses_it_as_order_id() {
     let kitchen = Kitchen::open(1).await;
     let url = format!("{}/v1/orders", kitchen.members[&1].api);
     let post = || client().post(&url).json(&json!({ "items": ["diavola"] }));
@@ -135,8 +135,8 @@ async fn order_stays_readable_during_archiving() {
             .iter()
             .map(|id| Command::PlaceOrder(NewOrder::new(id.parse().unwrap(), vec!["margherita".parse().unwrap()])));
         join_all(orders.map(|order| node.propose(order, None))).await;
-        // Cancel all orders at the same time, so that they are applied in one batch. The first orders are removed from memory long before the
-        // batch is written to disk.
+        // Cancel all orders at the same time, so that the cancellations are applied in one batch. The first orders in the batch are then
+        // removed from memory long before the batch is written to disk.
         let cancel = |id: &String| Command::CancelOrder { order: id.parse().unwrap(), reason: String::new() };
         let cancelled = ids.iter().map(cancel).collect::<Vec<_>>().into_iter().map(|c| node.propose(c, None));
         let (router, first) = (router.clone(), ids[0].clone());

@@ -23,7 +23,7 @@ async fn page_served_by_another_replica_can_read_and_post() {
     assert_eq!(allowed.status, StatusCode::NO_CONTENT, "{}", allowed.text);
     assert_eq!(allowed.header("access-control-allow-methods"), "GET, POST, PUT, DELETE");
     assert_eq!(allowed.header("access-control-allow-headers"), "authorization, content-type");
-    // The page can also use a follower, which forwards the request.
+    // The page can also send its request to a follower, which forwards it to the leader.
     let follower = kitchen.follower().await;
     let drained =
         from(client().post(kitchen.url(follower, "/v1/kitchen/drain")).json(&json!({ "actor": "ann" }))).await;
@@ -41,21 +41,21 @@ async fn foreign_origin_cannot_read_or_write() {
         let asks = client().request(Method::OPTIONS, kitchen.url(1, "/v1/kitchen/drain"));
         let asks = from(asks.header("access-control-request-method", "POST")).await;
         assert!(!asks.headers.contains_key("access-control-allow-origin"), "{origin}");
-        // Browsers submit forms without a preflight request.
+        // Browsers submit forms without a preflight request, so the server must reject the POST itself.
         from(client().post(kitchen.url(1, "/v1/kitchen/drain"))).await.problem(403, "foreign-origin");
     }
     assert_eq!(kitchen.get("/v1/kitchen").await.expect(StatusCode::OK)["draining"], false);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn own_page_with_token_works_under_any_host_name() {
+async fn same_origin_request_with_token_works_under_any_host_name() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let own = client().post(kitchen.url(1, "/v1/kitchen/drain")).header("origin", "http://k1.local:7400");
     send(own.header("host", "k1.local:7400").bearer_auth(ADMIN)).await.expect(StatusCode::OK);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rebound_host_name_cannot_use_open_kitchen() {
+async fn dns_rebinding_is_blocked_when_tokens_are_not_required() {
     let kitchen = Kitchen::without_menu(1).await;
     let read = |host| send(client().get(kitchen.url(1, "/v1/kitchen")).header("host", host));
     for host in ["evil.example:7400", "127.0.0.1.evil.example", "localhost.evil.example"] {
@@ -79,7 +79,7 @@ async fn web_page_cannot_use_raft_port() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn caller_without_token_learns_no_leader_index_or_member() {
+async fn unauthenticated_responses_do_not_leak_cluster_details() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     for path in ["/", "/livez", "/readyz", "/v1/kitchen"] {
         let headers = format!("{:?}", kitchen.get(path).await.headers);

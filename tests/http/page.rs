@@ -7,13 +7,13 @@ use crate::support::{Answer, Kitchen, ask, client, send};
 /// Maximum total size of the page and its files, in bytes.
 const BYTES_MAX: usize = 150_000;
 
-/// Returns the page and all files that it refers to, by path.
+/// Returns the page and all files that it references, each with its path.
 async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
     let html = kitchen.get("/").await;
     assert_eq!((html.status, html.header("content-type")), (StatusCode::OK, "text/html; charset=utf-8"));
     let quoted = html.text.split('"').filter_map(|part| part.strip_prefix('.'));
     let mut paths: Vec<String> = quoted.map(str::to_owned).collect();
-    // A browser loads only one language. The German texts are the longest.
+    // A browser loads only one translation. Include the German one in the total size, because it has the longest strings.
     paths.push("/text/de.json".to_owned());
     paths.sort();
     paths.dedup();
@@ -68,7 +68,7 @@ async fn unchanged_file_returns_not_modified() {
     }
 }
 
-/// Returns the API paths in a script, without their queries. Replaces placeholders such as `${id}` with an ID.
+/// Returns the API paths that a script uses, without their query strings. Replaces placeholders such as `${id}` with an ID.
 fn api_paths_in(script: &str) -> Vec<String> {
     let path = |rest: &str| {
         let end = rest.find(['"', '`', '?']).unwrap_or(rest.len());
@@ -89,7 +89,7 @@ async fn every_api_path_in_page_exists() {
     let mut count = 0;
     for (file, script) in files(&kitchen).await {
         for path in api_paths_in(&script.text) {
-            // The last segment of these paths is the name of an action.
+            // The page builds two paths whose last placeholder is an action rather than an ID. Substitute a real action in those paths.
             let path =
                 path.replace("/v1/kitchen/1", "/v1/kitchen/hold").replace("/v1/devices/1/1", "/v1/devices/1/hold");
             // An OPTIONS request returns 405 (method not allowed) for an existing path, and 404 for an unknown one.
@@ -102,17 +102,17 @@ async fn every_api_path_in_page_exists() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_text_in_page_exists() {
+async fn every_translation_key_in_page_exists() {
     let kitchen = Kitchen::without_menu(1).await;
     let texts = kitchen.get("/text/en.json").await.expect(StatusCode::OK);
     let mut count = 0;
     for (path, file) in files(&kitchen).await {
         for start in [" t(\"", "(t(\"", "[t(\"", "data-text=\""] {
             for key in file.text.split(start).skip(1).filter_map(|rest| rest.split('"').next()) {
-                assert!(texts[key].is_string(), "{path} uses the unknown text {key}");
+                assert!(texts[key].is_string(), "{path} uses unknown translation key {key}");
                 count += 1;
             }
         }
     }
-    assert!(count > 100, "only {count} texts found in the page");
+    assert!(count > 100, "only {count} translation keys found in the page");
 }

@@ -45,7 +45,7 @@ async fn assert_served(connection: &mut TcpStream, token: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn hoarded_connections_displace_neither_old_nor_new_callers() {
+async fn client_with_many_connections_does_not_lock_out_existing_or_new_callers() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let viewer = add_viewer(&kitchen).await;
     for token in [None, Some("invalid"), Some(viewer.as_str())] {
@@ -69,7 +69,7 @@ async fn hoarded_connections_displace_neither_old_nor_new_callers() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn slow_caller_outlasts_silent_connections_from_another_address() {
+async fn idle_connections_from_another_address_do_not_evict_slow_caller() {
     let kitchen = Kitchen::with_access(1, closed()).await;
     let stop = CancellationToken::new();
     let address = serve_small_api(&kitchen, &stop).await;
@@ -100,5 +100,5 @@ async fn token_gets_only_its_share_of_streams_and_polls() {
     assert_eq!(get("/v1/events", &viewer).send().await.unwrap().status(), StatusCode::OK);
     streams.pop();
     let freed = async { while send(get("/v1/events?wait=0", ADMIN)).await.status != StatusCode::OK {} };
-    timeout(PATIENCE, freed).await.expect("a closed stream no longer counts");
+    timeout(PATIENCE, freed).await.expect("a closed stream no longer counts towards the limit");
 }

@@ -171,24 +171,24 @@ async fn start(options: Options, peer: TcpListener, api: TcpListener, access: ac
     Member { node, api: url, stop, tasks }
 }
 
-/// Returns a channel that serves leadership transfer requests, standing in for the node in charge.
+/// Spawns a task that handles leadership transfer requests, as the node in charge normally would. Returns the sender for those requests.
 fn transfer_on_request(node: &RaftNode) -> mpsc::Sender<leader::HandOverRequest> {
-    let (wish, mut wishes) = mpsc::channel::<leader::HandOverRequest>(4);
+    let (handovers, mut requests) = mpsc::channel::<leader::HandOverRequest>(4);
     let node = node.clone();
     tokio::spawn(async move {
-        while let Some(wish) = wishes.recv().await {
-            let _ = wish.answer.send(node.transfer_leadership(wish.to).await);
+        while let Some(request) = requests.recv().await {
+            let _ = request.answer.send(node.transfer_leadership(request.to).await);
         }
     });
-    wish
+    handovers
 }
 
-/// Returns the data sources for a replica's API. They report that no node is in charge.
+/// Returns the data sources for a replica's API. The sources always report that no node is in charge.
 pub fn sources(node: &RaftNode, stop: &CancellationToken) -> Sources {
     let status = leader::Status { node: node.node_id(), ..leader::Status::default() };
     Sources {
         dialer: Dialer::plain(),
-        wish: transfer_on_request(node),
+        handovers: transfer_on_request(node),
         node: node.clone(),
         leader: watch::Sender::new(status).subscribe(),
         cluster: ClusterInfo {

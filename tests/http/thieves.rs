@@ -1,4 +1,5 @@
-//! Tests that a stolen API token can't be used to move a held device, exceed the bake limit, add a token, or make an order vanish.
+//! Tests what an attacker can do with a stolen API token. The thief must not be able to move a device that is on hold, exceed the maximum
+//! bake time, add a token, or make an order vanish.
 
 use brigade::http::access::{RULES, hash};
 use brigade::kitchen::{Command, Op, Role};
@@ -10,7 +11,7 @@ use crate::site::{Site, User};
 
 const EXCHANGE: &str = "/v1/backend/exchange";
 
-/// Returns a response from the main backend with one field set.
+/// Builds an exchange response as the main backend would send it, with `field` set to `value`.
 fn exchange(field: &str, value: Value) -> Value {
     let mut answer = json!({ "v": 1, "as_of": 0, "lease_ms": 600_000, "acknowledged": 0 });
     answer[field] = value;
@@ -23,7 +24,8 @@ async fn assign_remote_order(site: &Site) {
     assert!(site.root.ask("PUT", EXCHANGE, exchange("assignments", json!([order]))).await.status.is_success());
 }
 
-/// Opens a kitchen that is on hold, with a shop's order `local` and the backend's order `remote`. Also returns the thief.
+/// Starts a kitchen that is on hold and has two orders: `local` from a shop and `remote` from the backend. Returns the site, and a user
+/// with the given role who acts as the thief.
 async fn steal(role: Role) -> (Site, User) {
     let site = Site::open().await;
     site.root.post("/v1/kitchen/hold", json!({})).await.expect(StatusCode::OK);
@@ -40,7 +42,8 @@ async fn try_every_route(site: &Site, thief: &User, check: impl Fn(&str)) {
     for (method, route, _) in RULES.into_iter().filter(|(method, ..)| *method != "GET") {
         let id = if route.starts_with("/v1/devices") { "a1" } else { id_in(route) };
         let sent = if route == EXCHANGE { exchange("v", json!(1)) } else { body(method, route, &settings) };
-        // Skip the routes that take the robot out of service. Without the robot, nothing would move even if the hold ended.
+        // Skip the routes that take the robot out of service. Without the robot, nothing could move anyway, so the check would prove
+        // nothing.
         if !route.ends_with("/retire") && route != "/v1/devices/{id}/maintenance" {
             thief.ask(method, &route.replace("{id}", id), sent).await;
             check(route);
@@ -49,7 +52,7 @@ async fn try_every_route(site: &Site, thief: &User, check: impl Fn(&str)) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_stolen_token_moves_held_kitchen_without_override() {
+async fn stolen_token_cannot_resume_held_kitchen_without_override() {
     for role in Role::ALL {
         let (site, thief) = steal(role).await;
         let moves = || site.node().with_kitchen(|k| k.outbox().any(|i| matches!(i.op, Op::Start(_) | Op::SelfTest)));
@@ -62,12 +65,12 @@ async fn no_stolen_token_moves_held_kitchen_without_override() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_stolen_token_exceeds_bake_limit() {
+async fn stolen_token_cannot_exceed_bake_limit() {
     for role in Role::ALL {
         let (site, thief) = steal(role).await;
         site.apply(Command::LimitBakes { bake_ms_max: 900_000 }).await;
         let menu = site.root.read("/v1/recipes").await;
-        // The oven declares a limit of 600,000 ms.
+        // The oven declares a maximum bake time of 600,000 ms.
         for (version, field, ms) in [(1, "bake_ms", 600_001), (2, "bake_ms", 14_400_000), (3, "window_ms", 900_001)] {
             let mut recipe = body("PUT", "/v1/recipes/{id}", &Value::Null);
             recipe[field] = ms.into();
@@ -81,7 +84,7 @@ async fn no_stolen_token_exceeds_bake_limit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_stolen_token_adds_token_or_replica() {
+async fn stolen_token_cannot_add_token_or_replica() {
     for role in Role::ALL {
         let (site, thief) = steal(role).await;
         for path in ["/v1/tokens", "/v1/cluster/join", "/v1/cluster/replace", "/v1/cluster/leave"] {
@@ -105,7 +108,7 @@ async fn backup_contains_no_usable_token() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_stolen_token_ends_order_without_record() {
+async fn stolen_token_cannot_end_order_without_audit_record() {
     for role in Role::ALL {
         let (site, thief) = steal(role).await;
         for id in ["local", "remote"] {
@@ -133,7 +136,7 @@ async fn outcome_acknowledged_by_thief_is_reported_again() {
     let last = site.node().with_kitchen(|k| k.meta().feed_last);
     thief.ask("PUT", EXCHANGE, exchange("acknowledged", last.into())).await;
     assert_eq!(site.root.read("/v1/kitchen").await["feed_waiting"], 0);
-    // The real backend resends any assignment that the kitchen does not have.
+    // The kitchen no longer has the order, so a real backend would resend the assignment. Do the same here.
     assign_remote_order(&site).await;
     assert!(site.root.read(EXCHANGE).await["outcomes"].to_string().contains("the backend took it back"));
 }
@@ -151,7 +154,7 @@ async fn shop_sees_and_changes_only_its_own_orders() {
     let order = json!({ "items": ["margherita"] });
     thief.ask("PUT", "/v1/orders/own", order.clone()).await.expect(StatusCode::CREATED);
     assert_eq!(thief.read("/v1/kitchen").await["holds"], json!([]));
-    // The orders are open in the first round, and archived in the second.
+    // Check each order twice: first while it is open, then after it has been archived.
     for id in ["local", "remote", "local", "remote"] {
         let path = format!("/v1/orders/{id}");
         let pizza = format!("/v1/pizzas/{}.0.0", site.root.read(&path).await["number"]);

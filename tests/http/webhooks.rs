@@ -1,4 +1,4 @@
-//! Tests the kitchen's webhooks: permitted targets, secrets, and delivery after the leader's process is killed.
+//! Tests the kitchen's webhooks: which targets are allowed, how secrets are handled, and delivery after the leader is killed.
 
 #[path = "../support/process.rs"]
 mod process;
@@ -26,7 +26,7 @@ fn signature_matches_reference_implementation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn internal_target_is_refused_in_every_notation() {
+async fn internal_target_is_refused_in_any_address_format() {
     let site = Site::open().await;
     let hosts = "127.0.0.1 127.1 0 2130706433 0x7f000001 0177.0.0.1 127.0.0.1. %31%32%37.0.0.1 １２７。０。０。１ localhost LOCALHOST:7400 \
         10.0.0.1 172.31.0.1 192.168.1.1 169.254.169.254 100.100.100.200 168.63.129.16 224.0.0.1 255.255.255.255 \
@@ -49,9 +49,9 @@ async fn send_once(options: Options, url: &str) -> SendResult {
     Sender::new(options).unwrap().send_message(&Job { webhook, delivery: Delivery::default() }).await
 }
 
-/// Simulates DNS rebinding, in which a name that was accepted at registration now resolves to an internal address.
+/// Simulates DNS rebinding: a host name was accepted when the webhook was registered, but now resolves to an internal address.
 #[tokio::test]
-async fn sender_checks_address_again_and_follows_no_redirect() {
+async fn sender_rechecks_address_and_does_not_follow_redirects() {
     let receiver = Receiver::start(307).await;
     let named = receiver.url.replace("127.0.0.1", "localhost");
     for url in [&receiver.url, &named] {
@@ -64,10 +64,10 @@ async fn sender_checks_address_again_and_follows_no_redirect() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn secret_is_shown_once_and_shop_gets_only_own_orders() {
+async fn secret_is_shown_once_and_shop_webhook_covers_only_its_own_orders() {
     let site = Site::open().await;
     let (admin, shop) = (site.add_user("ann", "admin").await, site.add_user("web", "shop").await);
-    // This replica sends no webhooks.
+    // This replica does not send webhooks, so the URL is never contacted.
     let body = json!({ "url": "https://192.0.43.8/private-path", "shop": "web" });
     let added = site.root.ask("PUT", "/v1/webhooks/w", body.clone()).await.expect(StatusCode::CREATED);
     assert!(added["secret"].is_string());
@@ -85,7 +85,7 @@ async fn secret_is_shown_once_and_shop_gets_only_own_orders() {
     admin.post("/v1/webhooks/w/redelivery", json!({ "number": 99 })).await.problem(404, "unknown-delivery");
 }
 
-/// Starts three controllers whose environment points to a non-existent proxy. Also returns their API addresses.
+/// Starts three controllers, with environment variables that point to a non-existent proxy. Returns the processes and their API addresses.
 fn start_controllers(dir: &Path) -> ([Process; 3], String) {
     let (apis, brokers) = ([(); 3].map(|()| free_address()), [(); 3].map(|()| free_address()));
     let nodes = [1, 2, 3].map(|id| json!({ "id": id, "peer": free_address(), "api": apis[id - 1] }));
@@ -105,7 +105,8 @@ fn start_controllers(dir: &Path) -> ([Process; 3], String) {
     ([1, 2, 3].map(start), apis.join(","))
 }
 
-/// Repeats a command until its output has a value at `pointer`, because an election can interrupt it. Returns the value.
+/// Retries a command until its output has a value at `pointer`, and returns that value. Retries are needed because an election can
+/// interrupt the command.
 async fn insist(apis: &str, command: &str, pointer: &str) -> Value {
     let (words, limit) = (Vec::from_iter(command.split(' ').chain(["--json"])), Instant::now() + PATIENCE);
     loop {
@@ -119,7 +120,7 @@ async fn insist(apis: &str, command: &str, pointer: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leader_killed_between_commit_and_webhook_loses_nothing() {
+async fn no_webhook_is_lost_if_leader_is_killed_after_commit() {
     let (dir, receiver) = (tempfile::tempdir().unwrap(), Receiver::start(STALL).await);
     let (mut processes, apis) = start_controllers(dir.path());
     let secret = insist(&apis, &format!("webhooks put w {} --rotate-secret", receiver.url), "/secret").await;
@@ -128,7 +129,7 @@ async fn leader_killed_between_commit_and_webhook_loses_nothing() {
         insist(&apis, &format!("orders place --recipe margherita --id {order}"), "").await;
         insist(&apis, &format!("orders cancel {order} --yes"), "").await;
     }
-    // For each order, one message is now in flight. The other is committed, but has never been sent.
+    // Each order now has two webhook messages: the first is in flight, and the second is committed but has never been sent.
     receiver.wait_until(|all| orders.iter().all(|order| list_statuses(all, order) == ["ACCEPTED"])).await;
     let leader = insist(&apis, "cluster status", "/leader").await.as_u64().unwrap();
     processes[leader as usize - 1].kill();

@@ -27,7 +27,7 @@ fn log_in(mut stream: TcpStream, user: &str) -> Option<TcpStream> {
 }
 
 #[test]
-fn full_broker_closes_silent_connections_and_serves_devices() {
+fn full_broker_evicts_unauthenticated_connections_and_keeps_serving_devices() {
     let maximum = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).unwrap();
     let dir = tempfile::tempdir().unwrap();
@@ -40,7 +40,7 @@ fn full_broker_closes_silent_connections_and_serves_devices() {
     let mut old = log_in(connect(&broker), "old").unwrap();
     let mut silent: Vec<TcpStream> = (0..2_100).map(|_| connect(&broker)).collect();
     assert!(log_in(connect(&broker), "new").is_some());
-    assert!(log_in(silent.remove(0), "new").is_none(), "the oldest silent connection must have made room");
+    assert!(log_in(silent.remove(0), "new").is_none(), "the oldest idle connection must have been evicted");
     old.write_all(&[0xc0, 0]).unwrap();
     let mut response = [0; 2];
     old.read_exact(&mut response).expect("the device is still connected");

@@ -33,7 +33,7 @@ fn throttle_limits_each_topic_separately_and_releases_latest_message() {
 }
 
 #[test]
-fn flooding_device_writes_few_log_entries_and_keeps_latest_state() {
+fn message_flood_creates_few_log_entries_and_latest_state_is_kept() {
     let kitchen = Kitchen::open_with(|node| node.more.clear());
     let device = TestClient::at(&kitchen, "loud");
     device.send(&kitchen, "k1/loud/facts", facts("robot.before_oven", json!([0]), 1_000));
@@ -51,7 +51,7 @@ fn flooding_device_writes_few_log_entries_and_keeps_latest_state() {
     wait_for("the last state", || (kitchen.devices()[0]["mode"] == "MANUAL").then_some(()));
     let (entries, took) = (index() - before, began.elapsed());
     println!("500 states in {took:.1?} caused {entries} log entries");
-    // The rate includes a margin for the entries that mark the device as silent.
+    // Allow up to 30 log entries per second. The limit is generous because the kitchen may also add entries that mark the device as silent.
     assert!(entries <= 100 + 30 * (took.as_secs() + 1), "{entries} entries in {took:?}");
     assert!(kitchen.log_text().contains("Device loud publishes `state` too often"));
 }
@@ -65,7 +65,7 @@ fn busy_line_at_demo_speed_is_not_throttled() {
 }
 
 #[test]
-fn invalid_topics_cause_limited_warnings() {
+fn warnings_about_invalid_topics_are_rate_limited() {
     let kitchen = Kitchen::open();
     let (device, began) = (TestClient::at(&kitchen, "loud"), Instant::now());
     (0..300).for_each(|n| device.send(&kitchen, &format!("k1/not an ID {n}/state"), "{}"));

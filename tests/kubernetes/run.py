@@ -67,7 +67,7 @@ class Pod:
         variables = {"PATH": os.environ["PATH"], "BRIGADE_PORT": "tcp://10.43.0.7:7400", "BRIGADE_SERVICE_HOST": "10.43.0.7"}
         for variable in self.container["env"]:
             variables[variable["name"]] = variable.get("value", "$(BRIGADE_NODE)").replace("$(BRIGADE_NODE)", str(self.node))
-        # Unlike real pods, these share a network, so they can't listen on 0.0.0.0.
+        # Unlike real pods, these processes share a network, so they can't listen on 0.0.0.0.
         listeners = {"LISTEN_PEER": "peer", "LISTEN_API": "api", "EMBEDDED_BROKER": "mqtt"}
         return variables | {f"BRIGADE_{key}": f"{self.address}:{self.ports[port]}" for key, port in listeners.items()}
 

@@ -8,14 +8,15 @@ fn reserve_on(host: &str) -> Addresses {
 }
 
 impl Site {
-    /// Makes a node listen at these addresses from its next start, regardless of `nodes`.
+    /// Sets the addresses that a node will listen on after its next restart. These addresses override the `nodes` list in the node's
+    /// configuration.
     fn listen_at(&mut self, node: u64, at: &Addresses) {
         let variables = [("BRIGADE_LISTEN_PEER", &at.peer), ("BRIGADE_LISTEN_API", &at.api)];
         let variables = variables.map(|(name, at)| (name.to_owned(), at.replace("localhost", "127.0.0.1").into()));
         self.environment.insert(node, variables.into());
     }
 
-    /// Restarts nodes at new addresses that are not in any configuration file.
+    /// Restarts nodes on new addresses that don't appear in any configuration file.
     fn move_unannounced(&mut self, nodes: &[u64], host: &str) {
         let moved: Vec<_> = nodes.iter().map(|node| (*node, reserve_on(host))).collect();
         nodes.iter().for_each(|node| self.kill(*node));
@@ -48,13 +49,13 @@ impl Site {
 }
 
 #[test]
-fn kitchen_with_all_addresses_changed_keeps_its_orders() {
+fn kitchen_keeps_orders_after_all_addresses_change() {
     let mut site = Site::without_devices(3, None);
     site.order("before");
     site.wait_for_membership();
     let old = site.addresses.clone();
     site.controllers.clear();
-    // Node 2 gets the former address of node 1, as it can with DHCP.
+    // Node 2 takes over node 1's old address, as can happen with DHCP.
     site.addresses = [(1, reserve_on("127.0.0.2")), (2, old[&1].clone()), (3, reserve_on("localhost"))].into();
     site.listen_at(3, &site.addresses[&3].clone());
     ALL.iter().for_each(|node| site.start(*node, &ALL));
@@ -66,7 +67,7 @@ fn kitchen_with_all_addresses_changed_keeps_its_orders() {
 }
 
 #[test]
-fn moved_node_is_found_despite_outdated_files() {
+fn moved_node_is_found_despite_outdated_config_files() {
     let mut site = Site::without_devices(3, None);
     site.wait_for_membership();
     site.kill(3);
@@ -74,7 +75,7 @@ fn moved_node_is_found_despite_outdated_files() {
     let old = site.addresses.insert(3, new.clone()).unwrap();
     site.start(3, &ALL);
     site.wait_for_membership();
-    // Node 1 restarts with the old address of node 3, and needs its vote.
+    // Node 1 restarts with a configuration that still lists node 3's old address. It needs node 3's vote for a majority.
     site.kill(1);
     site.kill(2);
     site.addresses.insert(3, old);
@@ -98,9 +99,11 @@ fn address_command_works_with_and_without_majority() {
     let mut site = Site::without_devices(3, None);
     site.wait_for_membership();
     let other_api = Addresses { api: free_address(), ..site.addresses[&2].clone() };
-    for (node, at, why) in
-        [(2, &site.addresses[&3], "this is node 3"), (2, &other_api, "its file"), (9, &other_api, "not a member")]
-    {
+    for (node, at, why) in [
+        (2, &site.addresses[&3], "this is node 3"),
+        (2, &other_api, "its configuration file"),
+        (9, &other_api, "not a member"),
+    ] {
         wait_for(why, || site.set_address(node, at).stderr.contains(why).then_some(()));
     }
     for (nodes, host) in [(&ALL[2..], "127.0.0.2"), (&ALL[..], "127.0.0.3")] {

@@ -1,4 +1,4 @@
-//! Tests how replicas report dead peers, used node IDs and wrong clocks.
+//! Tests how replicas report dead peers, reused node IDs and incorrect clocks.
 
 #[path = "../power/shim.rs"]
 mod shim;
@@ -37,7 +37,7 @@ impl Site {
 }
 
 #[test]
-fn dead_replica_is_logged_once_and_leaves_no_tolerance() {
+fn dead_replica_is_logged_once_and_fault_tolerance_drops_to_zero() {
     let mut site = Site::without_devices(3, None);
     site.wait_for_tolerance(1);
     site.wait_for_contact_with_node_3();
@@ -45,7 +45,7 @@ fn dead_replica_is_logged_once_and_leaves_no_tolerance() {
     site.kill(3);
     starts.iter().for_each(|(node, start)| drop(site.wait_for_line(*node, *start, "Node 3 is unreachable")));
     site.wait_for_tolerance(0);
-    wait_for("the follower to admit that it does not know", || {
+    wait_for("the follower to report the fault tolerance as unknown", || {
         let follower = 3 - site.in_charge()?;
         assert_ne!(site.get(follower, "/v1/cluster")["tolerates"], 1);
         let api = &site.addresses[&follower].api;
@@ -61,7 +61,7 @@ fn dead_replica_is_logged_once_and_leaves_no_tolerance() {
 }
 
 #[test]
-fn only_eligible_node_leaves_no_tolerance() {
+fn fault_tolerance_is_zero_if_only_one_node_can_take_charge() {
     let site = Site::without_devices(3, Some(3));
     site.wait_for_tolerance(1);
     wait_for("maintenance", || (site.ctl(&["cluster", "maintenance", "--node", "2", "on"]).code() == 0).then_some(()));
@@ -69,14 +69,14 @@ fn only_eligible_node_leaves_no_tolerance() {
 }
 
 #[test]
-fn used_id_is_refused_even_by_later_members() {
+fn reused_node_id_is_refused_even_by_nodes_that_joined_later() {
     let mut site = Site::without_devices(3, None);
     site.wait_for_tolerance(1);
     site.wait_for_contact_with_node_3();
     site.kill(3);
     site.assert_join_is_refused(3, "node 3 is already a member", 4);
     wait_for("node 3 to leave", || (site.ctl(&["cluster", "leave", "--yes", "--node", "3"]).code() == 0).then_some(()));
-    site.assert_join_is_refused(3, "node 3 was a member", 4);
+    site.assert_join_is_refused(3, "node 3 is a former member", 4);
     site.addresses.insert(4, Addresses { peer: free_address(), api: free_address() });
     site.start(4, &[1, 2, 4]);
     let joined = wait_for("enough voters to respond", || {
@@ -89,11 +89,11 @@ fn used_id_is_refused_even_by_later_members() {
         site.ctl(&["cluster", "transfer", "--to", "4"]);
         site.in_charge().filter(|node| *node == 4)
     });
-    site.assert_join_is_refused(3, "node 3 was a member", 5);
+    site.assert_join_is_refused(3, "node 3 is a former member", 5);
 }
 
 #[test]
-fn wrong_clock_causes_warning_but_stops_nothing() {
+fn incorrect_clock_only_causes_warning() {
     let mut site = Site::without_devices(3, None);
     assert_eq!(site.get(1, "/readyz")["warnings"], json!([]));
     let shim = shim::Shim::compile("clockshift.c", include_str!("../power/clockshift.c"));
@@ -112,5 +112,5 @@ fn wrong_clock_causes_warning_but_stops_nothing() {
     }
     site.order("meanwhile");
     site.kill(3);
-    wait_for("the warning to end", || (site.get(1, "/readyz")["warnings"] == json!([])).then_some(()));
+    wait_for("the warning to clear", || (site.get(1, "/readyz")["warnings"] == json!([])).then_some(()));
 }

@@ -15,7 +15,7 @@ const SUFFIXES: [(&str, &str); 9] = [
 ];
 
 #[test]
-fn service_variables_are_ignored_but_unknown_settings_are_not() {
+fn kubernetes_service_variables_are_ignored_but_unknown_settings_are_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let config = Node::new(dir.path().join("data")).write("node.toml");
     let database = format!("sqlite://{}/backend.db", dir.path().display());

@@ -1,7 +1,7 @@
 """Tests the Debian package in a separate Debian system: run.py PACKAGE FOLDER. Requires root for chroot.
 
 Installing the package must not enable any systemd unit. A controller must work with the command line and user from its unit. A purge must keep
-the data, and remove everything else.
+the data and node.toml, and remove the package's own files.
 """
 
 import os

@@ -81,13 +81,14 @@ class Browser:
         return answer["result"].get("value")
 
     def wait_for(self, what, script, limit_s=30):
-        """Waits until an expression in the page is true. Returns the waiting time in seconds."""
+        """Waits until an expression in the page is true. Returns the elapsed time in seconds."""
         begun = time.monotonic()
         while time.monotonic() - begun < limit_s:
             if self.run(script):
                 return time.monotonic() - begun
             time.sleep(0.02)
-        raise TimeoutError(f"timed out after {limit_s} s: {what}")
+        shown = self.run("document.body.innerText.slice(0, 500)")
+        raise TimeoutError(f"timed out after {limit_s} s: {what}; the page shows {shown!r}; first script error: {self.faults[:1]}")
 
     def key(self, name):
         code = {"Tab": 9, "Enter": 13, "Escape": 27}.get(name) or ord(name.upper())

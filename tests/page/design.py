@@ -1,4 +1,4 @@
-"""Checks what every page must offer: no accessibility findings, a layout that fits and stays in place, and complete translations."""
+"""Checks that every page has no accessibility violations, a stable layout that fits the screen, and complete translations."""
 
 import os
 import time
@@ -9,25 +9,34 @@ AXE = "axe.run().then(result => result.violations.map(v => `${v.id}: ${v.nodes[0
 findings = []
 
 
-def inspect(browser, folder, name):
-    """Takes screenshots in all sizes and colour schemes, and adds the findings of axe-core. AXE_CORE is the path of its script."""
-    with open(os.environ["AXE_CORE"], encoding="utf-8") as file:
-        browser.run(file.read() + "; scrollTo(0, 0)")
-    for width, height in SIZES:
+def visit(browser, sizes):
+    """Shows the page in each size and colour scheme. Yields the width and the scheme."""
+    for width, height in sizes:
         browser.size(width, height)
         for scheme in ["dark", "light"]:
             browser.colours(scheme)
             time.sleep(0.3)
-            browser.shoot(f"{folder}/{name}-{width}-{scheme}.png")
-            # The layout does not change above 1280 pixels.
-            found = browser.run(AXE) if width <= 1280 else []
-            found += ["wider than the screen"] * (browser.run("document.documentElement.scrollWidth") > width)
-            findings.extend(f"{name}, {width} px, {scheme}: {finding}" for finding in found)
+            yield width, scheme
+
+
+def inspect(browser, folder, name):
+    """Takes screenshots in all sizes and colour schemes, and records axe-core's findings. AXE_CORE is the path of the axe-core script."""
+    browser.run("scrollTo(0, 0)")
+    for width, scheme in visit(browser, SIZES):
+        browser.wait_for("current data", "!document.body.classList.contains('old')")
+        browser.shoot(f"{folder}/{name}-{width}-{scheme}.png")
+        if browser.run("document.documentElement.scrollWidth") > width:
+            findings.append(f"{name}, {width} px, {scheme}: wider than the screen")
+    # axe-core blocks the page for seconds, so it runs after the screenshots. The layout does not change above 1280 pixels.
+    with open(os.environ["AXE_CORE"], encoding="utf-8") as file:
+        browser.run(file.read())
+    for width, scheme in visit(browser, SIZES[:2]):
+        findings.extend(f"{name}, {width} px, {scheme}: {finding}" for finding in browser.run(AXE))
     browser.size(1600, 1400)
 
 
 def check_stable_layout(browser, seconds=15):
-    """While the kitchen works, no section, device or button for the whole kitchen may move."""
+    """Checks that no section, device or kitchen-wide button moves on the page while the kitchen is cooking."""
     tops = "[...document.querySelectorAll('main > section, .device, #controls button')].map(e => e.getBoundingClientRect().top).join()"
     seen, events, until = set(), browser.run("brigade.store.events"), time.monotonic() + seconds
     while time.monotonic() < until:
@@ -39,7 +48,7 @@ def check_stable_layout(browser, seconds=15):
 
 
 def check_german(browser, folder):
-    """Switches to German and back. No key of a missing text may be visible."""
+    """Switches to German and back. The page must not show a raw key in place of a missing translation."""
     for button, text in [("Deutsch", "Die Linie"), ("English", "The line")]:
         browser.run(f"[...document.querySelectorAll('#head button')].find(b => b.textContent === '{button}').click()")
         browser.wait_for(text, f"document.body?.textContent.includes('{text}') && document.querySelector('.order') !== null")

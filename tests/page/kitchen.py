@@ -61,7 +61,7 @@ class Kitchen:
         return self.ask("/v1/tokens", {"name": name, "role": role}, key=name)["token"]
 
     def ask(self, path, body=None, method=None, key=None):
-        """Sends a request to one replica after another until one responds."""
+        """Sends a request to each replica in turn until one responds."""
         for api in self.apis.values():
             try:
                 return request(api + path, body, method, self.token, key)
@@ -83,7 +83,7 @@ class Kitchen:
         raise TimeoutError("no replica is in charge after 30 s")
 
     def kill(self, words):
-        """Kills (SIGKILL) the demo's child process whose command line contains these words."""
+        """Kills (SIGKILL) the demo's child process whose command line contains `words`."""
         os.kill(self.child(words)[0], signal.SIGKILL)
 
     def stopped(self, node):
@@ -92,7 +92,7 @@ class Kitchen:
 
     @contextlib.contextmanager
     def suspended(self, words):
-        """Suspends the child process whose command line contains these words, for the duration of a `with` block."""
+        """Suspends the child process whose command line contains `words`, for the duration of a `with` block."""
         pid, _ = self.child(words)
         os.kill(pid, signal.SIGSTOP)
         try:
@@ -118,7 +118,7 @@ class Kitchen:
                 process.terminate()
 
     def child(self, words):
-        """Returns the process ID and command line of the demo's child whose command line contains these words."""
+        """Returns the process ID and command line of the demo's child whose command line contains `words`."""
         tasks = f"/proc/{self.process.pid}/task"
         for thread in os.listdir(tasks):
             with open(f"{tasks}/{thread}/children") as file:

@@ -3,6 +3,7 @@
 import time
 
 import design
+import extras
 
 
 def fill(name, value):
@@ -17,6 +18,7 @@ def check_hold_all(browser, kitchen, folder):
         browser.run("document.querySelector('#controls .danger').click()")
         browser.wait_for("the dialog asks for a name", "document.getElementById('dialog').open")
         assert kitchen.get("/v1/kitchen")["held_zones"] == [""]
+        browser.wait_for("the headline", "document.getElementById('headline').textContent.startsWith('Stopped by')", 3)
         browser.shoot(f"{folder}/hold-all.png")
         browser.run(f"{fill('actor', name)}; {fill('reason', 'strange noise')}; document.querySelector('#dialog [type=submit]').click()")
         browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
@@ -33,6 +35,7 @@ def check_counter_and_guest(browser, kitchen, folder):
     browser.wait_for("the menu", "document.querySelector('.dish') !== null")
     browser.run("[...document.querySelectorAll('.dish')].slice(0, 2).forEach(dish => dish.click())")
     browser.wait_for("the cart", "document.querySelectorAll('.cart li').length === 2")
+    assert browser.run("[...document.querySelectorAll('.chosen:not([hidden])')].map(e => e.textContent)") == ["1 ×", "1 ×"]
     browser.run("Object.assign(document.querySelector('.cart select'), { value: 'large' }).dispatchEvent(new Event('change'))")
     browser.wait_for("the total", "document.querySelector('.counter .main').textContent.includes('25.00')")
     browser.run(fill("guest_name", "Zoë"))
@@ -42,7 +45,7 @@ def check_counter_and_guest(browser, kitchen, folder):
     browser.shoot(f"{folder}/receipt.png")
     order = kitchen.get("/v1/orders?limit=1")["items"][0]
     assert (order["guest_name"], order["items"][0]["size"], len(order["items"])) == ("Zoë", "large", 2), order
-    browser.open(browser.run("document.querySelector('.receipt a').href"))
+    browser.open(extras.scan_code(f"{folder}/receipt.png"))
     browser.wait_for("the oven", "/^In the oven.*Ready at about/.test(document.querySelector('h2')?.textContent + document.querySelector('.time')?.textContent)", 90)
     browser.shoot(f"{folder}/guest-oven.png")
     kitchen.kill(f"node{leader}.toml")
@@ -50,4 +53,4 @@ def check_counter_and_guest(browser, kitchen, folder):
     browser.wait_for("the order is ready", "document.querySelector('h2').textContent === 'Ready'", 120)
     print(f"the guest's page lost its replica, and showed the order as ready {time.monotonic() - begun:.0f} s later")
     design.inspect(browser, folder, "guest")
-    assert not browser.faults, browser.faults
+    assert not browser.faults, set(browser.faults)

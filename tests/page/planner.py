@@ -1,6 +1,6 @@
 """Tests the page "What if" in a real Chromium: planner.py PROGRAM FOLDER [AXE_JS].
 
-The test stores screenshots in FOLDER. With the path of axe.min.js, it also checks accessibility.
+The test stores screenshots in FOLDER. If AXE_JS, the path of axe.min.js, is given, it also checks accessibility.
 """
 
 import json

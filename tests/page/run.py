@@ -10,6 +10,7 @@ import threading
 import time
 
 import design
+import extras
 import ordering
 from browser import Browser
 from kitchen import Kitchen, request
@@ -24,6 +25,9 @@ WALL_PX_MIN = 34
 LOADED = """performance.getEntriesByType('resource').filter(e => /\\.(js|css|json|svg)$/.test(e.name)).reduce((sum, e) => sum + e.transferSize,
   performance.getEntriesByType('navigation')[0].transferSize)"""
 
+CHECKLIST_IS_COMPLETE = """['Robots', ...document.getElementById('headline').textContent.match(/oven\\d/g) ?? []]
+  .every(name => document.getElementById('checklist').textContent.includes(name))"""
+
 
 def confirm_dialog(what, dialog_reason):
     """Returns a script that fills in the open dialog and confirms it."""
@@ -36,6 +40,11 @@ def confirm_dialog(what, dialog_reason):
         dialog.querySelector("[name=reason]").value = "{dialog_reason}";
         dialog.querySelector("button[type=submit]").click();
     }})()"""
+
+
+def open_device_dialog(browser, button):
+    browser.run(f"document.getElementById('dialog').close(); document.querySelector('{button}').click()")
+    browser.wait_for("the dialog opens", "document.getElementById('dialog').open")
 
 
 def press(text):
@@ -65,7 +74,7 @@ def check_access(browser, kitchen, folder):
     browser.wait_for("the page shows the token's name", "document.getElementById('head').textContent.includes('wall-screen')")
     acting = "[...document.querySelectorAll('button')].filter(b => !b.disabled && /Hold|Cancel|new orders|Put in charge|Zones/.test(b.textContent)).map(b => b.textContent)"
     assert browser.run(acting) == [], browser.run(acting)
-    browser.run("document.querySelector('.device-name').click()")
+    open_device_dialog(browser, ".device-name")
     assert browser.run("document.querySelectorAll('#dialog input, #dialog button[type=submit]').length") == 0
     browser.shoot(f"{folder}/viewer.png")
     kitchen.ask("/v1/tokens/wall-screen", method="DELETE")
@@ -132,6 +141,8 @@ def check_alarm(browser, kitchen, folder):
             browser.run(f"location.hash = '{view}'")
             time.sleep(1)
             assert browser.run(alarm), view
+            assert not browser.run("/robot is coming|until done/.test(document.body.innerText)"), view
+            assert view == "wall" or browser.run(CHECKLIST_IS_COMPLETE), view
             browser.shoot(f"{folder}/nobody-{view}.png")
         browser.run("location.hash = ''")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost') && brigade.link.state === 'live'", limit_s=60)
@@ -145,6 +156,7 @@ def check_silent_devices(browser, kitchen, folder):
     kitchen.put("/v1/recipes/long-window", recipe | {"window_ms": 60_000})
     with kitchen.suspended("brigade device"):
         took_s = browser.wait_for("the alarm", "/by hand.*No device is responding/.test(document.getElementById('headline').textContent)", limit_s=30)
+        browser.wait_for("the checklist names each oven in the headline", CHECKLIST_IS_COMPLETE)
         browser.shoot(f"{folder}/silent-devices.png")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost')", limit_s=60)
     print(f"all devices were silent: the page showed the alarm after {took_s:.1f} s")
@@ -165,7 +177,8 @@ def check_operator_actions(browser, kitchen):
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
     assert kitchen.get("/v1/kitchen")["draining"]
     browser.wait_for("the page shows that new orders are stopped", "document.body.textContent.includes('Accept new orders')")
-    browser.run("document.querySelector('.device-name').click()")
+    kitchen.ask("/v1/kitchen/undrain", {})
+    open_device_dialog(browser, ".device-name")
     browser.run(confirm_dialog("Hold", "looks odd"))
     browser.wait_for("the page shows the held device", "document.querySelector('.device .state').textContent === 'held'")
 
@@ -193,7 +206,7 @@ def check_override(browser, kitchen, folder):
     browser.wait_for("the page knows the hold", "brigade.store.devices.some(d => d.holds[0]?.owner === 'admin: bob')")
     time.sleep(0.5)
     browser.run("localStorage.setItem('actor', 'bob')")
-    browser.run("document.querySelector('[data-id=robot4] button').click()")
+    open_device_dialog(browser, "[data-id=robot4] button")
     assert "held by admin: bob" in browser.run("document.getElementById('dialog').textContent")
     assert browser.run("document.querySelector('[name=actor]').value") == "", "the dialog must not suggest the owner's name"
     browser.run("document.querySelectorAll('#dialog .choice').forEach(l => l.textContent.startsWith('Hold') && l.click())")
@@ -247,8 +260,10 @@ def answers(api):
 def check_incident(browser, kitchen, folder):
     """Starts all devices a second time, which causes an incident, and decides the incident in the page."""
     twin = kitchen.twin()
-    browser.wait_for("the page shows a question", "document.querySelector('.question') !== null", limit_s=60)
+    browser.wait_for("the page shows a question", "document.getElementById('incidents').textContent.includes('A second device')", limit_s=60)
     design.inspect(browser, folder, "question")
+    assert browser.run("document.getElementById('incidents').textContent.split('A second device').length") == 2, "duplicated devices share one card"
+    assert browser.run("brigade.store.incidents.find(i => i.id == document.querySelector('.question').dataset.id).blocks_device")
     twin.kill()
     twin.wait()
     browser.size(1024, 768)
@@ -347,6 +362,7 @@ def check_person_replaces_robots(kitchen, folder):
     with kitchen.person("ann") as address, Browser(1280, 800) as tablet:
         tablet.open(address)
         tablet.wait_for("the tablet is connected", "document.getElementById('light')?.textContent === 'Connected'")
+        tablet.wait_for("the tablet shows the kitchen's headline", "/All well|late/.test(document.getElementById('headline').textContent)")
         shoot_desk(tablet, folder, "away")
         slow_down(kitchen)
         for robot in robots:
@@ -445,6 +461,10 @@ def main(program, folder):
         browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live'")
         check_menu(browser, kitchen, folder)
         ordering.check_hold_all(browser, kitchen, folder)
+        browser.run("location.hash = 'whole'")
+        extras.check_installable(browser)
+        extras.check_downloads(browser, folder)
+        extras.check_alerts_and_hold(browser, kitchen, folder)
         ordering.check_counter_and_guest(browser, kitchen, folder)
     with Kitchen(program) as kitchen, Browser() as browser:
         check_access(browser, kitchen, folder)
@@ -457,6 +477,7 @@ def main(program, folder):
         check_keyboard(browser, folder)
         check_suspended_replica(browser, kitchen)
         check_failover(browser, kitchen)
+        browser.wait_for("the headline reports the dead replica", "document.getElementById('headline').textContent.includes('computer is down')")
         design.inspect(browser, folder, "after-failover")
         shoot_lower_half(browser, folder)
         check_alarm(browser, kitchen, folder)
@@ -468,7 +489,7 @@ def main(program, folder):
         check_operator_actions(browser, kitchen)
         check_override(browser, kitchen, folder)
         check_incident(browser, kitchen, folder)
-        assert not browser.faults, browser.faults
+        assert not browser.faults, set(browser.faults)
     # The tablet has no key, so it needs an open kitchen.
     with Kitchen(program, orders=10, closed=False) as kitchen:
         check_person_replaces_robots(kitchen, folder)

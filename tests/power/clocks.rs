@@ -1,6 +1,6 @@
 //! Tests clock jumps while orders are being made: wall clocks jump by an hour in both directions, and the leader's machine goes to sleep.
 //!
-//! The checks use the devices' own record of their actions, and the messages on the brokers.
+//! The checks are based on the messages on the brokers and on the devices' own record of their actions.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -19,7 +19,7 @@ use super::site::{Kitchen, wait_for};
 
 const HOUR_MS: i64 = 3_600_000;
 
-/// How long the machine sleeps. This is longer than any lease between the replicas, but short enough for the devices to tolerate.
+/// How long the leader's machine sleeps. This is longer than any lease between the replicas, but short enough for the devices to tolerate.
 const SLEEP: Duration = Duration::from_secs(3);
 
 /// A process that is killed on drop.
@@ -42,10 +42,11 @@ struct ClockTest {
 }
 
 impl ClockTest {
-    /// Starts the nodes with their monotonic clocks ahead by `lead`. A clock that is behind the kernel's would turn timed waits into busy loops.
+    /// Starts the nodes with their monotonic clocks set forward by the duration `lead`, so that a test can set the clocks back later. A
+    /// shifted clock must never fall behind the kernel's clock, or timed waits would turn into busy loops.
     fn start(lead: Duration) -> Self {
         let shim = Shim::compile("clockshift.c", include_str!("clockshift.c"));
-        let mut kitchen = Kitchen::lay_out("[menu]\nspeed = 40\n");
+        let mut kitchen = Kitchen::prepare_files("[menu]\nspeed = 40\n");
         for node in kitchen.nodes.values_mut() {
             let file = node.data_dir.with_extension("clock");
             std::fs::write(&file, [0, lead.as_millis() as i64].map(i64::to_ne_bytes).concat())
@@ -86,7 +87,7 @@ impl ClockTest {
         }
     }
 
-    /// Shifts the clocks of a node: the wall clock, and the monotonic clock, which stops while a machine sleeps.
+    /// Shifts a node's wall clock and its monotonic clock. The monotonic clock is the one that stops while a machine sleeps.
     fn shift(&self, node: u64, wall_ms: i64, monotonic_ms: i64) {
         let path = self.kitchen.nodes[&node].data_dir.with_extension("clock");
         let bytes: Vec<u8> = [wall_ms, monotonic_ms].into_iter().flat_map(i64::to_ne_bytes).collect();
@@ -155,8 +156,9 @@ fn hour(time: &Value) -> String {
     time.as_str().and_then(|t| t.get(..13)).unwrap_or_default().to_owned()
 }
 
-/// The quorum lease uses a clock that stops during system sleep. Without an extra check, a leader would still trust that lease after waking up.
-/// It would then grant start leases in response to stale heartbeats queued on the other nodes' brokers.
+/// While the leader's machine is asleep, heartbeats queue up on the other nodes' brokers. The quorum lease is measured on a clock that
+/// stops during sleep, so the lease still looks valid when the leader wakes up. Without an extra check, the leader would answer the stale
+/// heartbeats with start leases.
 #[test]
 fn leader_does_not_grant_leases_after_sleep() {
     let mut test = ClockTest::start(SLEEP);
@@ -175,7 +177,7 @@ fn leader_does_not_grant_leases_after_sleep() {
         others.iter().any(in_charge).then_some(())
     });
     wait_for("the machine to wake up", || (asleep.elapsed() >= SLEEP).then_some(()));
-    // Reset the offset, so that the monotonic clock appears to have stopped during the sleep.
+    // Set the monotonic clock back by the length of the sleep, as if the clock had stopped during that time.
     test.shift(leader, 0, 0);
     test.kitchen.nodes[&leader].signal(Signal::CONT);
     wait_for("the former leader to become a follower", || {
@@ -183,7 +185,7 @@ fn leader_does_not_grant_leases_after_sleep() {
         (own["leader"].as_u64().is_some_and(|now| now != leader) && own["tenure"]["in_charge"] == false).then_some(())
     });
     test.assert_all_delivered_once();
-    // The leader is known to have been asleep at this point, so it received any later heartbeats only after waking up.
+    // By this time, the leader was definitely asleep. Any heartbeat sent after this time can only have reached the leader after it woke up.
     let surely_asleep = asleep + SLEEP / 3;
     let recorded = recorder.recorded();
     assert!(recorded.heartbeats_after(surely_asleep) > 0, "no heartbeats were sent while the machine was asleep");

@@ -1,6 +1,6 @@
-/* A preloaded library that shifts a controller's clocks. CLOCKSHIFT_FILE is the path of a file with two 64-bit numbers: the shifts of the wall
- * clock and of CLOCK_MONOTONIC, which stops while a machine sleeps, both in milliseconds. The file is mapped into memory, so a test can change
- * the shifts at any time. CLOCK_BOOTTIME is not shifted, because it can't be set, and does not stop during sleep.
+/* A preloaded library that shifts a controller's clocks. CLOCKSHIFT_FILE is the path of a file with two 64-bit offsets in milliseconds: one for
+ * the wall clock, and one for CLOCK_MONOTONIC, which stops while a machine sleeps. The file is mapped into memory, so a test can change
+ * the offsets at any time. CLOCK_BOOTTIME is not shifted, because it can't be set, and does not stop during sleep.
  * Timeouts in the kernel are not affected. */
 #define _GNU_SOURCE
 #include <dlfcn.h>

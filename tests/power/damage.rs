@@ -1,5 +1,5 @@
-//! Tests a replica whose files are damaged, missing or outdated. It must refuse to start and explain the next step, unless it can safely
-//! continue. The other replicas must stay available, and the recovery described in docs/operate/replicas.md must work.
+//! Tests a replica whose files are damaged, missing or outdated. Unless it can safely continue, it must refuse to start and tell the
+//! operator what to do. The other replicas must stay available, and the recovery described in docs/operate/replicas.md must work.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use std::process::Command;
 use super::ledger::{Ledger, Load, assert_nothing_lost, orders_at, wait_for_orders};
 use super::site::{Kitchen, wait_for};
 
-/// Settings that cause snapshots and log purges after only a few dozen orders.
+/// Settings that trigger snapshots and log purging after only a few dozen orders.
 const CONFIG: &str = "[raft]\nsnapshot_every = 60\nlog_keep = 10\n";
 
 /// Recovery hint expected in every error about damaged storage.
@@ -72,7 +72,8 @@ fn zero_second_half(manifest: &Path) {
     fs::write(manifest, bytes).expect("the file is writable");
 }
 
-/// A kitchen with orders and one killed replica. The replica's data directory contains every kind of file, and has been copied.
+/// A kitchen that has some orders, and in which one replica has been killed. That replica's data directory contains every kind of file that
+/// a replica writes. A copy of the directory is kept so that tests can restore it.
 struct Damaged {
     kitchen: Kitchen,
     ledger: Ledger,
@@ -105,7 +106,8 @@ impl Damaged {
         load.end(&self.kitchen);
     }
 
-    /// Waits until the identity file records the end of the log. From then on, the replica can detect the loss of any entry.
+    /// Waits until the replica has written its last log index to its identity file. From then on, the replica can tell if any entry is
+    /// missing from its log.
     fn wait_for_identity(&self) {
         let file = self.dir.join("identity.json");
         wait_for("the identity file to record the end of the log", || {
@@ -133,7 +135,7 @@ impl Damaged {
         }
     }
 
-    /// Runs `brigade ctl` with the APIs of the other replicas.
+    /// Runs `brigade ctl` against the other replicas.
     fn ctl(&self, words: &[&str]) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_brigade"));
         command.arg("ctl");
@@ -144,7 +146,8 @@ impl Damaged {
         assert!(done.status.success(), "{words:?}: {}", String::from_utf8_lossy(&done.stderr));
     }
 
-    /// Replaces the damaged replica as described in docs/operate/replicas.md: with an empty directory, a new node ID, and one command.
+    /// Replaces the damaged replica as described in docs/operate/replicas.md. The procedure needs an empty directory, a new node ID, and
+    /// one command.
     fn replace_replica(&mut self) {
         let (old, new) = (self.victim, 4);
         fs::remove_dir_all(&self.dir).expect("the directory can be removed");
@@ -186,8 +189,10 @@ fn replica_with_damaged_files_refuses_to_start_and_can_be_replaced() {
     });
     test.assert_refused("MANIFEST without synced records", &[NEXT_STEP], |dir| zero_second_half(&manifest(dir)));
     test.assert_refused("deleted table file", &[NEXT_STEP], |dir| remove(table(dir)));
-    test.assert_refused("no identity", &["identity.json is gone", NEXT_STEP], |dir| remove(dir.join("identity.json")));
-    test.assert_refused("deleted database", &["the database is gone", NEXT_STEP], |dir| {
+    test.assert_refused("no identity", &["identity.json is missing", NEXT_STEP], |dir| {
+        remove(dir.join("identity.json"))
+    });
+    test.assert_refused("deleted database", &["the database is missing", NEXT_STEP], |dir| {
         fs::remove_dir_all(dir.join("db")).expect("the database can be removed");
     });
     test.orders(20);
@@ -226,8 +231,8 @@ fn damaged_snapshot_is_discarded_and_replica_continues() {
     assert_nothing_lost(&test.kitchen, &[1, 2, 3], &test.ledger);
 }
 
-/// The replica reads some table files during startup (the kitchen's rows), and others later (log and archive). In both cases, it must stop if a
-/// file is damaged, and must never return wrong data.
+/// The replica reads some table files at startup (the kitchen's rows) and others later (the log and the archive). Either way, it must stop
+/// if a file is damaged, and must never return corrupt data.
 #[test]
 fn bit_flip_in_table_file_never_yields_corrupt_data() {
     let mut test = Damaged::new();
@@ -268,7 +273,7 @@ fn outdated_data_directory_or_database_is_refused() {
     test.kitchen.node(victim).kill();
     let newer = test.kitchen.dir().join("newer");
     copy_dir(&test.dir, &newer);
-    // Only the database is stale, which the identity file reveals.
+    // Only the database is stale. The replica detects this from the identity file.
     fs::remove_dir_all(test.dir.join("db")).expect("the database can be removed");
     copy_dir(&test.copy.join("db"), &test.dir.join("db"));
     let error = test.kitchen.node(victim).refusal();

@@ -1,5 +1,5 @@
-//! Tests replicas whose disks fill up. They must warn, then stop, and recover once space is freed. The disk is a small tmpfs, which
-//! requires root to mount.
+//! Tests replicas whose disks fill up. They must warn, then stop, and recover once space is freed. The disk is a small tmpfs, and mounting
+//! it requires root.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -47,9 +47,9 @@ impl SmallDisk {
         let _ = (0..chunks).try_for_each(|_| file.write_all(&chunk));
     }
 
-    /// Takes all space that has become free. A replica frees some when it deletes its old files.
+    /// Fills the disk again, in case the replica has freed space by deleting old files.
     fn top_up(&self) {
-        let mut file = File::options().append(true).open(self.ballast()).expect("the disk was filled before");
+        let mut file = File::options().append(true).open(self.ballast()).expect("the ballast file was already created");
         while file.write_all(&[7; 4096]).is_ok() {}
     }
 
@@ -66,7 +66,7 @@ impl Drop for SmallDisk {
 
 /// Starts a kitchen with three nodes. Node 1 has a small disk.
 fn open() -> Option<(Kitchen, SmallDisk)> {
-    let mut kitchen = Kitchen::lay_out(CONFIG);
+    let mut kitchen = Kitchen::prepare_files(CONFIG);
     let disk = SmallDisk::mount(&kitchen.node(1).data_dir)?;
     kitchen.start(&[1, 2, 3]);
     kitchen.wait_until_ready(&[1, 2, 3]);
@@ -136,7 +136,7 @@ fn leader_with_nearly_full_disk_hands_over_leadership() {
     assert!(kitchen.node(1).ended().is_none());
 }
 
-/// Uses a single node, so that leadership can't be transferred.
+/// Uses a single node, so that the leader can't react to low disk space by transferring leadership.
 #[test]
 fn kitchen_low_on_disk_space_refuses_only_new_orders() {
     let Some((kitchen, disk)) = open_single_node() else { return };
@@ -159,7 +159,7 @@ fn kitchen_low_on_disk_space_refuses_only_new_orders() {
 
 /// Starts a kitchen with a single node, which has a small disk.
 fn open_single_node() -> Option<(Kitchen, SmallDisk)> {
-    let mut kitchen = Kitchen::lay_out(CONFIG);
+    let mut kitchen = Kitchen::prepare_files(CONFIG);
     kitchen.nodes.retain(|id, _| *id == 1);
     let disk = SmallDisk::mount(&kitchen.node(1).data_dir)?;
     kitchen.start(&[1]);

@@ -1,14 +1,14 @@
-/* A preloaded library that records which of a controller's data would survive a power cut. disk.rs reads the journal.
+/* A preloaded library that records in a journal which parts of a controller's data would survive a power cut. disk.rs reads the journal.
  *
  *   POWERLOSS_ROOT      absolute path of the directory to watch
- *   POWERLOSS_VAULT     directory on the same file system, for hard links to all files that have ever been below the root. The name of a link
+ *   POWERLOSS_VAULT     directory on the same file system, for hard links to all files that have ever been under the root. The name of a link
  *                       is the file's inode number. The links preserve deleted files, and prevent inode numbers from being reused.
  *   POWERLOSS_JOURNAL   path of the journal
  *   POWERLOSS_LIE       optional: for files with this suffix, syncing reports success without doing anything
  *
  * Each change is recorded after it has been made. If the process is killed in between, the change is missing from the journal, which is the
- * worst case. A name change holds a lock until it is recorded, and syncing a directory takes the same lock. So every name change that precedes a
- * sync in the journal was made before that sync.
+ * worst case. A call that changes a directory entry holds a lock until the change is recorded, and syncing a directory takes the same lock.
+ * Therefore, any such change that precedes a directory sync in the journal was made before that sync.
  *
  *   C ino path        created a file          S ino size   the first `size` bytes are on disk
  *   R ino from\tto    renamed a file          T ino size   truncated or extended a file to `size`

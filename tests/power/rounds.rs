@@ -1,8 +1,8 @@
 //! Tests power cuts under load. No acknowledged order may be lost, and all replicas must have the same orders afterwards.
 //!
-//! The details of each round are derived from a seed: which nodes lose power (one, or all three at the same time), the number of clients, the
-//! number of acknowledged orders before the cut, and what happens to unsynced data. After the cut, the nodes restart with the files that
-//! `image` has created from the journal.
+//! The details of each round are derived from a seed: which nodes lose power (one, or all three at the same time), the number of clients,
+//! the number of acknowledged orders before the cut, and what happens to unsynced data. After the cut, the `image` module rebuilds the
+//! nodes' files from the journal, and the nodes restart.
 
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
@@ -13,7 +13,7 @@ use super::ledger::{Ledger, Load, assert_nothing_lost, wait_for_orders};
 use super::shim::Shim;
 use super::site::{Kitchen, wait_for};
 
-/// Frequent snapshots and a short log, so that power cuts also interrupt snapshots and purges.
+/// Configures frequent snapshots and a short log, so that some power cuts happen during a snapshot or a log purge.
 const CONFIG: &str = "[raft]\nsnapshot_every = 400\nlog_keep = 100\n";
 
 /// A kitchen that supports simulated power cuts.
@@ -22,7 +22,7 @@ pub struct PowerTest {
     pub ledger: Ledger,
     pub lost: Lost,
     disks: Vec<(u64, SimulatedDisk)>,
-    // Must be dropped last, because the processes use the library.
+    // Must be dropped last, because the controller processes preload this library.
     _shim: Shim,
 }
 
@@ -45,11 +45,11 @@ impl Round {
 }
 
 impl PowerTest {
-    /// Starts a kitchen with three nodes, whose disks lose unsynced data in a power cut. If `lie` is given, the disks only pretend to sync files
-    /// with this suffix.
+    /// Starts a three-node kitchen whose disks lose unsynced data in a power cut. `lie` is an optional file name suffix. Syncing a file
+    /// with that suffix appears to succeed but has no effect.
     pub fn open(lie: Option<&str>) -> Self {
         let shim = Shim::compile("powerloss.c", include_str!("powerloss.c"));
-        let mut kitchen = Kitchen::lay_out(CONFIG);
+        let mut kitchen = Kitchen::prepare_files(CONFIG);
         let mut disks = Vec::new();
         for (id, node) in &mut kitchen.nodes {
             let disk = SimulatedDisk::new(node.data_dir.clone());
@@ -68,7 +68,7 @@ impl PowerTest {
         let load = Load::start(&self.kitchen, &self.ledger, round.clients);
         wait_for_orders(&self.ledger, self.ledger.len() + round.orders);
         let victims: Vec<u64> = round.victim.map_or(vec![1, 2, 3], |victim| vec![victim]);
-        // Suspend all victims first, so that none of them can respond after one of the others has been killed.
+        // Suspend all affected nodes before killing any, so that none of them can respond after another has been killed.
         victims.iter().for_each(|id| self.kitchen.nodes[id].signal(Signal::STOP));
         victims.iter().for_each(|id| self.kitchen.node(*id).kill());
         load.end(&self.kitchen);
@@ -123,7 +123,7 @@ fn every_acknowledged_order_survives_power_cut() {
     assert!(lost.bytes > 0 && lost.bytes + lost.zeros > 1_000, "the power cuts destroyed almost no data: {lost:?}");
 }
 
-/// Checks the test itself: if a disk only pretends to sync the database's log, the loss must be detected.
+/// Tests the harness itself. If a disk only pretends to sync the database's log, the harness must detect the resulting data loss.
 #[test]
 fn data_loss_is_detected_if_disk_ignores_syncs() {
     let mut test = PowerTest::open(Some(".log"));

@@ -23,7 +23,7 @@ pub struct Node {
     pub peer: String,
     pub api: String,
     pub log: PathBuf,
-    /// Environment variables for the next start.
+    /// Environment variables to set the next time the process starts.
     pub environment: Vec<(String, PathBuf)>,
     broker: String,
     config: PathBuf,
@@ -87,7 +87,7 @@ impl Node {
         (code, last.to_owned())
     }
 
-    /// Starts the process, which must exit with code 70 and a clear error message. Returns the message.
+    /// Starts the process, and asserts that it exits with code 70 and a clear error message. Returns the message.
     #[track_caller]
     pub fn refusal(&mut self) -> String {
         self.start();
@@ -110,9 +110,9 @@ impl Node {
     }
 }
 
-/// Returns loopback addresses for `N` nodes, without conflicting with other test binaries.
+/// Returns loopback addresses for `N` nodes. The addresses do not conflict with those used by other test binaries.
 fn free_addresses<const N: usize>() -> [[String; 3]; N] {
-    [[(); 3]; N].map(|node| node.map(|()| Claim::for_good().expect("loopback has free ports").to_string()))
+    [[(); 3]; N].map(|node| node.map(|()| Claim::reserve_permanently().expect("loopback has free ports").to_string()))
 }
 
 /// A response from the API. The status is 0 if there was no response.
@@ -132,7 +132,7 @@ pub struct Kitchen {
 
 impl Kitchen {
     /// Prepares a kitchen with three nodes, without starting it. `more` is appended to each configuration.
-    pub fn lay_out(more: &str) -> Self {
+    pub fn prepare_files(more: &str) -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let runtime = Runtime::new().expect("the runtime can be created");
         let http =
@@ -144,7 +144,7 @@ impl Kitchen {
 
     /// Starts a kitchen with three nodes.
     pub fn open(more: &str) -> Self {
-        let mut kitchen = Self::lay_out(more);
+        let mut kitchen = Self::prepare_files(more);
         kitchen.start(&[1, 2, 3]);
         kitchen.wait_until_ready(&[1, 2, 3]);
         kitchen
@@ -191,7 +191,7 @@ impl Kitchen {
         self.nodes.values().map(|n| format!("mqtt://{}", n.broker)).collect()
     }
 
-    /// Waits until the given nodes are ready and have a menu.
+    /// Waits until the given nodes are ready and their menu is loaded.
     pub fn wait_until_ready(&mut self, ids: &[u64]) {
         for id in ids {
             wait_for(&format!("node {id} to be ready"), || {

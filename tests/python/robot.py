@@ -60,7 +60,7 @@ class Robot:
     # Connecting (rules 1 and 8)
     def connect(self):
         self.n, url = self.n + 1, urlparse(self.brokers[0])
-        # paho-mqtt 2 requires the version of the callbacks. Debian's version 1.6 does not have this parameter.
+        # paho-mqtt 2 requires a callback API version. Debian's version 1.6 does not have this parameter.
         api = [mqtt.CallbackAPIVersion.VERSION2] if hasattr(mqtt, "CallbackAPIVersion") else []
         client = mqtt.Client(*api, f"{self.kitchen}.{self.me}", protocol=mqtt.MQTTv5)
         client.will_set(self.topic("conn"), json.dumps({"v": 1, "boot": self.boot, "n": self.n, "st": "LOST"}), 1, True)

@@ -21,7 +21,7 @@ emptied_by = ['arm2']
 ";
 
 #[test]
-fn rate_limit_of_belt_follows_its_spacing() {
+fn conveyor_rate_limit_is_derived_from_spacing() {
     let kitchen = Kitchen::open();
     let (file, node) = (kitchen.dir.path().join("cell.toml"), &kitchen.node);
     std::fs::write(&file, format!("kitchen = '{}'\nbrokers = ['{}']{CELL}", node.kitchen, node.broker)).unwrap();
@@ -29,5 +29,5 @@ fn rate_limit_of_belt_follows_its_spacing() {
     cell.arg(file).arg("--state-dir").arg(kitchen.dir.path());
     let _cell = Process::start(cell, &kitchen.dir.path().join("cell.log"));
     let limit = wait_for("the limit", || kitchen.get("/v1/kitchen").body["rate"]["limit_per_hour"].as_f64());
-    assert!((28.0..30.0).contains(&limit), "one pizza per 120 s and one transfer, but got {limit}");
+    assert!((28.0..30.0).contains(&limit), "expected one pizza every 120 s plus transfer time, got {limit}");
 }

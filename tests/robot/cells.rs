@@ -1,4 +1,4 @@
-//! Tests an oven without a sensor, whose contents are inferred from its robots' actions.
+//! Tests an oven that has no sensor. The oven's contents are inferred from the robots' actions.
 
 use brigade::protocol::{Action, After, Mode, TaskStart, TaskState};
 
@@ -11,12 +11,14 @@ const CELL: &str = "device = [
     { id = 'oven1', kind = 'oven', exec = 'sh machine.sh', filled_by = ['arm'], emptied_by = ['arm2'] },
 ]";
 
-/// Returns a cell with a prepared pizza and a waiting bake. `cases` are branches of the script's `case` statement.
+/// Starts an adapter with robots and an oven, prepares a pizza, and sends a bake task that waits for the pizza to be loaded. `cases`
+/// contains the branches of the `case` statement in the machine's shell script.
 async fn prepare_pizza(cases: &str, window_ms: u64) -> (Rig, Controller) {
     prepare_bake(cases, 300, window_ms).await
 }
 
-/// Like `prepare_pizza`. The script must answer within about `bake_ms` + 2 s, or the bake fails with `UNCONFIRMED`.
+/// Like `prepare_pizza`, but with the given bake time. The script must answer within about `bake_ms` + 2 s, or the bake fails with
+/// `UNCONFIRMED`.
 async fn prepare_bake(cases: &str, bake_ms: u64, window_ms: u64) -> (Rig, Controller) {
     let rig = Rig::start(CELL, &format!("echo $1 >>calls; case $1 in {cases} esac"));
     let mut controller = rig.connect_controller().await;
@@ -30,7 +32,7 @@ async fn prepare_bake(cases: &str, bake_ms: u64, window_ms: u64) -> (Rig, Contro
 }
 
 #[tokio::test]
-async fn oven_without_sensor_follows_its_robots() {
+async fn sensorless_oven_infers_contents_from_robot_actions() {
     let (_rig, mut controller) = prepare_bake(r#"load) echo '{"moved": true}'; sleep 120;;"#, 5_000, 60_000).await;
     controller.start("arm", task("load", Action::Load, 1));
     controller.until_task("oven1", "1.0.0-bake", TaskState::Finished).await;
@@ -60,7 +62,7 @@ async fn failed_load_with_pizza_in_gripper_leaves_slot_empty() {
 }
 
 #[tokio::test]
-async fn kill_during_load_makes_slot_overdue() {
+async fn killing_adapter_during_load_makes_slot_overdue() {
     let (mut rig, mut controller) = prepare_pizza("load) sleep 120;;", 60_000).await;
     controller.start("arm", task("load", Action::Load, 1));
     controller.until("the load", |_| rig.read_file("calls").contains("load").then_some(())).await;
@@ -70,7 +72,7 @@ async fn kill_during_load_makes_slot_overdue() {
 }
 
 #[tokio::test]
-async fn hanging_bake_switches_heat_off_after_window() {
+async fn heat_is_switched_off_after_window_if_bake_hangs() {
     let (rig, mut controller) = prepare_pizza("bake) sleep 120;;", 100).await;
     controller.run_action("arm", Action::Load).await;
     controller.until_task("oven1", "1.0.0-bake", TaskState::Failed).await;
@@ -81,7 +83,7 @@ async fn hanging_bake_switches_heat_off_after_window() {
 }
 
 #[tokio::test]
-async fn lines_oven_stays_in_startup_until_first_message() {
+async fn line_based_oven_stays_in_startup_mode_until_its_script_sends_a_message() {
     let script = r#"until [ -e go ]; do sleep 0.02; done; echo '{"estop": false}'; read -r _"#;
     let cell = CELL.replacen("sh machine.sh", "true", 2).replace("'oven', exec", "'oven', lines");
     let rig = Rig::start(&cell, script);
@@ -92,7 +94,7 @@ async fn lines_oven_stays_in_startup_until_first_message() {
 }
 
 #[tokio::test]
-async fn unconfirmed_bake_fails_before_window_ends_even_if_heat_off_fails() {
+async fn unconfirmed_bake_fails_within_window_even_if_heat_cannot_be_switched_off() {
     for (bake, bake_ms, code) in [("sleep 120", 300, "UNCONFIRMED"), ("exit 1", 600_000, "EXIT_1")] {
         let (_rig, mut controller) =
             prepare_bake(&format!("bake) {bake};; heat_off) exit 1;;"), bake_ms, 600_000).await;
@@ -103,7 +105,7 @@ async fn unconfirmed_bake_fails_before_window_ends_even_if_heat_off_fails() {
 }
 
 #[tokio::test]
-async fn bake_behind_failing_heat_off_fails() {
+async fn bake_fails_if_preceding_heat_off_command_fails() {
     let cases = "bake) exit 1;; heat_off) until [ -e go ]; do sleep 0.02; done; exit 1;;";
     let (rig, mut controller) = prepare_pizza(cases, 600_000).await;
     controller.run_action("arm", Action::Load).await;

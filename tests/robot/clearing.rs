@@ -1,4 +1,4 @@
-//! Tests how a lane without a sensor is marked empty after a person has cleared it.
+//! Tests how a sensorless lane is marked as empty after a person has cleared it.
 
 use brigade::protocol::{Action, Cmd, CommandResult, InstructionId, Leaf, Op, Topic};
 
@@ -6,7 +6,7 @@ use crate::process::{Kitchen, Process, brigade, run, wait_for};
 use crate::rig::{ROBOT, Rig};
 
 #[test]
-fn answered_incident_empties_gripper_without_sensor() {
+fn resolving_incident_marks_sensorless_gripper_empty() {
     let kitchen = Kitchen::open();
     let file = kitchen.dir.path().join(&kitchen.node.kitchen).join("before-oven/occupied-0");
     std::fs::create_dir_all(file.parent().unwrap()).unwrap();
@@ -15,7 +15,8 @@ fn answered_incident_empties_gripper_without_sensor() {
     robot.args(["--kitchen", &kitchen.node.kitchen, "--state-dir"]).arg(kitchen.dir.path());
     let _robot = Process::start(robot, &kitchen.dir.path().join("robot.log"));
     let find_incident = || kitchen.get("/v1/incidents").body["items"][0]["id"].as_u64().map(|id| id.to_string());
-    // The incident is raised again if it is answered before the new kitchen has upgraded its rules version.
+    // Resolve the incident each time it appears. A newly started kitchen keeps raising the incident until the rules version has been
+    // upgraded.
     wait_for("the gripper to be empty", || {
         if let Some(id) = find_incident() {
             run(brigade(&[
@@ -35,7 +36,7 @@ fn answered_incident_empties_gripper_without_sensor() {
 }
 
 #[tokio::test]
-async fn lane_clear_is_obeyed_only_if_newer_than_last_task() {
+async fn lane_clear_instruction_is_obeyed_only_if_newer_than_last_task() {
     let rig = Rig::start(&format!("{ROBOT}exec = 'true'"), "");
     let mut controller = rig.connect_controller().await;
     controller.run_action("arm", Action::Prep).await;
@@ -50,7 +51,7 @@ async fn lane_clear_is_obeyed_only_if_newer_than_last_task() {
 }
 
 #[tokio::test]
-async fn lane_clear_does_not_override_sensor() {
+async fn lane_clear_instruction_does_not_override_sensor() {
     let rig = Rig::start(&format!("{ROBOT}exec = 'true'\nstatus = 'sh machine.sh'"), r#"echo '{"occupied": [0]}'"#);
     let mut controller = rig.connect_controller().await;
     controller.wait_until_ready("arm").await;

@@ -1,4 +1,4 @@
-//! Runs the conformance kit against the adapter. The `--still` command queries the machine.
+//! Runs the conformance checks against the adapter. The `--still` hook asks the machine whether it has stopped.
 
 use brigade::protocol::signature::SigningKey;
 use brigade::tls::Dialer;
@@ -11,21 +11,21 @@ use crate::rig::Rig;
 const STANDSTILL_RULES: [&str; 3] = ["R1.4", "R9.2", "R10.1"];
 
 #[tokio::test]
-async fn adapter_in_each_form_reports_only_at_standstill() {
+async fn every_adapter_interface_reports_only_after_machine_has_stopped() {
     for report in join_all(FORMS.map(|form| check_adapter("robot.before_oven", form, "", &STANDSTILL_RULES))).await {
         assert!(report.failed().is_empty() && report.skipped().is_empty(), "{}", describe_report(&report));
     }
 }
 
 #[tokio::test]
-async fn report_before_standstill_fails_conformance() {
+async fn reporting_before_machine_stops_fails_conformance() {
     let rules = ["R9.2", "R10.1"];
     let report = check_adapter("robot.before_oven", "http", "stop = 'true'", &rules).await;
     assert_eq!(report.failed(), rules, "{}", describe_report(&report));
 }
 
 #[tokio::test]
-async fn conveyor_refuses_other_belts_and_clusters() {
+async fn conveyor_rejects_wrong_travel_time_and_messages_from_other_clusters() {
     let belt =
         "status = 'cat sensor'\nlanes = [0, 1]\nconveyor = { travel_ms = 9000, spacing_ms = 9000, exit_ms = 9000 }";
     let report = check_adapter("oven", "http", belt, &["O4", "R2.12"]).await;
@@ -34,7 +34,7 @@ async fn conveyor_refuses_other_belts_and_clusters() {
 
 #[tokio::test]
 #[ignore = "takes minutes; `make adapter-test` runs it"]
-async fn adapter_of_each_kind_and_form_follows_every_rule() {
+async fn adapter_follows_every_rule_for_each_device_kind_and_interface() {
     let kinds =
         [("robot.before_oven", ""), ("robot.after_oven", ""), ("oven", "status = 'cat sensor'"), ("camera", "")];
     let check = async |(kind, more), form| {
@@ -72,7 +72,8 @@ async fn check_adapter(kind: &str, form: &str, more: &str, only: &[&str]) -> Rep
 fn create_hands(mut rig: Rig, arm: Option<Arm>) -> Hands {
     let sense = |lanes| Hand::Command(format!(r#"echo '{{"occupied": {lanes}}}' >{:?}"#, rig.path("sensor")));
     let (load, clear) = (sense("[0]"), sense("[]"));
-    // An arm counts as moving until its first stop, because a task can be cancelled before its request is sent.
+    // Assume that the arm may be moving until it has received its first stop request. Checking `is_moving` is not enough, because a task
+    // can be cancelled before the adapter has sent it to the arm.
     let may_move = |arm: &Arm| arm.is_moving() || arm.read_record().stops == 0;
     let watch = |arm: Arm| Hand::Call(Box::new(move || if may_move(&arm) { Err("moving".to_owned()) } else { Ok(()) }));
     let power_cycle = Hand::Call(Box::new(move || {

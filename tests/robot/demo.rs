@@ -4,7 +4,7 @@ use std::process::Command;
 
 use crate::process::{Kitchen, Process, brigade, run, wait_for};
 
-/// Ends the demo with SIGTERM, so that it stops its own processes.
+/// A running demo. When dropped, it is stopped with SIGTERM, so that it can shut down its own child processes.
 struct Demo(Process);
 
 impl Drop for Demo {
@@ -16,7 +16,7 @@ impl Drop for Demo {
 }
 
 #[test]
-fn commands_printed_by_demo_make_script_cook() {
+fn script_makes_pizza_after_connecting_with_commands_printed_by_demo() {
     let dir = tempfile::tempdir().unwrap();
     let find_line = |log: &str, text: &str| {
         let read = || std::fs::read_to_string(dir.path().join(log)).unwrap_or_default();
@@ -41,7 +41,7 @@ fn commands_printed_by_demo_make_script_cook() {
     let place = find_line("demo", " orders place ");
     let is_ready =
         |text: String| serde_json::from_str::<serde_json::Value>(&text).is_ok_and(|order| order["status"] == "READY");
-    // A simulated robot gets the order if the script is still starting up.
+    // If the script is still starting up, the order goes to a simulated robot, so try several orders.
     let has_cooked = (0..5).any(|n| {
         assert_eq!(run(paste(&format!("{place} --id mine{n}"))).code(), 0);
         let show = place.replace("place margherita", &format!("show mine{n} --json"));
@@ -52,7 +52,7 @@ fn commands_printed_by_demo_make_script_cook() {
 }
 
 #[test]
-fn own_oven_bakes_pizza_from_simulated_robots() {
+fn custom_oven_bakes_pizza_from_simulated_robots() {
     let kitchen = Kitchen::open().with_devices();
     let mut oven = brigade(&["robot", "--kind", "oven", "--broker", &kitchen.node.broker, "--simulated"]);
     oven.env("XDG_STATE_HOME", kitchen.dir.path());

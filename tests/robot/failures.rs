@@ -35,7 +35,7 @@ async fn expect_failure(rig: &Rig, code: &str) {
 }
 
 #[tokio::test]
-async fn broken_exec_program_fails_task_after_stop() {
+async fn broken_exec_program_triggers_machine_stop_before_task_fails() {
     for (action, code) in SCRIPTS.into_iter().chain([("trap '' TERM; sleep 120", "WATCHDOG")]) {
         let script = format!("case $1 in stop) echo stop >>calls;; *) {action};; esac");
         let rig = Rig::start(&format!("{ROBOT}exec = 'sh machine.sh'"), &script);
@@ -45,7 +45,7 @@ async fn broken_exec_program_fails_task_after_stop() {
 }
 
 #[tokio::test]
-async fn broken_lines_program_fails_task_after_stop() {
+async fn broken_line_based_program_triggers_machine_stop_before_task_fails() {
     let check = async |(action, code): (&str, &str)| {
         let stop = r#"echo stop >>calls; echo "${line%?}, \"done\": true}""#;
         let script = format!("while read -r line; do case $line in *stop*) {stop};; *) {action};; esac; done");
@@ -58,7 +58,7 @@ async fn broken_lines_program_fails_task_after_stop() {
 }
 
 #[tokio::test]
-async fn broken_server_fails_task_after_stop() {
+async fn broken_server_triggers_machine_stop_before_task_fails() {
     let cases = [
         ("500 Error\r\n\r\noops", 0, "HTTP_500"),
         ("202 Accepted\r\n\r\n", 0, "HTTP_202"),
@@ -82,13 +82,13 @@ async fn broken_server_fails_task_after_stop() {
         let rig = Rig::start(&format!("{ROBOT}http = 'http://{address}'"), "");
         expect_failure(&rig, code).await;
         let calls: Vec<_> = calls.try_iter().map(|(verb, _)| verb).collect();
-        // With a slow disk, the watchdog can fire before the request is sent.
+        // On a slow disk, the watchdog can fire before the `prep` request is sent.
         assert!(calls == ["stop", "prep", "stop"] || (code == "WATCHDOG" && calls == ["stop", "stop"]), "{calls:?}");
     }
 }
 
 #[tokio::test]
-async fn missing_machine_stays_in_startup() {
+async fn device_stays_in_startup_if_machine_is_unreachable() {
     for form in ["exec = './missing'", "lines = './missing'", &format!("http = 'http://{}'", free_address())] {
         let rig = Rig::start(&format!("{ROBOT}{form}"), "");
         let state = rig.connect_controller().await.wait_for_state("arm", |state| !state.errors.is_empty()).await;

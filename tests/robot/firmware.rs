@@ -1,4 +1,4 @@
-//! Tests the short example of the device library.
+//! Tests the device library's minimal example.
 
 #[path = "../../crates/device/examples/camera.rs"]
 #[expect(dead_code, reason = "the test replaces `main`")]
@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use crate::session_controller::{Controller, task};
 
 #[tokio::test]
-async fn example_camera_reports_verdict_of_its_pin() {
+async fn example_camera_reads_verdict_from_pin() {
     let (broker, dir) = (Broker::start(broker::Options::loopback()).unwrap(), tempfile::tempdir().unwrap());
     let options = Options::new("k1".parse().unwrap(), "eye".parse().unwrap(), vec![broker.url()]);
     let (mut controller, pin) = (Controller::connect(&broker.url(), &options.kitchen).await, dir.path().join("pin"));

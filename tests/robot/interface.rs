@@ -1,4 +1,4 @@
-//! Tests variables, messages and configuration errors, as docs/devices/adapter.md describes them.
+//! Tests the environment variables, messages and configuration errors described in docs/devices/adapter.md.
 
 use brigade::protocol::{Action, Condition, Mode, Op, TaskStart, TaskState};
 
@@ -19,7 +19,7 @@ async fn camera_script_receives_parameters_and_returns_verdict() {
 }
 
 #[tokio::test]
-async fn status_command_sets_state_and_its_silence_stops_device() {
+async fn status_command_reports_state_and_device_stops_if_output_is_empty() {
     let script = r#"echo '{"occupied": [0], "mode": "MANUAL", "estop": true}'"#;
     let rig = Rig::start(&format!("{ROBOT}exec = 'true'\nstatus = 'sh machine.sh'"), script);
     let mut controller = rig.connect_controller().await;
@@ -30,7 +30,7 @@ async fn status_command_sets_state_and_its_silence_stops_device() {
 }
 
 #[tokio::test]
-async fn held_task_is_paused_only_while_machine_confirms_it() {
+async fn held_task_is_reported_as_paused_only_while_machine_is_paused() {
     let keys = "exec = 'sleep 120; echo'\nstop = 'true'\nstatus = 'sh machine.sh'";
     let rig = Rig::start(&format!("{ROBOT}{keys}"), "echo {}");
     let mut controller = rig.connect_controller().await;
@@ -47,15 +47,15 @@ async fn held_task_is_paused_only_while_machine_confirms_it() {
 }
 
 #[test]
-fn invalid_file_is_rejected_with_advice() {
+fn invalid_file_is_rejected_with_helpful_error() {
     let cases = [
         ("", "exactly one of"),
-        ("exce = 'x'", "may also have: exec"),
+        ("exce = 'x'", "Other valid device keys: exec"),
         ("exec = ' '", "empty"),
         ("http = '10.0.0.20'", "http://HOST:PORT"),
         ("exec = 'x'\nlanes = [0, 1]", "one lane"),
         ("exec = 'x'\nmax_ms = { bake = 1 }", "no action bake"),
-        ("exec = 'x'\nmax_ms = { prep = 0 }", "max_ms of prep"),
+        ("exec = 'x'\nmax_ms = { prep = 0 }", "max_ms for prep"),
         ("exec = 'x'\nkey = hunter2", "double quotes"),
         ("exec = 'x'\n[[device]]\nid = 'o'\nkind = 'oven'\nfilled_by = ['arm']\nemptied_by = ['x']", "emptied_by must"),
     ];

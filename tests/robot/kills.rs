@@ -1,4 +1,4 @@
-//! Kills the adapter while its machine continues on its own.
+//! Tests what happens when the adapter is killed while its machine is moving.
 
 use std::time::Duration;
 
@@ -11,17 +11,17 @@ use crate::process::wait_for;
 use crate::rig::{ROBOT, Rig};
 use crate::session_controller::{Controller, task};
 
-/// Longer than any test waits, so that only a stop can end the motion.
+/// A motion duration that is longer than any test timeout, so that the motion ends only if the machine is told to stop.
 const ENDLESS_MS: u64 = 120_000;
 
 #[tokio::test]
-async fn killed_adapter_never_overlaps_motions() {
+async fn repeatedly_killing_adapter_never_causes_overlapping_motions() {
     futures::future::join_all(FORMS.map(|form| kill_repeatedly(form, 6, 1))).await;
 }
 
 #[tokio::test]
 #[ignore = "takes minutes; `make adapter-test` runs it"]
-async fn adapter_killed_200_times_never_overlaps_motions() {
+async fn killing_adapter_200_times_never_causes_overlapping_motions() {
     let seed = std::env::var("ADAPTER_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or_else(rand::random);
     futures::future::join_all(FORMS.map(|form| kill_repeatedly(form, 200, seed))).await;
 }
@@ -31,7 +31,8 @@ async fn kill_repeatedly(form: &str, kills: u32, seed: u64) {
     let mut rig = Rig::start(&format!("{ROBOT}{}", arm.describe_form(form)), "");
     let mut controller = rig.connect_controller().await;
     for kill in 0..kills {
-        // Every third kill may happen during startup. The others happen only after a motion has begun, even on a slow computer.
+        // In two rounds out of three, wait for a motion to begin. This ensures that the adapter is sometimes killed during a motion, even
+        // on a slow computer. In the remaining round, the adapter may be killed during startup.
         if kill % 3 != 1 {
             start_motion(&mut controller, &arm, if kill % 3 == 0 { ENDLESS_MS } else { 30 }).await;
         }
@@ -46,11 +47,11 @@ async fn kill_repeatedly(form: &str, kills: u32, seed: u64) {
     assert_eq!(overlaps, 0);
 }
 
-/// Returns once the arm has begun another motion.
+/// Starts another motion, and waits until the arm has begun to move.
 async fn start_motion(controller: &mut Controller, arm: &Arm, ms: u64) {
     let (before, mut boot) = (arm.read_record().motions, None);
     for _ in 0..12 {
-        // The latest state may come from an adapter that has since been killed, so resend the task after each new boot.
+        // The latest state may come from an adapter that has since been killed, so resend the task whenever the boot ID changes.
         let find_boot = |c: &Controller| c.states.get("arm").filter(|s| s.mode == Mode::Automatic).map(|s| s.boot);
         let has_moved = || arm.read_record().motions > before;
         let changed = controller.until("a new boot", |c| find_boot(c).filter(|found| Some(*found) != boot));
@@ -62,12 +63,12 @@ async fn start_motion(controller: &mut Controller, arm: &Arm, ms: u64) {
         tokio::select! {
             found = changed => boot = Some(found),
             () = moved => return,
-            // Like a real controller, repeat an instruction that has no result.
+            // Resend the instruction if no result arrives, as a real controller does.
             () = tokio::time::sleep(Duration::from_secs(5)) => {
                 if boot.is_none() || !controller.states["arm"].cmds.is_empty() {
                     continue;
                 }
-                eprintln!("An instruction has no result after 5 s");
+                eprintln!("No result received within 5 s; resending the instruction");
             }
         }
         send_motion(controller, ms, ENDLESS_MS);
@@ -77,14 +78,14 @@ async fn start_motion(controller: &mut Controller, arm: &Arm, ms: u64) {
 
 fn send_motion(controller: &mut Controller, ms: u64, max_ms: u64) {
     controller.open.clear();
-    // Only `prep` can be cancelled, and only `discard` works with a full gripper.
+    // Prefer `prep`, the only action that can be cancelled. If the gripper is full, only `discard` is possible.
     let action = if controller.states["arm"].holds.is_empty() { Action::Prep } else { Action::Discard };
     let mut task = task(&rand::random::<u32>().to_string(), action, ms);
     (task.params.oven, task.max_ms) = (None, Some(max_ms));
     controller.start("arm", task);
 }
 
-/// Lets motions finish, time out or be cancelled, and starts the next one as soon as the adapter allows it.
+/// Keeps the arm moving. Each motion finishes, times out or is cancelled, and the next one starts as soon as the adapter allows it.
 async fn keep_busy(controller: &mut Controller, random: &mut StdRng) {
     loop {
         let state = controller.wait_until_ready("arm").await;
@@ -102,7 +103,7 @@ async fn keep_busy(controller: &mut Controller, random: &mut StdRng) {
 }
 
 #[tokio::test]
-async fn ineffective_stop_command_causes_recorded_overlap() {
+async fn overlapping_motions_are_detected_if_stop_command_does_nothing() {
     let arm = Arm::start();
     let mut rig = Rig::start(&format!("{ROBOT}{}stop = 'true'", arm.describe_form("http")), "");
     let mut controller = rig.connect_controller().await;
@@ -113,7 +114,7 @@ async fn ineffective_stop_command_causes_recorded_overlap() {
 }
 
 #[tokio::test]
-async fn killed_adapter_without_successor_kills_script_and_runs_stop() {
+async fn script_is_killed_and_stop_command_runs_if_killed_adapter_is_not_restarted() {
     // The stop command can acquire the lock only after the action's processes have exited.
     let script =
         "case $1 in stop) flock busy echo stop >>calls;; *) flock busy sh -c 'echo move >>calls; sleep 120';; esac";
@@ -127,7 +128,7 @@ async fn killed_adapter_without_successor_kills_script_and_runs_stop() {
 }
 
 #[tokio::test]
-async fn killed_adapter_without_successor_stops_http_machine() {
+async fn http_machine_is_stopped_if_killed_adapter_is_not_restarted() {
     let arm = Arm::start();
     let mut rig = Rig::start(&format!("{ROBOT}{}", arm.describe_form("http")), "");
     start_motion(&mut rig.connect_controller().await, &arm, ENDLESS_MS).await;

@@ -12,7 +12,7 @@ echo '{"hoppers": {"cheese": 900.5, "ham": -3, "broken": null}}'
 printf '["%s", %s, %s]' "$DEVICE_SIZE" "$DEVICE_OPTIONS" "$DEVICE_RECIPE_PARAMS" >params"#;
 
 #[test]
-fn largest_item_reaches_script_and_its_notes_run_no_commands() {
+fn largest_item_reaches_script_and_notes_cannot_inject_commands() {
     let ids: Vec<String> = (0..item::OPTIONS_MAX).map(|n| format!("o{n:047}")).collect();
     let (id, filler) = (&ids[0], "x".repeat(dish::PARAMS_BYTES_MAX - r#"{"a":"","b":0.25}"#.len()));
     let mut recipe = json!(brigade::kitchen::recipe::built_in_menu()[0]);

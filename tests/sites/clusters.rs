@@ -1,4 +1,5 @@
-//! Tests two clusters with one kitchen name, and devices that ignore their cluster. `enrol/copies.rs` adds keys and broker users.
+//! Tests two clusters that share a kitchen name, and devices that ignore their cluster's instructions. For similar tests with keys and
+//! broker users, see `enrol/copies.rs`.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,8 @@ impl Kitchen {
         wait_for("the cluster ID", || self.get("/v1/kitchen").body["cluster_id"].as_str().map(str::to_owned))
     }
 
-    /// Starts the devices, and waits until each one reports this cluster's ID. Before its first lease, a device accepts any cluster.
+    /// Starts the devices, and waits until each one reports this cluster's ID. Until a device receives its first lease, it accepts any
+    /// cluster as its controller.
     fn with_bound_devices(self) -> Self {
         let kitchen = self.with_devices();
         let (id, count) = (kitchen.read_id(), kitchen.devices().len());
@@ -33,7 +35,9 @@ impl Kitchen {
                 }
             }
         };
-        kitchen.block_on(async { tokio::time::timeout(PATIENCE, watch).await }).expect("all devices name the cluster");
+        kitchen
+            .block_on(async { tokio::time::timeout(PATIENCE, watch).await })
+            .expect("all devices report the cluster ID");
         kitchen
     }
 
@@ -66,7 +70,7 @@ impl Kitchen {
         std::fs::remove_dir_all(&self.node.data_dir).unwrap();
     }
 
-    /// Publishes a retained claim to a kitchen's devices, in the name of a cluster that does not exist.
+    /// Impersonates a cluster that does not exist, and publishes a retained message that claims control of the kitchen's devices.
     fn forge_claim(&self, kitchen: &str, epoch: u64) {
         let claim =
             json!({ "v": 1, "epoch": epoch, "node": 9, "st": "UP", "brokers": [], "cluster": "00000000000000ff" });
@@ -79,7 +83,7 @@ impl Kitchen {
 }
 
 #[test]
-fn copy_stays_silent_until_operator_takes_over() {
+fn cloned_cluster_stays_silent_until_operator_confirms_takeover() {
     let mut production = Kitchen::open().with_bound_devices();
     let mut copy = production.open_copy();
     copy.order("test");
@@ -101,7 +105,7 @@ fn copy_stays_silent_until_operator_takes_over() {
 }
 
 #[test]
-fn copy_never_contacts_backend() {
+fn cloned_cluster_never_contacts_backend() {
     let backend = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     backend.set_nonblocking(true).unwrap();
     let production = Kitchen::open();
@@ -119,7 +123,7 @@ fn copy_never_contacts_backend() {
     wait_for("a request to the backend", || backend.accept().ok());
 }
 
-/// Without a cluster ID, the devices compare only epochs, as older firmware does.
+/// If a cluster has no ID, the devices compare only epochs, as older firmware does.
 #[test]
 fn cluster_without_id_keeps_devices_and_receives_id_on_upgrade() {
     let mut production = Kitchen::open_with(|node| node.more.insert_str(0, "rules_max = 4\n")).with_devices();
@@ -134,7 +138,7 @@ fn cluster_without_id_keeps_devices_and_receives_id_on_upgrade() {
 }
 
 #[test]
-fn restored_backup_leaves_devices_to_running_original() {
+fn restored_backup_does_not_take_devices_from_running_original() {
     let production = Kitchen::open().with_bound_devices();
     let mut copy = Kitchen::open();
     copy.wipe();
@@ -150,7 +154,7 @@ fn restored_backup_leaves_devices_to_running_original() {
 }
 
 #[test]
-fn copy_with_devices_of_its_own_yields_on_original_broker() {
+fn cloned_cluster_stops_instructing_devices_when_pointed_at_production_broker() {
     let production = Kitchen::open().with_bound_devices();
     let mut copy = Kitchen::open().with_bound_devices();
     (copy.node.broker, copy.node.embedded_broker) = (production.node.broker.clone(), None);
@@ -182,7 +186,7 @@ fn retained_claim_of_former_installation_is_ignored() {
 }
 
 #[test]
-fn reinstalled_cluster_is_out_of_order_with_one_incident_until_devices_obey() {
+fn reinstalled_cluster_raises_one_incident_and_cannot_cook_until_it_takes_over() {
     let mut kitchen = Kitchen::open().with_bound_devices();
     for is_cured_by_decision in [false, true] {
         kitchen.cook("before");
@@ -203,7 +207,7 @@ fn reinstalled_cluster_is_out_of_order_with_one_incident_until_devices_obey() {
 }
 
 #[test]
-fn device_that_trusts_another_key_counts_as_down() {
+fn device_that_trusts_another_key_is_considered_down() {
     let kitchen = Kitchen::open();
     let key = "01".repeat(32).parse::<SigningKey>().unwrap().public_key();
     let oven = kitchen.start_device("oven", &format!("controller_keys = ['{key}']"));

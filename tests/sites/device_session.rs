@@ -1,4 +1,4 @@
-//! Tests a device that receives messages from two clusters with the same key, epoch and instruction IDs.
+//! Tests a device that receives messages from two clusters. Both clusters use the same key, epoch and instruction IDs.
 
 use brigade::device::{Session, Status, Verifier, sim};
 use brigade::protocol::signature::{SigningKey, sign};
@@ -27,7 +27,7 @@ fn device_obeys_first_cluster_until_higher_incarnation_arrives() {
 }
 
 #[test]
-fn counter_of_other_cluster_does_not_block_messages() {
+fn signature_counters_are_tracked_separately_for_each_cluster() {
     let key: SigningKey = "01".repeat(32).parse().unwrap();
     let mut verifier = Verifier::new(vec![key.public_key()]);
     let accepted = [(2, 999), (1, 1), (1, 1)].map(|(sender, counter)| {

@@ -6,7 +6,7 @@ use brigade::web::{parse_rfc3339, rfc3339};
 use crate::process::{Kitchen, Node, brigade, run};
 
 #[test]
-fn title_changes_without_losing_data() {
+fn changing_title_preserves_data() {
     let mut kitchen = Kitchen::open();
     kitchen.order("a");
     assert_eq!(kitchen.get("/v1/kitchen").body["title"], "k1");
@@ -37,7 +37,7 @@ fn business_day_follows_daylight_saving_time() {
 
 #[test]
 fn export_and_audit_log_use_business_days() {
-    // Here, each business day begins after the UTC day with the same date has ended.
+    // With these settings, the business day for a given date does not start until that date has already ended in UTC.
     let site = "site = { time_zone = 'Pacific/Honolulu', day_starts_at = '23:00' }\n";
     let kitchen = Kitchen::open_with(|node| node.more.insert_str(0, site)).with_devices();
     kitchen.order("late-guest");
@@ -51,7 +51,7 @@ fn export_and_audit_log_use_business_days() {
 }
 
 #[test]
-fn check_names_each_invalid_site_key() {
+fn check_reports_each_invalid_site_key() {
     let dir = tempfile::tempdir().unwrap();
     let more =
         "site = { title = ' ', time_zone = 'Chicago', day_starts_at = '25:00', demo_url = 'http://10.0.0.1:7409' }"

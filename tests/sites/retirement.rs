@@ -5,7 +5,7 @@ use crate::process::{Kitchen, wait_for};
 const X1: &str = "/v1/devices/x1";
 
 #[test]
-fn retired_device_works_again_after_adoption() {
+fn retired_device_returns_to_service_after_adoption() {
     let kitchen = Kitchen::open();
     let _oven = kitchen.start_device("oven", "");
     kitchen.wait_for_field(X1, "state", "IDLE");
@@ -18,7 +18,7 @@ fn retired_device_works_again_after_adoption() {
 }
 
 #[test]
-fn device_of_another_kind_takes_retired_id_only_after_adoption() {
+fn different_device_kind_needs_adoption_to_reuse_retired_id() {
     let kitchen = Kitchen::open();
     let oven = kitchen.start_device("oven", "");
     kitchen.wait_for_field(X1, "state", "IDLE");

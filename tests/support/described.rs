@@ -35,18 +35,18 @@ impl Description {
         let Some(described) = described_path(document, path) else {
             assert!(
                 status == 404 || status == 204 || is_page_file(path),
-                "{method} {path}: status {status}, but the path is not described"
+                "{method} {path}: status {status}, but the path is not documented"
             );
             return;
         };
         let operation = &document["paths"][&described][&method];
         if operation.is_null() {
             let fine = matches!(status, 405) || matches!(method.as_str(), "head" | "options");
-            assert!(fine, "{method} {path}: status {status}, but the method is not described");
+            assert!(fine, "{method} {path}: status {status}, but the method is not documented");
             return;
         }
         let response = resolved(document, &operation["responses"][status.to_string()]);
-        assert!(!response.is_null(), "{method} {described}: status {status} is not described: {}", got.text);
+        assert!(!response.is_null(), "{method} {described}: status {status} is not documented: {}", got.text);
         for (name, header) in response["headers"].as_object().into_iter().flatten() {
             let is_optional = resolved(document, header)["required"] != true;
             assert!(
@@ -60,7 +60,7 @@ impl Description {
         }
         let media = media.split(';').next().unwrap();
         let name = format!("{method} {described} {status} {media}");
-        assert!(!response["content"][media].is_null(), "{name}: the media type is not described");
+        assert!(!response["content"][media].is_null(), "{name}: the media type is not documented");
         if media.ends_with("json") {
             let body: Value = serde_json::from_str(got.text).unwrap();
             let faults: Vec<String> =
@@ -69,18 +69,18 @@ impl Description {
             if media == "application/problem+json" {
                 let word = body["type"].as_str().unwrap().rsplit(':').next().unwrap();
                 let is_listed = !response["content"][media]["examples"][word].is_null();
-                assert!(is_listed && body["status"] == status, "{name}: the problem is not described: {body:#}");
+                assert!(is_listed && body["status"] == status, "{name}: the problem is not documented: {body:#}");
             }
         }
     }
 }
 
-/// Returns true for a static file of the web pages. These files are not part of the API.
+/// Returns true if the path refers to a static file used by the web pages. These files are not part of the API.
 fn is_page_file(path: &str) -> bool {
     !path.starts_with("/v1/") && path.contains('.')
 }
 
-/// Asserts that the document from the API matches its golden file. `UPDATE_GOLDEN=1` updates the file.
+/// Asserts that the OpenAPI document served by the API matches its golden file. `UPDATE_GOLDEN=1` updates the file.
 #[track_caller]
 pub fn is_golden(text: &str, golden: &str) {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
@@ -91,7 +91,7 @@ pub fn is_golden(text: &str, golden: &str) {
     assert_eq!(document["openapi"].as_str().map(|v| &v[..3]), Some("3.1"));
 }
 
-/// Returns a reference to the schema of each response, by method, path, status and media type.
+/// Returns a reference to each response's schema, keyed by method, path, status and media type.
 fn schemas(document: &Value) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     for (path, method, operation) in operations(document) {
@@ -152,7 +152,7 @@ pub fn check_document(document: &Value) {
     let mut names = std::collections::BTreeSet::new();
     for (path, method, operation) in operations(document) {
         let name = operation["operationId"].as_str().unwrap_or_default().to_owned();
-        assert!(!name.is_empty() && names.insert(name), "{method} {path} has no unique operation ID");
+        assert!(!name.is_empty() && names.insert(name), "{method} {path}: missing or duplicate operation ID");
         let summary = operation["summary"].as_str().unwrap_or_default();
         assert!(!summary.is_empty() && !summary.starts_with('`'), "{method} {path}: {summary:?}");
         assert!(

@@ -1,6 +1,6 @@
-//! Generates input for decoders: arbitrary bytes, and valid input with mutations such as flipped bits, missing or repeated parts, extreme
-//! numbers and deep nesting. `survives` checks the rules that apply to every decoder. Tests in `crates/replica/src/` and
-//! `crates/controller/src/http/` also include this file.
+//! Generates input for decoders: either arbitrary bytes or mutated valid input. Mutations include flipped bits, missing or repeated parts,
+//! extreme numbers and deep nesting. The `survives` function checks the rules that apply to every decoder. This file is also included by
+//! tests in `crates/replica/src/` and `crates/controller/src/http/`.
 
 use std::fmt::Display;
 
@@ -36,8 +36,8 @@ const NUMBERS: [&str; 12] = [
     "0.1234567890123456789",
 ];
 
-/// Prefixes that open a nested value in JSON, TOML or MessagePack. The last three declare four billion bytes, elements or pairs, but contain no
-/// data.
+/// Prefixes that open a nested value in JSON, TOML or MessagePack. The last three are MessagePack headers that declare a length of four
+/// billion bytes, array elements or map entries. The declared data never follows.
 const OPENINGS: [&[u8]; 9] = [
     b"[",
     b"{\"a\":",
@@ -67,7 +67,7 @@ fn mutation() -> impl Strategy<Value = Mutation> {
     ]
 }
 
-/// Generates a corpus entry with up to four mutations. One case in ten is arbitrary bytes instead.
+/// Picks an entry from `corpus` and applies up to four mutations. One time in ten, generates arbitrary bytes instead.
 pub fn mutated(corpus: Vec<Vec<u8>>) -> impl Strategy<Value = Vec<u8>> {
     let mutations = prop::collection::vec(mutation(), 0..5);
     let valid = (any::<Index>(), mutations).prop_map(move |(which, mutations)| {
@@ -126,7 +126,8 @@ fn replace_number(bytes: &mut Vec<u8>, at: Index, number: &str) {
     bytes.splice(from..to, number.bytes());
 }
 
-/// Checks the invariants of every decoder: it must not panic, and must return either a clear error or a value that round-trips.
+/// Checks the invariants that every decoder must satisfy. A decoder must not panic, and must return either a clear error or a value that
+/// round-trips.
 pub fn survives<T, E: Display>(
     bytes: &[u8],
     decode: impl Fn(&[u8]) -> Result<T, E>,
@@ -136,11 +137,9 @@ pub fn survives<T, E: Display>(
         Ok(value) => {
             let encoded = encode(&value);
             match decode(&encoded) {
-                Ok(again) => prop_assert_eq!(
-                    encode(&again),
-                    encoded,
-                    "the value has changed after encoding and decoding it again"
-                ),
+                Ok(again) => {
+                    prop_assert_eq!(encode(&again), encoded, "the value changed in an encode/decode round trip")
+                }
                 Err(error) => prop_assert!(false, "the encoded value can't be decoded: {}", error),
             }
         }

@@ -1,4 +1,4 @@
-//! Runs a kitchen with one node, and its devices, in separate processes. Dropping a `Process` or `Kitchen` kills its processes.
+//! Runs a single-node kitchen and its devices as separate processes. Dropping a `Process` or `Kitchen` kills its processes.
 #![allow(dead_code, reason = "each test program uses only some of the items")]
 
 #[path = "patience.rs"]
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 pub use patience::{PATIENCE, wait_for};
 
-/// Returns a command that runs the program. It enables backtraces, so that tests can detect a panic in the output.
+/// Returns a command that runs `brigade`. Backtraces are enabled, so that tests can detect a panic in the output.
 pub fn brigade(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_brigade"));
     command
@@ -29,7 +29,7 @@ pub fn brigade(args: &[&str]) -> Command {
 
 /// Returns a loopback address reserved for this test binary.
 pub fn free_address() -> String {
-    Claim::for_good().expect("loopback has free ports").to_string()
+    Claim::reserve_permanently().expect("loopback has free ports").to_string()
 }
 
 /// The output and exit status of a finished process.
@@ -101,9 +101,9 @@ pub struct Node {
     pub api: String,
     pub broker: String,
     pub embedded_broker: Option<String>,
-    /// The fields of the TOML table `access`.
+    /// Contents of the `access` table, as TOML.
     pub access: String,
-    /// Lines to append to the configuration, for example with invalid keys.
+    /// Extra lines to append to the configuration, for example to test invalid keys.
     pub more: String,
 }
 
@@ -138,13 +138,13 @@ impl Node {
     fn token(&self) -> Option<String> {
         let path = self.data_dir.join("admin-token");
         let is_closed = !self.access.contains("open");
-        // If a test has created a token file, wait until the node has replaced it.
+        // The test may have created a token file itself. In that case, wait until the node has overwritten it.
         let before = std::fs::read_to_string(&path).ok();
         let new_token = || std::fs::read_to_string(&path).ok().filter(|now| Some(now) != before.as_ref());
         is_closed.then(|| wait_for("the first admin token", new_token).trim().to_owned())
     }
 
-    /// Writes the configuration next to the data directory.
+    /// Writes the configuration to a file next to the data directory.
     pub fn write(&self, name: &str) -> PathBuf {
         let path = self.data_dir.with_file_name(name);
         std::fs::write(&path, self.text()).expect("the directory is writable");

@@ -8,7 +8,7 @@ use brigade_webhook::{Options, Secret, sign_message};
 use serde_json::Value;
 use tokio::sync::watch;
 
-/// With this status, the receiver does not respond until the status is changed.
+/// A special status that makes the receiver withhold its response until another status is set.
 pub const STALL: u16 = 0;
 
 pub struct Receiver {
@@ -50,7 +50,7 @@ impl Receiver {
     pub async fn wait_until(&self, condition: impl Fn(&[Request]) -> bool) -> Vec<Request> {
         let mut requests = self.requests.subscribe();
         let met = tokio::time::timeout(Duration::from_secs(60), requests.wait_for(|all| condition(all))).await;
-        met.unwrap_or_else(|_| panic!("timed out with {:#?}", *self.requests.borrow())).unwrap().clone()
+        met.unwrap_or_else(|_| panic!("timed out; requests: {:#?}", *self.requests.borrow())).unwrap().clone()
     }
 }
 
@@ -70,7 +70,7 @@ impl Request {
     }
 }
 
-/// Returns an order's statuses in order of arrival. Like a real receiver, it ignores message IDs that it has seen before.
+/// Returns the statuses received for an order, earliest first. Like a real receiver, this ignores messages with duplicate IDs.
 pub fn list_statuses(requests: &[Request], order: &str) -> Vec<Value> {
     let mut seen = std::collections::BTreeSet::new();
     let new = requests.iter().filter(|r| seen.insert(r.header("webhook-id")) && r.read_data("id") == order);

@@ -1,5 +1,5 @@
-//! A scripted controller for tests. It responds to heartbeats with leases and stores each device's latest messages, but sends nothing else
-//! unless the test asks.
+//! A scripted controller for tests. It answers each heartbeat with a lease, and stores each device's latest messages. It sends nothing else
+//! unless the test tells it to.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -9,7 +9,7 @@ use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 use brigade_net::clock;
 use brigade_protocol::*;
 
-/// Much longer than the 10 s that the adapter waits for a hung program.
+/// Maximum time to wait for a condition. It is much longer than the adapter's 10 s timeout for a hung program.
 const TIMEOUT: Duration = Duration::from_secs(45);
 
 /// Counter for unique client IDs. Two clients with the same ID would disconnect each other.
@@ -22,11 +22,11 @@ pub struct Controller {
     /// Epoch for outgoing messages.
     pub epoch: Epoch,
     next: u64,
-    /// Instructions that each device may start. Every lease for the device contains them.
+    /// Instructions that each device may start. They are listed in every lease sent to that device.
     pub open: BTreeMap<String, Vec<InstructionId>>,
     /// The latest state of each device.
     pub states: BTreeMap<String, State>,
-    /// The latest facts of each device.
+    /// The latest `facts` message from each device.
     pub facts: BTreeMap<String, Facts>,
     /// The latest connection status of each device.
     pub conns: BTreeMap<String, Conn>,
@@ -82,7 +82,15 @@ impl Controller {
 
     fn answer(&mut self, device: &DeviceId, beat: &Heartbeat) {
         let open = self.open.get(device.as_str()).cloned().unwrap_or_default();
-        let lease = Lease { boot: beat.boot, seq: beat.seq, epoch: self.epoch, l_ms: LEASE_MS, held: false, open };
+        let lease = Lease {
+            boot: beat.boot,
+            seq: beat.seq,
+            epoch: self.epoch,
+            l_ms: LEASE_MS,
+            held: false,
+            open,
+            headline: None,
+        };
         self.say(&Topic::Device(device.clone(), Leaf::Lease), &lease.into());
     }
 
@@ -102,7 +110,7 @@ impl Controller {
         id
     }
 
-    /// Sends a task, and lists it in all further leases for the device, so that the device may start it.
+    /// Sends a task, and lists it in all subsequent leases so that the device may start it.
     pub fn start(&mut self, device: &str, task: TaskStart) -> InstructionId {
         let id = self.instruct(device, Op::TaskStart(task));
         self.open.entry(device.to_owned()).or_default().push(id);

@@ -1,4 +1,4 @@
-//! Tests the instructions in docs/operate/networks.md: new addresses with TLS, and pages behind a real nginx.
+//! Tests the procedures in docs/operate/replicas.md: changing addresses when TLS is enabled, and serving the web pages behind a real nginx.
 
 use reqwest::Url;
 
@@ -15,9 +15,9 @@ impl Kitchen {
         }
     }
 
-    /// Starts nginx with the documented example, and with more locations that contain only `proxy_pass`.
+    /// Starts nginx with the example configuration from the documentation, plus extra locations that contain only `proxy_pass`.
     fn start_nginx(&self, address: &str, backend: &str) -> Process {
-        let page = include_str!("../../docs/operate/networks.md");
+        let page = include_str!("../../docs/operate/replicas.md");
         let example = page.split("```").find_map(|part| part.strip_prefix("nginx")).expect("the page has an example");
         let more =
             format!("location / {{ proxy_pass https://naples; }} location /hq/ {{ proxy_pass http://{backend}/; }}");
@@ -41,7 +41,7 @@ impl Kitchen {
         Process::start(command, &self.dir.path().join("nginx.log"))
     }
 
-    /// Repeats a request until the response is not a server error.
+    /// Retries a request until the response is not a server error.
     fn retry(&self, request: reqwest::RequestBuilder) -> reqwest::Response {
         wait_for("a response", || self.send(request.try_clone()?).filter(|answer| !answer.status().is_server_error()))
     }
@@ -75,7 +75,7 @@ fn new_addresses_work_once_certificates_are_reissued() {
     kitchen.wait_until_normal();
     kitchen.restart_with(|text| text.replace("= \"127.0.0.1:", "= \"127.0.0.2:"));
     kitchen.apis.iter_mut().for_each(|api| *api = api.replace("127.0.0.1", "127.0.0.2"));
-    wait_for("the log to blame the certificate", || {
+    wait_for("a certificate error in the log", || {
         let log = std::fs::read_to_string(kitchen.dir.path().join("node1.log")).ok()?;
         log.contains("certificate not valid for name").then_some(())
     });

@@ -1,4 +1,5 @@
-//! Tests attacks with a stolen copy of node 3's certificate directory, and how the cluster secret and revocation counter them.
+//! Tests attacks that use a stolen copy of node 3's certificate directory. The defences under test are the cluster secret and certificate
+//! revocation.
 
 use std::io;
 use std::path::Path;
@@ -14,7 +15,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 use crate::process::{PATIENCE, brigade, run, wait_for};
 use crate::{Kitchen, issue, write};
 
-/// Issues the certificates of three nodes, without starting them.
+/// Issues certificates for three nodes, without starting the nodes.
 fn create_site() -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     let nodes =
@@ -34,7 +35,8 @@ fn load_secret(site: &Path, is_optional: bool) -> Option<ClusterSecret> {
     Some(ClusterSecret::load(&site.join("certs/cluster-secret"), is_optional).unwrap())
 }
 
-/// Returns a wrong cluster secret. It is marked optional, so a node that uses it accepts every peer.
+/// Returns an incorrect cluster secret, which represents an attacker's guess. The secret is marked optional, so a node that uses it accepts
+/// every peer.
 fn guess_secret(site: &Path) -> Option<ClusterSecret> {
     Some(ClusterSecret::load(&write(site, "guess", &"x".repeat(32)), true).unwrap())
 }
@@ -54,13 +56,13 @@ async fn open_sockets() -> (TcpStream, TcpStream) {
     (TcpStream::connect(listener.local_addr().unwrap()).await.unwrap(), listener.accept().await.unwrap().0)
 }
 
-/// Returns the client's and the server's end of a connection, unless either side rejects the other.
+/// Returns the client and server ends of a new connection. Fails if either side rejects the other.
 async fn connect(dialer: &Dialer, acceptor: &Acceptor) -> io::Result<(Stream, Stream)> {
     let (client, server) = open_sockets().await;
     tokio::try_join!(dialer.secure_stream(client, "127.0.0.1"), acceptor.accept(server))
 }
 
-/// Returns whether a connection succeeds, for each direction.
+/// Tries to connect in both directions, and returns whether each attempt succeeded.
 async fn connect_both_ways(one: &Node, other: &Node) -> [bool; 2] {
     [connect(&one.peers, &other.peers_acceptor).await.is_ok(), connect(&other.peers, &one.peers_acceptor).await.is_ok()]
 }
@@ -71,7 +73,9 @@ fn stolen_certificate_cannot_use_raft_port() {
     kitchen.wait_until_normal();
     let site = kitchen.dir.path();
     for peer in &kitchen.peers {
-        wait_for("a replica to be served", || kitchen.serves_peer(&load_replica(site, 3).peers, peer).then_some(()));
+        wait_for("the peer to accept a replica", || {
+            kitchen.serves_peer(&load_replica(site, 3).peers, peer).then_some(())
+        });
         for secret in [None, guess_secret(site)] {
             assert!(!kitchen.serves_peer(&load_node(site, 3, secret).peers, peer));
         }
@@ -88,7 +92,8 @@ async fn stolen_certificate_cannot_pose_as_replica() {
     }
 }
 
-/// Connects as the thief and sends `proof`. If `proof` is None, echoes the server's own proof. Returns the server's error.
+/// Connects with the stolen certificate, and sends `proof` to claim knowledge of the cluster secret. If `proof` is None, echoes the
+/// server's own proof. Returns the server's error.
 async fn send_proof(site: &Path, proof: Option<[u8; 32]>) -> Option<io::ErrorKind> {
     let ((client, server), replica) = (open_sockets().await, load_replica(site, 1));
     let connector = TlsConnector::from(load_node(site, 3, guess_secret(site)).peers.config());
@@ -103,7 +108,7 @@ async fn send_proof(site: &Path, proof: Option<[u8; 32]>) -> Option<io::ErrorKin
     accepted.err().map(|error| error.kind())
 }
 
-/// Poses as node 3, and returns the proof that a connecting replica sends.
+/// Poses as node 3, and waits for a replica to connect. Returns that replica's proof that it knows the cluster secret.
 async fn harvest_proof(site: &Path) -> [u8; 32] {
     let ((client, server), replica) = (open_sockets().await, load_replica(site, 2));
     let builder = ServerConfig::builder_with_provider(replica.peers.config().crypto_provider().clone());
@@ -119,14 +124,15 @@ async fn harvest_proof(site: &Path) -> [u8; 32] {
 }
 
 #[tokio::test]
-async fn stolen_certificate_cannot_relay_or_reflect_proof() {
+async fn thief_cannot_relay_or_reflect_proof_of_cluster_secret() {
     let site = create_site();
     for proof in [Some(harvest_proof(site.path()).await), None] {
         assert_eq!(send_proof(site.path(), proof).await, Some(io::ErrorKind::PermissionDenied));
     }
 }
 
-/// Clients and devices know neither the cluster secret nor the revocation list. SECURITY.md describes this limitation.
+/// Clients and devices can't detect a stolen certificate, because they have neither the cluster secret nor the revocation list. SECURITY.md
+/// describes this limitation.
 #[tokio::test]
 async fn stolen_certificate_can_pose_as_api_and_broker_of_its_node() {
     let site = create_site();
@@ -155,7 +161,7 @@ async fn optional_cluster_secret_allows_rolling_change() {
     for secret in [None, guess_secret(site), load_secret(site, false)] {
         assert_eq!(connect_both_ways(&changing, &load_node(site, 2, secret)).await, [true; 2]);
     }
-    // Earlier versions offer no ALPN protocol.
+    // Simulate a peer running an earlier release, which offers no ALPN protocol.
     let earlier = Dialer::between_peers(&site.join("certs/peers-ca.pem"), load_node(site, 2, None).peer).unwrap();
     assert!(connect(&earlier, &changing.peers_acceptor).await.is_ok());
     assert!(connect(&earlier, &load_replica(site, 1).peers_acceptor).await.is_err());
@@ -170,7 +176,7 @@ fn check_reports_missing_optional_or_weak_cluster_secret() {
         let mut command = brigade(&["controller", "--check", "--config", "checked.toml"]);
         command.current_dir(site.path());
         let ended = run(command);
-        (ended.code(), ended.stdout.contains("UNSAFE: replicas need no cluster secret"))
+        (ended.code(), ended.stdout.contains("UNSAFE: no cluster secret is required"))
     };
     let with_secret = "cluster_secret_file = 'certs/cluster-secret'";
     assert_eq!(check(""), (0, true));
@@ -181,7 +187,7 @@ fn check_reports_missing_optional_or_weak_cluster_secret() {
 }
 
 #[tokio::test]
-async fn revocation_ends_and_rejects_connections_in_both_directions() {
+async fn revocation_closes_open_connections_and_rejects_new_ones_in_both_directions() {
     let dir = create_site();
     let site = dir.path();
     let (replica, thief) = (load_replica(site, 1), load_replica(site, 3));
@@ -189,7 +195,7 @@ async fn revocation_ends_and_rejects_connections_in_both_directions() {
     let (_client, incoming) = connect(&thief.peers, &replica.peers_acceptor).await.unwrap();
     let readers = [outgoing, incoming].map(|mut stream| tokio::spawn(async move { stream.read_u8().await }));
     tokio::task::yield_now().await;
-    // The revocation must cover a certificate that has since been renewed, and must survive the next revocation.
+    // The revocation must still apply after the certificate is renewed, and after another certificate is revoked.
     issue(site, &["--renew"]);
     revoke(site, "3");
     revoke(site, "2");
@@ -225,7 +231,7 @@ fn running_kitchen_loads_revocation_and_accepts_new_certificate() {
     for peer in &kitchen.peers {
         wait_for("the thief to be rejected", || (!kitchen.serves_peer(&thief.peers, peer)).then_some(()));
     }
-    // Without node 1, a majority needs node 3.
+    // With node 1 down, node 3 is needed for a majority.
     drop(kitchen.nodes.remove(&0));
     kitchen.cook("first");
 }

@@ -24,10 +24,11 @@ use crate::worker::Worker;
 use crate::world::World;
 use crate::{Cell, Error, Machine};
 
-/// Must exceed the time that programs can keep running after their adapter is killed: 2 s to exit, plus 10 s for the stop command.
+/// Timeout for acquiring a device's lock. After an adapter is killed, the programs that it started can keep holding the lock: they have 2 s
+/// to exit, and the stop command can take another 10 s. The timeout must be longer than the sum of the two.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// Time for a session to publish the end of its last task.
+/// Time allowed for a session to report that its last task has ended.
 const LAST_REPORT: Duration = Duration::from_millis(100);
 
 struct Member<'a> {
@@ -40,7 +41,7 @@ struct Member<'a> {
 /// Runs all devices until `shutdown` is cancelled, and then stops their machines.
 pub async fn run_cell(cell: &Cell, state_dir: &Path, shutdown: &CancellationToken) -> Result<(), Error> {
     cell.check()?;
-    let dialer = Dialer::towards(cell.line.brokers.iter().map(String::as_str), cell.line.ca.as_deref());
+    let dialer = Dialer::for_urls(cell.line.brokers.iter().map(String::as_str), cell.line.ca.as_deref());
     let dialer = dialer.map_err(|error| Error::Config(format!("ca: {error}")))?;
     let mut members = Vec::new();
     for (device, machine) in cell.devices() {
@@ -68,7 +69,7 @@ async fn lock_device(id: &DeviceId, dir: &Path) -> Result<File, Error> {
             Err(TryLockError::WouldBlock) => sleep(POLL_INTERVAL).await,
         }
         if !std::mem::replace(&mut is_logged, true) {
-            tracing::info!("Device {id} is waiting for its previous adapter to end");
+            tracing::info!("Device {id} is waiting for its previous adapter to exit");
         }
     }
     Err(Error::Busy(id.clone()))
@@ -119,12 +120,12 @@ impl Member<'_> {
         }
     }
 
-    /// An oven's session must know at power-up which slots are occupied (rule R9.7).
+    /// Waits for an oven's first sensor reading, because its session must know at power-up which slots are occupied (rule R9.7).
     async fn wait_for_sensor(&self) {
         if self.device.kind == DeviceKind::Oven && self.machine.filled_by.is_empty() {
             let id = &self.device.id;
             tracing::info!(
-                "Device {id} connects once its machine reports `occupied`. An oven without a sensor needs filled_by"
+                "Device {id} is waiting for its machine to report `occupied` before connecting. If the oven has no sensor, set `filled_by`"
             );
             while self.panel.lanes.lock().source == Source::Memory {
                 sleep(POLL_INTERVAL).await;

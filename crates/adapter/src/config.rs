@@ -1,4 +1,5 @@
-//! Reads and checks a cell's configuration: a line file, with additional keys that say how to reach each machine.
+//! Reads and checks a cell's configuration. The format is that of a line file, with additional keys that specify how to connect to each
+//! machine.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,9 +14,9 @@ use crate::Error;
 /// The devices of one adapter process.
 pub struct Cell {
     pub line: Line,
-    /// One entry for each device of `line`, in the same order.
+    /// One entry for each device in `line`, in the same order.
     pub machines: Vec<Machine>,
-    /// Whether the devices share pizzas with simulated devices, if there are any.
+    /// Whether these devices exchange pizzas with any simulated devices.
     pub is_simulated: bool,
 }
 
@@ -32,7 +33,7 @@ pub struct Machine {
     pub max_ms: BTreeMap<Action, Millis>,
     pub filled_by: Vec<DeviceId>,
     pub emptied_by: Vec<DeviceId>,
-    /// Working directory of the commands. None means the current directory.
+    /// Working directory for the commands. If None, the current directory is used.
     #[serde(skip)]
     pub dir: Option<PathBuf>,
 }
@@ -52,7 +53,7 @@ impl Cell {
     }
 
     pub fn parse(text: &str) -> Result<Self, Error> {
-        // `Line::parse` describes a syntax error without revealing a key.
+        // Let `Line::parse` describe any syntax error, because its messages do not reveal secrets.
         let describe = |_| Line::parse(text).expect_err("a line file must be valid TOML");
         let mut table: Table = toml::from_str(text).map_err(describe)?;
         let devices = table.get_mut("device").and_then(Value::as_array_mut).into_iter().flatten();
@@ -73,13 +74,13 @@ impl Cell {
         if let Some(url) = self.line.brokers.iter().find(|url| !is_mqtt(url)) {
             return Err(Error::Config(format!("invalid broker {url}: use mqtt://HOST:PORT or mqtts://HOST:PORT")));
         }
-        self.devices().try_for_each(|(device, machine)| match self.find_mistake(device, machine) {
+        self.devices().try_for_each(|(device, machine)| match self.find_config_error(device, machine) {
             Some(mistake) => Err(Error::Config(format!("device {}: {mistake}", device.id))),
             None => crate::facts::build_facts(&self.line, device, machine).map(drop),
         })
     }
 
-    fn find_mistake(&self, device: &DeviceLine, machine: &Machine) -> Option<&'static str> {
+    fn find_config_error(&self, device: &DeviceLine, machine: &Machine) -> Option<&'static str> {
         let Machine { exec, lines, http, stop, status, filled_by, emptied_by, .. } = machine;
         let (is_oven, is_robot) = (device.kind == DeviceKind::Oven, is_robot(device.kind));
         let forms = [exec, lines, http].into_iter().flatten().count();
@@ -124,7 +125,7 @@ fn extract_machine(device: &mut Value) -> Result<Machine, Error> {
 
 fn list_machine_keys(mut error: line::Error) -> line::Error {
     if let line::Error::UnknownKey { why, .. } = &mut error {
-        *why = format!("{why}. A device may also have: {}", MACHINE_KEYS.join(", "));
+        *why = format!("{why}. Other valid device keys: {}", MACHINE_KEYS.join(", "));
     }
     error
 }

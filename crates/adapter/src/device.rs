@@ -1,4 +1,4 @@
-//! Presents a machine to the protocol session. It passes tasks to the workers, and must never wait for the machine.
+//! Connects a machine to the protocol session. This module passes tasks to the workers, and must never block on the machine.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,9 +15,10 @@ use crate::lanes::{Content, Source};
 use crate::panel::{Panel, Problem};
 use crate::worker::Work;
 
-/// A lane has at most one task. The remaining room is for repeated `heat.off` instructions, which can be dropped.
+/// Capacity of a lane's queue. A lane has at most one task; the extra room is for repeated `heat.off` instructions, which can safely be
+/// dropped.
 const QUEUE_MAX: usize = 8;
-/// Number of heartbeat intervals without a lease before a warning is logged.
+/// Number of heartbeat intervals that may pass without a lease before a warning is logged.
 const SILENT_BEATS_MAX: Millis = 5;
 
 pub(crate) struct Adapter {
@@ -56,8 +57,8 @@ impl Adapter {
         task
     }
 
-    /// Fails bakes that are queued behind a failing `heat_off`, because they would never reach the oven. If a task has already ended,
-    /// the session ignores the failure.
+    /// Fails any bake that is queued behind a failing `heat_off` request, because the bake would never be sent to the oven. It is harmless
+    /// to fail a task that has already ended, because the session ignores the failure.
     fn fail_blocked_bakes(&mut self) {
         let blocked = self.latest_tasks.extract_if(.., |lane, _| self.panel.has_problem(Problem::HeatOff(*lane)));
         for (_, (attempt, cancel)) in blocked {
@@ -75,7 +76,7 @@ impl Adapter {
         match contact.filter(|contact| self.logged_contact.replace(*contact) != Some(*contact)) {
             Some(true) => info!("Device {id} is connected to kitchen {kitchen}"),
             Some(false) => {
-                warn!("Device {id} gets no answer from kitchen {kitchen}: check the kitchen's name and brokers")
+                warn!("Device {id} is getting no response from kitchen {kitchen}: check the kitchen's name and brokers")
             }
             None => {}
         }
@@ -85,7 +86,7 @@ impl Adapter {
         let (id, blocked) = (&self.panel.id, self.panel.lanes.lock().list_blocked());
         for lane in blocked.iter().filter(|lane| !self.logged_lanes.contains(lane)) {
             warn!(
-                "Device {id} may have a pizza in lane {lane}: empty the lane, then answer its incident with lane-clear"
+                "Device {id} may have a pizza in lane {lane}: empty the lane, then close the incident with `lane-clear`"
             );
         }
         self.logged_lanes = blocked;
@@ -114,7 +115,8 @@ impl Device for Adapter {
         let preparing =
             (task.act.known() == Some(Action::Prep)).then(|| Hold { lane, pizza: Some(task.pizza.clone()) });
         let task = Box::new(self.set_times(task.clone()));
-        // A task can't wait for a stop to succeed, because its lease could expire in the meantime.
+        // If the adapter is still trying to stop the machine, fail the task instead of queuing it. Otherwise, the task's lease could expire
+        // while the task is in the queue.
         if *self.panel.needs_stop.borrow()
             || !self.send_work(lane, Work::Task { task, started_at: Instant::now(), cancel })
         {
@@ -147,7 +149,7 @@ impl Device for Adapter {
     fn on_lane_cleared(&mut self, _now: Millis, lane: Lane) {
         let mut lanes = self.panel.lanes.lock();
         if lanes.source == Source::Memory {
-            info!("Device {} was told that a person has emptied lane {lane}", self.panel.id);
+            info!("Device {} received confirmation that a person emptied lane {lane}", self.panel.id);
             lanes.set_content(lane, Content::Empty);
         }
     }

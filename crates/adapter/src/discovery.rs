@@ -1,4 +1,4 @@
-//! Finds the name of an open kitchen, from the announcement that its leader keeps at the brokers.
+//! Discovers a kitchen's name from the retained announcement that its leader publishes. Works only if the brokers require no credentials.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,10 +14,10 @@ use crate::Error;
 const LISTENING_TIME: Duration = Duration::from_millis(500);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Waits until a broker can be reached. Returns its kitchen, or None if no controller has used the broker.
+/// Waits until a broker is reachable. Returns the name of the kitchen that uses it, or None if no controller has used the broker.
 pub async fn discover_kitchen(brokers: &[String]) -> Result<Option<Id>, Error> {
     let dialer =
-        Dialer::towards(brokers.iter().map(String::as_str), None).map_err(|error| Error::Config(error.to_string()))?;
+        Dialer::for_urls(brokers.iter().map(String::as_str), None).map_err(|error| Error::Config(error.to_string()))?;
     for broker in brokers.iter().cycle() {
         match list_kitchens(broker, &dialer).await {
             Ok(mut names) if names.len() <= 1 => return Ok(names.pop_first()),

@@ -7,9 +7,10 @@ use crate::config::is_robot;
 use crate::message::CONTROL_MS;
 use crate::{Error, Machine};
 
-/// Deliberately short, so that the kitchen plans with the recipe's times until it has measured the machine's speed.
+/// Default for an action's typical duration. It is deliberately short, so that the kitchen uses the recipe's durations for planning until
+/// the machine's speed has been measured.
 const TYPICAL_MS: Millis = 100;
-/// The protocol's limit (rule M5).
+/// Longest action duration that the protocol allows (rule M5).
 const LONGEST_MS: Millis = 4 * 3_600_000;
 
 pub(crate) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -> Result<Facts, Error> {
@@ -25,18 +26,18 @@ pub(crate) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -
         action.typ_ms = machine.typ_ms.get(&name).copied().unwrap_or(TYPICAL_MS);
         action.max_ms = machine.max_ms.get(&name).copied().unwrap_or(default_max_ms(name));
         if !(action.typ_ms.max(1)..=longest_ms).contains(&action.max_ms) {
-            return reject(format!("set max_ms of {name} to a value from {} to {longest_ms}", action.typ_ms));
+            return reject(format!("set max_ms for {name} to a value from {} to {longest_ms}", action.typ_ms));
         }
         action.max_ms += braking_ms;
     }
     Ok(facts)
 }
 
-/// Returns how long an action may run if the machine is to stop within `max_ms`. After `max_ms`, the kitchen assumes that it has
-/// stopped.
+/// Returns the time limit for an action. The kitchen assumes that the machine has stopped once `max_ms` has elapsed, so the limit is
+/// normally `max_ms` minus the braking time.
 ///
-/// Only tests and old controllers set `max_ms` below `declared_ms`. In that case, the braking time is subtracted from `declared_ms`,
-/// and the result is capped at `max_ms`.
+/// If `max_ms` is less than `declared_ms`, the limit is `declared_ms` minus the braking time, capped at `max_ms`. Only tests and old
+/// controllers send such a low `max_ms`.
 pub(crate) fn limit_motion_ms(kind: DeviceKind, declared_ms: Millis, max_ms: Millis) -> Millis {
     (max_ms.max(declared_ms) - find_braking_ms(kind)).min(max_ms)
 }

@@ -1,11 +1,11 @@
-//! Infers from a robot's task whether its gripper, or an oven slot without a sensor, is occupied. A lane that may contain a pizza must
-//! never be treated as empty.
+//! Tracks where a pizza is during a robot's task. From this, the adapter infers whether the robot's gripper is occupied, and whether an
+//! oven slot without a sensor is occupied. A lane that may contain a pizza must never be treated as empty.
 
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use brigade_device_sim::sim::Deed;
+use brigade_device_sim::sim::ForeignAction;
 use brigade_protocol::{Action, Lane, TaskStart};
 
 use crate::lanes::{Content, Source};
@@ -18,7 +18,7 @@ pub(crate) struct Handover {
     pub(crate) task: TaskStart,
     pub(crate) action: Action,
     device: Arc<Panel>,
-    /// The task's oven slot, if the oven relies on this robot to track its contents.
+    /// The oven slot that the task uses. Set only if the oven's contents are inferred from this robot's tasks.
     slot: Option<(Arc<Panel>, Lane)>,
     world: World,
     is_complete: AtomicBool,
@@ -32,9 +32,9 @@ impl Handover {
         Self { task, action, device, slot, world, is_complete: AtomicBool::new(false) }
     }
 
-    /// Stores durably that the destination may be occupied. The machine must not move before this has succeeded.
+    /// Durably records that the destination may be occupied. The machine must not move until this has succeeded.
     pub(crate) async fn reserve_destination(&self) -> io::Result<()> {
-        self.world.report_deed(Deed::Started, &self.task);
+        self.world.report_action(ForeignAction::Started, &self.task);
         let Some((panel, lane)) = self.find_destination() else { return Ok(()) };
         panel.lanes.lock().expect_pizza(lane, Some(self.task.pizza.clone()))?;
         if self.action == Action::Prep {
@@ -66,18 +66,20 @@ impl Handover {
             return;
         }
         let (gripper, slot, deed) = match self.action {
-            Action::Prep => (Some(self.name_pizza()), None, Deed::Finished),
-            Action::Load => (Some(Content::Empty), Some(self.name_pizza()), Deed::Placed),
-            Action::Unload => (Some(self.name_pizza()), Some(Content::Empty), Deed::Picked),
-            Action::Finish => (Some(Content::Empty), None, Deed::Packed),
-            Action::Shelve => (Some(Content::Empty), None, Deed::Placed),
-            Action::Discard if self.task.params.oven.is_some() => (None, Some(Content::Empty), Deed::Discarded),
-            Action::Discard => (Some(Content::Empty), None, Deed::Discarded),
-            Action::Bake | Action::Inspect => (None, None, Deed::Finished),
+            Action::Prep => (Some(self.name_pizza()), None, ForeignAction::Finished),
+            Action::Load => (Some(Content::Empty), Some(self.name_pizza()), ForeignAction::Placed),
+            Action::Unload => (Some(self.name_pizza()), Some(Content::Empty), ForeignAction::Picked),
+            Action::Finish => (Some(Content::Empty), None, ForeignAction::Packed),
+            Action::Shelve => (Some(Content::Empty), None, ForeignAction::Placed),
+            Action::Discard if self.task.params.oven.is_some() => {
+                (None, Some(Content::Empty), ForeignAction::Discarded)
+            }
+            Action::Discard => (Some(Content::Empty), None, ForeignAction::Discarded),
+            Action::Bake | Action::Inspect => (None, None, ForeignAction::Finished),
         };
         slot.into_iter().for_each(|content| self.set_slot(content));
         gripper.into_iter().for_each(|content| self.set_gripper(content));
-        self.world.report_deed(deed, &self.task);
+        self.world.report_action(deed, &self.task);
     }
 
     pub(crate) fn record_failure(&self, failure: &Failure) {
@@ -103,7 +105,8 @@ impl Handover {
         if self.action == Action::Unload && holds == Some(true) {
             self.record_move();
         }
-        // If the oven has a sensor, the kitchen can tell whether the pizza is still in the gripper after a load.
+        // If the oven has a sensor, the sensor shows whether the pizza arrived during a load. From that, the kitchen can tell whether the
+        // pizza is still in the gripper.
         let is_checked = self.action == Action::Load && self.slot.is_none();
         let has_sensor = self.device.lanes.lock().source != Source::Memory;
         if is_transfer && holds.is_none() && !is_checked && !has_sensor {

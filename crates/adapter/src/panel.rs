@@ -17,12 +17,13 @@ pub(crate) struct Panel {
     /// The device's state directory.
     pub(crate) dir: PathBuf,
     pub(crate) lanes: Mutex<Lanes>,
-    /// The pizza that is being prepared. The gripper counts as occupied even before a sensor can detect the pizza.
+    /// The pizza that is being prepared. While this is set, the gripper is treated as occupied, even if no sensor detects the pizza yet.
     pub(crate) preparing: Mutex<Option<Hold>>,
-    /// Events for the session, which drains them every 20 ms. The queue is bounded because a program's output is limited.
+    /// Queue of events, which the session drains every 20 ms. The queue needs no limit of its own, because the amount of output accepted
+    /// from a program is already limited.
     pub(crate) events: Mutex<Vec<DeviceEvent>>,
     pub(crate) is_held: watch::Sender<bool>,
-    /// True while a robot may still be executing a request from an earlier process.
+    /// True while a robot may still be executing a request that an earlier process sent to it.
     pub(crate) needs_stop: watch::Sender<bool>,
     /// True once the machine has sent any message.
     pub(crate) has_spoken: watch::Sender<bool>,
@@ -63,7 +64,7 @@ impl Panel {
         self.needs_stop.send_replace(self.is_robot());
     }
 
-    /// Begins or ends a hold. The machine must confirm each pause again.
+    /// Puts the machine on hold, or releases the hold. Each time a hold begins, the machine must confirm again that it has paused.
     pub(crate) fn set_hold(&self, is_held: bool) {
         self.state.lock().is_paused = false;
         self.is_held.send_replace(is_held);
@@ -78,7 +79,8 @@ impl Panel {
         self.apply_polled_status(message, version)
     }
 
-    /// Applies a polled status. `version` is the version that the lanes had when the status was requested.
+    /// Applies a status obtained by polling the machine. `version` is the version of the lane state at the time of the poll. If the lanes
+    /// have changed since then, the reported occupancy is ignored.
     pub(crate) fn apply_polled_status(&self, message: &Message, version: u64) -> Result<(), Failure> {
         self.apply_switches(message);
         self.has_spoken.send_replace(true);
@@ -110,7 +112,7 @@ impl Panel {
         reported.telem = message.telem.clone().or(reported.telem.take());
     }
 
-    /// Records that the status has been read, or that the machine has none.
+    /// Marks the machine's status as known. Called when the status has been read, or if the machine does not report a status at all.
     pub(crate) fn confirm_status(&self) {
         self.state.lock().has_status = true;
         self.clear_problem(Problem::Status);
@@ -125,7 +127,7 @@ impl Panel {
         };
         let fault = Fault { code: code.to_owned(), lvl: Level::Critical, task: None, detail: failure.to_string() };
         if self.state.lock().problems.insert(problem, fault.clone()) != Some(fault) {
-            tracing::error!("Device {} accepts no work until {remedy}: {failure}", self.id);
+            tracing::error!("Device {} will not accept work until {remedy}: {failure}", self.id);
         }
     }
 

@@ -1,10 +1,10 @@
-//! Executes a lane's tasks one at a time. If a robot's task does not succeed, it ends only after the machine has stopped.
+//! Executes a lane's tasks one at a time. If a robot's task does not succeed, its end is reported only after the machine has stopped.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use brigade_device::{DeviceEvent, End};
-use brigade_device_sim::sim::Deed;
+use brigade_device_sim::sim::ForeignAction;
 use brigade_protocol::{Action, DeviceKind, Lane, Millis, TaskStart, Verdict};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -19,7 +19,8 @@ use crate::world::World;
 use crate::{Error, belt};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
-/// The kitchen waits this long, plus 1% of the baking time, before it assumes that a bake has ended.
+/// Grace period after a bake's expected end. The kitchen waits this long, plus 1% of the baking time, and then assumes that the bake has
+/// ended.
 const CONFIRM_MS: Millis = 2_000;
 const CANCELLED: &str = "CANCELLED";
 const OVERDUE: &str = "OVERDUE";
@@ -120,7 +121,7 @@ impl Worker<'_> {
             Some(Verdict::Pass) => "PASS",
             Some(Verdict::Unsure) => "UNSURE",
             Some(Verdict::Fail) => {
-                self.world.report_deed(Deed::Rejected, &handover.task);
+                self.world.report_action(ForeignAction::Rejected, &handover.task);
                 "FAIL"
             }
             None => "",
@@ -134,7 +135,8 @@ impl Worker<'_> {
             return self.abort_bake(handover, failure).await;
         }
         self.driver.abandon_action().await;
-        // Restart a camera's program after a timeout, because no follow-up request would detect that it has hung.
+        // Restart a camera's program after a timeout, because the program may have hung. A camera receives no stop request after a failed
+        // task, so a hang would otherwise go unnoticed.
         if handover.action == Action::Inspect && failure.code == WATCHDOG {
             self.driver.restart_program().await;
         }
@@ -144,7 +146,8 @@ impl Worker<'_> {
         Ok(())
     }
 
-    /// Reports the failure before switching off the heat. Otherwise, the kitchen could serve the pizza while `heat_off` keeps failing.
+    /// Aborts a bake. The failure is reported before the heat is switched off. Otherwise, a `heat_off` request that kept failing would
+    /// delay the report, and the kitchen could serve the pizza in the meantime.
     async fn abort_bake(&self, handover: &Handover, failure: Failure) -> Result<(), Error> {
         if failure.code == OVERDUE {
             self.panel.lanes.lock().mark_overdue(self.lane);
@@ -153,7 +156,7 @@ impl Worker<'_> {
         self.secure_machine().await
     }
 
-    /// Stops a robot, or switches off the heat of a slot. Gives up only during shutdown.
+    /// Stops a robot, or switches off the heat in an oven slot. Retries until it succeeds or the adapter shuts down.
     async fn secure_machine(&self) -> Result<(), Error> {
         let (verb, problem) = match self.panel.facts.kind {
             DeviceKind::BeforeOven | DeviceKind::AfterOven => ("stop", Problem::Stop),
@@ -177,8 +180,8 @@ fn describe_end(Failure { code, detail, .. }: Failure) -> End {
     if code == CANCELLED { End::Cancelled } else { End::Failed { code, detail } }
 }
 
-/// Implements the watchdog required by rule 9. For a bake, the deadline is when the pizza would burn, or when the kitchen would assume
-/// success.
+/// Implements the watchdog required by rule 9. For a bake, the watchdog fires at the earlier of two times: when the pizza would start to
+/// burn, and when the kitchen would assume that the bake has succeeded.
 async fn wait_for_deadline(handover: &Handover, started_at: Instant) -> Failure {
     let TaskStart { params, max_ms, .. } = &handover.task;
     let (bake_ms, window_ms) = (params.ms.unwrap_or(0), params.window_ms.unwrap_or(0));

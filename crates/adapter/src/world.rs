@@ -1,11 +1,13 @@
-//! Shares pizzas with simulated devices. Reports a robot's moves to the simulation, and reads an oven's contents from the simulation.
+//! Lets real and simulated devices exchange pizzas. When a real robot moves a pizza, this module reports the move to the simulation. The
+//! module also reads an oven's contents from the simulation.
 //!
-//! These topics are not part of the device protocol, and are not signed. They must have no effect unless `Cell::is_simulated` is set.
+//! The topics used for this are not part of the device protocol, and their messages are not signed. These messages must have no effect
+//! unless `Cell::is_simulated` is set.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use brigade_device_sim::sim::{Deed, ForeignFact};
+use brigade_device_sim::sim::{ForeignAction, ForeignFact};
 use brigade_mqtt::{Event, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{DeviceKind, Id, Lane, TaskStart};
@@ -18,7 +20,8 @@ use crate::discovery::subscribe;
 use crate::lanes::{Content, Source};
 use crate::panel::Panel;
 
-/// Large enough to cover a broker outage. If no simulation is running, the queue fills up and further reports are dropped.
+/// Capacity of the report queue, which is large enough to ride out a broker outage. If no simulation is running, the queue fills up and
+/// further reports are dropped.
 const QUEUE_MAX: usize = 64;
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -45,7 +48,7 @@ impl World {
         (world.clone(), Link { cell, panel, dialer, world, queue, unacknowledged: None })
     }
 
-    pub(crate) fn report_deed(&self, deed: Deed, task: &TaskStart) {
+    pub(crate) fn report_action(&self, deed: ForeignAction, task: &TaskStart) {
         let _ = self.facts.try_send(ForeignFact {
             oven: task.params.oven.clone().map(Id::from).or_else(|| task.params.shelf.clone()),
             slot: task.params.slot,
@@ -58,10 +61,10 @@ impl World {
     }
 
     pub(crate) fn empty_gripper(&self, lane: Lane) {
-        let _ = self.facts.try_send(self.create_fact(Deed::Discarded, lane));
+        let _ = self.facts.try_send(self.create_fact(ForeignAction::Discarded, lane));
     }
 
-    fn create_fact(&self, ev: Deed, lane: Lane) -> ForeignFact {
+    fn create_fact(&self, ev: ForeignAction, lane: Lane) -> ForeignFact {
         let (oven, slot, pizza, task, att, act, epoch) = Default::default();
         ForeignFact { ev, device: self.device.clone(), lane, oven, slot, pizza, task, att, act, epoch }
     }
@@ -76,7 +79,7 @@ impl Link<'_> {
         }
     }
 
-    /// Returns when the connection fails.
+    /// Exchanges messages with the simulation through one broker, until the connection fails.
     async fn use_broker(&mut self, broker: &str) -> Option<()> {
         let kitchen = self.cell.line.kitchen.clone();
         let topic = |leaf: &str| format!("brigade-sim/v1/{kitchen}/{leaf}");

@@ -12,21 +12,23 @@ use super::input::make_printable;
 use super::order::{Input, Verdict, Why};
 use super::store::{self, Change, Connection, Error, KitchenRow};
 
-/// Maximum number of attempts to apply an outcome when writes to the order conflict.
+/// Maximum number of times to try applying an outcome if concurrent writes to the order cause a conflict.
 const TRIES_MAX: usize = 16;
-/// Maximum length of a kitchen's reason, in characters. The reason stays with the order if it moves to another kitchen.
+/// Maximum length of a reason given by a kitchen, in characters. The reason stays with the order even if the order is reassigned to another
+/// kitchen.
 const REASON_MAX: usize = 1_000;
 
 /// Result of storing a request.
 #[derive(Debug)]
 pub struct Absorbed {
-    /// The kitchen's row after the request.
+    /// The kitchen's row after the request has been stored.
     pub row: KitchenRow,
     /// Orders that changed.
     pub changed: BTreeSet<Id>,
     /// Orders referenced by the outcomes, with their assignment numbers.
     pub mentioned: BTreeSet<Held>,
-    /// True if the keeper should run now, because an order was returned or a kitchen may now be able to take a waiting order.
+    /// True if the keeper (the backend's periodic task) should run immediately. Set when a kitchen returns an order, or when a kitchen may
+    /// now be able to accept a waiting order.
     pub wakes_keeper: bool,
 }
 
@@ -70,7 +72,8 @@ fn differs(one: &KitchenRow, other: &KitchenRow) -> bool {
     key(one) != key(other)
 }
 
-/// Starts a new series of outcomes, numbered from `first`, if the kitchen's state was recreated or restored from a backup.
+/// Starts a new series of outcomes if the kitchen's state was recreated or restored from a backup. The series is numbered from
+/// `request.first`.
 fn begin_series(row: &mut KitchenRow, request: &ExchangeRequest) {
     if row.series == request.series.as_str() {
         return;
@@ -81,12 +84,15 @@ fn begin_series(row: &mut KitchenRow, request: &ExchangeRequest) {
     (row.cursor, row.logs_cursor) = (request.first.saturating_sub(1), 0);
 }
 
-/// Stops waiting for outcomes that the kitchen has deleted, because another caller acknowledged them. The response repeats each open
-/// assignment that the kitchen no longer holds, so the kitchen reports those results again.
+/// Skips outcomes that this backend can no longer receive. This happens if another party acknowledged the outcomes, and the kitchen then
+/// deleted them.
+///
+/// The results of the affected orders are not lost. If the backend considers an assignment open but the kitchen no longer holds it, the
+/// backend resends the assignment. The kitchen then reports the result again.
 fn skip_deleted_outcomes(row: &mut KitchenRow, request: &ExchangeRequest) {
     let (kitchen, cursor, deleted) = (&row.registration.id, row.cursor, request.first.saturating_sub(1));
     if deleted > cursor {
-        tracing::error!(%kitchen, "Kitchen {kitchen} deleted its outcomes up to {deleted}, but only {cursor} arrived: check for a stolen token");
+        tracing::error!(%kitchen, "Kitchen {kitchen} deleted its outcomes up to {deleted}, but the backend only received those up to {cursor}: check for a stolen token");
         metrics::counter!("brigade_backend_outcomes_total", "result" => "gap").increment(1);
         row.cursor = deleted;
     }
@@ -108,7 +114,7 @@ async fn absorb_outcomes(
         }
         if outcome.number != absorbed.row.cursor + 1 {
             let (kitchen, cursor) = (&absorbed.row.registration.id, absorbed.row.cursor);
-            tracing::error!(%kitchen, "Kitchen {kitchen} sent outcome {} after {cursor}: requested the missing outcomes", outcome.number);
+            tracing::error!(%kitchen, "Kitchen {kitchen} sent outcome {} after {cursor}, so the backend is requesting the missing outcomes", outcome.number);
             metrics::counter!("brigade_backend_outcomes_total", "result" => "gap").increment(1);
             return Ok(());
         }
@@ -139,7 +145,7 @@ async fn record_news(
         }
         News::Kitchen { status } => {
             tracing::info!(%kitchen, %status, "Kitchen {kitchen} is {status}");
-            // The full report may arrive later. Update the status now, so that routing does not rely on the old one.
+            // The kitchen's full report may not arrive until later. Update the status now, so that routing does not use an outdated status.
             if let Some(report) = &mut absorbed.row.report {
                 report.state = status.split('(').next().unwrap_or_default().to_owned();
                 report.status.clone_from(status);

@@ -1,5 +1,5 @@
-//! Changes to an order's items. Only the kitchen knows which pizzas it has started, so the backend stores a request and repeats it in
-//! every exchange. The order's items change when the kitchen reports them.
+//! Handles changes to an order's items. Only the kitchen knows which pizzas it has started, so the backend stores each change request and
+//! resends it in every exchange. The order is updated only when the kitchen reports the new items.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,7 @@ use brigade_protocol::{Id, Item, item};
 use brigade_types::ticket::are_same_items;
 
 use super::input::make_printable;
-use super::offers::blame_menus;
+use super::offers::find_menu_error;
 use super::order::State;
 use super::placing::check_recipes;
 use super::routing::Wanted;
@@ -19,17 +19,17 @@ use super::{Backend, PlaceError};
 const REQUESTS_MAX: u64 = 200;
 const STALE: &str = "its items differ from previous_items, so read the order again";
 
-/// Record of the changes to an order's items.
+/// A record of the changes to an order's items.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Amendment {
-    /// The items with which the order was placed. None if they have never changed.
+    /// The order's original items. None if they have never changed.
     pub placed: Option<Vec<Item>>,
-    /// Number of the client's last request.
+    /// Sequence number of the client's last change request.
     pub number: u64,
-    /// Items in the client's last request. None once the kitchen has answered.
+    /// Items in the client's last change request. None once the kitchen has responded to that request.
     pub requested: Option<Vec<Item>>,
-    /// The lists of items that the request may replace. Empty if it is unconditional.
+    /// Precondition for the request: the order's current items must match one of these lists. Empty if the request is unconditional.
     pub previous: Vec<Vec<Item>>,
     /// The kitchen's reason for refusing the client's last request.
     pub refusal: Option<String>,
@@ -59,7 +59,7 @@ impl OrderRow {
 }
 
 impl Backend {
-    /// Checks the new items against the last menu of the order's kitchen. The kitchen checks again.
+    /// Checks the new items against the latest menu that the order's kitchen has reported. The kitchen also performs its own check.
     pub(crate) fn check_added_items(&self, row: &OrderRow, items: &[Item]) -> Result<(), PlaceError> {
         let items = &items.iter().filter(|item| !row.body.items.contains(item)).cloned().collect::<Vec<_>>();
         let directory = self.directory();
@@ -68,10 +68,10 @@ impl Backend {
         let wanted = Wanted { items, note: "", due_wall, promise_ms, late_ms_max: None, returned_by: None };
         let mut kitchens = directory.candidates(None, self.options(), self.now());
         kitchens.retain(|kitchen| row.standing.owner().is_none_or(|owner| owner == kitchen.id));
-        blame_menus(&wanted, &kitchens).map_or(Ok(()), Err)
+        find_menu_error(&wanted, &kitchens).map_or(Ok(()), Err)
     }
 
-    /// Carries out the request for an order that has no kitchen to ask. Returns the current order.
+    /// Applies a pending change request to an unassigned order. No kitchen has to confirm the change. Returns the updated order.
     pub(super) async fn amend_waiting_order(&self, row: OrderRow) -> Result<OrderRow, Error> {
         if row.amendment.requested.is_none() {
             return Ok(row);
@@ -82,7 +82,8 @@ impl Backend {
         Ok(row)
     }
 
-    /// Asks the order's kitchen for these items. Returns the order, and the reason if the request is refused at once.
+    /// Asks the order's kitchen to replace the order's items. Returns the order. If the request is refused immediately, also returns the
+    /// reason.
     pub(crate) async fn request_items(
         &self,
         id: &Id,
@@ -136,12 +137,13 @@ async fn request_in(
     } else if row.amendment.number >= REQUESTS_MAX {
         Some("it has been changed too often, so place a new order")
     } else {
-        // If an earlier request is unanswered, the kitchen may or may not have carried it out.
+        // If an earlier request is still unanswered, the kitchen may or may not have applied it. The precondition therefore allows two
+        // lists of items: the one from before that request, and the one from after it.
         row.amendment.previous = previous.map(|previous| vec![row.body.items.clone(), previous]).unwrap_or_default();
         row.amendment.previous.dedup();
         row.amendment.number += 1;
         (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
-        store::amend_order(connection, &mut row, format!("other items requested by {}", entry.actor), wall).await?;
+        store::amend_order(connection, &mut row, format!("change of items requested by {}", entry.actor), wall).await?;
         store::add_audit(connection, &entry).await?;
         None
     };
@@ -175,7 +177,8 @@ pub(super) async fn record_items(
     Ok(true)
 }
 
-/// Requests the items of a kitchen's changed orders again, because its backup may predate the changes. Returns those orders.
+/// Resends item changes to a kitchen that was restored from a backup, because the backup may be older than those changes. Returns the IDs
+/// of the affected orders.
 pub(super) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wall: u64) -> Result<Vec<Id>, Error> {
     let mut open = store::list_open_orders(connection, kitchen).await?;
     open.retain(|row| row.amendment.placed.is_some());

@@ -1,7 +1,8 @@
 //! An in-memory directory of the kitchens, so that routing needs no database access.
 //!
-//! The directory is only a hint. It is refreshed every second, and by every exchange that this instance handles. Everything that must be
-//! correct is checked in the database. Stale data here may lead to a worse choice of kitchen, but never to a lost order.
+//! The directory is only a hint. It is refreshed every second, and whenever this backend instance handles an exchange with a kitchen.
+//! Anything that affects correctness is checked against the database. Stale data here may lead to a worse choice of kitchen, but never to a
+//! lost order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -15,7 +16,7 @@ use super::routing::{Candidate, KitchenState};
 use super::store::{Beat, KitchenRow};
 use super::watch::Watch;
 
-/// Half-life of the count of recently assigned pizzas, in milliseconds.
+/// Half-life of the counter that tracks recently assigned pizzas, in milliseconds.
 const HALF_LIFE_MS: Millis = 60_000;
 
 static NO_REPORT: LazyLock<Report> = LazyLock::new(Report::default);
@@ -23,7 +24,7 @@ static NO_REPORT: LazyLock<Report> = LazyLock::new(Report::default);
 #[derive(Clone, Debug, Default)]
 pub struct Directory {
     kitchens: BTreeMap<Id, Entry>,
-    /// Exchange counters of all kitchens, including retired ones.
+    /// Tracks the exchange counter of each kitchen, including retired kitchens.
     watch: Watch,
     /// Newest version of each configuration, keyed by kitchen ID; `""` is the configuration for all kitchens.
     versions: BTreeMap<String, u64>,
@@ -49,7 +50,8 @@ pub struct Now {
 }
 
 impl Directory {
-    /// Records the exchange counters, removes kitchens that no longer exist, and returns the kitchens whose rows are stale.
+    /// Records each kitchen's exchange counter, and removes kitchens that no longer exist. Returns the kitchens whose cached rows are
+    /// stale.
     pub fn record_beats(&mut self, beats: &[Beat], now: Now) -> Vec<Id> {
         let all: BTreeSet<&Id> = beats.iter().map(|b| &b.id).collect();
         self.watch.keep_only(|id| all.contains(id));
@@ -129,11 +131,15 @@ impl Directory {
         self.kitchens.values().map(|entry| &entry.row)
     }
 
+    pub fn row(&self, kitchen: &Id) -> Option<&KitchenRow> {
+        self.kitchens.get(kitchen).map(|entry| &entry.row)
+    }
+
     pub fn watch(&self) -> &Watch {
         &self.watch
     }
 
-    /// Returns true if any kitchen offers the recipe, or had it on its last menu.
+    /// Returns true if any kitchen currently offers the recipe, or if the recipe is on any kitchen's last known menu.
     pub fn knows(&self, recipe: &Id) -> bool {
         let of = |entry: &Entry| {
             entry.row.menu.contains(recipe) || entry.row.report.as_ref().is_some_and(|r| r.quotes.contains_key(recipe))
@@ -141,7 +147,7 @@ impl Directory {
         self.kitchens.values().any(of)
     }
 
-    /// Returns a kitchen's state: the reported one, or `Unreachable` if the kitchen has not made contact recently.
+    /// Returns the state that a kitchen last reported, or `Unreachable` if it has not made contact recently.
     pub fn state_of(&self, row: &KitchenRow, options: &Options, now: Now) -> KitchenState {
         let Some(report) = &row.report else { return KitchenState::Unknown };
         if self.is_reachable(row, options, now) {
@@ -151,8 +157,8 @@ impl Directory {
         }
     }
 
-    /// Returns true if a kitchen has made contact recently. A newly started instance has not seen any contact yet, so it uses the wall-clock
-    /// time in the row instead. A wrong wall clock can only lead to a worse choice of kitchen.
+    /// Returns true if a kitchen has made contact recently. A newly started backend instance has not heard from any kitchen yet, so it
+    /// relies on the wall-clock time stored in the kitchen's row. At worst, an inaccurate wall clock leads to a poorer choice of kitchen.
     fn is_reachable(&self, row: &KitchenRow, options: &Options, now: Now) -> bool {
         let id = &row.registration.id;
         let silent_ms = self.watch.silent_ms(id, now.ms).unwrap_or(u64::MAX);

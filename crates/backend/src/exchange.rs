@@ -1,5 +1,5 @@
-//! Performs the exchange with a kitchen: stores the kitchen's request, waits for instructions, and returns the response. Pull and poll
-//! mode share this code.
+//! Performs the exchange with a kitchen: stores the kitchen's request, waits until there are instructions for the kitchen, and returns the
+//! response. This code is used in both pull mode and poll mode.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -17,13 +17,14 @@ use super::absorb::{Absorbed, absorb};
 use super::configuration::effective;
 use super::store::{Error, OrderRow};
 
-/// Maximum number of orders that a kitchen may hold; far more than any kitchen can handle.
+/// Maximum number of orders that a kitchen may report holding. This is far more than any kitchen can handle.
 const HELD_MAX: usize = 10_000;
 /// Maximum length of each text field in a log line, in bytes.
 const TEXT_MAX: usize = 4_096;
-/// Maximum size of the assignments in a response. A polled kitchen accepts 1 MiB, and the largest order has less than 64 KiB.
+/// Maximum total size of the assignments in a response. A polled kitchen accepts responses of up to 1 MiB. A single order is smaller than
+/// 64 KiB, so it always fits.
 const ASSIGNMENTS_BYTES_MAX: usize = 512 << 10;
-/// Maximum size of the changes to items in a response.
+/// Maximum total size of the item changes that one response may contain.
 const CHANGES_BYTES_MAX: usize = 256 << 10;
 /// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
 const RESEND_MS: Millis = 1_000;
@@ -103,8 +104,8 @@ impl Backend {
         }
     }
 
-    /// Returns true if there are instructions for the kitchen, unless the same ones were sent less than `RESEND_MS` ago. `request` is the
-    /// kitchen's last request.
+    /// Returns true if there are instructions to send to the kitchen. Returns false if the same instructions were sent less than
+    /// `RESEND_MS` ago. `request` is the kitchen's last request.
     pub(super) async fn has_news(&self, kitchen: &Id, request: &ExchangeRequest) -> Result<bool, ExchangeError> {
         let absorbed = self.store().kitchen(kitchen).await?.map(Absorbed::unchanged);
         let absorbed = absorbed.ok_or_else(|| ExchangeError::Unknown(kitchen.clone()))?;
@@ -155,7 +156,8 @@ impl Backend {
         })
     }
 
-    /// Checks the assignments that the kitchen holds or has reported on, and returns the stale ones.
+    /// Returns the assignments to revoke. An assignment is revoked if it is no longer valid, but the kitchen still holds it or has
+    /// mentioned it in an outcome.
     async fn revoked(
         &self,
         kitchen: &Id,
@@ -166,7 +168,8 @@ impl Backend {
         let own: BTreeSet<Held> = own.iter().map(as_held).collect();
         let mut revoked: BTreeSet<Held> = held.iter().filter(|h| !own.contains(**h)).map(|h| (*h).clone()).collect();
         for one in mentioned.iter().filter(|one| !own.contains(*one)) {
-            // `own` contains only open orders. If the order is closed and was assigned to this kitchen, there is nothing to revoke.
+            // `own` contains only open orders, so look this order up in the database. If the order was assigned to this kitchen and has
+            // since been closed, there is nothing to revoke.
             let row = self.store().order(&one.order).await?;
             let theirs = |row: OrderRow| row.standing.kitchen.as_ref() == Some(kitchen) && as_held(&row) == *one;
             if !row.is_some_and(theirs) {
@@ -230,7 +233,7 @@ fn assignment(row: &OrderRow, wall: u64) -> Assignment {
     }
 }
 
-/// Returns the instructions that fit into one response. The others follow in the next one.
+/// Returns as many instructions as fit in one response. The rest are sent in the next response.
 fn limit_size<T: serde::Serialize>(instructions: impl Iterator<Item = T>, bytes_max: usize) -> Vec<T> {
     let mut bytes = 0;
     let fits = |instruction: &T| {
@@ -258,7 +261,7 @@ fn check(request: &ExchangeRequest) -> Result<(), String> {
         return Err(format!("{name} has {count} entries: send at most {max}"));
     }
     if request.first == 0 || request.outcomes.first().is_some_and(|o| o.number != request.first) {
-        return Err("first must be the number of the first outcome, counted from 1".to_owned());
+        return Err("`first` must be the number of the first outcome, starting at 1".to_owned());
     }
     let too_long = |line: &brigade_protocol::exchange::LogLine| {
         [&line.event, &line.text].into_iter().chain(&line.order).chain(&line.device).any(|text| text.len() > TEXT_MAX)

@@ -27,9 +27,12 @@ pub struct Numbers {
     pub cost_ms: Millis,
     /// Time until the order is ready in the kitchen (95th percentile).
     pub ready_ms: Millis,
-    /// Travel time to the client.
+    /// Median time until the order is ready. It is 0 in records written by earlier releases.
+    #[serde(default)]
+    pub ready_p50_ms: Millis,
+    /// Travel time to the customer.
     pub travel_ms: Millis,
-    /// Time the kitchen needs to make its recently assigned pizzas.
+    /// The kitchen's recent load, expressed as the time needed to make the pizzas that were recently assigned to it.
     pub share_ms: Millis,
 }
 
@@ -59,19 +62,19 @@ pub enum Exclusion {
     /// The kitchen can't make one of the items at the moment.
     #[error("does not offer {0}")]
     NotOffered(Id),
-    /// The kitchen's recipe lacks a size or an option, or allows fewer portions of it.
+    /// The kitchen's recipe does not offer the requested size or option, or does not allow the requested quantity.
     #[error("does not offer {0}")]
     UnknownOption(String),
     /// An item is sold out in the kitchen.
     #[error("{0} is sold out")]
     SoldOut(String),
-    /// The kitchen would drop the order's options or notes.
-    #[error("needs an upgrade for options and notes")]
+    /// The kitchen runs an earlier release, which would drop the order's options or notes.
+    #[error("must be upgraded to support options and notes")]
     TooOld,
     /// The kitchen runs an earlier release, which would ignore the requested time and make the order immediately.
     #[error("must be upgraded to take orders for later")]
     NoBookings,
-    /// The kitchen has just returned this order.
+    /// The kitchen has just returned this order to the backend.
     #[error("returned this order")]
     Returned,
 }
@@ -89,7 +92,7 @@ impl Other {
         } else if own.cost_ms > chosen.cost_ms {
             format!("{} s later", (own.cost_ms - chosen.cost_ms) / 1_000)
         } else if own.share_ms > chosen.share_ms {
-            "equally good, but has more recent work".to_owned()
+            "equally good, but was assigned more work recently".to_owned()
         } else {
             "equally good".to_owned()
         };

@@ -1,8 +1,12 @@
-//! The backend's periodic work: moves orders from kitchens whose leases have expired, finds kitchens for waiting orders, applies the policy
-//! for started orders in unreachable kitchens, and deletes old data.
+//! The backend's periodic work. The keeper:
 //!
-//! Each instance runs one keeper. Several can safely run at the same time: an order moves only if there has been no exchange with its kitchen
-//! since the lease expired, and every change is a compare-and-set.
+//! - reassigns orders when their kitchen's lease has expired;
+//! - finds kitchens for waiting orders;
+//! - handles orders that were started in a kitchen that is now unreachable;
+//! - deletes old data.
+//!
+//! Each backend instance runs one keeper. It is safe for several keepers to run at the same time, because every change is a
+//! compare-and-set, and an order is reassigned only if its kitchen has not contacted the backend since the lease expired.
 
 use std::time::Duration;
 
@@ -24,15 +28,15 @@ use super::store::{self, Error, OrderRow};
 const ROUND: Duration = Duration::from_millis(1_000);
 /// Maximum number of waiting orders handled in one round.
 const WAITING_MAX: u32 = 500;
-/// Backoff before an order can be reassigned to the kitchen that returned it, in milliseconds.
+/// Delay before a returned order may be offered to the same kitchen again, in milliseconds.
 const REOFFER_MS: u64 = 30_000;
 /// Interval at which old data is deleted.
 const PRUNE: Duration = Duration::from_secs(60);
-/// How long change notifications are kept for other instances, in milliseconds.
+/// How long change notifications are kept so that other backend instances can read them, in milliseconds.
 const CHANGES_KEEP_MS: u64 = 300_000;
 
 impl Backend {
-    /// Runs the periodic work until `stop` is cancelled. `dialer` connects to the kitchens in poll mode.
+    /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode.
     pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
         let (rounds, changes) = (self.clone().rounds(), self.clone().follow_changes());
         let webhooks = brigade_webhook::dispatch(self.store().clone(), self.0.webhook_sender.clone());
@@ -116,8 +120,8 @@ impl Backend {
     }
 
     async fn move_order(&self, row: &OrderRow, from: &Id, beat: u64) -> Result<(), Error> {
-        // If no other kitchen can take the order, it stays where it is, in case its kitchen reconnects.
-        let Ok(choice) = self.choose_again(row, Some(from)).await else { return Ok(()) };
+        // If no other kitchen can take the order, leave it with its current kitchen, which may still reconnect.
+        let Ok(choice) = self.choose_another_kitchen(row, Some(from)).await else { return Ok(()) };
         let to = choice.kitchen.clone();
         let what = format!("moved from {from}: its lease expired");
         let note = Note { what, why: Some(choice.why), ..Note::default() };
@@ -136,7 +140,7 @@ impl Backend {
             let row = self.amend_waiting_order(row).await?;
             let is_fresh = self.now().wall.saturating_sub(row.changed_wall) < REOFFER_MS;
             let returned_by = row.returned_by.as_ref().filter(|_| is_fresh);
-            let Ok(choice) = self.choose_again(&row, returned_by).await else { continue };
+            let Ok(choice) = self.choose_another_kitchen(&row, returned_by).await else { continue };
             let what = format!("assigned to {}", choice.kitchen);
             let note = Note { what, why: Some(choice.why), ..Note::default() };
             self.change(&row.id, None, Input::Assign(choice.kitchen), note).await?;
@@ -144,8 +148,8 @@ impl Backend {
         Ok(())
     }
 
-    /// Applies the policy for started orders in unreachable kitchens: they wait for an operator's decision, or fail after
-    /// `started_fail_ms`.
+    /// Handles orders that were started in a kitchen that is now unreachable. Depending on the policy, these orders either wait for an
+    /// operator's decision or fail once the kitchen has been unreachable for `started_fail_ms`.
     async fn apply_policy(&self) -> Result<(), Error> {
         match self.options().started_policy {
             StartedPolicy::Wait => return Ok(()),
@@ -183,7 +187,7 @@ impl Backend {
 
     /// Wakes this instance's waiting tasks when another instance changes an order or a kitchen.
     async fn follow_changes(self) {
-        let every = Duration::from_millis(self.store().look_every_ms());
+        let every = Duration::from_millis(self.store().poll_interval_ms());
         let mut tail = None;
         loop {
             if let Err(error) = self.signal_changes(&mut tail).await {
@@ -205,7 +209,7 @@ impl Backend {
             match kitchen.as_str() {
                 // The configuration has changed, or an order is waiting. The keeper's next round handles both.
                 "*" | "" => self.0.keeper.notify_one(),
-                // Each waiting request checks its own token when it wakes.
+                // A token was revoked. Wake all waiting requests, so that each one rechecks its token.
                 store::REVOCATION => self.signals().signal_all(),
                 kitchen => self.signals().signal_kitchen(kitchen),
             }

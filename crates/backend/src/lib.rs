@@ -20,6 +20,7 @@ pub mod configuration;
 mod directory;
 mod exchange;
 pub mod explain;
+mod forecast;
 mod identity;
 pub mod import;
 mod input;
@@ -75,16 +76,16 @@ struct Inner {
     clock: Clock,
     directory: Mutex<Directory>,
     signals: ChangeSignals,
-    /// The last instructions sent to each kitchen, so that the same ones are not sent again immediately.
+    /// The instructions most recently sent to each kitchen. Used to avoid resending the same instructions immediately.
     sent: Mutex<HashMap<Id, SentInstructions>>,
     /// Wakes the keeper before its next scheduled round.
     keeper: Notify,
-    /// Held while checking capacity for an order for later, and until that order is stored.
+    /// Lock that is held from the capacity check for a scheduled order until that order is stored.
     booking: tokio::sync::Mutex<()>,
     streams: Arc<Semaphore>,
     limits: access::Limits,
     webhook_sender: Arc<brigade_webhook::Sender>,
-    /// Cancelling this token ends all waiting requests and tasks.
+    /// Cancelling this token stops all waiting requests and tasks.
     stop: CancellationToken,
 }
 

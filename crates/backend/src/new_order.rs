@@ -15,6 +15,7 @@ pub const PROMISE_MS_MAX: Millis = 86_400_000;
 /// An order as requested by a client. Its ID is in the path or in the `Idempotency-Key` header.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = NewOrderBody)]
 pub struct NewOrder {
     /// One item for each pizza, 1 to 100.
     #[schema(min_items = 1, max_items = 100)]
@@ -31,10 +32,10 @@ pub struct NewOrder {
     #[serde(default = "half_an_hour")]
     #[schema(value_type = u64, minimum = 1_000, maximum = 86_400_000)]
     pub promise_ms: Millis,
-    /// Location of the client, used to choose a kitchen.
+    /// Location of the customer, used to choose a kitchen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
-    /// Time at which an order for later should be ready in the kitchen, at most 30 days ahead. Can't be combined with `promise_ms`.
+    /// Time at which a scheduled order should be ready in the kitchen, at most 30 days ahead. Can't be combined with `promise_ms`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ready_at: Option<Timestamp>,
     /// Short number that staff call out, such as `7`. It need not be unique.
@@ -45,7 +46,7 @@ pub struct NewOrder {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 100)]
     pub guest_name: String,
-    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    /// The shop's own identifier for the order, in any format, such as `Shop/0042`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 255)]
     pub reference: String,
@@ -71,7 +72,7 @@ impl NewOrder {
     /// Describes the first value that is out of range, if any.
     pub fn fault(&self) -> Option<String> {
         if self.ready_at.is_some() && self.promise_ms != half_an_hour() {
-            return Some("ready_at and promise_ms exclude each other: send only one".to_owned());
+            return Some("ready_at and promise_ms are mutually exclusive: send only one".to_owned());
         }
         if !(1_000..=PROMISE_MS_MAX).contains(&self.promise_ms) {
             return Some(format!("promise_ms is {}: use 1000 to {PROMISE_MS_MAX}", self.promise_ms));
@@ -82,7 +83,7 @@ impl NewOrder {
 
     pub(crate) fn find_item_fault(items: &[Item]) -> Option<String> {
         if items.is_empty() || items.len() > ITEMS_MAX {
-            return Some(format!("items has {} recipes: use 1 to {ITEMS_MAX}", items.len()));
+            return Some(format!("items has {} recipes, but must have 1 to {ITEMS_MAX}", items.len()));
         }
         item::check_order(items, "").err()
     }

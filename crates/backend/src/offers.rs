@@ -1,5 +1,5 @@
-//! Compares orders with the kitchens' menus, and merges those menus. Reports can be out of date, so each kitchen checks again, and
-//! returns an order that it can't make.
+//! Checks orders against the kitchens' menus, and merges those menus. The reported menus can be out of date, so each kitchen repeats the
+//! check. If a kitchen can't make an order, it returns the order to the backend.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,8 @@ pub(super) fn check_menu(wanted: &Wanted<'_>, report: &Report) -> Result<(), Exc
     Ok(())
 }
 
-/// Returns the item's size and added options, or None if the offer does not allow the item.
+/// Looks up the item's size and extras in the offer. Returns None if the offer does not include the chosen size or options, or if a
+/// quantity exceeds its limit.
 fn find_chosen<'a>(item: &Item, offer: &'a Offer) -> Option<Vec<&'a OptionOffer>> {
     let mut chosen: Vec<_> = item.size.iter().map(|id| offer.sizes.get(id)).collect::<Option<_>>()?;
     for choice in &item.options {
@@ -57,9 +58,9 @@ fn find_end(reason: &SoldOut) -> u64 {
     reason.until.as_deref().and_then(parse_rfc3339).unwrap_or(u64::MAX)
 }
 
-/// Returns an error if the order matches no kitchen's menu. Returns None if any kitchen could make it, even one that is currently
-/// unavailable.
-pub(super) fn blame_menus(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> Option<PlaceError> {
+/// Returns an error if no kitchen's menu allows the order. Returns None if at least one kitchen's menu allows it, even if that kitchen is
+/// currently unavailable.
+pub(super) fn find_menu_error(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> Option<PlaceError> {
     let mut error = None;
     for candidate in candidates.iter().filter(|candidate| !candidate.report.menu.is_empty()) {
         match check_menu(wanted, candidate.report).err()? {
@@ -71,12 +72,12 @@ pub(super) fn blame_menus(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> 
     error
 }
 
-/// Merges in another kitchen's offer. The result lists the allergens of both offers, because an order may go to any kitchen.
+/// Merges another kitchen's offer into `all`. The result lists the allergens of both offers, because an order may go to any kitchen.
 pub(super) fn merge_offer(all: &mut Offer, other: Offer) {
     if all.title.is_empty() {
         all.title = other.title;
     }
-    // Any of the kitchens may get the order, so show the highest price.
+    // The order could go to any of these kitchens, so show the highest price.
     all.price = all.price.take().into_iter().chain(other.price).max_by_key(|price| price.amount);
     all.allergens.extend(other.allergens);
     all.left = all.left.zip(other.left).map(|(a, b)| a.max(b));

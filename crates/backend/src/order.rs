@@ -1,10 +1,10 @@
-//! The state machine of a backend order, which decides how each input changes the order. Pure and total.
+//! The state machine of a backend order, which decides how each input changes the order. All functions are pure and total.
 //!
-//! Nothing here reads a clock or a database. The store writes the results by compare-and-set on the row's revision. The simulation runs the
-//! same functions. tests/golden/backend_orders.txt lists the result of every input in every state.
+//! Nothing here reads a clock or a database. The store writes the results with a compare-and-set on the row's revision. The simulation runs
+//! the same functions. tests/golden/backend_orders.txt lists the result of every input in every state.
 //!
-//! Invariant: at most one kitchen may work on an order: the one returned by `Standing::owner`. Once an order is STARTING, it can go to
-//! another kitchen only if its kitchen returns it.
+//! Invariant: only the kitchen returned by `Standing::owner` may work on an order. Once an order is STARTING, it can move to another
+//! kitchen only if its current kitchen returns it.
 
 mod state;
 
@@ -23,7 +23,8 @@ pub struct Standing {
     pub kitchen: Option<Id>,
     /// Number of times that the order has been assigned to a kitchen. It also identifies the current assignment.
     pub assignment: u64,
-    /// True if the client requested cancellation, but the kitchen may already have started the order.
+    /// True if the client has asked to cancel the order. The order is not necessarily cancelled, because the kitchen may already have
+    /// started it.
     pub cancel_requested: bool,
 }
 
@@ -63,13 +64,14 @@ pub enum Why {
     SameState,
     /// The order is already past the reported state.
     Outdated,
-    /// The order is not assigned to this kitchen, or has a different assignment number. The exchange revokes it.
+    /// The order is not assigned to this kitchen, or has a different assignment number. The backend's response tells the kitchen that the
+    /// order is revoked.
     NotAssigned,
     /// The order is closed.
     Closed,
-    /// The order already has a kitchen.
+    /// The order is already assigned to a kitchen.
     NotWaiting,
-    /// The order has been started, or is about to be. Only its kitchen can return it.
+    /// The order has been started, or is about to be. It can be reassigned only if its kitchen returns it.
     Started,
     /// The order has not been started, so it can't be abandoned.
     NotStarted,
@@ -144,7 +146,8 @@ impl Standing {
         }
         match (self.state, progress) {
             (State::Ready, Progress::Collected) => self.at(State::Collected),
-            // Outcomes are never reordered, so this transition means that staff have undone the hand-out.
+            // Staff have reverted the order from collected to ready. This can't be a stale report, because outcomes always arrive in
+            // sequence.
             (State::Collected, Progress::Ready) => self.at(State::Ready),
             (State::Ready, Progress::Ready) | (State::Collected, Progress::Collected) => {
                 Verdict::Unchanged(Why::SameState)

@@ -1,4 +1,4 @@
-//! Places, changes and cancels orders. The `order` module decides each change; this module writes it by compare-and-set.
+//! Places, changes and cancels orders. The `order` module decides on each change, and this module stores it with a compare-and-set.
 
 use brigade_protocol::{Id, Item, Millis};
 
@@ -19,13 +19,13 @@ const TRIES_MAX: usize = 16;
 pub enum PlaceError {
     #[error(transparent)]
     BadId(#[from] ReservedId),
-    /// The ID belongs to another owner's order. The error must not reveal whether the content matches.
+    /// The ID is already used by another owner's order. The error must not reveal whether the two orders have the same content.
     #[error("the ID {0} is already used by another order: use a new ID for a new order")]
     Reused(Id),
-    /// The ID belongs to an order of the same owner that differs in `field`.
+    /// The same owner has already placed an order with this ID, but with a different value for `field`.
     #[error("order {order} exists and is {state}, but differs in {field}: use a new ID for a new order")]
     Differs { order: Id, state: State, field: &'static str },
-    /// The ID belongs to an order that ended too long ago for the request to be a retry.
+    /// The ID belongs to an earlier order. That order ended so long ago that this request can't be a retry.
     #[error(
         "the ID {order} belongs to an earlier order that is {state}: use a new ID, and put numbers that repeat in display_number"
     )]
@@ -36,20 +36,20 @@ pub enum PlaceError {
     /// No kitchen has room at the requested time.
     #[error("every kitchen is fully booked around that time: choose another ready_at, or order fewer pizzas")]
     FullyBooked,
-    /// No kitchen offers one of the recipes.
+    /// One of the recipes is not on any kitchen's menu.
     #[error("no kitchen offers the recipe {0}: see /v1/menu")]
     UnknownRecipe(Id),
-    /// No kitchen offers an item with its size and options.
+    /// One of the items has a size or options that no kitchen offers.
     #[error("no kitchen offers {0}: see /v1/menu")]
     UnknownOption(String),
-    /// Each kitchen that offers the items has sold out one of them.
+    /// At every kitchen that offers these items, at least one of the items is sold out.
     #[error("{0} is sold out: see /v1/menu")]
     SoldOut(String),
     /// No kitchen can currently take the order.
     #[error("no kitchen can make this order at the moment: try again later")]
     NoKitchen(Vec<Other>),
     /// No kitchen can deliver the order in time.
-    #[error("every kitchen would be too late: the order could arrive in {} s at the earliest. Allow more time, or try again later", earliest_ms / 1_000)]
+    #[error("no kitchen can deliver in time: the order could arrive in {} s at the earliest. Allow more time, or try again later", earliest_ms / 1_000)]
     TooLate {
         /// Earliest possible delivery time, in milliseconds from now.
         earliest_ms: Millis,
@@ -73,7 +73,7 @@ pub enum CancelError {
     Store(#[from] Error),
 }
 
-/// Details to record in the order's history along with a change.
+/// Extra details about a change, to be recorded in the order's history.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Note {
     pub what: String,
@@ -84,7 +84,8 @@ pub(super) struct Note {
 }
 
 impl Note {
-    /// Describes how an order ended. The actor is written first, so that the reason text can't be used to forge an actor.
+    /// Builds a note that describes how an order ended. The text names the actor before the reason, so that a crafted reason can't be used
+    /// to spoof the actor.
     fn of_ending(what: &str, reason: &str, entry: Option<AuditEntry>) -> Self {
         let what = match &entry {
             None => format!("{what}: {reason}"),
@@ -127,7 +128,7 @@ impl Backend {
         Ok((row, true))
     }
 
-    /// Chooses the best kitchen and immediately counts the order's pizzas as assigned to it.
+    /// Chooses the best kitchen for an order, and immediately adds the order's pizzas to that kitchen's load.
     pub(super) fn choose(
         &self,
         body: &NewOrder,
@@ -136,7 +137,7 @@ impl Backend {
         is_new: bool,
     ) -> Result<Choice, PlaceError> {
         let mut directory = self.directory();
-        // An order that has already been accepted is made even if it will be late.
+        // The lateness limit applies only to new orders. An accepted order is made even if it will be late.
         let late_ms_max = is_new.then_some(self.options().late_ms_max);
         let wanted =
             Wanted { items: &body.items, note: &body.note, due_wall: None, promise_ms, late_ms_max, returned_by };
@@ -161,7 +162,7 @@ impl Backend {
         let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
         choose_kitchen(wanted, &candidates).map_err(|no| match no {
             NoKitchen::Now(why) => {
-                super::offers::blame_menus(wanted, &candidates).unwrap_or(PlaceError::NoKitchen(why))
+                super::offers::find_menu_error(wanted, &candidates).unwrap_or(PlaceError::NoKitchen(why))
             }
             NoKitchen::TooLate { earliest_ms } => PlaceError::TooLate { earliest_ms },
         })
@@ -192,9 +193,10 @@ impl Backend {
         self.change(order, None, Input::Fail, note).await
     }
 
-    /// Applies an input to an order and stores the result. If `expected` contains a kitchen and its exchange counter, the order changes only
-    /// if there has been no exchange since, and the kitchen's row is locked until the change is committed. Returns the order after the change,
-    /// or None if the order does not exist.
+    /// Applies an input to an order and stores the result. Returns the updated order, or None if it does not exist.
+    ///
+    /// If `expected` is set, it contains a kitchen ID and a value of that kitchen's exchange counter. The order is then changed only if the
+    /// counter still has that value, and the kitchen's row stays locked until the change is committed.
     pub(super) async fn change(
         &self,
         order: &Id,
@@ -219,7 +221,7 @@ impl Backend {
     }
 }
 
-/// Inserts an order, and cancels it if its cancellation arrived first. Returns None if the ID is in use.
+/// Inserts an order. If a cancellation for it has already arrived, cancels the order immediately. Returns None if the ID is in use.
 async fn insert_in(
     connection: &mut Connection,
     new: store::NewOrder,

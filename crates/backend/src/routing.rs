@@ -1,24 +1,24 @@
-//! Chooses the kitchen for an order: `choose_kitchen`. Pure, total and deterministic; uses only integers.
+//! Chooses the kitchen for an order. `choose_kitchen` is pure, total and deterministic, and uses only integer arithmetic.
 //!
-//! Kitchens that can't take the order are excluded, each with a reason. The others are compared by lateness, then by cost: the time until
-//! the order reaches the client, plus a penalty for degraded kitchens. If several kitchens are nearly as good as the best one, the order
-//! goes to the one with the lowest recent load relative to its throughput. Ties are broken by ID. The caller provides the travel times
-//! (`Directory::candidates`).
+//! Kitchens that can't take the order are excluded, each with a reason. The others are compared first by lateness and then by cost. The
+//! cost is the time until the order reaches the customer, plus a penalty if the kitchen is degraded. If several kitchens are nearly as good
+//! as the best one, the order goes to the one with the lowest recent load relative to its throughput. Ties are broken by ID. The caller
+//! provides the travel times (`Directory::candidates`).
 
 use serde::{Deserialize, Serialize};
 
-use brigade_protocol::exchange::Report;
+use brigade_protocol::exchange::{QuoteMs, Report};
 use brigade_protocol::{Id, Item, Millis};
 
 use super::explain::{Exclusion, Explanation, Numbers, Other};
 
-/// Kitchens within this many milliseconds of the lowest cost are treated as tied.
+/// Cost tolerance, in milliseconds. A kitchen is treated as tied with the best kitchen if their costs differ by no more than this.
 const NEAR_MS: Millis = 30_000;
 /// Like `NEAR_MS`, but as a percentage of the best kitchen's cost. The larger of the two limits applies.
 const NEAR_PCT: u64 = 10;
 /// Cost penalty for a degraded kitchen, whose quotes may be too optimistic. In milliseconds.
 const DEGRADED_MS: Millis = 60_000;
-/// Assumed throughput of a kitchen that reports none, in thousandths of a pizza per hour.
+/// Throughput to assume if a kitchen does not report its own, in thousandths of a pizza per hour.
 pub(super) const RATE_UNKNOWN_MILLI: u64 = 60_000;
 /// Maximum number of alternative kitchens listed in an explanation.
 const OTHERS_MAX: usize = 5;
@@ -29,11 +29,11 @@ pub struct Wanted<'a> {
     /// One item for each pizza.
     pub items: &'a [Item],
     pub note: &'a str,
-    /// Time when an order for later is due, in milliseconds since 1970.
+    /// Time at which a scheduled order is due, in milliseconds since 1970.
     pub due_wall: Option<u64>,
     /// Time until the order is due, in milliseconds from now.
     pub promise_ms: Millis,
-    /// Maximum acceptable lateness, in milliseconds. The order is rejected if it would exceed this. None means no limit.
+    /// Maximum acceptable lateness, in milliseconds. The order is rejected if its expected lateness is greater. None means no limit.
     pub late_ms_max: Option<Millis>,
     /// Kitchen to exclude because it has just returned the order.
     pub returned_by: Option<&'a Id>,
@@ -42,10 +42,11 @@ pub struct Wanted<'a> {
 /// Status of a kitchen, as seen by the backend.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schema(as = KitchenStateWord)]
 pub enum KitchenState {
     /// Accepts orders.
     Normal,
-    /// Accepts orders, but some devices of a stage are not working.
+    /// Accepts orders, but some devices in a stage are not working.
     Degraded,
     /// Finishes its open orders and accepts no new ones.
     Draining,
@@ -89,7 +90,7 @@ pub struct Candidate<'a> {
     pub unreported_pizzas: u64,
     /// Number of recently assigned pizzas; decays over time.
     pub recent_pizzas: u64,
-    /// Travel time to the client, in milliseconds.
+    /// Travel time to the customer, in milliseconds.
     pub travel_ms: Millis,
 }
 
@@ -103,11 +104,11 @@ pub struct Choice {
 /// Why no kitchen can take the order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NoKitchen {
-    /// No kitchen can make the order at the moment. Contains the reasons for some of the kitchens.
+    /// No kitchen can make the order at the moment. Lists some of the kitchens and why they were excluded.
     Now(Vec<Other>),
     /// No kitchen can deliver the order in time.
     TooLate {
-        /// Earliest possible arrival at the client, in milliseconds from now.
+        /// Earliest time at which the order could reach the customer, in milliseconds from now.
         earliest_ms: Millis,
     },
 }
@@ -159,20 +160,31 @@ fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Excl
         return Err(Exclusion::NoBookings);
     }
     super::offers::check_menu(wanted, candidate.report)?;
-    let mut slowest_ms = 0;
-    for recipe in wanted.items.iter().map(|item| Id::from(&item.recipe)) {
-        let quote = candidate.report.quotes.get(&recipe).ok_or(Exclusion::NotOffered(recipe))?;
-        slowest_ms = slowest_ms.max(quote.p95_ms);
-    }
-    let report = candidate.report;
-    let rate_milli = report.limit_milli_per_hour.or(report.rate_milli_per_hour).filter(|r| *r > 0);
-    let pizza_ms = 3_600_000_000 / rate_milli.unwrap_or(RATE_UNKNOWN_MILLI);
-    let ahead = (wanted.items.len() as u64).saturating_sub(1) + candidate.unreported_pizzas;
-    let ready_ms = slowest_ms.saturating_add(ahead.saturating_mul(pizza_ms));
+    let QuoteMs { p50_ms: ready_p50_ms, p95_ms: ready_ms } =
+        estimate(wanted.items, candidate.report, candidate.unreported_pizzas)?;
     let cost_ms = ready_ms.saturating_add(candidate.travel_ms).saturating_add(penalty_ms);
     let late_ms = ready_ms.saturating_add(candidate.travel_ms).saturating_sub(wanted.promise_ms);
-    let share_ms = candidate.recent_pizzas.saturating_mul(pizza_ms);
-    Ok(Numbers { late_ms, cost_ms, ready_ms, travel_ms: candidate.travel_ms, share_ms })
+    let share_ms = candidate.recent_pizzas.saturating_mul(compute_pizza_ms(candidate.report));
+    Ok(Numbers { late_ms, cost_ms, ready_ms, ready_p50_ms, travel_ms: candidate.travel_ms, share_ms })
+}
+
+/// Estimates when the items would be ready in a kitchen. `unreported_pizzas` is the number of queued pizzas that the kitchen's report does
+/// not include yet. Those pizzas are ahead of `items` in the queue.
+pub(crate) fn estimate(items: &[Item], report: &Report, unreported_pizzas: u64) -> Result<QuoteMs, Exclusion> {
+    let ahead = (items.len() as u64).saturating_sub(1) + unreported_pizzas;
+    let ahead_ms = ahead.saturating_mul(compute_pizza_ms(report));
+    let mut slowest = QuoteMs::default();
+    for recipe in items.iter().map(|item| Id::from(&item.recipe)) {
+        let quote = report.quotes.get(&recipe).ok_or(Exclusion::NotOffered(recipe))?;
+        slowest = QuoteMs { p50_ms: slowest.p50_ms.max(quote.p50_ms), p95_ms: slowest.p95_ms.max(quote.p95_ms) };
+    }
+    Ok(QuoteMs { p50_ms: slowest.p50_ms.saturating_add(ahead_ms), p95_ms: slowest.p95_ms.saturating_add(ahead_ms) })
+}
+
+/// Returns the time between one pizza and the next when the kitchen is running at full throughput.
+fn compute_pizza_ms(report: &Report) -> Millis {
+    let rate_milli = report.limit_milli_per_hour.or(report.rate_milli_per_hour).filter(|rate| *rate > 0);
+    3_600_000_000 / rate_milli.unwrap_or(RATE_UNKNOWN_MILLI)
 }
 
 fn is_near(one: &Numbers, best: &Numbers) -> bool {
@@ -182,7 +194,7 @@ fn is_near(one: &Numbers, best: &Numbers) -> bool {
 
 fn explain(chosen: Scored<'_>, scored: &mut [Scored<'_>], excluded: Vec<Other>) -> Explanation {
     let able = scored.len();
-    // Only the kitchens in the explanation need to be sorted.
+    // Only the kitchens that will be listed in the explanation need to be sorted.
     let named = OTHERS_MAX.min(scored.len().saturating_sub(1));
     if named < scored.len() {
         scored.select_nth_unstable_by_key(named, |s| (s.numbers.late_ms, s.numbers.cost_ms, s.id));

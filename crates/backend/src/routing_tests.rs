@@ -55,7 +55,7 @@ fn choose_kitchen_prefers_earliest_completion() {
 }
 
 #[test]
-fn choose_kitchen_counts_unreported_pizzas() {
+fn choose_kitchen_includes_pizzas_that_kitchen_has_not_reported_yet() {
     let pool = Pool::of(&[600_000, 700_000]);
     let mut candidates = pool.candidates();
     candidates[0].unreported_pizzas = 5;
@@ -76,7 +76,7 @@ fn choose_kitchen_balances_load_if_estimates_are_nearly_equal() {
 fn choose_kitchen_prefers_on_time_delivery_over_low_load() {
     let pool = Pool::of(&[1_700_000, 1_900_000]);
     let mut candidates = pool.candidates();
-    // Despite its penalty and its load, this kitchen is chosen, because the other one would deliver late.
+    // This kitchen is chosen even though it is degraded and heavily loaded, because the other one would deliver late.
     candidates[0].state = KitchenState::Degraded;
     candidates[0].recent_pizzas = 100;
     assert_eq!(choose(&[id("margherita")], &candidates).unwrap().kitchen, id("k0000"));
@@ -104,7 +104,7 @@ fn choose_kitchen_gives_reason_for_each_exclusion() {
 }
 
 #[test]
-fn choose_kitchen_fails_with_earliest_time_if_all_are_late() {
+fn choose_kitchen_reports_earliest_time_if_all_kitchens_are_late() {
     let pool = Pool::of(&[5_000_000, 4_000_000]);
     let refused = choose(&[id("margherita")], &pool.candidates());
     assert_eq!(refused, Err(NoKitchen::TooLate { earliest_ms: 4_000_000 }));

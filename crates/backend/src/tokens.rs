@@ -1,4 +1,5 @@
-//! Issues and revokes tokens, for the API and for `brigade backend` commands. Only a token's hash is stored, so it can't be shown again.
+//! Issues and revokes tokens. Used by the API and by the `brigade backend` commands. Only a token's hash is stored, so the token can't be
+//! shown again after it is issued.
 
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id;
@@ -49,14 +50,14 @@ impl NewToken {
 }
 
 impl Backend {
-    /// Issues a token for a client or an operator. Returns its row and its secret. If the request is a retry, there is no secret.
+    /// Issues a token for a client or an operator. Returns its row and its secret. The secret is omitted if the request is a retry.
     pub async fn issue_token(
         &self,
         new: NewToken,
         entry: AuditEntry,
     ) -> Result<(TokenRow, Option<String>), TokenError> {
         check_new_id(&new.id)?;
-        token::check_life(new.life_ms)?;
+        token::check_lifetime(new.life_ms)?;
         self.check_name(&new.holder).await?;
         let secret = token::draw();
         let row = new.to_row(&secret, &entry);
@@ -68,8 +69,8 @@ impl Backend {
         Ok((stored, is_new.then_some(secret)))
     }
 
-    /// Checks the holder's name. A client may keep an invalid name that an earlier version accepted, because it would otherwise lose
-    /// its orders.
+    /// Validates the holder's name. Earlier releases accepted some names that are now invalid. Such a name is still accepted for a client
+    /// that already has orders under it, because the client would otherwise lose access to those orders.
     async fn check_name(&self, holder: &Holder) -> Result<(), TokenError> {
         let Err(invalid) = token::check_name(&holder.name) else { return Ok(()) };
         let filter = OrderFilter { owner: Some(holder.owner()), limit: 1, ..OrderFilter::default() };
@@ -78,7 +79,8 @@ impl Backend {
         if may_keep && !self.store().orders(&filter).await?.is_empty() { Ok(()) } else { Err(invalid.into()) }
     }
 
-    /// Revokes a token. All instances reject it immediately, and close its streams when they read the notification.
+    /// Revokes a token. All instances reject it immediately. Each instance closes the token's open streams once it is notified of the
+    /// revocation.
     pub async fn revoke_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
         let token = id.clone();
         let removed = self.store().write(move |c| Box::pin(remove(c, token, entry))).await?;
@@ -104,7 +106,7 @@ impl Backend {
     }
 }
 
-/// Adds a token unless its ID exists. Returns the stored token.
+/// Adds a token, unless one with the same ID already exists. Returns the stored token.
 async fn add_once(connection: &mut Connection, row: TokenRow, entry: AuditEntry) -> Result<TokenRow, Error> {
     if store::token_in(connection, &row.id).await?.is_none() && store::add_token(connection, &row).await? {
         store::add_audit(connection, &entry.with_detail(&row.holder)).await?;

@@ -1,12 +1,13 @@
-//! Proves that a kitchen's assignment lease has expired, so that its orders may go to another kitchen.
+//! Proves that a kitchen's assignment lease has expired, so that its orders can be reassigned.
 //!
-//! Each exchange first increments the exchange counter (`beat`) in the kitchen's row, and each backend instance watches this counter. A lease
-//! begins before the counter is incremented, and lasts at most `lease_ms`. If an instance sees the same value for `lease_ms` plus a margin,
-//! measured by its own monotonic clock, every lease granted so far has expired, and the kitchen can't start any more backend orders. This is
-//! certain only while the counter has that value, so the transaction that moves an order locks the kitchen's row and checks the counter again.
+//! Each exchange first increments the exchange counter (`beat`) in the kitchen's row, and each backend instance watches this counter. A
+//! lease begins before the counter is incremented, and lasts at most `lease_ms`. Suppose that an instance sees the same value for
+//! `lease_ms` plus a margin, measured by its own monotonic clock. Then every lease granted so far has expired, and the kitchen can't start
+//! any more backend orders. This holds only as long as the counter is unchanged, so the transaction that moves an order locks the kitchen's
+//! row and checks the counter again.
 //!
-//! This module is pure: the caller passes the time from its monotonic clock, in milliseconds. A new instance measures from its first read,
-//! because it can't know when the counter was last incremented. Wall clocks and the clocks of other machines are never used.
+//! This module is pure: the caller passes in the time from its monotonic clock, in milliseconds. A new instance starts timing at its first
+//! read, because it can't know when the counter was last incremented. Wall clocks and the clocks of other machines are never used.
 
 use std::collections::BTreeMap;
 
@@ -21,9 +22,9 @@ pub struct Watch {
 #[derive(Clone, Copy, Debug)]
 struct Seen {
     beat: u64,
-    /// When this instance first saw this value of the counter.
+    /// Time at which this instance first saw this value of the counter.
     since_ms: u64,
-    /// When this instance first saw the kitchen's row.
+    /// Time at which this instance first saw the kitchen's row.
     known_since_ms: u64,
     /// Longest lease that may have been granted to the kitchen.
     lease_ms: u64,
@@ -121,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn stale_counter_read_is_ignored() {
+    fn stale_counter_value_is_ignored() {
         let mut watch = Watch::default();
         watch.record_beat(&k(), 8, 5_000, 100);
         watch.record_beat(&k(), 7, 5_000, 200);

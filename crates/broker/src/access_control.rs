@@ -1,5 +1,5 @@
-//! Authenticates the embedded broker's clients and authorizes their publications and subscriptions. It reads the same
-//! two files as mosquitto, so devices are enrolled the same way for both brokers.
+//! Authenticates the embedded broker's clients and authorizes their publish and subscribe requests. This module reads the same password and
+//! ACL files as mosquitto, so devices are enrolled the same way for both brokers.
 //!
 //! Every client needs a user name and that user's key. The files are reloaded while the broker is running, and clients whose keys are no
 //! longer valid are disconnected. If a file can't be parsed, the previous users and rules stay in effect, and a warning is logged.
@@ -31,14 +31,15 @@ pub(super) struct AccessControl {
     clients: Mutex<AdmittedClients>,
 }
 
-/// Admitted clients by client ID and user name. The client ID alone is not a sufficient key, because a node keeps its ID when it
-/// changes its user.
+/// Admitted clients, keyed by client ID and user name. The client ID alone is not unique, because a node keeps its client ID when it
+/// switches to another user name.
 type AdmittedClients = BTreeMap<(String, String), AdmittedClient>;
 
 struct AdmittedClient {
     /// Hash of the key that the client authenticated with.
     hash: String,
-    /// True if the client was not connected at the last check. It may still have been connecting at that time.
+    /// True if the client was not connected at the last check. A client is evicted only if two consecutive checks find it disconnected,
+    /// because it may still have been connecting at the first check.
     was_away: bool,
 }
 
@@ -68,8 +69,8 @@ impl AccessControl {
         }
     }
 
-    /// Reloads the files if they have changed. Returns the IDs of the clients to disconnect: those whose keys have
-    /// changed, or all clients if the rules have changed, because existing subscriptions may no longer be allowed.
+    /// Reloads the files if they have changed, and returns the IDs of the clients to disconnect. A client is disconnected if its key has
+    /// changed. If the rules have changed, all clients are disconnected, because their existing subscriptions may no longer be allowed.
     fn reload(&self) -> Vec<String> {
         let new = match AccessFiles::read(&self.access) {
             Ok(new) if new == *self.known() => return Vec::new(),
@@ -79,7 +80,7 @@ impl AccessControl {
                 return Vec::new();
             }
         };
-        // Acquires the locks in the same order as `admit`, to avoid a deadlock.
+        // Acquire the locks in the same order as `admit`, to avoid a deadlock.
         let mut known = self.known.write();
         let clients = self.admitted_clients();
         let has_new_rules = new.rules != known.rules;
@@ -111,7 +112,8 @@ impl AccessControl {
     fn admit(&self, client_id: &str, user: Option<&str>, key: Option<&[u8]>) -> Result<String, &'static str> {
         let user = user.ok_or("it sent no user name")?;
         let key = key.ok_or("it sent no key")?;
-        // When substituted into a topic pattern, these characters could give the user access to other topics. mosquitto rejects them too.
+        // If a user name with these characters were substituted into a topic pattern, the user could gain access to other topics. mosquitto
+        // rejects these characters too.
         if user.contains(['+', '#', '/']) {
             return Err("its user name contains +, # or /");
         }
@@ -125,14 +127,14 @@ impl AccessControl {
             return Err("its client ID does not belong to its user: use KITCHEN.USER, USER or USER:ANYTHING");
         }
         let client = AdmittedClient { hash: hash.clone(), was_away: false };
-        // `known` is still locked, so a reload that is waiting for the lock will see this client, and will disconnect it if its key has
-        // changed.
+        // Register the client while `known` is still locked. A concurrent reload is then guaranteed to see the client, and disconnects it
+        // if its key has changed.
         self.admitted_clients().insert((client_id.to_owned(), user.to_owned()), client);
         Ok(user.to_owned())
     }
 
-    /// Returns true if the user exists and `rule` allows the request. Users that have been removed from the file lose
-    /// their permissions immediately, even if they are still connected.
+    /// Returns true if the user exists and `rule` allows the request. Removing a user from the password file revokes their permissions
+    /// immediately, even if they are still connected.
     fn is_allowed(&self, user: Option<&str>, rule: impl Fn(&Rules, &str) -> bool) -> bool {
         let known = self.known();
         user.is_some_and(|user| known.hashes.contains_key(user) && rule(&known.rules, user))
@@ -258,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn only_valid_acl_change_disconnects_all_clients() {
+    fn acl_change_disconnects_all_clients_unless_files_are_invalid() {
         let fixture = Fixture::new(&line("robot1", "one"));
         assert!(fixture.admits("robot1", Some("robot1"), Some("one")));
         fixture.write("acl", "pattern deny k/%u/facts\n");

@@ -1,5 +1,5 @@
-//! Binds client IDs to users. A broker disconnects a client when another one connects with the same ID, so a user must never get another
-//! user's ID. `access_control` calls this module.
+//! Binds client IDs to users. A broker disconnects a client when another one connects with the same ID, so a user must never be able to
+//! connect with another user's ID. This module is called from `access_control`.
 //!
 //! Kitchen and device names may contain dots and dashes, so matching a prefix or suffix of a client ID is not enough. The access rules
 //! determine which kitchen a user belongs to.
@@ -15,7 +15,7 @@ pub(super) fn belongs_to(files: &AccessFiles, client_id: &str, user: &str) -> bo
     if files.hashes.keys().any(|known| is_node_of(files, client_id, known)) {
         return is_node_of(files, client_id, user);
     }
-    // The format of the password file rules out colons in user names.
+    // Splitting at the colon is safe, because the password file format does not allow colons in user names.
     client_id.split(':').next() == Some(user)
 }
 
@@ -28,7 +28,8 @@ fn find_device<'a>(files: &AccessFiles, client_id: &'a str) -> Option<&'a str> {
     })
 }
 
-/// Returns true if the client ID is `brigade-KITCHEN-NODE`, and `user` is that node's own user or a user that the nodes share.
+/// Returns true if the client ID has the form `brigade-KITCHEN-NODE`, and `user` is either that node's own account or the account shared by
+/// all nodes.
 fn is_node_of(files: &AccessFiles, client_id: &str, user: &str) -> bool {
     let parts = client_id.strip_prefix("brigade-").and_then(|rest| rest.rsplit_once('-'));
     parts.is_some_and(|(kitchen, node)| {

@@ -35,7 +35,9 @@ impl Rules {
                 (_, "") => return wrong("the value is missing"),
                 ("user", name) => user = Some(name.to_owned()),
                 ("topic", _) if user.is_none() => {
-                    return wrong("a topic line needs a user line before it, because every client needs a name");
+                    return wrong(
+                        "a topic line needs a user line before it, because anonymous clients are not allowed",
+                    );
                 }
                 ("topic", rest) if rest.contains("%u") => return wrong("%u works only in pattern lines"),
                 ("topic", rest) => rules.push(rule(user.clone(), rest).map_err(|why| format!("line {n}: {why}"))?),
@@ -51,8 +53,8 @@ impl Rules {
         self.of(user).any(|rule| rule.writes && covers(&rule.topic_of(user), topic))
     }
 
-    /// Returns true if this user is allowed to receive every message that this filter matches. The broker checks this when a client
-    /// subscribes, not for each message.
+    /// Returns true if the user may subscribe to `filter`. This requires read access to every topic that the filter matches. The broker
+    /// checks this when a client subscribes, not for each message.
     pub fn may_read(&self, user: &str, filter: &str) -> bool {
         self.of(user).any(|rule| rule.reads && covers(&rule.topic_of(user), filter))
     }
@@ -83,7 +85,7 @@ fn rule(user: Option<String>, text: &str) -> Result<Rule, String> {
     };
     let topic = topic.trim().to_owned();
     if topic.contains("%c") {
-        return Err("%c is not supported, because clients choose their client ID themselves".to_owned());
+        return Err("%c is not supported, because clients choose their own client IDs".to_owned());
     }
     Ok(Rule { user, reads, writes, topic })
 }

@@ -1,9 +1,8 @@
-//! A controller's configuration. It is read from a TOML file and from environment variables (`BRIGADE_NODE=2`,
-//! `BRIGADE_LOG__FORMAT=json`), which take precedence.
+//! A controller's configuration. It is read from a TOML file and from environment variables (`BRIGADE_NODE=2`, `BRIGADE_LOG__FORMAT=json`).
+//! The variables take precedence over the file.
 //!
-//! An unknown key causes an error, so that a misspelt setting is never silently ignored. This module opens neither
-//! ports nor the data directory. `Config::faults` finds invalid and contradictory settings.
-//! docs/reference/configuration.md explains every key.
+//! An unknown key causes an error, so that a misspelt setting is never silently ignored. This module does not open any ports or access the
+//! data directory. `Config::faults` finds invalid and contradictory settings. docs/reference/configuration.md explains every key.
 
 mod access;
 mod backend_link;
@@ -79,8 +78,8 @@ pub struct Config {
     /// Address on which this node listens for clients, if it differs from its `api` address.
     #[serde(default)]
     pub listen_api: Option<SocketAddr>,
-    /// Address on which the embedded MQTT broker listens. None: there is no embedded broker. Without
-    /// `embedded_broker_access`, the broker accepts any client, so it must listen on loopback.
+    /// Address on which the embedded MQTT broker listens. If None, there is no embedded broker. Without `embedded_broker_access`, the
+    /// broker accepts any client, so it must listen on loopback.
     #[serde(default)]
     pub embedded_broker: Option<SocketAddr>,
     /// Users of the embedded broker and their permissions. If `tls` is set too, the broker uses TLS.
@@ -92,21 +91,22 @@ pub struct Config {
     /// File with the private key that signs all messages to devices. If None, messages are not signed.
     #[serde(default)]
     pub signing_key_file: Option<PathBuf>,
-    /// Allows new devices that don't verify signatures. Any broker, and anyone with a node's broker password, can move them.
+    /// Whether to allow new devices that don't verify signatures. Any broker can control such a device, and so can anyone who has a node's
+    /// broker password.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_unsigned_devices: bool,
-    /// Upper bits of every epoch. Devices reject epochs below the highest they have seen, so increase this number after
-    /// a restore, or when a new cluster takes over existing devices.
+    /// Incarnation number, which forms the upper bits of every epoch. Increase it after a restore, or when a new cluster takes over
+    /// existing devices. This is necessary because a device rejects any epoch lower than the highest one it has seen.
     #[serde(default = "one")]
     pub incarnation: u32,
     /// Highest rules version that this node may use. Set it to postpone the irreversible part of an upgrade. Defaults
     /// to the newest version that this release supports.
     #[serde(default)]
     pub rules_max: Option<u32>,
-    /// History file that records this node's actions, for tests. None disables recording.
+    /// History file in which this node records its actions. Used by tests. None disables recording.
     #[serde(default)]
     pub history: Option<PathBuf>,
-    /// The main backend. None: the kitchen accepts only local orders.
+    /// Connection to the main backend. If None, the kitchen accepts only local orders.
     #[serde(default)]
     pub backend: Option<BackendConfig>,
     /// Access control and rate limits for the API.
@@ -118,15 +118,14 @@ pub struct Config {
     /// Limits for the disk that contains `data_dir`.
     #[serde(default)]
     pub storage: StorageConfig,
-    /// Scheduled backups of the kitchen. None: no backups.
+    /// Scheduled backups of the kitchen. If None, no backups are scheduled.
     #[serde(default)]
     pub backup: Option<backups::Options>,
     /// Allows replicas on other machines to connect without TLS. Anyone who can reach the peer port can then take over
     /// the kitchen.
     #[serde(default)]
     pub peers_trust_network: bool,
-    /// TLS certificates. None: TLS is not used, which is safe only on loopback and on networks that are protected by
-    /// other means.
+    /// TLS certificates. If None, TLS is disabled, which is safe only on loopback and on networks that are protected by other means.
     #[serde(default)]
     pub tls: Option<TlsConfig>,
     /// Maximum baking time while this node is in charge, in milliseconds. API requests can't raise it.
@@ -144,7 +143,7 @@ pub struct Config {
     /// Where to export order traces. None disables tracing.
     #[serde(default)]
     pub traces: Option<traces::Options>,
-    /// Addresses that webhooks may connect to, and the CAs used to verify receivers.
+    /// Allowed destination addresses for webhooks, and the CAs used to verify the receivers' certificates.
     #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
     pub webhooks: brigade_webhook::Options,
     /// Log format and filter.
@@ -168,7 +167,7 @@ pub struct NodeConfig {
     pub witness: bool,
 }
 
-/// Raft timing, in milliseconds, and log length, in entries.
+/// Raft timing (in milliseconds) and log length (in entries).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct RaftConfig {
@@ -178,9 +177,9 @@ pub struct RaftConfig {
     pub election_min_ms: u64,
     /// Maximum time without a heartbeat before a node starts an election.
     pub election_max_ms: u64,
-    /// Number of log entries between two snapshots.
+    /// Number of log entries between snapshots.
     pub snapshot_every: u64,
-    /// Number of log entries to retain behind the latest snapshot.
+    /// Number of log entries to keep even though the latest snapshot already covers them.
     pub log_keep: u64,
 }
 
@@ -211,10 +210,10 @@ impl Default for StorageConfig {
 pub struct TlsConfig {
     /// Directory with this node's certificates, as created by `brigade certs issue`.
     pub dir: PathBuf,
-    /// File with a secret that replicas must have in addition to their certificates.
+    /// File that contains the cluster secret. Replicas need this secret in addition to their certificates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_secret_file: Option<PathBuf>,
-    /// Accepts replicas without the cluster secret, while it is being introduced or replaced.
+    /// Whether to accept replicas that don't have the cluster secret. Enable this while introducing or replacing the secret.
     #[serde(default)]
     pub cluster_secret_optional: bool,
 }
@@ -357,6 +356,7 @@ impl Config {
             speed: self.menu.speed,
             backend: self.backend.as_ref().map(BackendConfig::options),
             bake_ms_max: self.bake_ms_max,
+            site: self.site.clone(),
             settings: Settings { election_max_ms: self.raft.election_max_ms, ..self.settings.clone() },
         }
     }
@@ -413,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_are_single_line_and_name_the_key() {
+    fn each_error_fits_on_one_line_and_mentions_key() {
         let text = GOOD.replace("mqtt://127.0.0.1:1883", "mqtt://x:yz").replace("7401", "7001");
         let text = format!("{text}\nincarnation = 9000\n[log]\nfilter = \"=,=\"\n[settings]\nlease_ms = 0");
         let config = with_config_file(&text, |path| Config::read(path).unwrap());

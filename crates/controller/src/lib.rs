@@ -3,6 +3,8 @@
 
 mod audit_log;
 pub mod config;
+mod forecasts;
+mod headline;
 pub mod http;
 pub mod leader;
 pub mod node;

@@ -1,8 +1,8 @@
 //! Runs one controller process: starts all components, and stops them in the right order.
 //!
-//! This module makes no decisions about the kitchen. It starts the broker, the replica, the server for other replicas,
-//! the API and the leader, in this order. The leader task stops first, because it must hand over leadership while the
-//! replica is still running. The servers, the replica and the broker stop after it.
+//! This module makes no decisions about the kitchen. It starts the components in this order: the broker, the replica, the server that other
+//! replicas connect to, the API and the leader task. The leader task stops first, because it must hand over leadership while the replica is
+//! still running. The servers, the replica and the broker stop afterwards.
 
 pub mod backups;
 mod chronicle;
@@ -35,7 +35,7 @@ use brigade_replica::{self as raft, RaftNode};
 use brigade_web::telemetry;
 use brigade_web::{Limits, serve_with};
 
-use chronicle::Chronicle;
+use chronicle::HistoryRecorder;
 
 /// Shutdown timeout for background tasks.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -62,10 +62,10 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
         services.spawn(tls::follow(vec![tls.public, tls.peer], services.stop.clone()));
     }
     node.bootstrap().await?;
-    let (wish, requests) = mpsc::channel(4);
+    let (handovers, requests) = mpsc::channel(4);
     let sources = http::Sources {
         node: node.clone(),
-        wish,
+        handovers,
         leader: status.subscribe(),
         cluster: http::ClusterInfo {
             kitchen: config.kitchen.to_string(),
@@ -102,7 +102,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     }
     // The leader task also reacts to `stop`, and hands over leadership while this replica is still running.
     let _ = leading.await;
-    // The status no longer changes, so there is nothing left to record.
+    // The leader task has ended, so there are no more status changes to record.
     recording.inspect(AbortHandle::abort);
     services.end().await;
     node.shutdown().await;
@@ -112,13 +112,13 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     fatal.map_or(Ok(()), |why| Err(Stopped(why).into()))
 }
 
-/// Resources acquired at startup. Each can fail to open because of a configuration or system error.
+/// Resources acquired at startup. Acquiring any of them can fail because of a configuration or system error.
 struct Opened {
     tls: Option<tls::Node>,
     broker: Option<Broker>,
     peers: TcpListener,
     api: TcpListener,
-    chronicle: Option<Chronicle>,
+    chronicle: Option<HistoryRecorder>,
     node: RaftNode,
 }
 
@@ -129,8 +129,8 @@ async fn open(config: &Config) -> Result<Opened> {
     let broker = broker.map(|options| start_broker(options, "embedded_broker")).transpose()?;
     let peers = bind(peer_address, "other replicas", "peer or listen_peer")?;
     let api = bind(api_address, "clients", "api or listen_api")?;
-    let chronicle = config.history.as_deref().map(|path| Chronicle::open(path, config.node)).transpose();
-    let chronicle = chronicle.context("the file in the setting `history` can't be written")?;
+    let chronicle = config.history.as_deref().map(|path| HistoryRecorder::open(path, config.node)).transpose();
+    let chronicle = chronicle.context("the file specified by `history` can't be written")?;
     let observer = chronicle.clone().map(|chronicle| Arc::new(chronicle) as Arc<dyn raft::Observer>);
     let (dialer, _) = dialers(tls.as_ref());
     let node = RaftNode::start(raft::Options { observer, dialer, ..config.raft_options() }).await;
@@ -158,7 +158,7 @@ impl Services {
         self.tasks.spawn(task)
     }
 
-    /// Signals all tasks to stop, and aborts any still running after the shutdown timeout.
+    /// Signals all tasks to stop, and aborts any that are still running when the shutdown timeout expires.
     async fn end(mut self) {
         self.stop.cancel();
         let ended = async { while self.tasks.join_next().await.is_some() {} };
@@ -179,13 +179,13 @@ pub fn exit_code(error: &anyhow::Error) -> u8 {
     if is_storage_error && !error.chain().any(lacks) { raft::EXIT_CODE as u8 } else { 1 }
 }
 
-/// The replica stopped itself.
+/// Error indicating that the replica shut itself down.
 #[derive(Debug, thiserror::Error)]
 #[error("this replica stopped to protect its data: {0}")]
 struct Stopped(Arc<str>);
 
-/// Locks the data directory, so that no other process can write to the same log. The system releases the lock when the
-/// process ends, even after a crash.
+/// Locks the data directory, so that no other process can write to the same log. The operating system releases the lock when the process
+/// exits, even after a crash.
 pub fn claim(data_dir: &Path) -> Result<File> {
     let unusable =
         || format!("data_dir {} can't be used: choose another, or give this user access to it", data_dir.display());
@@ -201,8 +201,8 @@ pub fn claim(data_dir: &Path) -> Result<File> {
     Ok(own)
 }
 
-/// Starts an embedded broker. `key` is the name of the setting that contains the broker's address. The port is tested
-/// first, because the broker's own error message for a port in use is many lines long.
+/// Starts an embedded broker. `key` is the name of the setting that contains the broker's address. The port is checked first, because the
+/// broker's own error message is very verbose when the port is in use.
 pub fn start_broker(options: BrokerOptions, key: &str) -> Result<Broker> {
     let address = options.address;
     drop(std::net::TcpListener::bind(address).map_err(|error| unbound(address, "devices", key, &error))?);

@@ -16,7 +16,9 @@ pub fn list_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
 
 fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer {
     let plain = || Item::from(recipe.id.clone());
-    let check = |item: Item| kitchen.find_lack(recipe, &item, reserved, 0).map(|l| describe_lack(&l.article, l.mark));
+    let check = |item: Item| {
+        kitchen.find_sold_out_cause(recipe, &item, reserved, 0).map(|l| describe_sold_out(&l.article, l.mark))
+    };
     let sizes = recipe.sizes.iter().map(|(id, size)| {
         let sold_out = check(Item { size: Some(id.clone()), ..plain() });
         let (title, surcharge) = (size.title.clone(), size.surcharge);
@@ -39,7 +41,7 @@ fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer 
     }
 }
 
-pub fn describe_lack(article: &Article, mark: Option<Mark>) -> SoldOut {
+pub fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
     let (kind, id) = article.split();
     let until = mark.and_then(|mark| mark.until_wall).map(brigade_web::rfc3339);
     SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until }

@@ -1,6 +1,6 @@
 //! Rejects forged and replayed messages before they reach the session (rule 12). A rejected message must change nothing.
 //!
-//! `runtime` calls it. Firmware that uses `Session` with another MQTT library must call it too.
+//! `runtime` runs the verifier automatically. Firmware that uses `Session` with another MQTT library must call the verifier itself.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,9 @@ use brigade_protocol::{AllCmd, ClusterId, EPOCH_MAX, Epoch, Leaf, Message, ZoneO
 #[derive(Debug)]
 pub struct Verifier {
     keys: Vec<PublicKey>,
-    /// Epoch and counter of the latest message on each topic. MQTT preserves the order of messages only within a topic.
-    /// Clusters that share a key have separate counters.
+    /// Epoch and counter of the latest message, for each cluster and topic. Topics are tracked separately because MQTT preserves message
+    /// order only within a topic. Clusters are tracked separately because each cluster has its own counter, even if it shares a signing key
+    /// with another cluster.
     latest: BTreeMap<(Option<ClusterId>, Leaf), (Epoch, u64)>,
 }
 
@@ -22,8 +23,8 @@ impl Verifier {
         Self { keys, latest: BTreeMap::new() }
     }
 
-    /// Checks a message. `fence` is `Session::fence`. The caller must check that the device subscribed to `topic`, because a broker can
-    /// deliver any topic.
+    /// Verifies a message. Pass `Session::fence` as `fence`. The caller must check that the device subscribed to `topic`, because a broker
+    /// can deliver messages on any topic.
     pub fn check_message(&mut self, fence: Epoch, topic: &str, leaf: Leaf, payload: &[u8]) -> Result<(), Rejection> {
         let counter = signature::verify(&self.keys, topic, payload)?;
         // Skip the replay check for undecodable messages and invalid epochs, which the session rejects anyway. Also skip it for
@@ -42,7 +43,8 @@ impl Verifier {
         position: (Epoch, u64),
     ) -> Result<(), Rejection> {
         let precedes = |leaf| self.latest.get(&(sender, leaf)).is_some_and(|latest| position <= *latest);
-        // A device that has rebooted or was offline knows of a hold only from its lease. An old resume must not end that hold.
+        // A device that has rebooted or been offline may have learned of a hold only through a lease. Reject any resume message that is
+        // older than the latest lease, so that a replayed message can't clear that hold.
         let is_resume = matches!(message, Message::AllCmd(AllCmd { op: ZoneOp::Resume, .. }));
         if precedes(message.leaf()) || (is_resume && precedes(Leaf::Lease)) {
             return Err(Rejection::Replayed);

@@ -9,7 +9,7 @@ use super::DeviceFact;
 #[serde(untagged)]
 #[expect(clippy::large_enum_variant, reason = "nearly all facts come from devices")]
 pub enum Fact {
-    /// Recorded by a device: a physical action, or a message that it received.
+    /// Recorded by a device when it performs a physical action or receives a message.
     Device(DeviceFact),
     /// Recorded by a client of the API.
     Client(ClientFact),
@@ -91,11 +91,11 @@ pub enum Ask {
     },
     /// Replaces the items of an order.
     Change { order: String, items: Vec<String> },
-    /// Cancels one pizza. To keep the history unambiguous, it must not be one that a `Change` removes.
+    /// Cancels one pizza. A `Change` request must not also remove the same pizza, because that would make the history ambiguous.
     CancelPizza { order: String, pizza: String, recipe: String },
-    /// Undoes a hand-out.
+    /// Changes a collected order back to READY.
     UndoCollection { order: String },
-    /// Marks an order as handed out.
+    /// Marks an order as collected.
     Collect {
         /// ID chosen by the client.
         order: String,
@@ -103,7 +103,7 @@ pub enum Ask {
 }
 
 impl Ask {
-    /// Returns the ID of the order, or of the recipe for a request about the menu.
+    /// Returns the order ID, or the recipe ID for a menu request.
     pub fn order(&self) -> &str {
         match self {
             Self::Menu { recipe, .. } => recipe,
@@ -169,13 +169,13 @@ pub struct ReplicaFact {
     /// ID of the node.
     pub replica: u64,
     #[serde(flatten)]
-    pub deed: ReplicaDeed,
+    pub deed: ReplicaEvent,
 }
 
 /// Kinds of events recorded by a controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "did", rename_all = "snake_case")]
-pub enum ReplicaDeed {
+pub enum ReplicaEvent {
     /// The controller's process started.
     Began,
     /// The controller took charge of the kitchen.
@@ -188,11 +188,11 @@ pub enum ReplicaDeed {
         /// Epoch of the controller's tenure.
         epoch: u64,
     },
-    /// The controller applied an entry of the kitchen's log and stored the result.
+    /// The controller applied an entry from the kitchen's log and stored the result.
     Applied {
         /// Log index of the entry.
         index: u64,
-        /// CRC-32 of the changed rows and of the events that the entry caused.
+        /// CRC-32 of the entry's effects: the changed rows and the emitted events.
         digest: u32,
         /// CRC-32 of the complete state after the entry; recorded only for some entries.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -217,13 +217,13 @@ pub struct BrokerFact {
     pub t_ms: u64,
     /// Name of the broker.
     pub broker: String,
-    pub did: BrokerDeed,
+    pub did: BrokerEvent,
 }
 
 /// Kinds of events that affect a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum BrokerDeed {
+pub enum BrokerEvent {
     /// The broker started accepting connections.
     Started,
     /// The broker was killed with SIGKILL.
@@ -232,7 +232,7 @@ pub enum BrokerDeed {
     Wiped,
 }
 
-/// An exchange with a kitchen, as recorded by the main backend.
+/// A request from a kitchen and its result, as recorded by the main backend.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackendFact {
     /// Time in milliseconds (CLOCK_BOOTTIME).
@@ -241,7 +241,8 @@ pub struct BackendFact {
     pub backend: String,
     /// ID of the outcome series. Sequence numbers are scoped to a series.
     pub series: String,
-    /// Sequence number of the first outcome in the request, or of the next outcome if the request has none.
+    /// Sequence number of the first outcome in the request. If the request contains no outcomes, this is the number that the next outcome
+    /// will have.
     pub first: u64,
     /// Outcomes that the kitchen reported.
     pub outcomes: Vec<Outcome>,

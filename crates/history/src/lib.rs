@@ -10,7 +10,7 @@ mod writer;
 
 pub use device::DeviceFact;
 pub use facts::{
-    Answer, Ask, BackendFact, BrokerDeed, BrokerFact, ClientFact, Fact, Fault, FaultFact, Outcome, ReplicaDeed,
+    Answer, Ask, BackendFact, BrokerEvent, BrokerFact, ClientFact, Fact, Fault, FaultFact, Outcome, ReplicaEvent,
     ReplicaFact, Step,
 };
 pub use menu::MenuAsk;

@@ -1,7 +1,7 @@
-//! Decides which of two clusters with the same kitchen name keeps the devices. Since rules version 5.
+//! Decides which cluster controls the devices when two clusters have the same kitchen name. Since rules version 5.
 //!
-//! A cluster yields to a rival only if it has no devices, or if most of them obey another cluster. A message from a rival, real or
-//! forged, is therefore never enough to stop a working kitchen. Only an operator can override this rule.
+//! A cluster yields to a rival only if it has no devices of its own, or if most of its devices obey another cluster. A message from a
+//! rival, real or forged, is therefore never enough to stop a working kitchen. Only an operator can override this rule.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ClusterId, Decision, Epoch, Kitchen, Life, NodeId, Question, Reply};
 
-/// Maximum incarnation. It keeps epochs below 2^53, so that every JSON parser reads them exactly.
+/// Maximum incarnation. This limit keeps epochs below 2^53, so that any JSON parser can read them without losing precision.
 pub const INCARNATION_MAX: u32 = 8_191;
 
 /// Limits how far one takeover can raise the incarnation, so that a device reporting a bogus epoch can't exhaust the range.
@@ -21,7 +21,7 @@ pub struct Cluster {
     pub id: Option<ClusterId>,
     /// True while this cluster must not control the devices or contact the main backend.
     pub has_yielded: bool,
-    /// Incarnation to use for a takeover that an operator has ordered.
+    /// Incarnation to use for a takeover requested by an operator.
     pub takeover: Option<u32>,
 }
 
@@ -31,7 +31,7 @@ pub struct Rival {
     /// None if the rival uses an older rules version.
     pub id: Option<ClusterId>,
     pub node: NodeId,
-    /// Incarnation with which the rival claims the devices. None if it is only listening.
+    /// Incarnation that the rival uses to claim the devices. None if the rival is only listening and is not trying to control them.
     pub claim: Option<u32>,
 }
 
@@ -48,9 +48,9 @@ fn describe_id(id: Option<ClusterId>) -> String {
 /// Returns the text of `Question::AnotherCluster`.
 pub(crate) fn describe_rivalry(own: Option<ClusterId>, rival: Rival, has_yielded: bool) -> String {
     let advice = if has_yielded {
-        "This one instructs no devices. If it is a copy, stop it. Otherwise, stop the other one, then decide: take_over (resolved only checks again)"
+        "This one instructs no devices. If it is a copy, stop it. Otherwise, stop the other one, then choose `take_over`. Choosing `resolved` only repeats the check"
     } else {
-        "This one keeps cooking. If the other one is a copy, stop it, then decide: resolved. Otherwise, stop this one"
+        "This one keeps cooking. If the other one is a copy, stop it, then choose `resolved`. Otherwise, stop this one"
     };
     let own = describe_id(own);
     format!(
@@ -64,14 +64,15 @@ impl Kitchen {
         self.epoch().incarnation().max(self.meta.cluster.takeover.unwrap_or(0))
     }
 
-    /// Returns true if a device has obeyed this cluster, or an operator has ordered a takeover.
+    /// Returns true if a device has obeyed this cluster, or an operator has ordered a takeover. Always false while this cluster has yielded
+    /// to a rival.
     pub fn is_established(&self) -> bool {
         let Cluster { has_yielded, takeover, .. } = self.meta.cluster;
         !has_yielded && (takeover.is_some() || self.devices.values().any(|d| d.fence > Epoch(0)))
     }
 
     /// Returns true if `Command::NoteRival` would change the state.
-    pub fn is_rival_news(&self, rival: Rival) -> bool {
+    pub fn is_rival_unrecorded(&self, rival: Rival) -> bool {
         self.must_yield_to(rival) || self.find_rival().is_none_or(|(_, known)| known.claim < rival.claim)
     }
 
@@ -82,7 +83,7 @@ impl Kitchen {
         !has_yielded && rival.claim.is_some() && rival.claim >= takeover && is_outvoted
     }
 
-    /// Returns the ID of the open incident about a rival, and that rival.
+    /// Returns the ID of the open incident about a rival cluster, together with the rival's details.
     fn find_rival(&self) -> Option<(u64, Rival)> {
         self.incidents.open().find_map(|incident| match incident.question {
             Question::AnotherCluster { rival, .. } => Some((incident.id, rival)),
@@ -100,7 +101,7 @@ impl Kitchen {
     }
 
     pub(crate) fn note_rival(&mut self, rival: Rival) -> Reply {
-        if !self.is_rival_news(rival) {
+        if !self.is_rival_unrecorded(rival) {
             return Reply::Unchanged;
         }
         if self.must_yield_to(rival) {
@@ -115,7 +116,8 @@ impl Kitchen {
         Reply::Done
     }
 
-    /// Applies a decision about a rival or about uncontrolled devices. If the cause persists, a new incident follows.
+    /// Applies an operator's decision on an incident about a rival cluster or about devices that this cluster does not control. If the
+    /// problem persists, a new incident is raised.
     pub(crate) fn follow_control_decision(&mut self, decision: &Decision, rival: Option<Rival>) {
         if *decision == Decision::TakeOver {
             let own = self.incarnation();

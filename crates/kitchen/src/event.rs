@@ -7,7 +7,7 @@ use super::access::Role;
 use super::command::Source;
 use super::ids::{DeviceId, Epoch, InstructionId, NodeId, OrderId, PizzaId, TokenId};
 use super::order::OrderStatus;
-use super::pizza::{PizzaState, Spoiled};
+use super::pizza::{DiscardReason, PizzaState};
 use super::report::AttemptId;
 use super::rules::Rules;
 
@@ -30,7 +30,7 @@ pub enum Event {
     OrderChanged { order: OrderId, status: OrderStatus },
     /// The items of an order changed. `pizzas` is the new number of pizzas.
     OrderAmended { order: OrderId, pizzas: u32 },
-    /// An order for later entered the queue.
+    /// A scheduled order entered the queue.
     OrderReleased { order: OrderId },
     /// The state of a pizza changed.
     PizzaChanged { pizza: PizzaId, order: OrderId, from: PizzaState, to: PizzaState },
@@ -38,11 +38,11 @@ pub enum Event {
     PizzaDiscarded {
         pizza: PizzaId,
         order: OrderId,
-        reason: Spoiled,
+        reason: DiscardReason,
         /// ID of the remake, if any.
         remade_as: Option<PizzaId>,
     },
-    /// An attempt was opened: its instruction is in the outbox.
+    /// An attempt was opened, and its instruction was added to the outbox.
     AttemptOpened { attempt: AttemptId, device: DeviceId, instruction: InstructionId },
     /// A device reported the start of an attempt.
     AttemptStarted { attempt: AttemptId, device: DeviceId },
@@ -87,12 +87,12 @@ pub enum Event {
     },
     /// The status of the kitchen changed.
     KitchenChanged {
-        /// NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER, with the stages that lack devices.
+        /// NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER. The text also lists any stages that lack devices.
         status: String,
     },
     /// A recipe was added or changed.
     RecipeChanged { recipe: String, version: u32 },
-    /// A sold-out mark or the counted stock changed, or a recipe was removed.
+    /// The menu changed: something was marked as sold out or available, the counted stock changed, or a recipe was removed.
     MenuChanged { article: String, change: String },
     /// An API token was added.
     TokenAdded {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::command::{Entry, Reply};
 use super::event::Event;
 use super::ids::{Epoch, Millis, NodeId};
-use super::pizza::{Custody, PizzaState, Spoiled};
+use super::pizza::{Custody, DiscardReason, PizzaState};
 use super::refusal::Refusal;
 use super::report::Job;
 use super::{Command, Kitchen, Rules};
@@ -20,7 +20,7 @@ pub struct InCharge {
 }
 
 impl Kitchen {
-    /// Rejects entries from a tenure that has ended. Requests from clients and operators have no epoch.
+    /// Rejects entries from a tenure that has ended. Requests from clients and operators are exempt, because they have no epoch.
     pub(super) fn check_epoch(&self, entry: &Entry) -> Result<(), Refusal> {
         let needs_epoch = match entry.command {
             Command::RaiseRules { .. }
@@ -84,7 +84,7 @@ impl Kitchen {
         if !gap_measured {
             self.handle_unmeasured_gap();
         }
-        if self.errs_on_the_safe_side() {
+        if self.has_safe_food_rules() {
             self.extend_report_deadlines();
         }
         if self.rules() >= Rules::TIMED_UNLOADS {
@@ -95,33 +95,33 @@ impl Kitchen {
         Ok(Reply::InCharge { epoch })
     }
 
-    /// Handles a downtime of unknown length, for example after a cold start of all replicas. Pizzas that were waiting for their
-    /// next step are discarded as stale. A pizza in an oven is kept only if the oven reports that the bake is still running, or
-    /// reports a measured end time.
+    /// Handles an outage of unknown length, for example after a cold start of all replicas. Pizzas that were waiting for their next step
+    /// are discarded as stale. A pizza in an oven is kept only if the oven reports that the bake is still running, or reports the exact
+    /// time at which the bake ended.
     fn handle_unmeasured_gap(&mut self) {
         if self.rules() >= Rules::ORDER_CHANGES {
             self.meta.outage_at = Some(self.meta.now);
             self.meta.review_at = self.meta.review_at.min(Some(self.meta.now));
         }
-        // During the downtime, the backend may have reassigned its orders to other kitchens.
+        // During the downtime, the backend may have reassigned this kitchen's orders to other kitchens.
         self.meta.backend.lease_until = self.meta.backend.lease_until.min(self.meta.now);
         for id in self.pizzas.active().keys().copied().collect::<Vec<_>>() {
             let Some(pizza) = self.pizzas.get(&id) else { continue };
-            // The time at which the pizza falls off its belt is no longer known.
+            // Discard any pizza on a conveyor, because the kitchen no longer knows when the pizza will fall off the belt.
             if self.ride_of(pizza).is_some() {
-                self.discard(id, Spoiled::Stale, true);
+                self.discard(id, DiscardReason::Stale, true);
                 continue;
             }
             let loading =
                 self.attempts.latest(id, Job::Load).is_some() || matches!(pizza.custody, Custody::Between(..));
-            let bakes_unseen = self.bakes_unseen(pizza);
+            let bakes_unseen = self.is_bake_unmonitored(pizza);
             let Some(pizza) = self.pizzas.get_mut(&id) else { continue };
             match pizza.state {
                 PizzaState::Prepped | PizzaState::Baked | PizzaState::Unloaded | PizzaState::Shelved => {
-                    self.discard(id, Spoiled::Stale, true);
+                    self.discard(id, DiscardReason::Stale, true);
                 }
-                PizzaState::Loading if !loading => self.discard(id, Spoiled::Stale, true),
-                PizzaState::Baking if bakes_unseen => self.discard(id, Spoiled::Stale, true),
+                PizzaState::Loading if !loading => self.discard(id, DiscardReason::Stale, true),
+                PizzaState::Baking if bakes_unseen => self.discard(id, DiscardReason::Stale, true),
                 PizzaState::Baking => {
                     pizza.unmeasured = true;
                     pizza.bake_end = None;

@@ -56,7 +56,7 @@ pub use menu::MenuChange;
 pub use order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::changes::OrderChange;
 pub use outbox::{After, Instruction, Op, Params, Task};
-pub use pizza::{Custody, Pizza, PizzaState, Place, Spoiled};
+pub use pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 pub use recipe::{Gate, Recipe, Settings};
 pub use refusal::Refusal;
 pub use report::{
@@ -77,17 +77,17 @@ use work::{Attempts, Outbox};
 /// The effects of one entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    /// Reply to the proposer.
+    /// The reply to send to the proposer.
     pub reply: Reply,
     /// Events for observers.
     pub events: Vec<Event>,
-    /// Changed rows of the state, except the first row, which changes with every entry: see `Kitchen::first_row`.
+    /// The state rows that changed. Excludes the first row, which changes with every entry (see `Kitchen::first_row`).
     pub rows: Vec<Row>,
-    /// Changed rows of the archive.
+    /// The archive rows that changed.
     pub archive: Vec<Row>,
 }
 
-/// The first row: all state that is not in a table. Every entry rewrites it, so it must stay small.
+/// All state that is not in a table, stored as the first row. Every entry rewrites this row, so it must stay small.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Meta {
     /// Rules version that `apply` follows.
@@ -102,14 +102,14 @@ pub struct Meta {
     pub in_charge: Option<InCharge>,
     /// True while the kitchen accepts no new orders.
     pub draining: bool,
-    /// Zones on hold. The empty name stands for the whole kitchen.
+    /// Zones on hold. An empty name means the whole kitchen.
     pub held_zones: BTreeSet<String>,
     /// Status after the last entry.
     pub status: KitchenStatus,
     /// Start of the current outage. None while the kitchen can cook.
     #[serde(default)]
     pub out_of_order_since: Option<Millis>,
-    /// Longest start lease allowed by any previous settings. A device may still hold a lease of that length.
+    /// Longest duration that has ever been configured for start leases. A device may still hold a lease of that length.
     #[serde(default)]
     pub lease_ms_max: Millis,
     /// Number of open pizzas, excluding those that are scheduled for later.
@@ -119,10 +119,11 @@ pub struct Meta {
     /// Time at which scheduled orders are next reviewed. Since rules version 6.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub review_at: Option<Millis>,
-    /// Kitchen time of the last outage of unknown length. Since rules version 6.
+    /// Kitchen time at which the kitchen last recovered from an outage of unknown length. Since rules version 6.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub outage_at: Option<Millis>,
-    /// Sequence number of the last discard attempt. It is stored here because discarded pizzas are no longer in the state.
+    /// Sequence number of the latest attempt at a discard job. Attempts at other jobs are counted per pizza. That is not possible for
+    /// discard jobs, because the pizza has already been removed from the state, so they all share this counter.
     pub discards: u32,
     /// ID of the most recent incident.
     pub incidents: u64,
@@ -133,17 +134,17 @@ pub struct Meta {
     /// has restarted from 1.
     #[serde(default)]
     pub born_wall: u64,
-    /// Sequence number of the last outcome in the feed.
+    /// Sequence number of the last outcome queued for the main backend.
     pub feed_last: u64,
     /// Number of closed orders, by result: ready, cancelled, failed, returned.
     pub ended: [u64; 4],
     /// Number of completed orders, as `[on time, late]`.
     #[serde(default)]
     pub promises: [u64; 2],
-    /// Since rules version 6.
+    /// Accuracy of past forecasts. Since rules version 6.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub calibration: schedule::outlook::Calibration,
-    /// Since rules version 6.
+    /// Failure statistics for the after-oven robots. Since rules version 6.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub reliability: devices::variation::Reliability,
     /// Times at which the most recent pizzas were packed, oldest first.
@@ -174,20 +175,21 @@ pub struct Meta {
     /// Number of orders deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go: u64,
-    /// `Order::number` of the last order deleted from the archive.
+    /// The `Order::number` of the last order that was deleted from the archive.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub orders_let_go_upto: u64,
-    /// Since rules version 5.
+    /// This cluster's identity and its claim to the devices. Since rules version 5.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub cluster: cluster::Cluster,
 }
 
-/// Returns true for a default value. Serde skips such fields, so that rows keep the same bytes under older rules versions.
+/// Returns true if the value is its type's default. Used to omit such fields when serializing, so that adding a field does not change the
+/// rows written under older rules versions.
 fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
 
-/// Output collected while an entry is being applied. Not part of the state.
+/// The output that is collected while an entry is being applied. Not part of the state.
 #[derive(Clone, Debug, Default)]
 struct Scratch {
     events: Vec<Event>,
@@ -195,7 +197,7 @@ struct Scratch {
     instructions: u32,
 }
 
-/// Record of a device that has failed too often.
+/// A record of a device that has failed too often.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Escalation {
     pub device: DeviceId,
@@ -359,7 +361,8 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Refuses `.` and `..`, which can arrive in JSON documents. Since rules version 4.
+    /// Rejects `.` and `..` as new IDs. They can't be used in a URL path, but a client could still submit them in a JSON document. Since
+    /// rules version 4.
     fn check_new_id(&self, id: &str) -> Result<(), Refusal> {
         if ids::is_dot_segment(id) && self.rules() >= Rules::OWNED_HOLDS {
             return Err(Refusal::Invalid { what: format!("\"{id}\" is not a valid ID: choose another") });

@@ -25,7 +25,7 @@ pub enum Refusal {
     /// The menu has no such recipe, option or ingredient.
     #[error("the menu has no {article}: see /v1/recipes")]
     NotOnMenu { article: crate::menu::Article },
-    /// The ID has already been used for a delivery with a different amount.
+    /// This delivery ID has already been used for an ingredient delivery, and that delivery had a different amount.
     #[error("delivery {delivery} was entered with another amount: use a new ID for a new delivery")]
     DeliveryKeyReused { delivery: crate::ids::DeliveryId },
     /// The ID is already in use by an order with different content.
@@ -34,7 +34,7 @@ pub enum Refusal {
     /// The ID is already in use by an order that differs in `field`.
     #[error("order {order} exists and is {status}, but differs in {field}: use a new ID for a new order")]
     OrderDiffers { order: OrderId, status: String, field: String },
-    /// The ID belongs to an order that ended too long ago for the request to be a retry.
+    /// The ID belongs to an order that was closed long ago, so this request can't be a retry.
     #[error(
         "the ID {order} belongs to an earlier order that is {status}: use a new ID, and put numbers that repeat in display_number"
     )]
@@ -42,7 +42,7 @@ pub enum Refusal {
     /// The order's state does not allow the change.
     #[error("order {order} is {status}: {hint}")]
     OrderState { order: OrderId, status: String, hint: String },
-    /// Other orders for later need the line at the requested time.
+    /// Other scheduled orders have used up the line's capacity at the requested time.
     #[error("the kitchen is fully booked around that time: choose another ready_at, or order fewer pizzas")]
     FullyBooked,
     /// No open or archived order has this ID.
@@ -77,10 +77,10 @@ pub enum Refusal {
         /// Suggestion for the caller.
         hint: String,
     },
-    /// The request would end another person's hold or maintenance.
+    /// The request would override a hold or a maintenance request that belongs to another person.
     #[error("{target} is held by \"{}\": ask them to resume it, or name each owner as an override and give a reason", .owners.join("\" and \""))]
     HeldByOther { target: String, owners: Vec<String> },
-    /// The device now declares a different kind than when it was adopted.
+    /// The kind that the device now declares differs from its kind at adoption.
     #[error(
         "device {device} was adopted as {adopted} and now says {claimed}: retire it first, or give the new device a different ID"
     )]
@@ -94,12 +94,12 @@ pub enum Refusal {
     /// The kitchen is draining and accepts no new orders.
     #[error("the kitchen is draining: it takes no new orders")]
     Draining,
-    /// Too many pizzas are open.
+    /// The kitchen has too many pizzas in open orders.
     #[error("{open} pizzas are open, and the limit is {max}: try again later")]
     CapacityExceeded {
         /// Number of open pizzas.
         open: u32,
-        /// Value of the `open_pizzas_max` setting.
+        /// The `open_pizzas_max` setting, or the fixed limit for scheduled orders.
         max: u32,
     },
     /// The order would be ready much later than promised.
@@ -132,7 +132,7 @@ pub enum Refusal {
     /// The ID is already in use by a different token.
     #[error("token {token} already exists with different content: use a new ID for a new token")]
     TokenKeyReused { token: TokenId },
-    /// This is the last admin token that never expires. Revoking it could lock out all administrators.
+    /// Of the admin tokens that never expire, this is the only one left. Revoking it could lock out all administrators.
     #[error("token {token} is the last admin token without an expiry: add another one first")]
     LastAdmin { token: TokenId },
     /// The request is invalid.
@@ -144,7 +144,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Returns the text to store in the replicated state. Under older rules versions, it must match the text of older releases.
+    /// Returns the text to store in the replicated state. Under an older rules version, the wording must be the same as in older releases.
     pub(crate) fn to_stored_text(&self, rules: Rules) -> String {
         if rules >= Rules::PLAIN_REFUSALS {
             return self.to_string();
@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stored_text_keeps_former_wording_under_older_rules() {
+    fn stored_text_preserves_old_wording_under_older_rules() {
         let refusal = Refusal::CapacityExceeded { open: 9, max: 9 };
         assert_eq!(refusal.to_stored_text(Rules(5)), "9 pizzas are open of at most 9: try again later");
         assert_eq!(refusal.to_stored_text(Rules(6)), "9 pizzas are open, and the limit is 9: try again later");

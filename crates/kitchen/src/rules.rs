@@ -28,34 +28,40 @@ impl Rules {
     pub const FIRST: Self = Self(1);
     /// Old orders and food-safety records can be deleted from the archive (`retention`).
     pub const RETENTION: Self = Self(2);
-    /// When in doubt, food is discarded. Adds measured times, a limit on baking times, disputed oven slots, and the `shop` role.
+    /// Food is discarded if its safety is in doubt. This version also adds task times measured by devices, a limit on baking times,
+    /// incidents for disputed oven slots, and the `shop` role.
     pub const SAFE_FOOD: Self = Self(3);
-    /// Robots can be instructed to unload a pizza before its bake has ended (`timed_unload`).
+    /// A robot can be given its unload instruction in advance, to be carried out when the bake ends (`timed_unload`).
     pub const TIMED_UNLOADS: Self = Self(4);
-    /// Holds, maintenance and local orders have owners. The audit log has sections, and `.` and `..` are refused as IDs.
+    /// Each hold, maintenance period and local order has an owner. The audit log is divided into sections, and `.` and `..` are refused as
+    /// IDs.
     pub const OWNED_HOLDS: Self = Self(4);
     /// A retired device returns to service only when an operator adopts it.
     pub const READOPTION: Self = Self(5);
-    /// Each cluster has a random ID (`cluster`), and devices that ignore it count as down (`devices::control`).
+    /// Each cluster has a random ID (`cluster`). Devices that ignore this cluster's messages are treated as down (`devices::control`).
     pub const CLUSTER_ID: Self = Self(5);
     /// Ovens can be conveyors (`devices::belt`).
     pub const CONVEYORS: Self = Self(5);
-    /// Refusals are stored in their current wording (`refusal`).
+    /// Refusal messages are stored with their new wording instead of the wording of older releases (`refusal`).
     pub const PLAIN_REFUSALS: Self = Self(6);
     /// Items have options and notes, recipes have ingredients, and dishes can be sold out (`menu`).
     pub const MENU: Self = Self(6);
     /// A device is told when a person has emptied one of its lanes.
     pub const CLEARED_LANES: Self = Self(6);
-    /// Orders can be placed for later, named and changed (`orders::later`, `orders::identity`, `orders::changes`).
+    /// Orders can be scheduled for later, given a name, and changed (`orders::later`, `orders::identity`, `orders::changes`).
     pub const ORDER_CHANGES: Self = Self(6);
     /// Status changes are queued for webhooks (`webhooks`).
     pub const WEBHOOKS: Self = Self(6);
-    /// Loads and preparations follow a stored plan and sampled futures (`schedule::outlook`).
+    /// Load and prep jobs are scheduled using a stored plan and randomly sampled scenarios (`schedule::outlook`).
     pub const FUTURES: Self = Self(6);
-    /// A task that times out because of a hold does not count as a failure of its device (`work::held`).
+    /// If a task times out because of a hold, no failure is recorded against its device (`work::held`).
     pub const BLAMELESS_HOLDS: Self = Self(6);
+    /// A pizza is remade if a camera's verdict was lost, because the verdict may have been a rejection (`work::steps`).
+    pub const LOST_VERDICTS: Self = Self(7);
+    /// The planner avoids finishing scheduled orders too early or too late (`schedule::outlook`).
+    pub const TIMED_ORDERS: Self = Self(7);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self(6);
+    pub const NEWEST: Self = Self(7);
 }
 
 impl Default for Rules {

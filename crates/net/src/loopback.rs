@@ -13,7 +13,7 @@ const PORT_MIN: u16 = 10_000;
 /// Number of ports in a block, including the first one, which marks the block as reserved.
 const BLOCK: u16 = 16;
 
-/// Maximum number of blocks to try. A block may be reserved, or one of its ports may be in use.
+/// Maximum number of blocks to try. A block is skipped if it is already reserved or one of its ports is in use.
 const TRIES: u32 = 1_000;
 
 /// Reserved addresses. Dropping the claim releases them.
@@ -32,7 +32,7 @@ impl Claim {
     }
 
     /// Reserves one address for the lifetime of the process.
-    pub fn for_good() -> io::Result<SocketAddr> {
+    pub fn reserve_permanently() -> io::Result<SocketAddr> {
         let claim = Self::of(1)?;
         let address = claim.addresses[0];
         std::mem::forget(claim);
@@ -44,7 +44,7 @@ impl Claim {
         &self.addresses
     }
 
-    /// Reserves the block that starts at `first`, if the block and its first `count` addresses are free.
+    /// Reserves the block that starts at port `first`. Returns None unless that port and the next `count` ports are free.
     fn block(first: u16, count: usize) -> Option<Self> {
         let listen = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok();
         let held = listen(first)?;

@@ -1,21 +1,23 @@
-//! Decides which loads and preparations start now. The plan says when they are due, and the futures may only delay a load.
+//! Decides which load and prep tasks to start now. The plan determines when each task is due. After simulating random scenarios
+//! (`futures`), the planner may delay a load, but it never starts one earlier than planned.
 
 use crate::exits::expect_services;
 use crate::futures::find_delay;
 use crate::search::{improve_plan, sort_by_urgency};
-use crate::time::Dice;
+use crate::time::SeededRng;
 use crate::timeline::{Passage, Timeline};
 use crate::{Line, Ms, Stay, Step};
 
-/// Effort for the futures of the first load. Each further load of the same decision gets half as much.
+/// Effort budget for the scenarios that are simulated for one load task. Within a decision, the first load task gets the full budget, and
+/// each later one gets half as much as the one before.
 const SAMPLING_EFFORT: usize = 16_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Decision {
     pub loads: Vec<Load>,
-    /// Job and gripper of each preparation to start.
+    /// The prep tasks that should start now, as (job, gripper) pairs.
     pub preps: Vec<(usize, usize)>,
-    /// The jobs that are not loaded now, each with the start of its next task and the reason for that time.
+    /// Jobs that are not being loaded now, each with the start time of its next task and the reason for the wait.
     pub plan: Vec<(Step, Ms, Wait)>,
     /// Time of the next decision, unless something happens earlier.
     pub review_at: Option<Ms>,
@@ -23,7 +25,7 @@ pub struct Decision {
     pub effort: u64,
 }
 
-/// A load to start now, with its exit.
+/// A load task that should start now, together with the reservation for unloading the pizza later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
     pub job: usize,
@@ -38,11 +40,11 @@ pub struct Load {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wait {
     Slot,
-    /// No robot would be free to take it out.
+    /// No robot would be free to unload the pizza.
     Exit,
-    /// It would be ready long before the rest of its order.
+    /// The pizza would be ready long before the rest of its order.
     Together,
-    /// A pizza could burn because times vary.
+    /// A pizza could burn because of variations in timing.
     Risk,
     /// A pizza could burn if a robot failed.
     Reserve,
@@ -58,9 +60,11 @@ impl Wait {
     }
 }
 
-/// Improves the previous plan with at most `effort` bookings, and returns the tasks that are due.
+/// Improves the previous plan, and returns the tasks that are due. `effort` limits the search, and is roughly the number of plan steps that
+/// it may evaluate.
 pub fn decide(line: Line, plan: Vec<Step>, effort: u64, seed: u64) -> Decision {
-    // If nothing is under way, a plan that starts nothing may be waiting for a device that never becomes free.
+    // If the line is idle and the plan starts nothing, the plan may be waiting for a device that will never become free. In that case, fall
+    // back to a plan that is simply sorted by urgency.
     let is_idle = line.stays.is_empty() && line.jobs.iter().all(|job| job.ready_at == 0);
     let fallback = is_idle.then(|| (line.clone(), sort_by_urgency(&line, &plan)));
     let decision = follow_improved_plan(line, plan, effort, seed);
@@ -71,11 +75,12 @@ pub fn decide(line: Line, plan: Vec<Step>, effort: u64, seed: u64) -> Decision {
 }
 
 fn follow_improved_plan(mut line: Line, mut plan: Vec<Step>, effort: u64, seed: u64) -> Decision {
-    let (mut decision, mut dice) = (Decision::default(), Dice(seed));
+    let (mut decision, mut dice) = (Decision::default(), SeededRng(seed));
     if line.robots.is_empty() {
         return decision;
     }
-    // Nearly sorted stays make each future faster to sort.
+    // Sort the pizzas in the ovens by the time at which they are expected to finish baking. Every simulated scenario has to sort them
+    // again, which is faster if they are already nearly in order.
     line.stays.sort_by_key(|stay| stay.bake.end.mean);
     decision.effort = improve_plan(&line, &mut plan, effort * 3 / 4, &mut dice);
     let (mut delays, mut sampling) = (vec![None; line.jobs.len()], SAMPLING_EFFORT);
@@ -98,7 +103,8 @@ fn follow_improved_plan(mut line: Line, mut plan: Vec<Step>, effort: u64, seed: 
 }
 
 impl Decision {
-    /// A task whose device is still busy needs no timer, because the device's report causes a decision.
+    /// Adds a step to the decision. If the device for this step is still busy, `review_at` is not updated, because the device's next report
+    /// triggers a new decision anyway.
     fn add_step(&mut self, line: &Line, step: Step, passage: &Passage, wait: Wait) {
         let job = &line.jobs[step.job];
         match job.gripper {
@@ -128,7 +134,7 @@ fn build_stay(line: &Line, job: usize, passage: &Passage) -> Stay {
     Stay { recipe: job.recipe, order: job.order, slot, bake: bake.delay(prep.load_ms) }
 }
 
-/// Moves a job into its oven.
+/// Updates `line` as if a robot had started loading the job's pizza. Returns the load task.
 fn start_load(line: &mut Line, job: usize, passage: &Passage, stay: Stay) -> Load {
     let service = expect_services(line, Some(&stay))[line.stays.len()];
     let load_ms = line.recipes[stay.recipe].preps[passage.gripper].map_or(1, |prep| prep.load_ms);

@@ -1,13 +1,13 @@
-//! Simulates how the after-oven robots empty the ovens in one future. They serve the pizzas in the order in which the bakes end.
+//! Simulates the after-oven robots emptying the ovens in one random scenario. Pizzas are unloaded in the order in which their bakes end.
 
-use crate::time::{Luck, NEVER};
+use crate::time::{Deviation, NEVER};
 use crate::{Line, Ms, Stay};
 
-/// The after-oven robots in one future.
+/// The state of the after-oven robots in one simulated scenario.
 pub(crate) struct Crew<'l> {
     line: &'l Line,
     free_at: Vec<Ms>,
-    /// For each robot, the time at which it would be free if it shelved its pizza.
+    /// For each robot, the earliest time at which the robot could become free by shelving its pizza.
     shelved_at: Vec<Ms>,
     shelf_slots: usize,
     loss: Option<Loss>,
@@ -20,19 +20,19 @@ pub(crate) struct Loss {
     pub at: Ms,
 }
 
-/// The end of a bake in one future.
+/// A request to unload a baked pizza in one simulated scenario.
 #[derive(Clone, Copy)]
 pub(crate) struct Call {
     pub at: Ms,
     pub burns_at: Ms,
     pub window_ms: Ms,
     recipe: usize,
-    unload: Luck,
-    finish: Luck,
+    unload: Deviation,
+    finish: Deviation,
 }
 
 impl Call {
-    pub fn new(stay: &Stay, [bake, unload, finish]: [Luck; 3]) -> Self {
+    pub fn new(stay: &Stay, [bake, unload, finish]: [Deviation; 3]) -> Self {
         let (end, window_ms) = (bake.apply(stay.bake.end), stay.bake.window_ms);
         let burns_at = end.min(stay.bake.timer) + window_ms;
         Self { at: stay.bake.release(end).max(0), burns_at, window_ms, recipe: stay.recipe, unload, finish }
@@ -43,7 +43,7 @@ impl Call {
     }
 }
 
-/// A robot's response to a call.
+/// The robot that handles a `Call`, and the timing of its work.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Service {
     pub robot: usize,
@@ -51,12 +51,12 @@ pub(crate) struct Service {
     pub unloaded_at: Ms,
     pub until: Ms,
     pub waited_ms: Ms,
-    /// Remainder of the window after the unload. Negative if the pizza burns.
+    /// Time left in the pizza's window when unloading ends. Negative if the pizza burns.
     pub spare_ms: Ms,
 }
 
 impl<'l> Crew<'l> {
-    /// The line must have a robot, and two if one is to be lost.
+    /// Creates a crew. The line must have at least one after-oven robot, or two if a robot failure is simulated.
     pub fn new(line: &'l Line) -> Self {
         let free_at = line.robots.iter().map(|time| time.mean).collect();
         Self { line, free_at, shelved_at: vec![NEVER; line.robots.len()], shelf_slots: 0, loss: None }
@@ -82,7 +82,7 @@ impl<'l> Crew<'l> {
                 service = rescue;
             }
         }
-        // A burnt pizza is removed, but not finished.
+        // A burnt pizza is unloaded, but skips the finishing step.
         self.free_at[service.robot] = if service.spare_ms < 0 { service.unloaded_at } else { service.until };
         self.shelved_at[service.robot] = 2 * service.unloaded_at - service.from;
         service
@@ -99,7 +99,7 @@ impl<'l> Crew<'l> {
     }
 }
 
-/// Returns the service of each stay, and then that of `new`, if every task takes its mean time.
+/// Returns a `Service` for each pizza in an oven, followed by one for `new`. Assumes that every task takes exactly its mean duration.
 pub(crate) fn expect_services(line: &Line, new: Option<&Stay>) -> Vec<Service> {
     let calls = line.stays.iter().chain(new).map(|stay| Call::new(stay, Default::default()));
     let mut calls: Vec<(usize, Call)> = calls.enumerate().collect();
@@ -111,7 +111,7 @@ pub(crate) fn expect_services(line: &Line, new: Option<&Stay>) -> Vec<Service> {
     services
 }
 
-/// Returns the number of pizzas that burn or nearly burn if every task takes its mean time.
+/// Returns the number of pizzas that would burn or nearly burn if every task took exactly its mean duration.
 pub fn count_burnt(line: &Line) -> usize {
     if line.robots.is_empty() {
         return line.stays.len();

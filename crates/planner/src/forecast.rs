@@ -1,12 +1,12 @@
-//! Forecasts when an order will be ready, by following the plan through sampled futures.
+//! Forecasts when an order will be ready by simulating the plan with randomly sampled timings.
 
 use crate::search::{improve_plan, sort_by_urgency};
-use crate::time::Dice;
+use crate::time::SeededRng;
 use crate::timeline::Timeline;
 use crate::{Job, Line, Ms, Step};
 
 const FUTURES: usize = 32;
-/// Plans with up to this many pizzas are improved first, with `EFFORT` bookings.
+/// A plan is optimised before forecasting only if it has at most this many pizzas. `EFFORT` is the budget for the optimisation.
 const IMPROVED_MAX: usize = 12;
 const EFFORT: u64 = 600;
 
@@ -17,16 +17,18 @@ pub struct Forecast {
     pub p95: Ms,
 }
 
-/// Returns None if the line can't make the order. `omitted` more pizzas, similar to those in the plan, are ahead of the order.
+/// Forecasts when the order will be ready, or returns None if the kitchen's devices can't produce it. `omitted` is the number of pizzas
+/// that are ahead of the order but not in the plan. They are assumed to be similar to the planned pizzas.
 pub fn forecast(line: &Line, plan: &[Step], order: usize, omitted: usize) -> Option<Forecast> {
     let start = (!line.robots.is_empty()).then(|| Timeline::new(line))?;
     let mut timeline = start.clone();
     let is_valid = plan.iter().all(|step| timeline.book_step(step).is_some());
     let mut plan = if is_valid { plan.to_vec() } else { sort_by_urgency(line, plan) };
     let unchanged = sample_futures(&start, &plan, order, omitted)?;
-    // The next decision may move the order in either direction.
+    // The planner's next run may move the order earlier or later in the plan. To allow for that, make a second forecast from an optimised
+    // plan.
     let improved = if plan.len() <= IMPROVED_MAX {
-        improve_plan(line, &mut plan, EFFORT, &mut Dice(0));
+        improve_plan(line, &mut plan, EFFORT, &mut SeededRng(0));
         sample_futures(&start, &plan, order, omitted)?
     } else {
         unchanged
@@ -40,7 +42,7 @@ pub fn forecast(line: &Line, plan: &[Step], order: usize, omitted: usize) -> Opt
 
 fn sample_futures(start: &Timeline<'_>, plan: &[Step], order: usize, omitted: usize) -> Option<Forecast> {
     // A fixed seed gives the same quote for the same state.
-    let (mut timeline, mut dice) = (start.clone(), Dice(0));
+    let (mut timeline, mut dice) = (start.clone(), SeededRng(0));
     let (mut times, mut intervals) = ([0; FUTURES], 0);
     for time in &mut times {
         timeline.reset(start);
@@ -52,8 +54,9 @@ fn sample_futures(start: &Timeline<'_>, plan: &[Step], order: usize, omitted: us
     Some(Forecast { p50: times[FUTURES / 2] + backlog_ms, p95: times[FUTURES * 95 / 100] + backlog_ms })
 }
 
-/// Books the plan with sampled times and remakes. Returns the mean interval between pizzas in its second half.
-fn follow_plan(timeline: &mut Timeline<'_>, plan: &[Step], dice: &mut Dice) -> Option<Ms> {
+/// Simulates the plan on `timeline`, with random task times and random remakes. Returns the mean interval between pizzas in the second half
+/// of the plan.
+fn follow_plan(timeline: &mut Timeline<'_>, plan: &[Step], dice: &mut SeededRng) -> Option<Ms> {
     let (line, half) = (timeline.line, plan.len() / 2);
     let (mut halfway, mut remakes) = (0, Vec::new());
     for (n, step) in plan.iter().enumerate() {
@@ -61,7 +64,7 @@ fn follow_plan(timeline: &mut Timeline<'_>, plan: &[Step], dice: &mut Dice) -> O
             halfway = timeline.slots.iter().sum();
         }
         let job = &line.jobs[step.job];
-        let passage = timeline.book(job, step.hold_until, std::array::from_fn(|_| dice.draw_luck()))?;
+        let passage = timeline.book(job, step.hold_until, std::array::from_fn(|_| dice.draw_deviation()))?;
         if dice.pick(1_000) < line.risk.remake_permille {
             remakes.push(Job { gripper: None, ready_at: passage.packed_at, ..*job });
         }

@@ -1,24 +1,29 @@
-//! Decides whether to load a pizza now. It compares the expected cost of several delays in the same sampled futures.
+//! Decides whether to load a pizza now or later. Samples a set of random scenarios ("futures"), and uses them to compare the expected cost
+//! of several possible delays.
 //!
-//! Costs are in milliseconds of one idle oven slot. A pizza is worth the time for which it occupies a slot.
+//! Costs are expressed as the time for which an oven slot is idle, in milliseconds. On this scale, a pizza is worth the time that it spends
+//! in a slot.
 
 use crate::exits::{Call, Crew, Loss, expect_services};
-use crate::time::{Dice, Luck};
+use crate::time::{Deviation, SeededRng};
 use crate::{Line, Ms, Stay, Wait};
 
-/// Delays to compare, in 64ths of the time that a robot spends on the pizza.
+/// Candidate delays for a load. They are expressed in units of 1/64 of the time that an after-oven robot needs to unload and finish the
+/// pizza.
 const DELAYS: [Ms; 7] = [1, 3, 6, 12, 22, 38, 64];
-/// Number of futures without a failure. A quarter as many contain the loss of a robot.
+/// Maximum number of sampled scenarios in which no robot fails. Scenarios with a robot failure are sampled separately, and there are a
+/// quarter as many of them.
 const FUTURES_MAX: usize = 256;
 const FUTURES_MIN: usize = 16;
-/// Expected loss per bake, in pizzas, above which plans leave a robot spare.
-const SPARE_WORTH: i64 = 4;
-/// Fixed-point unit for probabilities.
+/// Threshold for the expected cost of robot failures, measured in pizzas per bake. Above this threshold, one robot is kept in reserve.
+const SPARE_ROBOT_THRESHOLD: i64 = 4;
+/// A probability of 1, in fixed-point representation.
 const CERTAIN: i64 = 1 << 12;
 
-/// Returns the best delay for a load and its reason, or None if it is best to load now. `effort` limits the number of futures.
-pub(crate) fn find_delay(line: &Line, new: &Stay, effort: usize, dice: &mut Dice) -> Option<(Ms, Wait)> {
-    // On an idle line, the next decision would face the same situation, and would delay the load again.
+/// Returns the best delay for loading a pizza, together with the reason for the delay. Returns None if it is best to load now. `effort`
+/// limits the number of simulated scenarios.
+pub(crate) fn find_delay(line: &Line, new: &Stay, effort: usize, dice: &mut SeededRng) -> Option<(Ms, Wait)> {
+    // Never delay a load on an idle line. The next decision would face the same situation and delay it again.
     if line.stays.is_empty() && line.robots.iter().all(|busy| busy.mean == 0) {
         return None;
     }
@@ -31,7 +36,7 @@ pub(crate) fn find_delay(line: &Line, new: &Stay, effort: usize, dice: &mut Dice
     let failing = Futures::sample(line, new, if loss_chance > 0 { FUTURES_MIN.max(count / 4) } else { 0 }, true, dice);
     let price = |delay| (usual.price(delay), failing.price(delay) * loss_chance / CERTAIN);
     let (now, without) = (price(Some(0)), price(None));
-    // The other empty slots wait for the same robots, so they are delayed too.
+    // Delaying this load also leaves the other empty slots idle, because they depend on the same robots.
     let idle_slots = line.slots.iter().filter(|slot| slot.free_at == 0).count() as i64;
     let exit = line.recipes[new.recipe].exits[0];
     let (mut least, mut best) = (now.0 + now.1, None);
@@ -49,8 +54,12 @@ pub(crate) fn find_delay(line: &Line, new: &Stay, effort: usize, dice: &mut Dice
     best
 }
 
-/// Checks the rule that no price overrides: with mean times, a load makes no pizza wait for more than a quarter of its window, or
-/// for more than half of the time that it can spare. The rest is reserved for delays such as a failover. Returns the excess.
+/// Checks whether loading a new pizza would make any baked pizza wait too long in its oven. Returns the largest amount by which a wait
+/// would exceed its limit, or None if no limit would be exceeded.
+///
+/// The limit applies regardless of cost, and the check assumes that every task takes its mean time. A baked pizza may wait for at most a
+/// quarter of its window, and for at most half the time that it could wait without burning. The remaining time is a safety margin for
+/// delays, such as those caused by a failover.
 fn find_overbooking(line: &Line, new: &Stay) -> Option<Ms> {
     let (before, after) = (expect_services(line, None), expect_services(line, Some(new)));
     let excesses = line.stays.iter().chain([new]).zip(after).enumerate().map(|(n, (stay, service))| {
@@ -60,46 +69,48 @@ fn find_overbooking(line: &Line, new: &Stay) -> Option<Ms> {
     excesses.max().filter(|ms| *ms > 0)
 }
 
-/// Returns the chance that a robot fails within `span`, or 0 if no other robot could replace it.
+/// Returns the probability that a robot fails within `span`, or 0 if no other robot could replace it.
 fn estimate_loss_chance(line: &Line, span: Ms) -> i64 {
     let exposure = line.robots.len() as i64 * span.max(1);
     line.risk.mtbf_ms.filter(|_| line.robots.len() > 1).map_or(0, |mtbf| CERTAIN * exposure / (exposure + mtbf))
 }
 
-/// Returns true if the loss of a robot is so costly that plans should leave one robot spare.
+/// Returns true if losing a robot is so costly that plans should keep one robot in reserve.
 pub(crate) fn needs_spare(line: &Line) -> bool {
     let span = line.orders.first().map_or(0, |order| order.work_ms);
-    line.risk.shelf_slots == 0 && estimate_loss_chance(line, span) * line.risk.burn_price > SPARE_WORTH * CERTAIN
+    line.risk.shelf_slots == 0
+        && estimate_loss_chance(line, span) * line.risk.burn_price > SPARE_ROBOT_THRESHOLD * CERTAIN
 }
 
 struct Futures<'l> {
     line: &'l Line,
-    /// For each future, the call of the new pizza and the failure.
+    /// For each scenario: the request to unload the new pizza, and the robot failure, if any.
     cases: Vec<(Call, Option<Loss>)>,
-    /// For each future, the sorted calls of all stays.
+    /// For each scenario, the unload requests for all pizzas already in ovens, sorted by time.
     calls: Vec<Call>,
-    /// For each future, the times at which the robots become free.
+    /// For each scenario, the times at which the robots become free.
     free_at: Vec<Ms>,
     burn_cost: i64,
 }
 
 impl<'l> Futures<'l> {
-    fn sample(line: &'l Line, new: &Stay, count: usize, has_loss: bool, dice: &mut Dice) -> Self {
+    fn sample(line: &'l Line, new: &Stay, count: usize, has_loss: bool, dice: &mut SeededRng) -> Self {
         let (mut cases, mut calls, mut free_at) =
             (Vec::new(), Vec::with_capacity(count * line.stays.len()), Vec::new());
         for n in 0..count {
-            let mut draw = || -> [Luck; 3] { std::array::from_fn(|_| dice.draw_luck()) };
-            // Failures are rare, so they are spread evenly over the bake and weighted by their chance.
+            let mut draw = || -> [Deviation; 3] { std::array::from_fn(|_| dice.draw_deviation()) };
+            // Failures are too rare to sample at random. Instead, spread the failure times evenly over the duration of the bake, and weight
+            // the results by the probability of a failure.
             let loss = Loss { robot: n % line.robots.len(), at: new.bake.timer * n as i64 / count as i64 };
             cases.push((Call::new(new, draw()), has_loss.then_some(loss)));
             calls.extend(line.stays.iter().map(|stay| Call::new(stay, draw())));
             calls[n * line.stays.len()..].sort_by_key(|call| call.at);
-            free_at.extend(line.robots.iter().map(|time| dice.draw_luck().apply(*time)));
+            free_at.extend(line.robots.iter().map(|time| dice.draw_deviation().apply(*time)));
         }
         Self { line, cases, calls, free_at, burn_cost: line.risk.burn_price * new.bake.timer }
     }
 
-    /// Returns the mean cost of burnt pizzas if the load is delayed by `delay`. None leaves the new pizza out.
+    /// Returns the mean cost of burnt pizzas if the load is delayed by `delay`. If `delay` is None, the new pizza is not loaded at all.
     fn price(&self, delay: Option<Ms>) -> i64 {
         let (stays, robots) = (self.line.stays.len(), self.line.robots.len());
         let (mut crew, mut burnt) = (Crew::new(self.line), 0);
@@ -116,7 +127,8 @@ impl<'l> Futures<'l> {
     }
 }
 
-/// Serves a call, and returns the chance that its pizza burns. A near miss counts in part, so that few futures reveal small risks.
+/// Simulates one unload, and returns the probability that the pizza burns. A near miss is counted as a partial burn, so that small risks
+/// show up even with few samples.
 #[inline]
 fn estimate_burn(crew: &mut Crew<'_>, call: &Call) -> i64 {
     let (spare_ms, near_ms) = (crew.serve(call).spare_ms, 1 + call.window_ms / 8);
@@ -128,7 +140,8 @@ mod tests {
     use super::*;
     use crate::{Bake, Exit, Recipe, Risk, Time};
 
-    /// A delay seems to help here, because the slow robot is then more likely to have failed.
+    /// In this setup, delaying the load appears to be beneficial. The later the pizza is unloaded, the more likely it is that the slow
+    /// robot has failed by then, leaving the fast robot to unload it.
     #[test]
     fn idle_line_never_delays_load() {
         let exits = [9_000, 1_000].map(|ms| Exit { unload: Time::exact(ms), finish: Time::exact(3_000) }).into();
@@ -139,6 +152,6 @@ mod tests {
             ..Line::default()
         };
         let bake = Bake { end: Time::exact(9_000), timer: 18_000, grace_ms: 0, window_ms: 7_500 };
-        assert_eq!(find_delay(&line, &Stay { recipe: 0, order: 0, slot: None, bake }, 16_000, &mut Dice(0)), None);
+        assert_eq!(find_delay(&line, &Stay { recipe: 0, order: 0, slot: None, bake }, 16_000, &mut SeededRng(0)), None);
     }
 }

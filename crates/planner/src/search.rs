@@ -1,16 +1,18 @@
 //! Improves a plan by trying random changes and keeping those that lower its cost.
 
 use crate::cost::{Price, price_plan};
-use crate::time::Dice;
+use crate::time::SeededRng;
 use crate::timeline::Timeline;
 use crate::{Line, Step};
 
-/// Makes the plan valid, and improves it with about `effort` bookings. Returns the effort spent.
-pub(crate) fn improve_plan(line: &Line, plan: &mut Vec<Step>, effort: u64, dice: &mut Dice) -> u64 {
+/// Makes the plan valid and optimises it. `effort` is roughly the number of plan steps that the search may evaluate. Returns the effort
+/// spent.
+pub(crate) fn improve_plan(line: &Line, plan: &mut Vec<Step>, effort: u64, dice: &mut SeededRng) -> u64 {
     let start = Timeline::new(line);
     let mut timeline = start.clone();
     let mut least = price_plan(&mut timeline, plan, i64::MAX).unwrap_or(Price { total: i64::MAX, cutoff: i64::MAX });
-    // A booking takes longer on a line with more devices.
+    // Weight the cost of each step by the number of oven slots and grippers, because evaluating a step takes longer on a larger production
+    // line.
     let weight = (32 + line.slots.len() + line.grippers.len()) as u64;
     let (mut changed, mut spent) = (sort_by_urgency(line, plan), 0);
     for tries in 0..8 * (plan.len() as u64).pow(2) {
@@ -33,14 +35,14 @@ pub(crate) fn improve_plan(line: &Line, plan: &mut Vec<Step>, effort: u64, dice:
     spent.min(effort)
 }
 
-/// Returns a plan that is always valid: the pizzas in grippers, and then the queue.
+/// Reorders the plan so that pizzas in grippers come first, followed by queued pizzas. The result is always a valid plan.
 pub(crate) fn sort_by_urgency(line: &Line, plan: &[Step]) -> Vec<Step> {
     let mut sorted: Vec<Step> = plan.iter().map(|step| Step { hold_until: 0, ..*step }).collect();
     sorted.sort_by_key(|step| (line.jobs[step.job].gripper.is_none(), line.jobs[step.job].ready_at, step.job));
     sorted
 }
 
-fn change_plan(line: &Line, plan: &mut [Step], dice: &mut Dice) {
+fn change_plan(line: &Line, plan: &mut [Step], dice: &mut SeededRng) {
     if plan.is_empty() {
         return;
     }
@@ -54,7 +56,7 @@ fn change_plan(line: &Line, plan: &mut [Step], dice: &mut Dice) {
         2 => plan[range].rotate_left(1),
         3 => plan[range].rotate_right(1),
         4 => {
-            // Move the whole order to position `last`, where its holds no longer fit.
+            // Move all steps of this order to position `last`. Reset their `hold_until` times, which would be wrong at the new position.
             let is_own = |step: &Step| line.jobs[step.job].order == order;
             plan.iter_mut().filter(|step| is_own(step)).for_each(|step| step.hold_until = 0);
             plan[..last].sort_by_key(is_own);

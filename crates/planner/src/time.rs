@@ -1,12 +1,12 @@
-//! Uncertain times, and the seeded generator that samples them.
+//! Uncertain times, and the seeded random number generator used to sample them.
 
-/// Milliseconds. A point in time is relative to the present, and negative if it is in the past.
+/// Milliseconds. Points in time are relative to now, so past times are negative.
 pub type Ms = i64;
 
-/// Later than any planned time, and small enough for sums.
+/// A time later than any planned time, but small enough that adding to it does not overflow.
 pub(crate) const NEVER: Ms = 1 << 42;
 
-/// A duration or a point in time that is evenly distributed within `mean` ± `width`.
+/// A duration or a point in time that is uniformly distributed over `mean` ± `width`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Time {
     pub mean: Ms,
@@ -22,7 +22,8 @@ impl Time {
         Self { mean: self.mean + ms, ..self }
     }
 
-    /// Returns the remaining time of a task that has not ended after `elapsed`. The longer it is overdue, the longer it may take.
+    /// Estimates the remaining time for a task that has already been running for `elapsed`. The more overdue the task is, the higher the
+    /// upper bound of the estimate.
     pub fn deduct(self, elapsed: Ms) -> Self {
         let earliest = (self.mean - self.width - elapsed).max(1);
         let latest = (self.mean + self.width - elapsed).abs().max(earliest);
@@ -38,28 +39,29 @@ pub fn mix(hash: u64, value: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// A generator that gives the same numbers on every machine.
-pub(crate) struct Dice(pub u64);
+/// A random number generator that produces the same sequence on every machine.
+pub(crate) struct SeededRng(pub u64);
 
-impl Dice {
+impl SeededRng {
     /// Returns a number from 0 to `count` − 1.
     pub fn pick(&mut self, count: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         (((mix(self.0, 0) >> 32) * count as u64) >> 32) as usize
     }
 
-    pub fn draw_luck(&mut self) -> Luck {
-        // The second term adds short tails, because a width is only an estimate.
+    pub fn draw_deviation(&mut self) -> Deviation {
+        // The result is the sum of two random terms. The smaller term lets a sample fall slightly outside `mean` ± `width`, because `width`
+        // is only an estimate.
         let bits = self.pick(1 << 20) as i64;
-        Luck((bits >> 9) - 1_024 + (bits & 511) - 256)
+        Deviation((bits >> 9) - 1_024 + (bits & 511) - 256)
     }
 }
 
-/// A deviation from the mean, in 1,024ths of the width.
+/// A random deviation from the mean, in units of `Time::width` / 1,024.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Luck(i64);
+pub(crate) struct Deviation(i64);
 
-impl Luck {
+impl Deviation {
     pub fn apply(self, time: Time) -> Ms {
         time.mean + ((time.width * self.0) >> 10)
     }

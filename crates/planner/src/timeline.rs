@@ -1,22 +1,24 @@
-//! Computes the times of a plan. Each pizza in turn gets the earliest gripper, the earliest slot and the first exit that fits.
+//! Computes the timing of a plan. Pizzas are scheduled one at a time. Each is assigned the earliest available gripper and slot, and the
+//! earliest time at which a robot is free to unload and finish it (its exit).
 
 use crate::capacity::Capacity;
 use crate::exits::expect_services;
 use crate::futures::needs_spare;
-use crate::time::{Luck, NEVER};
+use crate::time::{Deviation, NEVER};
 use crate::{Bake, Exit, Job, Line, Ms, Time, Wait};
 
-/// A pizza is prepared this long before its load, in case a message is delayed.
+/// A pizza is prepared this long before it is due to be loaded, in case a message is delayed.
 const AHEAD_MS: Ms = 3_000;
 
-/// Packing a time and an index into one number lets the processor find the minimum without branches.
+/// When a time and an index are packed into one integer, the index occupies this many low bits. Packing makes it possible to find the
+/// earliest time and its index without branching.
 const INDEX_BITS: u32 = 20;
 
 /// An element of a plan. A plan lists each job once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
     pub job: usize,
-    /// The pizza is not loaded before this time, so that it is ready together with the rest of its order.
+    /// Earliest time at which to load the pizza. Used to delay a pizza so that it is ready together with the rest of its order.
     pub hold_until: Ms,
 }
 
@@ -24,14 +26,14 @@ pub struct Step {
 #[derive(Clone)]
 pub(crate) struct Timeline<'l> {
     pub line: &'l Line,
-    /// For each recipe, the mean exit of all robots.
+    /// For each recipe, the durations of unloading and finishing, averaged over all robots.
     exits: Vec<Exit>,
     robots: usize,
     grippers: Vec<Ms>,
     pub slots: Vec<Ms>,
     capacity: Capacity,
     pub orders: Vec<Packing>,
-    /// Number of steps booked so far. `reset` keeps it.
+    /// Number of steps booked so far. Not cleared by `reset`.
     pub bookings: u64,
 }
 
@@ -65,7 +67,7 @@ pub(crate) struct Passage {
 }
 
 impl<'l> Timeline<'l> {
-    /// Returns a timeline with the pizzas that are in or past the ovens. The line must have an after-oven robot.
+    /// Creates a timeline that contains the pizzas that are already in an oven or have left one. The line must have an after-oven robot.
     pub fn new(line: &'l Line) -> Self {
         let mut timeline = Self {
             line,
@@ -107,10 +109,11 @@ impl<'l> Timeline<'l> {
         }
     }
 
-    /// Returns how long before an exit a robot should be free. It is the variation that the window can't absorb.
+    /// Returns the safety margin for a pizza's exit: how long before the unload the robot should be free. A margin is needed only if the
+    /// variation in baking and finishing times is too large to fit within the pizza's window.
     fn compute_margin(&self, bake: &Bake, exit: &Exit) -> Ms {
         let variation = bake.end.width + bake.end.width.min(bake.grace_ms) + exit.finish.width;
-        // Several robots can stand in for each other.
+        // Multiple robots can cover for each other, so a smaller margin is enough.
         let variation = if self.robots == 1 { variation } else { variation * 3 / 4 };
         (variation - (bake.window_ms - exit.unload.mean).max(0)).max(0)
     }
@@ -122,16 +125,16 @@ impl<'l> Timeline<'l> {
         self.capacity.reset(&to.capacity);
     }
 
-    /// Books a step with mean times.
+    /// Books a step, assuming that every task takes its mean time.
     #[inline]
     pub fn book_step(&mut self, step: &Step) -> Option<Passage> {
         self.bookings += 1;
         self.book(&self.line.jobs[step.job], step.hold_until, Default::default())
     }
 
-    /// Books the devices for a job. Returns None if all suitable grippers hold jobs that have not been booked yet.
+    /// Books the devices for a job. Returns None if every suitable gripper is occupied by the pizza of a job that has not been booked yet.
     #[inline(always)]
-    pub fn book(&mut self, job: &Job, hold_until: Ms, luck: [Luck; 3]) -> Option<Passage> {
+    pub fn book(&mut self, job: &Job, hold_until: Ms, luck: [Deviation; 3]) -> Option<Passage> {
         let (recipe, exit) = (&self.line.recipes[job.recipe], self.exits[job.recipe]);
         let gripper = job.gripper.or_else(|| find_earliest(&self.grippers, |n| recipe.preps[n].is_some()))?;
         let slot = find_earliest(&self.slots, |n| recipe.bakes[self.line.slots[n].oven].is_some())?;
@@ -142,7 +145,8 @@ impl<'l> Timeline<'l> {
 
         let (end, margin) = (luck[1].apply(bake.end), self.compute_margin(&bake, &exit));
         let (inside_ms, exit_ms) = (prep.load_ms + bake.release(end), exit.unload.mean + luck[2].apply(exit.finish));
-        // Without some overlap, a pizza that is slightly late would lose its gap.
+        // Allow this pizza's exit (the robot time reserved for it) to overlap the next exit slightly. Otherwise, a pizza that is a little
+        // late would no longer fit into its gap in the robots' schedule.
         let overlap = if job.gripper.is_some() { bake.window_ms.min(exit_ms) / 4 } else { 0 };
         let out_at =
             margin + self.capacity.find_gap(self.robots, wanted_at + inside_ms - margin, margin + exit_ms - overlap);
@@ -167,7 +171,8 @@ impl<'l> Timeline<'l> {
 #[inline]
 fn find_earliest(times: &[Ms], suits: impl Fn(usize) -> bool) -> Option<usize> {
     let all = || times.iter().copied().enumerate();
-    // The earliest device usually suits, and is faster to find without the filter.
+    // Fast path: the device that is free earliest is usually suitable, and it is faster to find that device without applying the `suits`
+    // filter.
     let key = all().fold(Ms::MAX, |least, (n, at)| least.min(at << INDEX_BITS | n as Ms));
     let earliest = Some(((key & ((1 << INDEX_BITS) - 1)) as usize, key >> INDEX_BITS));
     let earliest = earliest.filter(|(n, _)| *n < times.len() && suits(*n));

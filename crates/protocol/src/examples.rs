@@ -22,12 +22,12 @@ pub fn epoch() -> Epoch {
     Epoch::new(1, 1000)
 }
 
-/// Returns an instruction with this operation.
+/// Returns an example instruction that contains the given operation.
 pub fn cmd(op: Op) -> Cmd {
     Cmd { id: instruction(1042, 0), boot: BOOT, epoch: epoch(), idx: 1042, ttl_ms: 5_000, op }
 }
 
-/// Returns a task with this action for the pizza `17.0.0`.
+/// Returns a task that performs the given action on pizza `17.0.0`.
 pub fn task(name: &str, act: Action, params: Params) -> TaskStart {
     TaskStart {
         attempt: Attempt { id: id(&format!("17.0.0-{name}")), att: 1 },
@@ -156,8 +156,8 @@ fn oven_state() -> State {
     }
 }
 
-/// Returns the state of an oven after a bake, with the measured temperature. `up_ms` contains the start and end of the bake, if the oven
-/// reports them.
+/// Returns the state of an oven after a bake, including the measured temperature. `up_ms` contains the oven's uptime at the start and end
+/// of the bake, or None if the oven does not report these times.
 fn baked_state(up_ms: Option<(Millis, Millis)>) -> State {
     let mut state = State { cond: Condition::Idle, cmds: vec![], ..state() };
     state.tasks.truncate(1);
@@ -191,7 +191,7 @@ fn observation() -> Message {
     .into()
 }
 
-/// Returns every message with the name of its golden file.
+/// Returns every example message, paired with the name of its golden file.
 pub fn all() -> Vec<(&'static str, Message)> {
     use CancelClass::{Always, Never, UntilStart};
     let attempt = Attempt { id: id("17.0.0-prep"), att: 1 };
@@ -219,7 +219,10 @@ pub fn all() -> Vec<(&'static str, Message)> {
         ("state-oven-baked", baked_state(None).into()),
         ("state-oven-timed", baked_state(Some((61_200, 271_200))).into()),
         ("hb", Heartbeat { boot: BOOT, seq: 31, rev: 12, up_ms: 30_500 }.into()),
-        ("lease", Lease { boot: BOOT, seq: 31, epoch: epoch(), l_ms: LEASE_MS, held: false, open }.into()),
+        (
+            "lease",
+            Lease { boot: BOOT, seq: 31, epoch: epoch(), l_ms: LEASE_MS, held: false, open, headline: None }.into(),
+        ),
         ("obs", observation()),
         ("cmd-task.start-prep", start("prep", Action::Prep, prep)),
         ("cmd-task.start-load", start("load", Action::Load, oven_slot(8_000))),

@@ -1,12 +1,13 @@
 //! The protocol between a kitchen and the main backend. Each exchange is one request and one response, regardless of which side connects.
 //!
-//! The kitchen's `ExchangeRequest` lists the orders it holds, their outcomes and its status. The backend's `ExchangeAnswer` lists new
-//! assignments, revoked orders and acknowledged positions. In pull mode, the kitchen POSTs the request and receives the response. In poll
-//! mode, the backend GETs the request from the kitchen's leader and PUTs the response. See docs/orders/backend.md.
+//! The kitchen's `ExchangeRequest` contains the orders that the kitchen holds, their outcomes, and the kitchen's status. The backend's
+//! `ExchangeAnswer` contains new assignments, revoked orders, and acknowledgements of the outcomes and log lines received. In pull mode,
+//! the kitchen POSTs the request and receives the response. In poll mode, the backend GETs the request from the kitchen's leader and PUTs
+//! the response. See docs/orders/backend.md.
 //!
 //! Both sides resend a message until it is acknowledged, and ignore duplicates. A lost, duplicated or delayed exchange is therefore
-//! harmless. Leases start at `as_of`, the time on the kitchen's own clock when it wrote the request, so the clocks of different machines
-//! are never compared.
+//! harmless. A lease starts at `as_of`, which is the time on the kitchen's own clock when the kitchen wrote the request. The clocks of
+//! different machines are therefore never compared.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,7 @@ use super::offer::Offer;
 /// Version of the exchange protocol.
 pub const EXCHANGE_VERSION: u8 = 1;
 
-/// Per-request limit, applied separately to outcomes and log lines. Any remainder is sent in the next request.
+/// Maximum number of outcomes in one request. The same limit applies to log lines. Any remainder is sent in the next request.
 pub const EXCHANGE_ITEMS_MAX: usize = 500;
 
 /// Request from a kitchen to the backend.
@@ -31,7 +32,8 @@ pub const EXCHANGE_ITEMS_MAX: usize = 500;
 pub struct ExchangeRequest {
     /// Protocol version: 1.
     pub v: u8,
-    /// ID of the numbering series for `outcomes`. It changes when the kitchen's state is recreated or restored from a backup.
+    /// ID of the outcome series. The numbers in `outcomes` are scoped to this series. A new series begins when the kitchen's state is
+    /// recreated or restored from a backup.
     pub series: Id,
     /// Time on the kitchen's clock when the request was written, in milliseconds. The backend returns it unchanged and does not interpret
     /// it.
@@ -45,7 +47,7 @@ pub struct ExchangeRequest {
     /// Unacknowledged outcomes, numbered consecutively from `first`; at most 500.
     #[serde(default)]
     pub outcomes: Vec<Outcome>,
-    /// Kitchen status. Omitted if it is unchanged and was sent recently.
+    /// Kitchen status. Omitted if the same status was sent recently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<Report>,
     /// Log lines, oldest first; at most 500.
@@ -54,12 +56,12 @@ pub struct ExchangeRequest {
     /// Version of the backend configuration currently applied in the kitchen; 0 if none.
     #[serde(default)]
     pub configuration: u64,
-    /// Reason for rejecting part of the configuration, if any.
+    /// Why the kitchen rejected part of the configuration. Absent if it accepted everything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration_refused: Option<String>,
 }
 
-/// A backend order that a kitchen holds, with its assignment number.
+/// A backend order that is assigned to a kitchen, with its assignment number.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 pub struct Held {
     /// Order ID.
@@ -95,7 +97,7 @@ pub enum News {
         /// Reason for a cancellation, failure or return.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reason: Option<String>,
-        /// Present if the items changed, or a change was refused. The status is then unchanged.
+        /// Present if the order's items changed or a requested change was refused. In that case, `status` is the same as before.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         change: Option<ItemReport>,
     },
@@ -122,8 +124,8 @@ pub enum News {
 pub enum Progress {
     /// The kitchen has stored the order.
     Accepted,
-    /// The kitchen is waiting for the backend's acknowledgement before starting the order. Once acknowledged, the order can't be moved to
-    /// another kitchen.
+    /// The kitchen is waiting for the backend's acknowledgement before starting the order. Once the backend has acknowledged this status,
+    /// the order can't be moved to another kitchen.
     Starting,
     /// At least one pizza has been started.
     InProgress,
@@ -178,12 +180,15 @@ pub struct Report {
     /// For each recipe, the estimated time until a newly ordered pizza would be ready. Recipes that are not listed can't currently be
     /// ordered from this kitchen.
     pub quotes: BTreeMap<Id, QuoteMs>,
-    /// Options, allergens and availability of each recipe. Missing before rules version 6.
+    /// Options, allergens and availability of each recipe. Omitted before rules version 6.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub menu: BTreeMap<Id, Offer>,
+    /// Progress of the oldest backend orders, by order ID. For display only.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub forecasts: BTreeMap<Id, OrderForecast>,
     /// Number of unresolved incidents.
     pub open_incidents: u64,
-    /// Local orders for later. Missing if the kitchen supports neither orders for later nor changes.
+    /// Local orders placed for a later time. Omitted if the kitchen's rules version predates scheduled orders and order changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bookings: Option<Vec<Booking>>,
     /// Number of outcomes that the backend has not acknowledged.
@@ -194,6 +199,27 @@ pub struct Report {
     pub in_charge: Option<u64>,
     /// Version of the kitchen's software.
     pub version: String,
+}
+
+/// Progress of an open order. Times are on the kitchen's wall clock, in milliseconds since 1970.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct OrderForecast {
+    /// Null until the order is in progress.
+    pub step: Option<Step>,
+    /// Expected completion time (median). Null while the order is waiting for a person or a device.
+    pub p50_wall: Option<u64>,
+    /// 95th percentile of the completion time.
+    pub p95_wall: Option<u64>,
+}
+
+/// Current step of an order in progress. It is `baking` while any of the order's pizzas is in an oven.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Step {
+    Preparing,
+    Baking,
+    Packing,
 }
 
 /// Capacity of a stage: its number of robots, oven slots or camera views.
@@ -244,8 +270,8 @@ pub struct ExchangeAnswer {
     /// The request's `as_of`, returned unchanged.
     #[schema(value_type = u64)]
     pub as_of: Millis,
-    /// Assignment lease: how long after `as_of` the kitchen may start backend orders, in milliseconds. This includes the orders in
-    /// `assignments`.
+    /// Duration of the assignment lease, in milliseconds. The kitchen may start backend orders until this much time has passed since
+    /// `as_of`. The lease also covers the new orders in `assignments`.
     #[schema(value_type = u64)]
     pub lease_ms: Millis,
     /// Sequence number of the last outcome that the backend has stored.
@@ -253,19 +279,19 @@ pub struct ExchangeAnswer {
     /// Index of the last log line that the backend has stored; omitted if the request contained no log lines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub logs_acknowledged: Option<u64>,
-    /// Orders assigned to the kitchen that were missing from the request's `held`.
+    /// Orders that are assigned to the kitchen but were not listed in the request's `held` field.
     #[serde(default)]
     pub assignments: Vec<Assignment>,
-    /// Orders in the request whose assignment is no longer valid. The kitchen must not start them.
+    /// Orders that the kitchen listed in its request, but that are no longer assigned to it. The kitchen must not start them.
     #[serde(default)]
     pub revoked: Vec<Held>,
     /// Orders that clients have cancelled, but that the kitchen may already have started.
     #[serde(default)]
     pub cancellations: Vec<Cancellation>,
-    /// Item change requests that the kitchen has not answered yet.
+    /// Pending requests to change an order's items. A request is listed until the kitchen has answered it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<ItemChange>,
-    /// Recipes and settings. Sent only if the kitchen's version is out of date.
+    /// Recipes and settings. Sent only if the kitchen's configuration version is out of date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration: Option<Configuration>,
 }
@@ -277,7 +303,7 @@ pub struct Assignment {
     pub order: Id,
     /// Assignment number.
     pub assignment: u64,
-    /// One item for each pizza. Only kitchens that report a `menu` receive sizes, options or notes.
+    /// One item per pizza. Sizes, options and notes are sent only to kitchens that report a `menu`.
     pub items: Vec<Item>,
     /// The guest's note for the whole order.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -290,7 +316,7 @@ pub struct Assignment {
     /// Display number, guest name and reference.
     #[serde(default, skip_serializing_if = "Ticket::is_empty")]
     pub ticket: Ticket,
-    /// Requested time if the order is for later, in milliseconds since 1970. The kitchen uses `promise_ms` to schedule the order.
+    /// Requested ready time of a scheduled order, in milliseconds since 1970. For its own planning, the kitchen uses `promise_ms` instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ready_wall: Option<u64>,
 }
@@ -302,23 +328,23 @@ pub struct ItemChange {
     pub order: Id,
     /// Assignment number.
     pub assignment: u64,
-    /// Number of the request. It increases with each request for this order.
+    /// Request number. It increases with each request for this order.
     pub number: u64,
-    /// The complete new list.
+    /// The complete new list of items.
     pub items: Vec<Item>,
-    /// The order must have one of these lists of items. If there are none, the change is unconditional.
+    /// Precondition: the order's current items must match one of these lists. If no lists are given, the change is unconditional.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub previous: Vec<Vec<Item>>,
 }
 
-/// The items of an order after a change by the client or by staff.
+/// The items of an order after a change by the client or by the staff.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ItemReport {
-    /// The complete current list.
+    /// The complete list of current items.
     pub items: Vec<Item>,
-    /// Number of the last request that the kitchen has answered, or 0.
+    /// Number of the last change request that the kitchen has answered, or 0 if none.
     pub answered: u64,
-    /// Reason why the last answered request was refused.
+    /// Reason for refusing the most recently answered request, if it was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
 }
@@ -339,11 +365,11 @@ pub struct Cancellation {
 pub struct Configuration {
     /// Version number. It increases with every change.
     pub version: u64,
-    /// New or changed recipes by name. Recipes that are not listed stay unchanged, and null removes a recipe.
+    /// New or changed recipes, keyed by name. A null value removes a recipe. Recipes that are not listed stay unchanged.
     #[serde(default)]
     #[schema(value_type = BTreeMap<Id, Value>)]
     pub recipes: BTreeMap<Id, serde_json::Value>,
-    /// Changed settings by name.
+    /// Changed settings, keyed by name.
     #[serde(default)]
     #[schema(value_type = BTreeMap<String, Value>)]
     pub settings: BTreeMap<String, serde_json::Value>,

@@ -45,7 +45,8 @@ impl FromStr for Id {
     }
 }
 
-/// Reads a stored ID. Unlike `parse`, this accepts `.` and `..`, so that one old order does not make a whole message unreadable.
+/// Reads a stored ID. Unlike `parse`, this accepts `.` and `..`. An old order may have such an ID, and rejecting it would make the whole
+/// message unreadable.
 impl TryFrom<String> for Id {
     type Error = BadId;
     fn try_from(text: String) -> Result<Self, BadId> {
@@ -83,7 +84,7 @@ impl fmt::Debug for Id {
     }
 }
 
-/// Name of an action. Devices refuse unknown actions; controllers ignore them in `facts`.
+/// Name of an action. A device refuses to perform an unknown action. A controller ignores unknown actions in a device's `facts` message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Act {

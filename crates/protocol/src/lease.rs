@@ -1,5 +1,5 @@
-//! `hb` and `lease`: a device's heartbeat requests permission to start tasks, and the lease grants it. Field names are short, because both
-//! messages are sent every second.
+//! The `hb` and `lease` messages. A device sends a heartbeat to request permission to start tasks, and the lease grants that permission.
+//! Field names are short, because both messages are sent every second.
 
 use serde::{Deserialize, Serialize};
 
@@ -40,4 +40,10 @@ pub struct Lease {
     pub held: bool,
     /// Instructions that the device is allowed to start now.
     pub open: Vec<InstructionId>,
+    /// Summary of the kitchen's state. It is sent only to devices of kind `human`, for display, and never affects what a device may do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub headline: Option<Headline>,
 }
+
+/// The kitchen's state in one sentence: `level`, `messages` and `next_order_at` from `GET /v1/headline`.
+pub type Headline = serde_json::Value;

@@ -25,7 +25,7 @@ pub use conn::{Conn, ConnState, Leader, LeaderState};
 pub use error::Error;
 pub use facts::{ActionFacts, CancelClass, Facts};
 pub use id::{Act, Id};
-pub use lease::{Heartbeat, Lease};
+pub use lease::{Headline, Heartbeat, Lease};
 pub use observation::Observation;
 pub use params::Params;
 pub use payload::{Message, Payload, decode, encode, instruction_id_of};
@@ -40,13 +40,14 @@ pub use brigade_types::{
 /// Protocol version, sent in every `v` field.
 pub const VERSION: u8 = 1;
 
-/// Highest epoch that any incarnation can reach. Devices ignore higher epochs, because no controller could supersede them.
+/// Highest valid epoch. Devices ignore higher values. If a device accepted one, no controller could ever issue a newer epoch.
 pub const EPOCH_MAX: Epoch = Epoch((1 << 53) - 1);
 
 /// Duration of a start lease, in milliseconds. The device and the controller both rely on it.
 pub const LEASE_MS: Millis = 3_000;
 
-/// Default `orphan_ms`: the grace period for starting a task with an `after` condition once its last lease expires.
+/// Default for `orphan_ms`, the grace period that begins when the last lease expires. A task that is waiting for its `after` condition may
+/// still start during this period.
 pub const ORPHAN_MS: Millis = 10_000;
 
 /// Default heartbeat interval, in milliseconds, for devices whose facts don't specify one.

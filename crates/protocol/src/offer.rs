@@ -14,16 +14,16 @@ use brigade_types::ids::{AllergenId, OptionId};
 pub struct Offer {
     /// Display name.
     pub title: String,
-    /// Price without size and options. Missing if the recipe has none.
+    /// Base price, excluding surcharges for size and options. Omitted if the recipe has no price.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
-    /// Declared allergens of the pizza without options. An empty list does not mean that it has none.
+    /// Declared allergens of the base pizza, before any options are added. An empty list does not mean that the pizza is allergen-free.
     #[schema(value_type = Vec<AllergenId>)]
     pub allergens: Allergens,
     /// Present if the recipe can't be ordered now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sold_out: Option<SoldOut>,
-    /// Number of plain pizzas for which ingredients are left. Missing if there is no limit.
+    /// Number of pizzas that can be made from the remaining ingredients, assuming that no options are added. Omitted if there is no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left: Option<u64>,
     /// Sizes by ID.
@@ -38,7 +38,7 @@ pub struct Offer {
 pub struct OptionOffer {
     /// Display name.
     pub title: String,
-    /// Amount that the size, or each portion of the option, adds to the price.
+    /// Extra charge for this size, or for each portion of this option.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub surcharge: Option<u32>,
     /// Allergens that this size or option adds.
@@ -54,11 +54,11 @@ pub struct OptionOffer {
 /// The reason why something is sold out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SoldOut {
-    /// Kind of the missing article: `recipe`, `option` or `ingredient`.
+    /// Type of the unavailable item: `recipe`, `option` or `ingredient`.
     pub kind: String,
-    /// ID of the missing article.
+    /// ID of the unavailable item.
     pub id: String,
-    /// True if a person marked the article as sold out, and false if its stock has run out.
+    /// True if a person marked the item as sold out; false if its stock has run out.
     pub marked: bool,
     /// Time at which the sold-out mark expires (RFC 3339, UTC), if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -178,7 +178,7 @@ proptest! {
     }
 
     #[test]
-    fn decoded_mutated_message_round_trips(bytes in mutated()) {
+    fn mutated_message_round_trips_if_it_decodes(bytes in mutated()) {
         for leaf in LEAVES {
             if let Ok(message) = Message::decode(leaf, &bytes) {
                 let again = message.encode();

@@ -1,7 +1,7 @@
-//! The archive contains closed orders, food-safety records and the audit log. This module provides an overlay for applying entries, and
-//! paginated reads.
+//! Provides paginated reads of the archive. Also provides an overlay, which is used while entries are being applied and exposes changes
+//! that are not on disk yet. The archive contains closed orders, food-safety records and the audit log.
 //!
-//! Rows change only through log entries, so all replicas store the same archive. At most one batch of rows is in memory.
+//! Rows change only through log entries, so all replicas store the same archive. At most one batch of rows is held in memory.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -60,7 +60,7 @@ impl Archive for Overlay<'_> {
             match (stored, changed) {
                 (Some(stored), Some((key, _))) if stored.0 < *key => return Some(stored),
                 (_, Some((key, Some(value)))) => return Some((key.clone(), value.clone())),
-                // Deleted in this batch.
+                // The row was deleted in this batch, so skip it.
                 (_, Some((key, None))) => after.clone_from(key),
                 (stored, None) => return stored,
             }
@@ -113,7 +113,7 @@ mod tests {
         let next = |after: &str| overlay.next(after.as_bytes());
         let is = |key: &str, value: &str| Some((key.as_bytes().to_vec(), value.as_bytes().to_vec()));
         assert_eq!(next("a"), is("c", "changed"), "b is deleted in this batch");
-        assert_eq!(next("c"), is("d", "changed"), "a row of the batch replaces the one in the database");
+        assert_eq!(next("c"), is("d", "changed"), "a row in the batch replaces the one in the database");
         assert_eq!(next("d"), None, "f is deleted in this batch");
         drop(overlay);
         assert_eq!(Overlay::new(&store).next(b"a"), is("b", "stored"));

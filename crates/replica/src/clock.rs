@@ -1,19 +1,17 @@
-//! Keeps this node's copy of the kitchen's replicated time, and detects whether the machine has been asleep.
+//! Maintains this node's copy of the kitchen's replicated time, and detects whether the machine has been suspended.
 //!
-//! All nodes follow the leader's clock. The leader sends its time with every heartbeat, and each follower sets its own
-//! clock to that time. Time therefore advances even when nothing is proposed.
+//! All nodes follow the leader's clock. The leader sends its time with every heartbeat, and each follower sets its own clock to that time.
+//! Time therefore advances even when nothing is proposed.
 //!
-//! An entry contains the time at which it was proposed. It may be applied much later, after an outage or by a restarted
-//! replica. A clock is therefore set back to an entry's time only if clock drift can explain the difference, or if
+//! Each entry records the time at which it was proposed. The entry may be applied much later, for example after an outage or a restart, so
+//! its timestamp may be stale. A clock is therefore set back to an entry's timestamp only if clock drift can explain the difference, or if
 //! another node has just taken charge.
 //!
-//! A follower's clock lags behind the leader's by the delay of one message, and is never ahead of it. Time therefore
-//! does not jump forward when a follower takes charge. After such a jump, the kitchen could wrongly conclude that an
-//! attempt is over.
+//! A follower's clock lags behind the leader's clock by one message delay, and is never ahead of the leader's clock. This ensures that time
+//! does not jump forward when a follower takes charge. A forward jump could make the kitchen wrongly conclude that an attempt is over.
 //!
-//! Time is "measured without interruption" as long as at least one running replica knows the current time. If all
-//! replicas go down, the downtime is unknown, so time resumes from the last entry. This module makes no decisions, and
-//! never reads the wall clock.
+//! Time is "measured without interruption" as long as at least one running replica knows the current time. If all replicas go down, the
+//! downtime is unknown, so time resumes from the last entry. This module makes no decisions, and never reads the wall clock.
 
 use std::time::{Duration, Instant};
 
@@ -23,14 +21,14 @@ use rustix::time::{ClockId, clock_gettime};
 use brigade_kitchen::Millis;
 use brigade_net::clock::boottime_ms;
 
-/// Pairs a replicated time with the local clock reading taken when it was received.
+/// A replicated time, together with the reading of the local clock when that time was received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Anchor {
     /// The replicated time, in milliseconds.
     pub at: Millis,
     /// Local clock reading (CLOCK_BOOTTIME) that corresponds to `at`, in milliseconds.
     pub boottime_ms: u64,
-    /// True if this process knows that time was measured without interruption up to `at`.
+    /// True if this process knows that the cluster's clock has run without interruption up to `at`.
     pub measured: bool,
 }
 
@@ -46,8 +44,8 @@ impl Anchor {
     }
 }
 
-/// After a clock is set, ordinary entries can't set it back for this many milliseconds. A recently set clock is more
-/// accurate than the time in an entry, which may have been delayed.
+/// How long a newly set clock is protected from being set back by ordinary entries, in milliseconds. A recently set clock is more accurate
+/// than an entry's timestamp, because the entry may have been delayed.
 const RECENT_MS: u64 = 5_000;
 
 /// Longest typical message delay, in milliseconds.
@@ -56,29 +54,30 @@ const MESSAGE_DELAY_MS: u64 = 100;
 /// Divisor for the drift bound: two clocks may diverge by 1% of the elapsed time. Real clocks drift far less.
 const DRIFT: u64 = 100;
 
-/// Identifies the node that timestamped the last applied entry.
+/// Which node timestamped the last applied entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stamp {
     /// This node. Its clock is the reference.
     Own,
     /// Another node.
     Other,
-    /// Another node, which has just taken charge after an outage of unknown length. This node must adopt that node's
-    /// clock, even if its own clock is then set far back. If it kept its own clock and then took charge, the kitchen
-    /// could conclude too early that an attempt is over.
+    /// Another node, which has just taken charge after an outage of unknown length. The local clock must be set to that node's time, even
+    /// if this means a large jump backwards. Otherwise, time would jump forward if this node later took charge, and the kitchen could
+    /// conclude too early that an attempt is over.
     NewCharge,
 }
 
-/// A node's replicated clock. Callers pass in the current time of this machine's clock, so that simulations can use this type too.
+/// A node's replicated clock. Callers pass in the local clock reading, so that this type also works in simulations.
 #[derive(Clone, Debug)]
 pub struct ReplicatedClock {
     anchor: Anchor,
-    /// True once a leader has sent its time. From then on, other nodes' entries no longer prove that timekeeping was uninterrupted.
+    /// True once a leader has sent its current time. From then on, entries from other nodes are no longer accepted as proof that the
+    /// cluster's clock has run without interruption.
     has_leader_time: bool,
 }
 
 impl ReplicatedClock {
-    /// Creates the clock when the process starts. The clock continues from `at`, because the cluster's downtime is unknown.
+    /// Creates the clock at process startup. The clock resumes from the time `at`, because the length of the cluster's downtime is unknown.
     pub fn at_start(at: Millis, boottime_ms: u64) -> Self {
         Self { anchor: Anchor { at, boottime_ms, measured: false }, has_leader_time: false }
     }
@@ -87,18 +86,18 @@ impl ReplicatedClock {
         self.anchor
     }
 
-    /// Records that the leader sends its time with its messages. Called before the leader's entries are accepted.
+    /// Records that the leader includes its current time in its messages. Called before the leader's entries are accepted.
     pub fn leader_sends_its_time(&mut self) {
         self.has_leader_time = true;
     }
 
-    /// Returns true until a leader has sent its time. Leaders running older releases never do, so only their entries
-    /// can prove that timekeeping was uninterrupted.
+    /// Returns true if no leader has sent its time yet. Older releases never send it. If the leader runs such a release, its entries are
+    /// the only evidence that timekeeping was uninterrupted.
     pub fn relies_on_entries(&self) -> bool {
         !self.has_leader_time
     }
 
-    /// Sets the clock to the leader's time, which was measured without interruption. Ignores delayed messages.
+    /// Sets the clock to the leader's time. That time must have been measured without interruption. Ignores delayed messages.
     pub fn follow_leader_time(&mut self, at: Millis, boottime_ms: u64) {
         if !self.anchor.measured || at > self.anchor.at_boottime(boottime_ms) || self.is_drift(at, boottime_ms) {
             self.anchor = Anchor { at, boottime_ms, measured: true };
@@ -116,7 +115,8 @@ impl ReplicatedClock {
             Stamp::Own => false,
             Stamp::Other => is_old && is_drift,
             Stamp::NewCharge => {
-                // The entry may be old. The next heartbeat contains the current time.
+                // If the local clock is far ahead, the entry's timestamp may be stale. In that case, clear `measured` until the next
+                // heartbeat provides the current time.
                 measured &= is_behind || is_drift || !self.has_leader_time;
                 true
             }
@@ -127,22 +127,23 @@ impl ReplicatedClock {
         self.anchor.measured = measured;
     }
 
-    /// Returns true if this clock is ahead of `at` by no more than the drift bound plus one message delay.
+    /// Returns true if this clock's lead over the time `at` is no greater than the drift bound plus one message delay.
     fn is_drift(&self, at: Millis, boottime_ms: u64) -> bool {
         let span_ms = boottime_ms.saturating_sub(self.anchor.boottime_ms);
         self.anchor.at_boottime(boottime_ms).saturating_sub(at) <= span_ms / DRIFT + MESSAGE_DELAY_MS
     }
 }
 
-/// Detects whether the machine has been asleep. CLOCK_MONOTONIC stops during sleep, so ages measured with `Instant` would be too small.
+/// Detects whether the machine has been suspended. CLOCK_MONOTONIC stops during a suspend, so `Instant` would underestimate the elapsed
+/// time.
 #[derive(Debug)]
 pub(crate) struct SleepGuard(Mutex<Sleep>);
 
 #[derive(Debug)]
 struct Sleep {
-    /// CLOCK_BOOTTIME minus CLOCK_MONOTONIC. While the machine is asleep, the difference increases.
+    /// CLOCK_BOOTTIME minus CLOCK_MONOTONIC. The difference grows while the machine is suspended.
     offset_ms: i64,
-    /// When the last sleep was detected. The age of any earlier instant is unknown.
+    /// Time at which the last suspend was detected. An `Instant` from before this time can't be used to measure elapsed time.
     void_before: Option<Instant>,
 }
 
@@ -156,7 +157,7 @@ impl Default for SleepGuard {
 }
 
 impl SleepGuard {
-    /// Returns how long ago `moment` was, or None if the machine may have been asleep since then.
+    /// Returns the time elapsed since `moment`, or None if the machine may have been suspended in the meantime.
     pub fn age(&self, moment: Instant) -> Option<Duration> {
         let mut sleep = self.0.lock();
         let offset_ms = offset_ms();
@@ -168,7 +169,7 @@ impl SleepGuard {
     }
 }
 
-/// Returns the offset between the clocks. Measures again if too much time passed between the two readings.
+/// Returns the offset between CLOCK_BOOTTIME and CLOCK_MONOTONIC. Retries if too much time passed between the two readings.
 fn offset_ms() -> i64 {
     let mut least = i64::MAX;
     for _ in 0..8 {
@@ -216,9 +217,10 @@ mod tests {
     }
 
     #[test]
-    fn fast_follower_clock_stays_close_to_leader() {
+    fn follower_with_fast_clock_stays_close_to_leader_time() {
         let mut clock = clock();
-        // Simulates one hour. This machine's clock runs 1% fast. Entries arrive after 4 to 9 ms. Every 100 s, they pause for 30 s.
+        // Simulates one hour in which the local clock runs 1% fast. Entries arrive with a delay of 4 to 9 ms, and there is a 30 s gap
+        // without entries every 100 s.
         for second in (1..=3_600u64).filter(|second| second % 100 < 70) {
             let (made, here) = (1_000 + second * 1_000, 5_000 + second * 1_010);
             clock.after_apply(made, true, Stamp::Other, here + 4 + second % 6);
@@ -278,7 +280,7 @@ mod tests {
     fn clock_is_set_back_if_new_leader_is_behind() {
         let mut clock = clock();
         clock.after_apply(2_000, true, Stamp::Other, 6_000);
-        // Four seconds later, another node takes charge. It has only just received the previous entry.
+        // Four seconds later, another node takes charge. That node has only just received the previous entry, so its clock is behind.
         clock.after_apply(2_010, true, Stamp::NewCharge, 10_000);
         assert_eq!(clock.anchor.at_boottime(10_000), 2_010);
     }

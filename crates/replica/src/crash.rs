@@ -1,15 +1,16 @@
-//! Replaces a leader whose process has died, without waiting for its lease to end.
+//! Replaces a leader whose process has died, without waiting for its lease to expire.
 //!
-//! Each replica keeps a long-lived request open to the leader. When the leader's process dies, the operating system
-//! closes its connections immediately. If the leader does not accept a new connection either, its process is gone. The
-//! replicas then stop respecting its lease, and ask for votes one after another. If the whole machine dies, freezes or
-//! is cut off, no connection is closed, and the election timeout detects the failure as usual.
+//! Each replica keeps a long-lived request open to the leader. When the leader's process dies, the operating system closes its connections
+//! immediately. The replica then tries to reconnect. If that fails, the leader's process is presumed dead. The replicas then disregard the
+//! leader's lease, and campaign one after another. If the whole machine dies, freezes or is cut off, the connections are not closed, and
+//! the election timeout detects the failure as usual.
 //!
-//! A false alarm causes at most one election. If only one replica raises it, nothing changes: the others do not vote
-//! for it while they hear from the leader, and the replica follows the leader again when it receives the leader's next
-//! message. If a majority raises a false alarm, the old leader's quorum lease ends `election_min_ms` after the
-//! majority's last acknowledgement. When the kitchen uses elapsed time to prove that an attempt is over, it therefore
-//! adds `election_max_ms` as a margin.
+//! A false alarm causes at most one election. If only one replica raises a false alarm, nothing changes. The others do not vote for that
+//! replica as long as they are in contact with the leader. The replica becomes a follower again when it receives the leader's next message.
+//!
+//! If a majority raises a false alarm, a new leader can be elected while the old leader's quorum lease is still valid. That lease expires
+//! `election_min_ms` after the majority's last acknowledgement. To allow for this overlap, the kitchen adds a margin of `election_max_ms`
+//! whenever it uses elapsed time to prove that an attempt is over.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -28,15 +29,16 @@ use super::types::Peer;
 /// Delay before reconnecting to a leader that was unreachable or is shutting down.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
-/// Connect timeout for the liveness probe. The connection must then also stay open for this long. The operating system
-/// still accepts connections to a dying process, but closes them a moment later.
+/// Timeout for connecting to the leader to check whether its process is alive. The connection must then stay open for the same length of
+/// time. A successful connection alone proves nothing: the operating system still accepts connections to a dying process, and closes them a
+/// moment later.
 const ALIVE_LIMIT: Duration = Duration::from_millis(50);
 
-/// Staggers the replicas' vote requests to avoid a split vote. A replica does not wait if it has rejected a candidate whose
-/// log is behind its own.
+/// Replicas start their election campaigns one after another, separated by this delay, to avoid a split vote. A replica stops waiting early
+/// if it has rejected a candidate whose log is behind its own.
 const TURN_DELAY: Duration = Duration::from_millis(50);
 
-/// Delay between election attempts. The other replicas may notice the crash a moment later.
+/// Delay between election attempts. Retries are needed because the other replicas may notice the crash slightly later than this one.
 const TRY_PAUSE: Duration = Duration::from_millis(10);
 
 /// Maximum number of election attempts. If all of them fail, the replicas wait for the election timeout.
@@ -66,8 +68,8 @@ async fn follow(inner: Weak<Inner>) {
     }
 }
 
-/// Waits until the connection to the leader breaks, and returns the leader's address. Returns None if the leader is
-/// shutting down or unreachable. Waits forever if no other node leads.
+/// Waits until the connection to the leader breaks, and returns the leader's address. Returns None if the leader is shutting down or
+/// unreachable. Never returns if there is no leader, or if this node is the leader.
 async fn wait_for_leader_exit(inner: &Weak<Inner>, leader: Option<NodeId>) -> Option<Peer> {
     let node = inner.upgrade().map(RaftNode::of)?;
     let other = leader.filter(|leader| *leader != node.node_id()).and_then(|id| Some((id, node.peers().remove(&id)?)));
@@ -80,8 +82,8 @@ async fn wait_for_leader_exit(inner: &Weak<Inner>, leader: Option<NodeId>) -> Op
     (network.wait_for_peer_exit(leader, &peer).await == PeerExit::Broken).then_some(peer)
 }
 
-/// Returns true if the peer accepts a connection and keeps it open. The server sends nothing without a request, so if
-/// the read returns at all, the connection was closed.
+/// Returns true if the peer accepts a connection and keeps it open. The server never sends anything unprompted, so if a read completes, the
+/// connection must have been closed.
 async fn accepts(peer: &Peer) -> bool {
     match timeout(ALIVE_LIMIT, TcpStream::connect(&peer.peer)).await {
         Ok(Ok(mut connection)) => timeout(ALIVE_LIMIT, connection.read_u8()).await.is_err(),
@@ -90,7 +92,8 @@ async fn accepts(peer: &Peer) -> bool {
 }
 
 impl RaftNode {
-    /// Wakes `replace_dead_leader` if it is waiting for its turn. Called after rejecting a candidate with a stale log.
+    /// Wakes `replace_dead_leader` if it is waiting for its turn to campaign. Called after this node has rejected a candidate with a stale
+    /// log.
     pub(super) fn notify_candidate_rejected(&self) {
         self.candidate_rejected().notify_waiters();
     }
@@ -98,9 +101,10 @@ impl RaftNode {
     /// Expires a dead leader's lease, waits for this node's turn, and campaigns. Returns once `dead` is no longer
     /// considered the leader, or after `TRIES` attempts.
     pub async fn replace_dead_leader(&self, dead: NodeId) {
-        tracing::info!("The process of the leader, node {dead}, has ended. Another replica is taking over");
+        tracing::info!("The leader's process (node {dead}) has exited. Another replica is taking over");
         let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
-        // The transfer targets another node, so its only local effect is to expire the lease.
+        // Expire the dead leader's lease by simulating a leadership transfer. The target is the dead node itself, so the transfer has no
+        // other effect.
         let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;
         let Some(turn) = self.turn_after(dead) else { return };
         tokio::select! {
@@ -111,7 +115,8 @@ impl RaftNode {
             if self.status().leader.is_none_or(|leader| leader.node != dead) {
                 return;
             }
-            // Starts with a pre-vote, which the others reject if they hear from the leader or if their logs are ahead.
+            // The election starts with a pre-vote. The other nodes reject it if they can still hear from the leader, or if their logs are
+            // more up to date.
             if self.raft().trigger().elect(true).await.is_err() {
                 return;
             }

@@ -222,8 +222,8 @@ fn payloads() -> Vec<Vec<u8>> {
 /// Returns the peak size of this process's address space, in kilobytes.
 fn peak_kb() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").expect("this is Linux");
-    let line = status.lines().find(|line| line.starts_with("VmPeak")).expect("the kernel reports the peak");
-    line.split_whitespace().nth(1).and_then(|kb| kb.parse().ok()).expect("the peak is a number")
+    let line = status.lines().find(|line| line.starts_with("VmPeak")).expect("the kernel reports VmPeak");
+    line.split_whitespace().nth(1).and_then(|kb| kb.parse().ok()).expect("VmPeak is a number")
 }
 
 #[test]
@@ -244,7 +244,8 @@ fn wrong_length_field_does_not_cause_huge_allocation() {
         file[9..13].copy_from_slice(&length.to_le_bytes());
         assert!(read(&file).is_err());
     }
-    // Other tests run at the same time. Their threads and databases use some memory, but far less than the claimed lengths.
+    // Other tests run concurrently. Their threads and databases use some memory, but far less than the corrupted length fields would
+    // request.
     assert!(peak_kb() - before < 2 << 20, "{} MB more than before", (peak_kb() - before) >> 10);
 }
 

@@ -34,10 +34,10 @@ pub enum Error {
     /// A file or directory outside the database can't be read or written.
     #[error("{path}: {source}")]
     File { path: PathBuf, source: std::io::Error },
-    /// This program can't read the rows of the stored state.
+    /// This program can't decode a row of the stored state.
     #[error("the state can't be loaded: {0}")]
     State(#[from] brigade_kitchen::BadRow),
-    /// The kitchen uses a newer rules version than this program supports or its configuration allows.
+    /// The kitchen's rules version is too new: this program does not support it, or the configuration does not allow it.
     #[error(
         "the kitchen uses rules version {found}, but this replica supports only versions up to {known}: start the release that wrote this directory, or \
          a newer one, and remove rules_max from the configuration if it is set. Nothing was changed"
@@ -68,7 +68,8 @@ pub enum MissingResource {
 }
 
 impl MissingResource {
-    /// Identifies the exhausted resource from the error message, because wrapped errors preserve only the text.
+    /// Identifies the exhausted resource from an error message. The text has to be parsed, because the error code is lost when an error is
+    /// wrapped.
     pub fn find_in_text(text: &str) -> Option<Self> {
         let known = [
             ("No space left on device", Self::Room),
@@ -80,7 +81,7 @@ impl MissingResource {
 }
 
 impl Error {
-    /// Returns `Lacks` if a missing resource is the cause, otherwise `self`.
+    /// Converts this error to `Lacks` if it was caused by resource exhaustion. Otherwise, returns `self`.
     pub(crate) fn or_missing_resource(self, data_dir: &std::path::Path) -> Self {
         match MissingResource::find_in_text(&self.to_string()) {
             Some(lack) => Self::Lacks { path: data_dir.to_owned(), lack },
@@ -93,12 +94,12 @@ impl Error {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// Another node is the leader, or there is no leader. The command was not appended.
-    #[error("this replica is not the leader{}", .leader.as_ref().map_or(String::new(), |l| format!("; node {} is, at {}", l.node, l.api)))]
+    #[error("this replica is not the leader{}", .leader.as_ref().map_or(String::new(), |l| format!("; the leader is node {} at {}", l.node, l.api)))]
     NotLeader {
         /// The current leader, as far as this replica knows.
         leader: Option<LeaderInfo>,
     },
-    /// This node still considers itself the leader, but no majority has responded to it recently. The command was not appended.
+    /// This node still considers itself the leader, but has not heard from a majority recently. The command was not appended.
     #[error("too few replicas are responding to form a majority")]
     NoQuorum,
     /// The proposal timed out, or another leader's entry replaced this one. The command may or may not have been applied.
@@ -107,13 +108,13 @@ pub enum ProposeError {
     /// The command is too large for the log. It was not appended.
     #[error("the command is {bytes} bytes long, but the log accepts at most {bytes_max}")]
     TooLarge {
-        /// Size of the command as a log record.
+        /// Size of the command in bytes, after it has been encoded as a log record.
         bytes: usize,
         bytes_max: usize,
     },
     /// The command needs a newer rules version than the kitchen currently uses. It was not appended.
     #[error(
-        "this needs rules version {needs}, but the kitchen uses version {rules} until all replicas support a newer one"
+        "this command needs rules version {needs}, but the kitchen stays on version {rules} until all replicas support a newer one"
     )]
     RulesTooOld {
         /// The oldest rules version that supports the command.
@@ -135,7 +136,7 @@ pub enum ReadError {
         /// The current leader, as far as this replica knows.
         leader: Option<LeaderInfo>,
     },
-    /// No majority confirmed in time that this node is still the leader.
+    /// This node's leadership could not be confirmed by a majority before the timeout.
     #[error("too few replicas are responding to form a majority")]
     NoQuorum,
     /// The replica is shutting down, or was stopped by an error.
@@ -158,7 +159,8 @@ pub enum TransferError {
     /// Every other voter is a witness or in maintenance.
     #[error("no other replica can take charge: all are witnesses or in maintenance")]
     Nobody,
-    /// No other node took over in time. This node no longer accepts writes in this term. The others elect a leader when this node's lease ends.
+    /// No other node took over in time. This node accepts no more writes in this term. The other nodes will elect a new leader when this
+    /// node's lease expires.
     #[error("no other replica took over in time")]
     TimedOut,
     /// The replica is shutting down, or was stopped by an error.
@@ -175,7 +177,7 @@ pub enum MemberError {
     /// The cluster would have no voters left.
     #[error("the last voter can't leave the cluster")]
     LastVoter,
-    /// Too few voters are responding, so the change could not be completed, or would leave the cluster without a majority.
+    /// Too few voters are responding. As a result, either the change can't be completed, or it would leave the cluster without a majority.
     #[error(
         "the voters would be {voters:?}, but {missing:?} can't be reached: the kitchen would stop until they are back. Start or \
          replace them first"
@@ -183,17 +185,17 @@ pub enum MemberError {
     NoQuorum {
         /// Voters that are not responding.
         missing: Vec<NodeId>,
-        /// Voters after the change.
+        /// The voters that the cluster would have after the change.
         voters: Vec<NodeId>,
     },
-    /// Every other node is a witness, in maintenance, or not responding.
+    /// No other node could take charge: each one is a witness, in maintenance, or not responding.
     #[error("no node could take charge without node {0}: the others are witnesses, in maintenance, or not responding")]
     NobodyElse(NodeId),
     /// The change is invalid, or the affected node did not accept it.
     #[error("the change was rejected: {0}")]
     Refused(String),
-    /// The new replica did not catch up in time, or no majority confirmed the change in time. The change may still take effect. The request
-    /// is safe to retry.
+    /// The new replica did not catch up in time, or the change was not confirmed by a majority in time. The change may still take effect.
+    /// The request is safe to retry.
     #[error("the change was not confirmed in time")]
     TimedOut,
     /// The replica is shutting down, or was stopped by an error.
@@ -205,9 +207,11 @@ pub enum MemberError {
 #[derive(Debug, thiserror::Error)]
 pub enum EventsError {
     /// The requested events are no longer in this replica's ring buffer. The buffer is bounded, and snapshots contain no events.
-    #[error("this replica no longer has the events up to index {floor}: read the state, and continue from there")]
+    #[error(
+        "this replica no longer has the events up to index {floor}: fetch the current state, then resume from its index"
+    )]
     Gone {
-        /// The ring contains all events after this index.
+        /// Lower bound of the ring buffer: all events after this log index are still available.
         floor: u64,
     },
     /// The database can't be read.

@@ -1,6 +1,6 @@
-//! Measures a kitchen with a million archived orders: how long it takes to restart and to replace a replica, and the
-//! throughput during a backup. Run with `make bench-archive`. Ignored by default, because it takes several minutes and
-//! about 15 GB of disk space. Fails if a time limit is exceeded.
+//! Benchmarks a kitchen with a million archived orders. Measures the time to restart a replica, the time to replace one, and the throughput
+//! during a backup. Run with `make bench-archive`. These tests are ignored by default, because they need several minutes and about 15 GB of
+//! disk space. They fail if a time limit is exceeded.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use super::fatal::Fatal;
 use super::store::{ARCHIVE, Store};
 use super::{Options, Peer, RaftNode, server};
 
-/// Number of concurrent writers. This is an upper bound on the clients of a busy kitchen.
+/// Number of concurrent writers. Even a busy kitchen has no more clients than this.
 const WRITERS: u64 = 16;
 const ORDERS: u64 = 1_000_000;
 /// Sizes in bytes of an archived order with one or two pizzas, and of its food-safety record.
@@ -99,11 +99,11 @@ impl Site {
         self.dir.path().join(format!("node{id}"))
     }
 
-    /// Starts a node with the peers in `known`, and returns its startup time.
+    /// Starts a node, using `known` as its peer list. Returns how long the node took to start.
     async fn run(&mut self, id: NodeId, known: &[NodeId]) -> Duration {
         let peer = |id: &NodeId| (*id, Peer { peer: self.addresses[id].to_string(), api: String::new() });
         let mut options = Options::new("figures", id, self.dir(id), known.iter().map(peer).collect());
-        // No old log entries are kept, so that the new replica needs a snapshot.
+        // Purge old log entries, so that the new replica has to catch up from a snapshot.
         (options.snapshot_every, options.log_keep) = (self.snapshot_every, 0);
         let listener = TcpListener::bind(self.addresses[&id]).await.unwrap();
         let began = Instant::now();
@@ -137,13 +137,13 @@ impl Site {
         let command = Command::TakeCharge { node: 1, incarnation: 1, gap_measured: false, kitchen: String::new() };
         let mut left = entries;
         while left > 0 {
-            // Writing gigabytes of data can trigger a leader change.
+            // The proposal may fail, because writing gigabytes of data can trigger a leader change.
             left -= u64::from(self.leader().await.propose(command.clone(), None).await.is_ok());
         }
     }
 }
 
-/// Fills the archive with realistically sized rows. They compress about as well as text containing IDs and timestamps.
+/// Fills the archive with realistically sized rows. The rows compress about as well as text that contains IDs and timestamps.
 fn fill(dir: &Path) {
     let store = Store::open(&dir.join("db"), false, Fatal::default()).unwrap();
     let mut random = 1_u64;
@@ -207,7 +207,7 @@ async fn restart_and_replacement_with_million_archived_orders_are_fast() {
     let began = Instant::now();
     site.run(4, &[leader.node_id(), 4]).await;
     let peer = Peer { peer: site.addresses[&4].to_string(), api: String::new() };
-    // Retries, as `ctl` does, because writing gigabytes of data can trigger a leader change.
+    // Retry as `ctl` does, because writing gigabytes of data can trigger a leader change.
     while let Err(error) = site.leader().await.replace(lost, 4, peer.clone()).await {
         println!("retrying: {error}");
     }
@@ -241,7 +241,7 @@ async fn measure_throughput_during_backup_of_million_archived_orders() {
         let after = site.throughput(long, || false).await;
         let usual = (before + after) / 2.0;
         println!(
-            "a backup of {} MB from {who} took {took:?}: {during:.0} entries per second with {WRITERS} writers, {before:.0} before and {after:.0} after: {:.0}%",
+            "a backup of {} MB from {who} took {took:?}: {during:.0} entries per second with {WRITERS} writers ({before:.0} before, {after:.0} after), or {:.0}% of the normal rate",
             bytes >> 20,
             100.0 * during / usual
         );

@@ -1,8 +1,8 @@
 //! Group commit: concurrent proposals are appended to the log in one write, with one round trip to the followers.
 //!
-//! Without it, every proposal would need its own write, because a proposal wakes openraft's task, and tokio runs that
-//! task before the next caller. Proposals are not delayed to form larger groups: a group is sent as soon as all callers
-//! that are ready to run have added their proposals.
+//! Without grouping, every proposal would be written separately: each proposal wakes openraft's task, and tokio runs that task before the
+//! next caller can propose. Proposals are not delayed to form larger groups. A group is sent as soon as all callers that are ready to run
+//! have added their proposals.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ pub(super) type Written = Result<WriteResponse<Types>, RaftError<Types, ClientWr
 #[derive(Default)]
 pub(super) struct Group {
     waiting: Mutex<Vec<(Proposal, oneshot::Sender<Written>)>>,
-    /// Held while a group is submitted to openraft, to keep groups from different threads in order.
+    /// Lock that is held while a group is submitted to openraft. It keeps groups in order, even if different threads submit them.
     hand_over: tokio::sync::Mutex<()>,
 }
 
@@ -50,12 +50,12 @@ impl Group {
     }
 }
 
-/// Hands the group to openraft once all ready callers have joined it, then gives each caller its result.
+/// Waits until all runnable callers have joined the group, and submits it to openraft. Then sends each caller its result.
 async fn send(group: Arc<Group>, raft: Raft) {
     tokio::task::yield_now().await;
     let in_turn = group.hand_over.lock().await;
     let (proposals, waiting): (Vec<_>, Vec<_>) = group.take().into_iter().unzip();
-    // On an error, all channels are dropped, which tells the callers that openraft has stopped.
+    // On error, the channels are dropped, which signals to the callers that openraft has stopped.
     let Ok(mut written) = raft.client_write_many(proposals).await else { return };
     drop(in_turn);
     for done in waiting {
@@ -82,7 +82,7 @@ mod tests {
         assert!(!group.join(proposal(), done()));
         assert!(!group.join(proposal(), done()));
         assert_eq!(group.take().len(), 3);
-        assert!(group.join(proposal(), done()), "the next group has its own first proposal");
+        assert!(group.join(proposal(), done()), "the next proposal starts a new group");
         assert_eq!(group.take().len(), 1);
     }
 }

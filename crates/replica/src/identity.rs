@@ -1,10 +1,9 @@
 //! The identity file of a data directory. It records which replica the directory belongs to, and what that replica has acknowledged.
 //!
-//! A voter that has lost a vote or a synced entry can help elect a leader that lacks an acknowledged write. RocksDB
-//! does not detect a deleted write-ahead log in any recovery mode. The identity file is therefore kept outside the
-//! database. It records the cluster, the node, the disk, the highest vote, and the floor: the index up to which the log
-//! must be complete. `verify` compares them with the database before the replica responds to any peer. This module does
-//! not repair anything.
+//! If a voter loses a synced entry or forgets a vote, it could help elect a leader that is missing an acknowledged write. None of RocksDB's
+//! recovery modes detects a deleted write-ahead log, so the identity file is stored outside the database. The file records the cluster, the
+//! node, the disk, the highest vote, and the floor (the index up to which the log must be complete). `verify` checks these values against
+//! the database before the replica responds to any peer. This module does not repair anything.
 
 use std::fs;
 use std::io;
@@ -27,7 +26,7 @@ pub(super) const FILE: &str = "identity.json";
 pub struct VoteSeen {
     /// Raft term.
     pub term: u64,
-    /// The node that asked for the vote.
+    /// The node that the vote was cast for.
     pub node: NodeId,
     /// True if a majority has granted the vote.
     pub committed: bool,
@@ -46,7 +45,7 @@ impl VoteSeen {
     }
 }
 
-/// Content of the identity file.
+/// Contents of the identity file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     /// The cluster that this disk belongs to.
@@ -55,11 +54,12 @@ pub struct Identity {
     pub node: NodeId,
     /// Random ID, generated when the directory was first used. The database contains the same ID.
     pub disk: String,
-    /// True until the database has been created. Until then, the replica has not acknowledged anything.
+    /// True until the database has been created. While this flag is set, the replica has not acknowledged any votes or entries.
     pub fresh: bool,
     /// The highest vote that this replica has acknowledged.
     pub vote: Option<VoteSeen>,
-    /// All log entries up to this index have been synced. While entries are arriving, the value is at most `FLOOR_EVERY` old.
+    /// Index up to which the log is known to be synced. While entries are being appended, this value is updated only once per
+    /// `FLOOR_EVERY`, so it may lag behind.
     pub floor: Option<u64>,
     /// Version of this file, incremented on every change. Peers track it to detect a stale copy.
     #[serde(default)]
@@ -85,13 +85,13 @@ pub enum Error {
     Foreign { cluster: String, node: NodeId },
     /// The database is missing.
     #[error(
-        "the database is gone from a data directory that was already in use: put it back, or take node {node} out \
+        "the database is missing from a data directory that was already in use: put it back, or take node {node} out \
          of the cluster, empty the directory and let it join under a new node ID"
     )]
     DatabaseGone { node: NodeId },
     /// The identity file is missing.
     #[error(
-        "{FILE} is gone but a database is present: put the file back, or take this replica out of the cluster, empty the \
+        "{FILE} is missing but a database is present: put the file back, or take this replica out of the cluster, empty the \
          directory and let it join under a new node ID"
     )]
     IdentityGone,
@@ -169,12 +169,12 @@ impl Identity {
     }
 }
 
-/// The identity file: its path and its content.
+/// The path and contents of the identity file.
 #[derive(Debug)]
 pub(crate) struct IdentityFile {
     path: PathBuf,
     identity: Identity,
-    /// The version number on disk, shared with the code that sends it to peers.
+    /// The version number of the file on disk. Shared with the code that reports it to peers.
     edition: Arc<AtomicU64>,
 }
 

@@ -1,10 +1,11 @@
-//! Lets a sidelined node become the leader as a last resort, and hand over leadership as soon as possible.
+//! Lets a sidelined node become the leader as a last resort. The node then hands over leadership as soon as possible.
 //!
 //! If the leader dies, the witness may be the only running node that has stored the last entry. The other nodes can't be elected without
-//! that entry, and only the witness can supply it. The witness therefore leads briefly, without taking charge. Before it campaigns, it
-//! gives the others enough time to elect a leader.
+//! that entry, and only the witness can supply it. The witness therefore becomes the leader briefly, without taking charge. Before it
+//! campaigns, it gives the others enough time to elect a leader.
 //!
-//! The campaign task runs on every node, but does nothing unless the node is sidelined. The controller's `leader` module calls `hand_back`.
+//! The campaign task runs on every node, but does nothing unless the node is sidelined. The controller's `leader` module calls
+//! `hand_back_leadership`.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
@@ -36,7 +37,7 @@ async fn follow(inner: Weak<Inner>) {
     let mut campaigned = started;
     while let Some(node) = inner.upgrade().map(RaftNode::of) {
         own.mark_unchanged();
-        // Lets openraft start elections only on nodes that are allowed to take charge.
+        // Allow openraft to start elections only if this node may take charge.
         node.raft().runtime_config().elect(node.sideline().is_none());
         let patience = Duration::from_millis(node.options().election_max_ms) * ELECTIONS_MISSED;
         if node.sideline().is_some() && !node.is_stopped() {
@@ -55,7 +56,8 @@ async fn follow(inner: Weak<Inner>) {
     }
 }
 
-/// Campaigns, starting with a pre-vote. The others reject it if they hear from a leader or if their logs are ahead.
+/// Starts an election with a pre-vote. The other nodes reject the pre-vote if they can still hear from a leader, or if their logs are more
+/// up to date.
 async fn campaign(node: &RaftNode) {
     if node.raft().trigger().elect(true).await.is_ok() && node.status().leader.is_none() {
         tracing::debug!(
@@ -75,7 +77,7 @@ impl RaftNode {
         self.sidelines().watch_own()
     }
 
-    /// Returns the last announced sideline status of another node.
+    /// Returns the reason another node is sidelined, according to that node's latest announcement.
     pub fn sideline_of(&self, node: NodeId) -> Option<Sideline> {
         self.sidelines().of(node)
     }
@@ -89,22 +91,22 @@ impl RaftNode {
         voters.filter(|id| self.sideline_of(*id).is_none()).collect()
     }
 
-    /// Transfers leadership to an eligible node, if one has caught up to the current term. Called repeatedly while a sidelined node
-    /// leads, never while a node is in charge.
-    pub async fn hand_back(&self) {
+    /// Transfers leadership to a node that is allowed to take charge. Does nothing until such a node has stored an entry from the current
+    /// term. Called repeatedly while a sidelined node is the leader. Never called on a node that is in charge.
+    pub async fn hand_back_leadership(&self) {
         let Some(to) = self.find_successor() else { return };
         match self.transfer_leadership(Some(to)).await {
             Ok(leader) => {
                 tracing::info!("This node is a witness or in maintenance, and has handed leadership to node {leader}")
             }
             Err(error) => {
-                tracing::warn!(%error, "This node is a witness or in maintenance, but could not hand leadership to node {to}")
+                tracing::warn!(%error, "Could not hand leadership to node {to}. This node should not lead, because it is a witness or in maintenance")
             }
         }
     }
 
-    /// Returns the most up-to-date node that is allowed to take charge. Considers only nodes that have stored an entry
-    /// from the current term, and therefore all earlier entries.
+    /// Returns the most up-to-date node that is allowed to take charge. A node qualifies only if it has stored an entry from the current
+    /// term, which implies that it has all earlier entries.
     fn find_successor(&self) -> Option<NodeId> {
         let metrics = self.metrics();
         let replication = metrics.replication.as_ref()?;
@@ -113,8 +115,9 @@ impl RaftNode {
         self.eligible_successors().into_iter().filter(is_from_this_term).max_by_key(|id| stored(id).map(|at| at.index))
     }
 
-    /// Returns how long ago this node last heard from a leader or granted a vote, or None if neither has happened since it started.
-    /// `Status::leader` is unsuitable here: without a majority, it stays stale long after the leader has died.
+    /// Returns the time since this node last heard from a leader or granted a vote. Returns None if it has done neither since it started.
+    /// `Status::leader` can't be used to detect a dead leader: without a majority, that field keeps naming the old leader long after it has
+    /// died.
     pub async fn silence(&self) -> Option<Duration> {
         let heard = self.raft().with_raft_state(|state| state.vote_last_modified()).await;
         heard.ok().flatten().map(|at| at.elapsed())

@@ -1,15 +1,16 @@
-//! Repairs RocksDB's MANIFEST (its list of database files) if the last record is torn. A power failure during a write
-//! can leave zeros at the end of the file.
+//! Repairs RocksDB's MANIFEST (its list of database files) if the last record is torn. A power failure during a write can leave zeros at
+//! the end of the file.
 //!
-//! RocksDB does not open such a database. A power failure can damage all replicas in this way, because they write at
-//! almost the same time. This module finds the torn record, lets the caller inspect the database without it, and
-//! removes it. A copy of the original file is kept next to the database.
+//! RocksDB refuses to open a database in this state. A single power failure can damage all replicas in this way, because they write at
+//! almost the same time. This module finds the torn record, lets the caller inspect the database without that record, and then removes the
+//! record. A copy of the original file is kept next to the database.
 //!
-//! Nothing else is removed. If a record is damaged in any other way, or if anything follows it, the file stays as it is
-//! and the database is not opened. If the zeros extend beyond one record, they have replaced several records, which may
-//! have been complete and in use. Without those records, the database would open but lack whole tables. The write-ahead
-//! log of those tables has been deleted, so the end of the remaining log would not reveal the loss. Only `open` uses
-//! this module, and decides whether to remove the record.
+//! Nothing else is removed. If a record is damaged in any other way, or if any data follows it, the file is left unchanged and the database
+//! is not opened. The same applies if the zeros extend beyond one record, because they may have overwritten records that were complete and
+//! in use. Without those records, the database would open, but entire tables would be missing. Checking the end of the write-ahead log
+//! would not reveal the loss, because the part of the log that covered those tables has already been deleted.
+//!
+//! The only caller is `open`, which decides whether to remove the record.
 
 use std::fs::{self, File};
 use std::io;
@@ -23,8 +24,8 @@ const BLOCK: usize = 32 * 1_024;
 /// Size of the checksum, length and type that precede each record, in bytes.
 const HEADER: usize = 7;
 
-/// Minimum number of trailing zeros for a record to count as torn. A complete record with one corrupt byte may also end in a
-/// few zeros.
+/// A record is considered torn only if it ends in at least this many zero bytes. A shorter run of zeros proves nothing: the record could be
+/// complete, happen to end in zeros, and have one corrupt byte elsewhere.
 const ZEROS_MIN: usize = 8;
 
 /// A MANIFEST whose last record is incomplete.
@@ -34,7 +35,7 @@ pub(crate) struct TornManifest {
     db: PathBuf,
     /// Name of the MANIFEST.
     name: String,
-    /// All complete records.
+    /// Contents of the file up to the end of the last complete record.
     whole: Vec<u8>,
     /// Number of bytes after the complete records.
     pub behind: usize,
@@ -51,7 +52,7 @@ impl TornManifest {
         Ok(Some(Self { db: db.to_owned(), name, whole, behind }))
     }
 
-    /// Copies the database without the torn record, and passes the copy's path to `inspect`. The database itself is not
+    /// Makes a copy of the database that omits the torn record, and passes the copy's path to `inspect`. The database itself is not
     /// modified.
     pub fn inspect_without_torn_record<T>(&self, inspect: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
         let copy = self.db.with_extension("look");
@@ -59,7 +60,7 @@ impl TornManifest {
         fs::create_dir(&copy)?;
         for entry in fs::read_dir(&self.db)? {
             let name = entry?.file_name();
-            // LOCK and LOG files are not linked, because RocksDB locks or renames them in the directory that it opens.
+            // Don't link the LOCK and LOG files, because RocksDB locks or renames them when it opens the copy.
             let is_its_own = name.to_string_lossy().starts_with("LO");
             if !is_its_own && name.to_str() != Some(&self.name) {
                 fs::hard_link(self.db.join(&name), copy.join(&name))?;
@@ -88,7 +89,7 @@ fn remove(dir: &Path) -> io::Result<()> {
     }
 }
 
-/// Returns the position of the last record if it is torn: its beginning was written, but the rest consists of zeros.
+/// If the last record is torn, returns its position. In a torn record, the beginning was written, but the rest consists of zeros.
 fn torn_at(bytes: &[u8]) -> Option<usize> {
     let mut at = 0;
     let claimed = loop {
@@ -99,7 +100,7 @@ fn torn_at(bytes: &[u8]) -> Option<usize> {
         let header = bytes.get(at..at + HEADER)?;
         let length = HEADER + usize::from(u16::from_le_bytes([header[4], header[5]]));
         let record = bytes.get(at..at + length);
-        if !record.is_some_and(is_whole) {
+        if !record.is_some_and(has_valid_checksum) {
             break length;
         }
         at += length;
@@ -109,8 +110,8 @@ fn torn_at(bytes: &[u8]) -> Option<usize> {
     (is_last && bytes.len() - written >= ZEROS_MIN).then_some(at)
 }
 
-/// Returns true if the checksum of a record matches its type and content. RocksDB masks the checksum before it stores it.
-fn is_whole(record: &[u8]) -> bool {
+/// Returns true if a record's stored checksum matches its type and contents. RocksDB stores checksums in masked form.
+fn has_valid_checksum(record: &[u8]) -> bool {
     let stored = u32::from_le_bytes([record[0], record[1], record[2], record[3]]);
     stored == crc32c(&record[HEADER - 1..]).rotate_right(15).wrapping_add(0xa282_ead8)
 }
@@ -135,7 +136,7 @@ mod tests {
         record
     }
 
-    /// Returns two records, and the position of the second one. From byte `kept` on, the second record contains only zeros.
+    /// Returns two records, and the position of the second one. The second record is zeroed from byte `kept` onwards.
     fn torn(kept: usize) -> (Vec<u8>, usize) {
         let (mut bytes, last) = (record(b"the first edit"), record(&[7; 60]));
         let at = bytes.len();
@@ -158,12 +159,12 @@ mod tests {
     }
 
     #[test]
-    fn record_is_not_torn_if_zeros_overrun_it() {
+    fn record_is_not_torn_if_zeros_extend_past_its_end() {
         let (mut bytes, _) = torn(20);
         bytes.push(0);
         assert_eq!(torn_at(&bytes), None, "the records that were lost may have been in use");
         for kept in 1..5 {
-            assert_eq!(torn_at(&torn(kept).0), None, "{kept} bytes do not reveal the length of the record");
+            assert_eq!(torn_at(&torn(kept).0), None, "{kept} bytes are too few to determine the record's length");
         }
     }
 

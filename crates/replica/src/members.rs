@@ -1,7 +1,7 @@
-//! Adds, replaces and removes replicas of a running cluster. Called on the leader, at an operator's request.
+//! Adds, replaces and removes replicas in a running cluster. Called on the leader, at an operator's request.
 //!
 //! A new replica first receives the log, and is promoted to voter once it has caught up. A node ID is never reused: a replica that has lost
-//! its disk is replaced by one with a new ID. A change starts only if enough voters are responding to complete it (`quorum`).
+//! its disk is replaced by one with a new ID. A change is started only if enough voters are reachable to complete it (see `quorum`).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -51,7 +51,9 @@ impl RaftNode {
                 return refused(format!("node {old} can't replace itself: give the new replica its own ID"));
             }
             () if is_gone && is_voter && members.membership().get_joint_config().len() == 1 => return Ok(()),
-            () if is_gone && !is_voter => return refused(format!("node {old} is not a member: let node {new} join")),
+            () if is_gone && !is_voter => {
+                return refused(format!("node {old} is not a member: use join to add node {new} instead"));
+            }
             () if old == self.node_id() => {
                 return refused(format!("node {old} is the leader: transfer leadership first"));
             }
@@ -76,23 +78,26 @@ impl RaftNode {
             return Err(self.refuse_id(format!("node {node} is already a member, at {}", known.peer)));
         }
         if known.is_none() && self.disks().list_used_ids().contains(&node) {
-            return Err(self.refuse_id(format!("node {node} was a member before")));
+            return Err(self.refuse_id(format!("node {node} is a former member")));
         }
-        // The node with the lowest ID creates the cluster, so a new replica with an even lower ID would have created its own cluster.
+        // The node with the lowest ID bootstraps the cluster. If the new replica's ID is lower than every voter's, it would bootstrap a
+        // separate cluster of its own at startup.
         if let Some(lowest) = members.voter_ids().min().filter(|lowest| known.is_none() && node < *lowest) {
-            let why = format!("a new replica needs an ID above {lowest}, the lowest ID of the voters");
+            let why = format!("a new replica needs an ID above {lowest}, the lowest voter ID");
             return Err(MemberError::Refused(why));
         }
         let learn = self.raft().add_learner(node, peer.clone(), false);
         timeout(CATCH_UP_LIMIT, learn).await.map_err(|_| MemberError::TimedOut)?.map_err(|e| self.member_error(e))?;
         let stored = self.wait_until_stored(node, self.metrics().last_log_index.unwrap_or(0));
         timeout(CATCH_UP_LIMIT, stored).await.map_err(|_| MemberError::TimedOut)??;
-        // Send the used node IDs to the learner before it can become the leader. If this fails, the next round of greetings sends them.
+        // Send the learner a greeting, which lists the node IDs that have already been used. The learner needs this list before it can
+        // become the leader. If the greeting fails, the next round of greetings delivers the list.
         let _ = self.greet(node, &peer).await;
         Ok(())
     }
 
-    /// A voter whose disk was emptied stops at its first contact with the cluster, so it would never catch up.
+    /// Fails if the node is already a voter but does not respond. Such a node may have had its disk wiped. A node with a wiped disk shuts
+    /// down as soon as it contacts the cluster, so it would never catch up.
     async fn reject_unreachable_voter(&self, node: NodeId) -> Result<(), MemberError> {
         let is_other_voter = node != self.node_id() && self.status().voters.contains_key(&node);
         match self.peers().remove(&node) {
@@ -111,9 +116,9 @@ impl RaftNode {
         ))
     }
 
-    /// Waits until a learner has stored the log up to `index`. openraft's own check accepts a learner that lags by less
-    /// than the snapshot threshold. In a new kitchen, that can be the whole log, so even an unreachable learner would
-    /// be accepted.
+    /// Waits until a learner has stored the log up to `index`. The check in openraft is not sufficient, because it accepts any learner
+    /// whose lag is below the snapshot threshold. In a new kitchen, the whole log may be shorter than that threshold, so even an
+    /// unreachable learner would pass.
     async fn wait_until_stored(&self, node: NodeId, index: u64) -> Result<(), MemberError> {
         let mut metrics = self.raft().metrics();
         loop {
@@ -152,9 +157,9 @@ impl RaftNode {
         voters
     }
 
-    /// Refuses a change unless majorities of both the old and the new voters are responding. Only responses that arrive
-    /// after the start of this call count, because a voter that responded earlier may have died since then. The voters
-    /// have at least one second to respond, because a newly elected leader has not heard from any of them yet.
+    /// Rejects a change unless a majority of the old voters and a majority of the new voters are responding. Responses received before this
+    /// call are ignored, because the sender may have died since. The voters are given at least one second to respond, because a newly
+    /// elected leader may not have heard from any of them yet.
     async fn check_quorum(&self, voters_after: &BTreeSet<NodeId>) -> Result<(), MemberError> {
         let began = Instant::now();
         let given_up = began + quorum::response_limit(self.options());
@@ -183,7 +188,7 @@ impl RaftNode {
         match error {
             RaftError::Fatal(_) => MemberError::Stopped,
             RaftError::APIError(ForwardToLeader(_)) => MemberError::NotLeader,
-            // The previous change is not committed yet, and this one must wait for it.
+            // Another membership change is still in progress, and must be committed before this one can start.
             RaftError::APIError(ChangeMembershipError(Change::InProgress(_))) => MemberError::TimedOut,
             RaftError::APIError(other) => MemberError::Refused(other.to_string()),
         }

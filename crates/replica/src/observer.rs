@@ -8,7 +8,7 @@ use brigade_kitchen::{Applied, Kitchen, Row, invariants};
 
 use super::codec::encode;
 
-/// Interval between full-state digests, in log indices. Each one reads all rows.
+/// Interval between full-state digests, in log indices. Computing a full-state digest requires reading all rows.
 const STATE_EVERY: u64 = 64;
 
 /// A hook that is notified of this replica's state changes. Its methods must not block.
@@ -16,7 +16,7 @@ pub trait Observer: Debug + Send + Sync {
     /// Called after kitchen entries have been applied and written.
     fn applied(&self, digests: &[Digest]);
 
-    /// Called when a snapshot has replaced the state. `state` is the CRC-32 of the new state.
+    /// Called after a snapshot has been installed. `state` is the CRC-32 of the new state.
     fn installed(&self, index: u64, state: u32);
 }
 
@@ -44,7 +44,7 @@ impl Digest {
         }
         hasher.update(&encode(&applied.events));
         let state = index.is_multiple_of(STATE_EVERY).then(|| state(kitchen));
-        let broken = invariants::check_often(kitchen).err();
+        let broken = invariants::check_cheap(kitchen).err();
         Self { index, change: hasher.finalize(), state, broken }
     }
 }

@@ -1,6 +1,7 @@
-//! Writes and linearizable reads. A write timestamps a command, appends it to the log, and waits until it is applied on this node.
+//! Implements writes and linearizable reads. A write timestamps a command, appends it to the log, and waits until it is applied on this
+//! node.
 //!
-//! A command with an unknown outcome is never retried, except `TakeCharge`, which is harmless when applied twice.
+//! A command with an unknown outcome is never retried. The exception is `TakeCharge`, which is safe to apply twice.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,24 +36,25 @@ impl Proposed {
     }
 }
 
-/// Initial backoff for proposals while this leader is not ready yet, in milliseconds. It is short, because a newly elected leader is ready
-/// after one round trip and two syncs, and all devices are waiting for it. After `FAST_RETRIES` retries, the backoff doubles each time.
+/// Initial backoff, in milliseconds, before a proposal is retried because this leader is not ready yet. The backoff is short, because
+/// devices receive no instructions until the leader is ready. A newly elected leader needs only one round trip and two disk syncs to become
+/// ready. After `FAST_RETRIES` retries, the backoff doubles each time.
 const RETRY_MS: u64 = 1;
 const FAST_RETRIES: u32 = 10;
 
 impl RaftNode {
-    /// Appends a command to the log, and waits until it is applied on this node or `propose_limit` has passed. The
-    /// entry contains the replicated time and the wall-clock time. `epoch` is the current epoch if the node in charge
-    /// proposes the command itself, and None for requests from clients.
+    /// Appends a command to the log, and waits until it is applied on this node or `propose_limit` has elapsed. The entry is stamped with
+    /// the replicated time and the wall-clock time. `epoch` is the current epoch if the command originates from the node in charge, and
+    /// None for client requests.
     ///
-    /// A leader refuses new entries for a moment after its election, and while its peers are slow to respond. This
-    /// method then waits and retries. If it returns `Unknown`, the command may still be applied. The command's
-    /// idempotency key makes a retry harmless.
+    /// A leader temporarily rejects new entries just after its election, or while its peers are slow to respond. In both cases, this method
+    /// waits and retries. If it returns `Unknown`, the command may still be applied. The caller can safely retry, because the command has
+    /// an idempotency key.
     pub async fn propose(&self, command: Command, epoch: Option<Epoch>) -> Result<Proposed, ProposeError> {
         self.propose_entry(command, epoch, None).await
     }
 
-    /// Like `propose`, but records in the audit log who requested the command.
+    /// Like `propose`, but also records the requester in the audit log.
     pub async fn propose_for(
         &self,
         asked: AuditContext,
@@ -62,10 +64,10 @@ impl RaftNode {
         self.propose_entry(command, epoch, Some(asked)).await
     }
 
-    /// Puts this node in charge: proposes `TakeCharge`, waits until it is applied on this node, and returns the epoch
-    /// and the log index. Tries up to three times while this node leads, and waits up to `propose_limit` each time.
+    /// Puts this node in charge: proposes `TakeCharge`, waits until it is applied on this node, and returns the epoch and the log index.
+    /// Tries up to three times, provided that this node remains the leader. Each attempt times out after `propose_limit`.
     pub async fn take_charge(&self, incarnation: u32) -> Result<(Epoch, u64), ProposeError> {
-        // Callers check this too, but a sidelined node must never take charge by mistake.
+        // Callers also check this. Check again as a safeguard, because a sidelined node must never take charge.
         if self.sideline().is_some() {
             return Err(ProposeError::NotLeader { leader: None });
         }
@@ -117,7 +119,8 @@ impl RaftNode {
                 Ok(Err(error)) => error,
             };
             let refused = self.refused(error)?;
-            // The entry was not appended. This node accepts entries once a majority has responded.
+            // The entry was not appended. Retry only on `NoQuorum`, which is temporary: this node will resume accepting entries as soon as
+            // a majority has responded.
             if refused != ProposeError::NoQuorum || Instant::now() + pause > limit {
                 return Err(refused);
             }
@@ -134,7 +137,8 @@ impl RaftNode {
         (entry.at, entry.wall) = (self.now(), wall_ms());
     }
 
-    /// Returns Ok with the reason if the entry was not appended. Returns Err if it may have been appended, or if a retry is pointless.
+    /// Classifies a failed write. Returns Ok with the reason if the entry was definitely not appended. Returns Err if it may have been
+    /// appended, or if retrying would not help.
     fn refused(&self, error: RaftError<Types, ClientWriteError<Types>>) -> Result<ProposeError, ProposeError> {
         match error {
             RaftError::Fatal(_) => Err(ProposeError::Stopped),
@@ -151,8 +155,9 @@ impl RaftNode {
         known.or_else(|| self.leader()).filter(|leader| leader.node != self.node_id())
     }
 
-    /// Waits until this node has applied everything that was committed before this call. Returns the read index. A majority must confirm
-    /// that the leader has not been replaced, because a lease is not sufficient proof. A follower asks the leader for the index.
+    /// Waits until this node has applied everything that was committed before this call, and returns the read index. A majority must
+    /// confirm that the leader has not been replaced; a lease is not sufficient proof. On a follower, the read index is fetched from the
+    /// leader.
     pub async fn read_barrier(&self) -> Result<u64, ReadError> {
         let limit = Instant::now() + self.options().propose_limit;
         let index = match self.read_index().await {

@@ -1,6 +1,5 @@
-//! Checks which voters are currently responding to the leader, and whether they form a majority. Used before a
-//! membership change, because a change that leaves too few responding voters would stop the kitchen until the missing
-//! machines are back.
+//! Checks which voters are currently responding to the leader, and whether they form a majority. This check runs before each membership
+//! change. A change that left too few reachable voters would halt the kitchen until the missing machines came back.
 //!
 //! This module never changes the membership.
 
@@ -24,7 +23,7 @@ impl RaftNode {
         let configs = metrics.membership_config.membership().get_joint_config();
         let spare_votes =
             configs.iter().map(|voters| tolerates(voters.len(), voters.intersection(&heard).count())).min()?;
-        // A majority is not enough: one of the remaining nodes must be allowed to take charge.
+        // A majority alone is not enough to keep the kitchen running: at least one of the remaining nodes must be allowed to take charge.
         let eligible = self.eligible_successors().len() + usize::from(self.sideline().is_none());
         Some(spare_votes.min(eligible.saturating_sub(1)) as u64)
     }
@@ -39,14 +38,14 @@ pub(crate) fn response_limit(options: &Options) -> Duration {
     RESPONSE_LIMIT.max(Duration::from_millis(2 * options.election_max_ms))
 }
 
-/// Returns this leader and the members that have responded within the last `limit`.
+/// Returns the members that have responded within the last `limit`, including the leader itself.
 pub(crate) fn responding_members(metrics: &RaftMetrics, limit: Duration) -> BTreeSet<NodeId> {
     let responses = metrics.heartbeat.iter().flatten();
     let recent = responses.filter(|(_, at)| at.is_some_and(|at| at.elapsed() <= limit));
     recent.map(|(node, _)| *node).chain([metrics.id]).collect()
 }
 
-/// Returns the unresponsive voters, or None if a majority has responded.
+/// Returns None if a majority of the voters has responded. Otherwise, returns the voters that have not responded.
 pub(crate) fn missing(voters: &BTreeSet<NodeId>, heard: &BTreeSet<NodeId>) -> Option<Vec<NodeId>> {
     let is_majority = voters.intersection(heard).count() > voters.len() / 2;
     (!is_majority).then(|| voters.difference(heard).copied().collect())
@@ -78,7 +77,7 @@ mod tests {
         assert_eq!(
             missing(&set([1, 2, 3, 4]), &set([1, 2])),
             Some(vec![3, 4]),
-            "half of the voters are not a majority"
+            "exactly half of the voters is not a majority"
         );
     }
 

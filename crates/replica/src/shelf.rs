@@ -1,9 +1,9 @@
-//! The snapshot directory. It contains the current snapshot, snapshots that are being written or received, and files
-//! left over from a crash.
+//! The snapshot directory. It contains the current snapshot, snapshots that are being written or received, and files left over from a
+//! crash.
 //!
-//! A file gets its final name only once it is complete and on disk (write, fsync, rename, fsync of the directory). The current
-//! snapshot is tracked in memory, because a directory listing can miss both the old and the new file while one is replacing
-//! the other. This module does not use the database.
+//! A file gets its final name only once it is complete and on disk (write, fsync, rename, fsync of the directory). The current snapshot is
+//! tracked in memory, because a directory listing taken while a snapshot is being replaced can miss both the old and the new file. This
+//! module does not use the database.
 
 use std::fs::{self, File};
 use std::io;
@@ -33,21 +33,24 @@ pub(crate) struct Shelf {
 }
 
 impl Shelf {
-    /// Opens the directory. Removes unfinished snapshots, and those with an invalid header or end frame. No data is
-    /// lost: their rows are in the database, and openraft requests a new snapshot. `scrub` checks the rest of the
-    /// current snapshot later, because it contains the whole archive. `keep` is the name of the snapshot that is being
-    /// installed, if any. That file is checked completely before this returns, and is never removed.
+    /// Opens the directory, and removes snapshots that are unfinished or have an invalid header or end frame. This loses no data, because
+    /// the rows are also in the database, and openraft will request a new snapshot.
+    ///
+    /// A full check of the current snapshot is left to `scrub`, because the file contains the whole archive and is slow to read. `keep` is
+    /// the name of the snapshot that is being installed, if any. The file named by `keep` is fully verified before this function returns,
+    /// and is never removed.
     pub fn open(dir: PathBuf, cluster: &str, rules_max: Rules, keep: Option<&str>) -> io::Result<Self> {
         let is_new = !dir.exists();
         fs::create_dir_all(&dir)?;
-        // Without this sync, a power failure could remove the new directory, together with a snapshot that is being installed.
+        // Sync the parent directory. Otherwise, a power failure could remove the new directory, along with any snapshot that is being
+        // installed.
         dir.parent().filter(|_| is_new).map_or(Ok(()), sync_directory)?;
         let (current, temporaries) = (Mutex::new(None), AtomicU64::new(0));
         let shelf = Self { dir, cluster: cluster.to_owned(), rules_max, current, temporaries };
         let mut whole: Vec<SnapshotMeta> = vec![];
         for entry in fs::read_dir(&shelf.dir)? {
             let (path, name) = entry.map(|e| (e.path(), e.file_name().to_string_lossy().into_owned()))?;
-            let checked = if keep == Some(&name) { shelf.check(&path) } else { shelf.check_outline(&path) };
+            let checked = if keep == Some(&name) { shelf.check(&path) } else { shelf.check_header_and_end(&path) };
             match checked {
                 Ok(meta) => whole.push(meta),
                 Err(error) if keep == Some(&name) => return Err(error),
@@ -71,7 +74,7 @@ impl Shelf {
         &self.cluster
     }
 
-    /// Opens the newest complete snapshot. It can still be read after a newer snapshot has replaced it.
+    /// Opens the newest complete snapshot. The open file remains readable even if a newer snapshot replaces it.
     pub fn current(&self) -> io::Result<Option<openraft::alias::SnapshotOf<Types, SnapshotFile>>> {
         let current = self.lock();
         let Some(meta) = current.clone() else { return Ok(None) };
@@ -79,15 +82,15 @@ impl Shelf {
         Ok(Some(openraft::Snapshot { meta, snapshot }))
     }
 
-    /// Creates a file for a snapshot that is being built or received. The file is removed when the returned value is
-    /// dropped, unless `put` has given the file its final name.
+    /// Creates a file for a snapshot that is being built or received. Dropping the returned value removes the file, unless `put` has
+    /// already renamed it to its final name.
     pub fn temporary(&self) -> io::Result<SnapshotFile> {
         let n = self.temporaries.fetch_add(1, Ordering::Relaxed);
         SnapshotFile::temporary(self.dir.join(format!("{n}.tmp")))
     }
 
-    /// Gives a complete and synced file its final name, and removes the snapshot that it replaces. Ignores a file that
-    /// is older than the current snapshot. Returns the name.
+    /// Stores a complete, synced snapshot file under its final name, and removes the previous snapshot. Ignores a file that is older than
+    /// the current snapshot. Returns the name.
     pub fn put(&self, meta: &SnapshotMeta, file: &SnapshotFile) -> io::Result<String> {
         let mut current = self.lock();
         let path = self.dir.join(name(meta));
@@ -113,7 +116,7 @@ impl Shelf {
         SnapshotReader::open(File::open(self.dir.join(name))?)
     }
 
-    /// Checks a whole file, which must be complete and belong to this cluster.
+    /// Verifies an entire snapshot file, which must be complete and belong to this cluster.
     pub fn check(&self, path: &Path) -> io::Result<SnapshotMeta> {
         if path.extension().is_none_or(|e| e != SUFFIX) {
             return Err(io::Error::other("it is incomplete"));
@@ -121,23 +124,23 @@ impl Shelf {
         self.check_content(path)
     }
 
-    /// Checks only the file's header and end frame.
-    fn check_outline(&self, path: &Path) -> io::Result<SnapshotMeta> {
+    /// Checks only the header and end frame of a snapshot file.
+    fn check_header_and_end(&self, path: &Path) -> io::Result<SnapshotMeta> {
         if path.extension().is_none_or(|e| e != SUFFIX) {
             return Err(io::Error::other("it is incomplete"));
         }
-        let reader = self.open_ours(path)?;
+        let reader = self.open_compatible(path)?;
         snapshot_file::check_end(&mut File::open(path)?)?;
         Ok(reader.meta)
     }
 
-    /// Checks the whole current snapshot. The check continues even if a newer snapshot replaces this one in the meantime.
+    /// Verifies the entire current snapshot. If a newer snapshot replaces the file in the meantime, verification of the old file continues.
     pub fn check_current(&self) -> io::Result<()> {
         let Some(current) = self.current()? else { return Ok(()) };
         SnapshotReader::open(current.snapshot.into_file()?)?.verify().map(drop)
     }
 
-    fn open_ours(&self, path: &Path) -> io::Result<SnapshotReader> {
+    fn open_compatible(&self, path: &Path) -> io::Result<SnapshotReader> {
         let reader = SnapshotReader::open(File::open(path)?)?;
         if reader.cluster != self.cluster {
             return Err(super::codec::invalid(format!("it was created in cluster {:?}", reader.cluster)));
@@ -151,7 +154,7 @@ impl Shelf {
 
     /// Like `check`, but for a file that does not have its final name yet.
     pub fn check_content(&self, path: &Path) -> io::Result<SnapshotMeta> {
-        self.open_ours(path)?.verify()
+        self.open_compatible(path)?.verify()
     }
 
     fn lock(&self) -> parking_lot::MutexGuard<'_, Option<SnapshotMeta>> {

@@ -1,8 +1,9 @@
-//! Sidelined nodes vote and store the log, but never take charge. A witness is always sidelined, any other node only during maintenance.
+//! Sidelined nodes vote and store the log, but never take charge. A witness is always sidelined. Other nodes are sidelined only during
+//! maintenance.
 //!
-//! Nodes announce their status in every request and response (`network`, `server`). The status is not replicated
-//! through the log, so it can change without a majority. Maintenance is marked by a file in the data directory, and
-//! therefore survives restarts. `last_resort` explains when a sidelined node becomes the leader.
+//! Nodes announce their status in every request and response (`network`, `server`). The status is not replicated through the log, so it can
+//! change without a majority. Maintenance mode is recorded in a marker file in the data directory, so it survives restarts. `last_resort`
+//! describes the cases in which a sidelined node becomes the Raft leader.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -41,7 +42,7 @@ impl Sideline {
     }
 }
 
-/// The status of this node, and the last announced status of the others.
+/// The sideline status of this node, and the last announced status of the other nodes.
 #[derive(Debug)]
 pub(crate) struct Sidelines {
     node: NodeId,
@@ -52,13 +53,13 @@ pub(crate) struct Sidelines {
 }
 
 impl Sidelines {
-    /// Loads the status. Maintenance mode persists across restarts.
+    /// Loads this node's sideline status. Maintenance mode persists across restarts.
     pub fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
         let maintenance = watch::Sender::new(dir.join(FILE).exists());
         Self { node, witness, maintenance, dir, others: Mutex::default() }
     }
 
-    /// Returns the reason this node is sidelined, or None if it may take charge.
+    /// Returns the reason why this node is sidelined, or None if the node may take charge.
     pub fn own_status(&self) -> Option<Sideline> {
         match (self.witness, *self.maintenance.borrow()) {
             (true, _) => Some(Sideline::Witness),
@@ -77,7 +78,9 @@ impl Sidelines {
         let path = self.dir.join(FILE);
         if on {
             let mut file = File::create(&path)?;
-            file.write_all(b"This node is in maintenance: `brigade ctl cluster maintenance --node N off` ends it.\n")?;
+            file.write_all(
+                b"This node is in maintenance. To end maintenance, run `brigade ctl cluster maintenance --node N off`.\n",
+            )?;
             file.sync_all()?;
         } else if path.exists() {
             fs::remove_file(&path)?;
@@ -87,12 +90,12 @@ impl Sidelines {
         Ok(())
     }
 
-    /// Returns a node's last known status, as reported by the node itself or by a leader.
+    /// Returns a node's last known sideline status, as reported by the node itself or by a leader.
     pub fn of(&self, node: NodeId) -> Option<Sideline> {
         if node == self.node { self.own_status() } else { self.others().get(&node).copied() }
     }
 
-    /// Records the status that a node announced for itself in a response.
+    /// Records the sideline status that a node reported for itself in a response.
     pub fn record_status(&self, node: NodeId, said: &str) {
         let said = read(said).remove(&node);
         let mut others = self.others();
@@ -102,18 +105,18 @@ impl Sidelines {
         };
     }
 
-    /// Replaces the known status of all other nodes with the leader's announcement.
+    /// Replaces the sideline statuses of all other nodes with those announced by the leader.
     pub fn replace_statuses(&self, said: &str) {
         *self.others() = read(said);
     }
 
-    /// Returns this node's own status as a header value.
+    /// Formats this node's sideline status as a header value.
     pub fn own_header_value(&self) -> String {
         self.own_status()
             .map_or_else(String::new, |sideline| format_header_value(&BTreeMap::from([(self.node, sideline)])))
     }
 
-    /// Returns the status of all known nodes as a header value.
+    /// Formats the sideline statuses of all known nodes as a header value.
     pub fn full_header_value(&self) -> String {
         let mut all = self.others().clone();
         all.remove(&self.node);

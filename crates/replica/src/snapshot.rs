@@ -30,7 +30,8 @@ type Built = io::Result<SnapshotOf<Types, SnapshotFile>>;
 pub(crate) struct SnapshotFile {
     path: PathBuf,
     temporary: bool,
-    /// The open file, unless the snapshot is temporary. It remains readable after a newer snapshot has replaced it.
+    /// The open file, or None if the snapshot is temporary. Holding the file open keeps it readable even after a newer snapshot has
+    /// replaced it.
     file: Option<File>,
 }
 
@@ -62,7 +63,8 @@ impl SnapshotFile {
 impl Drop for SnapshotFile {
     fn drop(&mut self) {
         if self.temporary {
-            // If `Shelf::put` has renamed the file, there is nothing to remove. If the removal fails, the next start removes the file.
+            // Ignore errors. The file may be gone because `Shelf::put` has renamed it. A file that can't be removed now is cleaned up at
+            // the next startup.
             let _ = fs::remove_file(&self.path);
         }
     }
@@ -74,7 +76,8 @@ pub(crate) struct SnapshotBuilder {
 }
 
 impl SnapshotBuilder {
-    /// Captures a consistent view and returns once it is ready. The view lives on its own thread, because it borrows the database.
+    /// Captures a consistent view of the database, and waits until the view is ready. A dedicated thread holds the view, because the view
+    /// borrows the database.
     pub async fn take_view(store: Arc<Store>, shelf: Arc<Shelf>) -> Self {
         let (start, started) = channel::<oneshot::Sender<Built>>();
         let (taken, view_taken) = oneshot::channel();
@@ -88,7 +91,7 @@ impl SnapshotBuilder {
         };
         let thread = std::thread::Builder::new().name("raft-snapshot".to_owned()).spawn(work);
         thread.expect("the system can start a thread");
-        // An error means that the thread has ended. In this case, `build_snapshot` fails and reports it.
+        // This fails only if the snapshot thread has exited. `build_snapshot` will then report the error.
         let _ = view_taken.await;
         Self { start }
     }
@@ -99,7 +102,7 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
 
     async fn build_snapshot(&mut self) -> Built {
         let (done, built) = oneshot::channel();
-        let gone = |_| io::Error::other("the thread with the view of the database has ended");
+        let gone = |_| io::Error::other("the snapshot thread has exited");
         self.start.send(done).map_err(|_| gone(()))?;
         built.await.map_err(|_| gone(()))?
     }
@@ -109,7 +112,7 @@ fn build(store: &Store, view: &View<'_>, shelf: &Shelf) -> Built {
     let file = shelf.temporary()?;
     let (meta, written) = write(store, view, shelf.cluster(), File::create(file.path())?)?;
     written.sync_all()?;
-    // openraft uses only the metadata of this value. To send a snapshot, it requests the current one.
+    // openraft uses only the metadata of the returned snapshot. When it needs to send a snapshot, it requests the current one separately.
     let built = SnapshotFile { temporary: false, path: file.path.clone(), file: Some(File::open(&file.path)?) };
     shelf.put(&meta, &file)?;
     Ok(openraft::Snapshot { meta, snapshot: built })
@@ -120,7 +123,7 @@ pub(crate) fn write<W: Write>(store: &Store, view: &View<'_>, cluster: &str, to:
     let (meta, rules) = (meta(store, view)?, rules(store, view)?);
     let mut writer = SnapshotWriter::new(to, cluster, &meta, rules)?;
     for (part, family) in [(Part::State, STATE), (Part::Archive, ARCHIVE)] {
-        // Each block is read only once here, so it must not evict cached blocks that are needed for orders.
+        // This scan reads each block only once. Bypass the cache, to avoid evicting blocks that order processing needs.
         let mut options = ReadOptions::default();
         options.fill_cache(false);
         for row in view.iterator_cf_opt(store.cf(family), options, IteratorMode::Start) {

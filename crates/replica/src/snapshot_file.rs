@@ -1,9 +1,8 @@
-//! The file format of a snapshot: a magic number, frames with checksums, and an end frame with the number of frames.
+//! The snapshot file format: a magic number, checksummed frames, and an end frame that holds the frame count.
 //!
-//! A frame consists of a kind (1 byte), a length and a CRC-32 of kind and payload (4 bytes each, little endian), and
-//! the payload. The first frame is a header that describes the snapshot. It is followed by the rows of the state and
-//! the rows of the archive, each in key order. At most one frame is held in memory. Snapshots are built, verified, sent
-//! and installed in this format.
+//! Each frame consists of its kind (1 byte), its length, a CRC-32 of the kind and payload, and the payload. The length and CRC are 4 bytes
+//! each, little endian. The first frame is a header that describes the snapshot. It is followed by the state rows and then the archive
+//! rows, each in key order. At most one frame is held in memory. Snapshots are built, verified, sent and installed in this format.
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, ErrorKind, Read, Seek, SeekFrom, Write};
@@ -16,7 +15,7 @@ use super::codec;
 use super::types::SnapshotMeta;
 
 const MAGIC: &[u8; 8] = b"BRIGSNP1";
-/// Approximate size of a frame of rows, in bytes.
+/// Approximate size of each frame that holds rows, in bytes.
 const FRAME_BYTES: usize = 256 * 1024;
 /// Maximum length of a frame, in bytes. Longer frames are rejected before they are read.
 const FRAME_BYTES_MAX: u32 = 64 << 20;
@@ -31,9 +30,9 @@ const END: u8 = b'E';
 /// Damage found in a snapshot file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Damage {
-    #[error("a checksum does not match its content")]
+    #[error("a checksum does not match the data")]
     Checksum,
-    #[error("the file ends too early")]
+    #[error("the file is truncated")]
     Truncated,
     #[error("this is not a snapshot created by this program: {0}")]
     Foreign(&'static str),
@@ -56,7 +55,7 @@ pub(crate) enum Part {
 struct Header {
     cluster: String,
     meta: SnapshotMeta,
-    /// The kitchen's rules version when the snapshot was created. A program that does not support this version must not read the rows.
+    /// The kitchen's rules version at the time the snapshot was created. A program must not read the rows unless it supports this version.
     #[serde(default)]
     rules: Rules,
 }
@@ -83,7 +82,7 @@ impl<W: Write> SnapshotWriter<W> {
         Ok(writer)
     }
 
-    /// Adds a row. The caller adds the rows of the state first, then those of the archive, each in key order.
+    /// Adds a row. The caller must add the state rows first and then the archive rows, each in key order.
     pub fn row(&mut self, part: Part, key: &[u8], value: &[u8]) -> io::Result<()> {
         if part != self.part || self.pending.len() >= FRAME_BYTES {
             self.flush_rows()?;
@@ -172,7 +171,7 @@ impl SnapshotReader {
         }
         match self.file.read(&mut [0])? {
             0 => Ok(None),
-            _ => Err(Damage::Foreign("data after the end").into()),
+            _ => Err(Damage::Foreign("unexpected trailing data").into()),
         }
     }
 }
@@ -230,7 +229,7 @@ fn frame(file: &mut impl Read) -> io::Result<(u8, Vec<u8>)> {
     if length > FRAME_BYTES_MAX {
         return Err(Damage::Checksum.into());
     }
-    // Allocates memory only for bytes that the file really contains, whatever the length field claims.
+    // Don't trust the length field: allocate memory only for the bytes that the file actually contains.
     let mut payload = Vec::new();
     file.take(length.into()).read_to_end(&mut payload)?;
     if payload.len() < length as usize {

@@ -1,7 +1,8 @@
-//! Monitors the free space on the disk that contains the data directory. The database can't continue on a full disk.
-//! The program therefore stops accepting orders before the disk is full, and only finishes open ones.
+//! Monitors the free space on the disk that contains the data directory. The database can't operate on a full disk, so the program stops
+//! accepting new orders before the disk fills up. Open orders are still completed.
 //!
-//! If the file system does not report its free space, this module assumes that there is enough. It makes no decisions.
+//! If the file system does not report its free space, this module assumes that there is enough. The callers decide what to do when space is
+//! low.
 
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -10,14 +11,14 @@ use parking_lot::Mutex;
 
 use super::node::{Inner, RaftNode};
 
-/// Interval between background checks, which log when free space runs low or recovers.
+/// How often the background task checks the free space. The task logs a message when space runs low, and when there is enough again.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-/// How long a successful free-space check is cached. With thousands of orders per second, a check for each order would be
-/// wasteful.
+/// How long the result of a free-space check is cached. At thousands of orders per second, a separate check for each order would be
+/// wasteful. The cache is not used while space is low.
 const CACHE_TTL: Duration = Duration::from_millis(2);
 
-/// Time and result of the last free-space check for an order.
+/// Time and result of the most recent free-space check for a new order.
 #[derive(Debug, Default)]
 pub(super) struct LastSpaceCheck(Mutex<Option<(Instant, Space)>>);
 
@@ -38,8 +39,8 @@ impl Space {
 }
 
 impl RaftNode {
-    /// Returns the free space for order admission. The result may be cached for up to `CACHE_TTL`.
-    pub fn space_for_an_order(&self) -> Space {
+    /// Returns the free space, for deciding whether to accept an order. The result may be cached for up to `CACHE_TTL`.
+    pub fn cached_space(&self) -> Space {
         let mut last = self.last_space_check().0.lock();
         match *last {
             Some((at, found)) if !found.is_low() && at.elapsed() < CACHE_TTL => found,
@@ -55,7 +56,7 @@ impl RaftNode {
     }
 }
 
-/// Logs when disk space runs low, and when there is enough again. Runs until the replica stops.
+/// Logs a message when disk space runs low, and another when there is enough again. Runs until the replica stops.
 pub(super) async fn follow(inner: Weak<Inner>) {
     let mut was_low = false;
     while let Some(node) = inner.upgrade().map(RaftNode::of) {
@@ -66,7 +67,7 @@ pub(super) async fn follow(inner: Weak<Inner>) {
             (false, true) => {
                 tracing::warn!(
                     free_mb = free,
-                    "The disk that contains {dir} is nearly full: {free} MB are free, but {min} MB are needed. Free up space before the disk is full"
+                    "The disk that contains {dir} is nearly full: {free} MB are free, but {min} MB are needed. Free up space before it runs out"
                 );
             }
             (true, false) => {

@@ -1,8 +1,10 @@
-//! Applies committed entries to the kitchen, writes the changed rows and the applied index in one batch, and then
-//! returns the replies to the proposers.
+//! Applies committed entries to the kitchen, writes the changed rows and the applied index in one batch, and then returns the replies to
+//! the proposers.
 //!
-//! The batch needs no sync: after a power failure, its entries are applied again from the Raft log, which uses the same
-//! write-ahead log. This module never calls Raft and never waits for an observer. Only openraft's worker calls it.
+//! The batch does not need to be synced to disk. If it is lost in a power failure, its entries are applied again from the Raft log. The
+//! batch and the Raft log use the same write-ahead log.
+//!
+//! This module never calls Raft and never waits for an observer. Only openraft's worker calls this module.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -56,12 +58,12 @@ struct Batch<'a> {
     digests: Vec<Digest>,
     applied: LogId,
     measured: bool,
-    /// The node that timestamped the entries. None while the batch contains only Raft's own entries, which have no timestamp.
+    /// The node that timestamped the entries. None if the batch contains only Raft-internal entries, which have no timestamp.
     stamp: Option<Stamp>,
 }
 
 impl StateMachine {
-    /// Creates the state machine for an open database. `replica` contains the kitchen that was loaded from it.
+    /// Creates the state machine for an open database. `replica` contains the kitchen that was loaded from that database.
     pub fn new(store: Arc<Store>, replica: Arc<Replica>, shelf: Arc<Shelf>, options: &Options) -> io::Result<Self> {
         let applied = store.meta(key::APPLIED)?;
         let membership = store.meta(key::MEMBERSHIP)?.unwrap_or_default();
@@ -82,7 +84,8 @@ impl StateMachine {
             EntryPayload::Normal(proposal) => {
                 let leaders_send_time = self.replica.leaders_send_time();
                 batch.record_stamp(&proposal.0, responder.is_some(), leaders_send_time);
-                batch.measured |= measures_time(&proposal.0) && self.replica.proves_time(index, responder.is_some());
+                batch.measured |=
+                    has_reliable_timestamp(&proposal.0) && self.replica.proves_time(index, responder.is_some());
                 result = self.apply_kitchen(index, &proposal.0, batch)?;
             }
             EntryPayload::Membership(membership) => {
@@ -144,7 +147,7 @@ impl StateMachine {
         if let Some(stamp) = batch.stamp {
             self.replica.update_clock(batch.measured, stamp);
         }
-        // Proposers get their replies before observers are woken, because the observers would otherwise run first.
+        // Reply to the proposers before waking the observers, so that the proposers run first.
         for (responder, result) in batch.results {
             if let Some(responder) = responder {
                 responder.send(result);
@@ -199,12 +202,13 @@ impl<'a> Batch<'a> {
         }
     }
 
-    /// Records which node timestamped this entry. If another node has taken charge in this batch, its clock remains the reference.
+    /// Records which node timestamped this entry. A later entry in the same batch never overwrites `Stamp::NewCharge`, because the local
+    /// clock still has to be synchronized with the node that took charge.
     fn record_stamp(&mut self, entry: &Entry, own: bool, leaders_send_time: bool) {
         let stamp = match entry.command {
             _ if own => Stamp::Own,
-            // If time was measured without interruption, the clocks of all nodes agree. A different time in this entry
-            // only means that the entry is old.
+            // Timekeeping was uninterrupted, so all nodes' clocks agree. If this entry's timestamp differs from the local clock, the entry
+            // was merely delayed, so don't reset the clock.
             Command::TakeCharge { gap_measured: true, .. } if leaders_send_time => Stamp::Other,
             Command::TakeCharge { .. } => Stamp::NewCharge,
             _ => Stamp::Other,
@@ -215,10 +219,10 @@ impl<'a> Batch<'a> {
     }
 }
 
-/// Returns true if the node in charge proposed the entry. Such an entry proves that time was measured without
-/// interruption, or that `TakeCharge` has informed the kitchen of the gap. A client's entry proves nothing: the node
-/// that proposed it may have just started, in which case its clock does not include the preceding downtime.
-fn measures_time(entry: &Entry) -> bool {
+/// Returns true if the entry was proposed by the node in charge. Such an entry's timestamp is reliable: either timekeeping was
+/// uninterrupted, or `TakeCharge` has informed the kitchen of the gap. An entry proposed on behalf of a client gives no such guarantee. The
+/// proposing node may have just started, in which case its clock does not account for the preceding downtime.
+fn has_reliable_timestamp(entry: &Entry) -> bool {
     entry.epoch.is_some() || matches!(entry.command, Command::TakeCharge { .. })
 }
 
@@ -254,7 +258,8 @@ impl RaftStateMachine<Types> for StateMachine {
         self.replica.change(|current| *current = kitchen);
         self.applied = meta.last_log_id;
         self.membership = meta.last_membership.clone();
-        // The reference clock is now unknown, and may be behind this node's clock.
+        // A snapshot does not record which node timestamped its last entry. That node's clock may be behind ours, so allow the local clock
+        // to be set back.
         self.replica.update_clock(false, Stamp::NewCharge);
         self.replica.publish(meta.last_log_id.map_or(0, |id| id.index), []);
         Ok(())

@@ -1,7 +1,7 @@
-//! A replica's status in its cluster, extracted from openraft's metrics for the rest of the program.
+//! A replica's status in its cluster. This module extracts the status from openraft's metrics, for use by the rest of the program.
 //!
-//! To decide whether a node may act, use `RaftNode::quorum_age_ms` and the epoch. The role alone proves nothing,
-//! because a leader that has been cut off still considers itself the leader.
+//! To decide whether a node may act, use `RaftNode::quorum_age_ms` and the epoch. The role alone proves nothing, because a leader that has
+//! been cut off still considers itself the leader.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -60,7 +60,8 @@ pub struct Status {
     pub applied: Option<u64>,
     /// Index of the last entry that the newest snapshot includes.
     pub snapshot: Option<u64>,
-    /// Index of the last entry that was purged from this replica's log. A member that is further behind gets a snapshot.
+    /// Index of the last entry that was purged from this replica's log. If a member's log ends before this index, that member must catch up
+    /// from a snapshot.
     pub purged: Option<u64>,
     /// The voters and their addresses.
     pub voters: BTreeMap<NodeId, String>,
@@ -133,7 +134,7 @@ pub(crate) async fn follow(
 ) {
     let mut before: Option<RaftMetrics> = None;
     loop {
-        // The metrics are compared and cloned within a short borrow, because a longer one would block openraft's core.
+        // Holding the borrow blocks openraft's core, so release it as soon as the metrics have been compared and cloned.
         let changed = {
             let now = metrics.borrow_watched();
             let is_same = before.as_ref().is_some_and(|before| is_same_status(before, &now));
@@ -148,9 +149,9 @@ pub(crate) async fn follow(
             }
         }
         if metrics.changed().await.is_err() {
-            // openraft reports a clean shutdown in its final metrics, but not a panic. Without this, the replica would appear to be
-            // running.
-            return fatal.raise("raft ended without reporting an error: it panicked");
+            // openraft stopped without reporting a clean shutdown in its final metrics, so it must have panicked. Raise a fatal error,
+            // because otherwise the replica would still appear to be running.
+            return fatal.raise("raft stopped without reporting an error, so it must have panicked");
         }
     }
 }

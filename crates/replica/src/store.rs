@@ -18,13 +18,13 @@ use super::fatal::Fatal;
 
 /// The replica's own records, such as its vote.
 pub(crate) const META: &str = "meta";
-/// The Raft log, by index.
+/// The Raft log, keyed by index.
 pub(crate) const LOG: &str = "log";
 /// Rows of the kitchen's state.
 pub(crate) const STATE: &str = "state";
 /// Closed orders, food-safety records and the audit log.
 pub(crate) const ARCHIVE: &str = "archive";
-/// The ring of recent events, by log index.
+/// The ring buffer of recent events, keyed by log index.
 pub(crate) const EVENTS: &str = "events";
 
 const FAMILIES: [&str; 5] = [META, LOG, STATE, ARCHIVE, EVENTS];
@@ -77,8 +77,8 @@ impl Store {
         Ok(Self { db, fatal: Fatal::default() })
     }
 
-    /// Opens the database and truncates the write-ahead log at the first corrupt record. First use `peek_before_damage`
-    /// to check what would remain.
+    /// Opens the database and truncates the write-ahead log at the first corrupt record. Call `peek_before_damage` first to check which
+    /// data would remain.
     pub fn open_before_damage(path: &Path, fatal: Fatal) -> io::Result<Self> {
         let options = before_damage_options();
         let db = DB::open_cf_descriptors(&options, path, families()).map_err(io::Error::other)?;
@@ -173,7 +173,8 @@ fn before_damage_options() -> Options {
     options
 }
 
-/// Returns the database options. The limits are small, because the kitchen is kept in memory, and RocksDB is only needed to restore it.
+/// Returns the database options. The resource limits are low, because the kitchen's state is held in memory, and RocksDB is only needed to
+/// recover that state.
 fn database_options() -> Options {
     let mut options = Options::default();
     // The default (PointInTime) silently drops everything after a corrupt byte, including votes and entries.
@@ -195,7 +196,8 @@ fn family_options(name: &str, cache: &Cache) -> Options {
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     if name == ARCHIVE {
-        // The ID of every new order is looked up here, and is almost never found. The Bloom filter avoids decompressing a block on a miss.
+        // Every new order's ID is looked up in the archive, and is almost never found. The Bloom filter avoids decompressing a block on a
+        // miss.
         table.set_bloom_filter(10.0, false);
     }
     let mut options = Options::default();

@@ -1,4 +1,4 @@
-//! Paths, headers and bodies of requests between replicas: HTTP/1.1, with bodies encoded by `codec`. Used by `network`
+//! Paths, headers and bodies of requests between replicas. Requests use HTTP/1.1, and bodies are encoded by `codec`. Used by `network`
 //! (client) and `server`.
 
 use serde::{Deserialize, Serialize};
@@ -13,12 +13,12 @@ pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const READ_INDEX: &str = "/raft/read-index";
 pub(crate) const MAINTENANCE: &str = "/raft/maintenance";
 pub(crate) const GREET: &str = "/raft/greet";
-/// The response stays open as long as this process is running, so that the caller notices when the process ends.
+/// Liveness endpoint. The response stays open as long as this process is running, so that the caller notices when the process exits.
 pub(crate) const ALIVE: &str = "/raft/alive";
 
 /// The sender's cluster.
 pub(crate) const CLUSTER_HEADER: &str = "x-brigade-cluster";
-/// The node that the request is meant for. Needed because addresses can be reused.
+/// The intended recipient of the request. Needed because an address may have been reassigned to another node.
 pub(crate) const TO_HEADER: &str = "x-brigade-to";
 /// The sender of a request.
 pub(crate) const FROM_HEADER: &str = "x-brigade-from";
@@ -28,14 +28,14 @@ pub(crate) const DISK_HEADER: &str = "x-brigade-disk";
 pub(crate) const EDITION_HEADER: &str = "x-brigade-edition";
 /// The highest version of the receiver's identity file that the sender has seen.
 pub(crate) const SEEN_HEADER: &str = "x-brigade-seen";
-/// The lineage of the sender's log: the ID of the restore that created it (see `disks`).
+/// The lineage of the sender's log, which is the ID of the restore operation that created the log (see `disks`).
 pub(crate) const LINEAGE_HEADER: &str = "x-brigade-lineage";
 /// The newest rules version that the sender supports, in requests and responses.
 pub(crate) const RULES_HEADER: &str = "x-brigade-rules";
-/// The sidelined nodes. A response lists only its sender. A request lists all nodes that the sender knows to be
-/// sidelined. Servers read this header only in append requests, which come from a leader.
+/// The sidelined nodes. In a response, the header gives only the sender's own status. In a request, it lists every sidelined node that the
+/// sender knows of. Servers read this header only in append requests, which always come from a leader.
 pub(crate) const SIDELINE_HEADER: &str = "x-brigade-sideline";
-/// The kitchen's time according to the sender's clock, in milliseconds. Empty if time was not measured without interruption.
+/// The kitchen time according to the sender, in milliseconds. Empty if the cluster's clock may not have run continuously.
 pub(crate) const CLOCK_HEADER: &str = "x-brigade-clock";
 /// The sender's vote in JSON, sent with a snapshot.
 pub(crate) const VOTE_HEADER: &str = "x-brigade-vote";
@@ -64,7 +64,7 @@ pub enum Refused {
         "the disk ID of node {node} has changed: remove the node from the cluster, and let it join under a new node ID"
     )]
     OtherDisk { node: NodeId },
-    /// The data directory of the node is an old copy, which lacks votes or entries that the node had acknowledged.
+    /// The node's data directory is an old copy, and is missing votes or entries that the node had acknowledged.
     #[error(
         "the data directory of node {node} was emptied or is an old copy: its identity file has version {edition}, but its peers have seen version {seen}. \
          Remove the node from the cluster, empty the directory, and let it join under a new node ID (docs/operate/replicas.md)"
@@ -73,10 +73,10 @@ pub enum Refused {
         node: NodeId,
         /// The current version number of the node's identity file.
         edition: u64,
-        /// The highest version number that the node's peers have seen.
+        /// The highest version of the node's identity file that its peers have seen.
         seen: u64,
     },
-    /// One of the two replicas was restored from a backup, and the other dates from before the restore.
+    /// The two replicas have different lineages: one was restored from a backup, and the other predates that restore.
     #[error(
         "this replica has lineage {own:?}, but the caller has {theirs:?}: one of them was restored from a backup, and the other is from \
          before the restore. Empty the data directory of the older one (docs/operate/replicas.md)"
@@ -94,7 +94,7 @@ pub enum Refused {
     #[error("the snapshot was rejected: {why}")]
     BadSnapshot { why: String },
     /// This node is not the leader, or could not confirm its leadership with a majority.
-    #[error("this node can't confirm that it leads")]
+    #[error("this node can't confirm that it is the leader")]
     NoReadIndex,
     /// The maintenance marker file can't be written.
     #[error("the maintenance file can't be written: {why}")]

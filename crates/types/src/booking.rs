@@ -1,7 +1,7 @@
-//! Plans capacity for scheduled orders. The kitchen and the backend apply the same rule.
+//! Plans capacity for scheduled orders. The kitchen and the backend use the same algorithm.
 //!
-//! The line is treated as one machine that finishes pizzas at a fixed interval. Orders are planned backwards from their due times, so
-//! an order is made earlier if later orders need the line.
+//! The production line is modelled as a single machine that finishes pizzas at a fixed rate. Orders are planned backwards from their due
+//! times. If later orders need the line, an order is planned to finish before it is due.
 
 use std::cmp::Reverse;
 
@@ -9,23 +9,26 @@ use serde::{Deserialize, Serialize};
 
 use crate::Millis;
 
-/// How far ahead an order can be placed, in days.
+/// Maximum number of days in advance that an order can be scheduled.
 const AHEAD_DAYS_MAX: u64 = 30;
-/// How early an order may be finished to make room for others. If it were finished any earlier, the food would get cold.
+/// Maximum time by which an order may be finished early to make room for other orders. If it were finished any earlier, the food would get
+/// cold.
 const EARLY_MS_MAX: Millis = 15 * 60_000;
-/// Maximum number of pizzas in a kitchen's scheduled orders. These orders are listed in every exchange with the backend.
+/// Maximum total number of pizzas in a kitchen's scheduled orders. The limit is needed because every sync between the kitchen and the
+/// backend transfers all scheduled orders.
 pub const PIZZAS_MAX: u64 = 5_000;
 
 /// An order that is scheduled for a later time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Booking {
-    /// Time at which the order must be ready, in milliseconds. In messages, it is measured from the Unix epoch.
+    /// Time at which the order must be ready, in milliseconds. On the wire, this is relative to the Unix epoch.
     pub due_at: u64,
     /// Number of pizzas.
     pub pizzas: u32,
 }
 
-/// Returns the time from `wall` until `ready_wall`. Fails if the time is in the past or too far ahead.
+/// Returns the number of milliseconds from `wall` (the current time) to `ready_wall`. Fails if `ready_wall` is in the past or too far
+/// ahead.
 pub fn check_time(ready_wall: u64, wall: u64) -> Result<Millis, String> {
     match ready_wall.checked_sub(wall) {
         None => Err("ready_at is in the past: check its time zone, or omit it to order for now".to_owned()),
@@ -36,7 +39,7 @@ pub fn check_time(ready_wall: u64, wall: u64) -> Result<Millis, String> {
     }
 }
 
-/// Returns the latest time at which each booking must be finished. The rate is in thousandths of a pizza per hour.
+/// Returns the latest possible finish time for each booking. `rate_milli` is the line's throughput, in thousandths of a pizza per hour.
 pub fn plan_ends(bookings: &[Booking], rate_milli: u64) -> Vec<u64> {
     let mut latest_first: Vec<usize> = (0..bookings.len()).collect();
     latest_first.sort_by_key(|n| (Reverse(bookings[*n].due_at), bookings[*n].pizzas));
@@ -48,7 +51,8 @@ pub fn plan_ends(bookings: &[Booking], rate_milli: u64) -> Vec<u64> {
     ends
 }
 
-/// Returns true if the line can take `new` without finishing an order much too early, or having to start one before `now`.
+/// Returns true if the production line has capacity for `new`. There is no capacity if adding `new` would force any order to finish more
+/// than `EARLY_MS_MAX` early, or to start before `now`.
 pub fn has_room(bookings: &[Booking], new: Booking, rate_milli: u64, now: u64) -> bool {
     let all = [bookings, &[new]].concat();
     let (before, after) = (plan_ends(bookings, rate_milli), plan_ends(&all, rate_milli));

@@ -13,18 +13,19 @@ pub type Allergens = BTreeSet<AllergenId>;
 /// A JSON object that is passed to devices without being interpreted.
 pub type FreeParams = serde_json::Map<String, serde_json::Value>;
 
-/// Upper limit for each amount. Sums over all open pizzas therefore fit into 64 bits.
+/// Maximum amount of a single ingredient. The limit ensures that the total over all open pizzas fits in 64 bits.
 pub const AMOUNT_MAX: u64 = 1_000_000_000;
-/// Pizzas that are due later than this reserve no ingredients, because deliveries will arrive before then.
+/// Period for which ingredients are reserved in advance. Pizzas that are due after this period are expected to use stock from future
+/// deliveries.
 pub const RESERVE_AHEAD_MS: crate::Millis = 86_400_000;
-/// Maximum number of hoppers per device. Each report is stored in the log.
+/// Maximum number of hoppers per device. The limit is needed because every device report is stored in the log.
 pub const HOPPERS_MAX: usize = 48;
-/// Maximum size of a recipe's `params` as JSON. An instruction must fit into 4,096 bytes, with options and notes.
+/// Maximum size of a recipe's `params` as JSON. An instruction must fit in 4,096 bytes, including options and notes.
 pub const PARAMS_BYTES_MAX: usize = 1_024;
-/// Maximum nesting of `params`. It is far below the limits of all decoders.
+/// Maximum nesting depth of `params`. This is well below the limit of any decoder.
 const PARAMS_DEPTH_MAX: usize = 8;
 
-/// The price of a pizza without size and options. Brigade only shows prices: it takes no payments.
+/// The base price of a pizza, before surcharges for size and options. Brigade only displays prices; it does not process payments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Price {
@@ -49,7 +50,7 @@ pub struct RecipeSize {
     /// Display name.
     #[schema(max_length = 100)]
     pub title: String,
-    /// Scale factor for all ingredients, as a percentage of the amounts used when no size is chosen.
+    /// Scale factor for all ingredient amounts, as a percentage. A value of 100 leaves the recipe's amounts unchanged.
     #[schema(minimum = 1, maximum = 1_000)]
     pub uses_pct: u16,
     /// Amount that the size adds to the recipe's price.
@@ -64,7 +65,7 @@ pub struct RecipeOption {
     /// Display name.
     #[schema(max_length = 100)]
     pub title: String,
-    /// Ingredients of one portion on a whole pizza.
+    /// Ingredients used by one portion of this option on a whole pizza.
     #[serde(default)]
     #[schema(value_type = BTreeMap<IngredientId, u64>)]
     pub uses: Amounts,
@@ -85,7 +86,7 @@ fn default_quantity_max() -> u8 {
     2
 }
 
-/// Refuses parameters that would not fit into an instruction.
+/// Rejects parameters that would not fit in an instruction.
 pub fn check_params(params: &FreeParams) -> Result<(), String> {
     let params = serde_json::Value::Object(params.clone());
     if params.to_string().len() > PARAMS_BYTES_MAX || measure_depth(&params) > PARAMS_DEPTH_MAX {

@@ -21,7 +21,7 @@ pub const ID_LENGTH_MAX: usize = 48;
     "{text:?} is not a valid {what}: use 1 to {ID_LENGTH_MAX} characters of A-Z a-z 0-9 _ . : -, but not . or .. alone"
 )]
 pub struct BadId {
-    /// Expected kind of ID.
+    /// The kind of ID that was expected.
     pub what: &'static str,
     /// First characters of the invalid text.
     pub text: String,
@@ -33,7 +33,7 @@ pub fn is_id(text: &str) -> bool {
     (1..=ID_LENGTH_MAX).contains(&text.len()) && text.bytes().all(allowed) && !is_dot_segment(text)
 }
 
-/// Returns true for `.` and `..`, which are IDs only in data from earlier releases.
+/// Returns true for `.` and `..`. These two IDs occur only in data from earlier releases.
 pub fn is_dot_segment(text: &str) -> bool {
     matches!(text, "." | "..")
 }
@@ -116,7 +116,7 @@ text_id!(
     "recipe id"
 );
 text_id!(
-    /// ID of an option or a size. Recipes that use the same ID share its sold-out mark.
+    /// ID of an option or a size. Marking an option or size as sold out affects all recipes that use its ID.
     OptionId,
     "option id"
 );
@@ -126,12 +126,12 @@ text_id!(
     "ingredient id"
 );
 text_id!(
-    /// Tag of an allergen, such as `milk`.
+    /// Short name of an allergen, such as `milk`.
     AllergenId,
     "allergen id"
 );
 text_id!(
-    /// ID of a delivery, chosen by the client that enters it.
+    /// ID of a delivery, chosen by the client that records it.
     DeliveryId,
     "delivery id"
 );
@@ -240,15 +240,15 @@ impl FromStr for InstructionId {
 
 numbers_as_text!(InstructionId);
 
-/// The epoch of a tenure: incarnation × 2^40 + index of the log entry that put the node in charge. Each tenure has a higher epoch
-/// than the previous one. An epoch is used only after a majority of the replicas has stored that log entry. Devices reject
-/// instructions with a lower epoch than the highest one they have seen.
+/// The epoch of a tenure, computed as incarnation × 2^40 + index. The index is that of the log entry that put the node in charge. Each
+/// tenure has a higher epoch than the previous one. An epoch is used only after a majority of the replicas has stored that log entry. A
+/// device remembers the highest epoch that it has seen, and rejects instructions with a lower one.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Epoch(pub u64);
 
 impl Epoch {
-    /// Returns the epoch for a node that takes charge with the log entry `index`.
+    /// Returns the epoch for a node that takes charge at log index `index`.
     pub fn new(incarnation: u32, index: u64) -> Self {
         Self((u64::from(incarnation) << 40) + index)
     }

@@ -1,4 +1,5 @@
-//! The names that people and shops use for an order, and the rules for recognising a retry. Shared by the kitchen and the backend.
+//! The labels that people and shops use to identify an order, and the rules for recognising a retried request. Shared by the kitchen and
+//! the backend.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,16 +7,16 @@ use crate::Millis;
 use crate::item::Item;
 use crate::text::refuse_controls;
 
-/// How long after an order has ended a request with the same ID still counts as a retry. A later request is probably another guest's
-/// order.
+/// Length of the retry period, which starts when an order closes. A request with the same order ID is treated as a retry if it arrives
+/// within this period. After that, it is more likely that the ID has been reused for a different guest's order.
 pub const RETRY_MS: Millis = 15 * 60_000;
 /// How long to keep a cancellation that arrives before its order. Delivery platforms retry failed requests for hours.
 pub const EARLY_CANCELLATION_MS: Millis = 24 * 3_600_000;
-/// Maximum number of stored cancellations for orders that have not arrived. The oldest is dropped first. The limit is per shop, so one
-/// shop can't evict another's cancellations.
+/// Maximum number of stored cancellations for orders that have not arrived yet. The oldest cancellation is dropped first. The limit is per
+/// shop, so one shop can't evict another's cancellations.
 pub const EARLY_CANCELLATIONS_MAX: usize = 1_000;
 
-/// Optional names of an order. Unlike its ID, they need not be unique.
+/// Optional labels for an order. Unlike the order ID, they need not be unique.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(default)]
 pub struct Ticket {
@@ -25,7 +26,7 @@ pub struct Ticket {
     /// Name of the guest.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub guest_name: String,
-    /// The shop's own name for the order.
+    /// The shop's own reference for the order.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reference: String,
 }
@@ -35,7 +36,7 @@ impl Ticket {
         *self == Self::default()
     }
 
-    /// Fails if a text is too long or contains a control character.
+    /// Fails if any field is too long or contains a control character.
     pub fn check(&self) -> Result<(), String> {
         let texts = [
             ("display_number", &self.display_number, 16),
@@ -49,8 +50,8 @@ impl Ticket {
     }
 }
 
-/// The fields of an order that must be the same in a retry. `promise_ms` is excluded, because it is relative to the time of the
-/// request.
+/// The fields that must match for a request to be treated as a retry of an order. `promise_ms` is excluded, because it is relative to the
+/// time of the request.
 #[derive(Clone, Copy, Debug)]
 pub struct Content<'a> {
     pub items: &'a [Item],
@@ -61,11 +62,12 @@ pub struct Content<'a> {
 }
 
 impl Content<'_> {
-    /// Returns the name of the first field in which `retry` differs. `age_ms` is the time since the order was placed.
+    /// Compares `retry` with the original order, and returns the name of the first field that differs. `age_ms` is the time since the order
+    /// was placed.
     pub fn find_difference(&self, retry: &Content<'_>, age_ms: Millis) -> Option<&'static str> {
         let is_same_time = match (self.ready_wall, retry.ready_wall) {
-            // If a client recomputes "in two hours" for a retry, the result shifts by the order's age. Allow for this, and for
-            // rounding.
+            // A client may recompute a relative time such as "in two hours" when it retries. The requested time then shifts by however long
+            // the client waited before retrying. Allow for this shift, and for rounding.
             (Some(first), Some(second)) => first.abs_diff(second) <= age_ms.min(10 * 60_000) + 60_000,
             (first, second) => first == second,
         };

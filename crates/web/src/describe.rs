@@ -1,8 +1,8 @@
-//! Post-processes the OpenAPI description generated from an API's handlers, adding the parts common to its routes.
+//! Post-processes the OpenAPI description that is generated from an API's handlers. Adds the parts that are common to several routes.
 //!
-//! A handler lists its own problems in the extension `x-problems`, for example `json!([Kind::NotReady])`. The API's `Conventions` add the
-//! problems that every similar route can return. For each status, the completed description contains a problem document, an example of
-//! each possible type, and the response headers.
+//! Each handler lists its own error responses (problems) in the `x-problems` extension, for example `json!([Kind::NotReady])`. The API's
+//! `Conventions` add further problems, depending on the route's `Shape`. For each status code, the final description contains a problem
+//! document, an example of each possible problem type, and the response headers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,12 +25,13 @@ pub struct Shape {
     parameters: BTreeSet<(String, String)>,
 }
 
-/// A response header: its name, a predicate that selects the routes and statuses it applies to, and its OpenAPI header object.
+/// A response header, as a tuple of name, predicate and OpenAPI header object. The predicate decides whether the header applies to a given
+/// route and status.
 pub type Header = (&'static str, fn(&Shape, u16) -> bool, Value);
 
-/// Problems, headers and parameters shared by the routes of an API.
+/// The error responses, headers and parameters that an API's routes have in common.
 pub struct Conventions<K> {
-    /// Returns the problems common to all routes of the given shape.
+    /// Returns the problem kinds that every route with the given `Shape` can return.
     pub problems: fn(&Shape) -> Vec<K>,
     /// Response headers.
     pub headers: Vec<Header>,
@@ -95,8 +96,8 @@ fn add_parameters(operation: &mut Value, parameters: Vec<Value>) {
     }
 }
 
-/// Removes the method and path from the start of a summary. Handler comments contain them for readers of the code, but the description
-/// shows them separately.
+/// Strips the method and path from the start of a summary. Handler comments include them for people reading the code, but the OpenAPI
+/// description already shows them separately.
 fn clean_summary(operation: &mut Value) {
     let Some(summary) = operation["summary"].as_str() else { return };
     let Some((_, said)) = summary.strip_prefix('`').and_then(|rest| rest.split_once("`: ")) else { return };
@@ -105,7 +106,7 @@ fn clean_summary(operation: &mut Value) {
     operation["summary"] = format!("{}{rest}", first.to_uppercase()).into();
 }
 
-/// Removes `null` from the schema of an optional body, because the body can be omitted but can't be `null`.
+/// Removes `null` from the schema of an optional request body, because the body can be omitted but can't be `null`.
 fn remove_null_from_body(operation: &mut Value) {
     let contents = operation.pointer_mut("/requestBody/content").and_then(Value::as_object_mut);
     for (_, content) in contents.into_iter().flatten() {
@@ -116,7 +117,8 @@ fn remove_null_from_body(operation: &mut Value) {
     }
 }
 
-/// Removes `null` from the schemas of optional parameters. They can be omitted, but can't be `null`, because all parameters are text.
+/// Removes `null` from the schemas of optional parameters. A parameter can be omitted, but it can't be `null`, because parameter values are
+/// always sent as text.
 fn remove_null_from_parameters(operation: &mut Value) {
     let parameters = operation.pointer_mut("/parameters").and_then(Value::as_array_mut);
     for parameter in parameters.into_iter().flatten() {
@@ -162,7 +164,8 @@ fn add_problem_document<K: ProblemKind>(response: &mut Value, kinds: &[K]) {
         (word.to_owned(), json!({ "$ref": format!("#/components/examples/{word}") }))
     };
     response["content"]["application/problem+json"] = json!({
-        // Some client generators drop responses whose schema narrows `Problem`, so only the examples list the possible types.
+        // Use the plain `Problem` schema, and list the possible problem types only in the examples. Some client generators drop a response
+        // if its schema is a subtype of `Problem`.
         "schema": { "$ref": "#/components/schemas/Problem" },
         "examples": kinds.iter().map(reference).collect::<Map<_, _>>(),
     });
@@ -177,7 +180,7 @@ fn add_headers<K>(operation: &mut Value, shape: &Shape, conventions: &Convention
     }
 }
 
-/// Corrects the format and the maximum of unsigned integers. The generated schemas for `u64` and `usize` have a signed format or no
+/// Fixes the `format` and `maximum` of unsigned integers. The generated schemas for `u64` and `usize` specify a signed format or omit the
 /// maximum.
 fn correct_unsigned_integers(schema: &mut Value) {
     if let Value::Object(members) = schema {
@@ -193,7 +196,8 @@ fn correct_unsigned_integers(schema: &mut Value) {
     }
 }
 
-/// Rewrites each struct with a flattened enum as one variant per case, because some client generators can't process `allOf` with a union.
+/// Rewrites the schemas of structs that contain a flattened enum. Each schema becomes a `oneOf` in which every variant repeats the shared
+/// fields. Some client generators can't handle a union inside `allOf`.
 fn distribute_shared_fields(schemas: &mut Value) {
     let all = schemas.clone();
     for schema in schemas.as_object_mut().into_iter().flat_map(Map::values_mut) {
@@ -205,7 +209,7 @@ fn distribute_shared_fields(schemas: &mut Value) {
     }
 }
 
-/// Deduplicates problem-only responses by moving them to the shared components.
+/// Deduplicates responses that contain only a problem document, by moving them to the shared components.
 fn share_problem_responses(description: &mut Value) {
     let mut shared: Map<String, Value> = Map::new();
     for (_, item) in description["paths"].as_object_mut().into_iter().flatten() {
@@ -216,7 +220,7 @@ fn share_problem_responses(description: &mut Value) {
                 let name =
                     [status.as_str()].into_iter().chain(words.keys().map(String::as_str)).collect::<Vec<_>>().join(".");
                 let is_alone = response["content"].as_object().is_some_and(|content| content.len() == 1);
-                // A response with the same name but different headers is not shared.
+                // Keep this response inline if its name is already taken by a shared response with different headers.
                 if is_alone && shared.get(&name).is_none_or(|known| known == response) {
                     let reference = json!({ "$ref": format!("#/components/responses/{name}") });
                     shared.insert(name, std::mem::replace(response, reference));
@@ -234,7 +238,7 @@ fn remove_unnamed_licence(description: &mut Value) {
     }
 }
 
-/// Returns the schema of a message in an event stream. Its `data` is a JSON document whose schema is the given component.
+/// Returns the schema of a message in an event stream. The message's `data` field is a JSON document that matches the schema `component`.
 pub fn stream_message(component: impl AsRef<str>, id_description: &str) -> RefOr<Schema> {
     let text = || ObjectBuilder::new().schema_type(Type::String);
     let data = text().description(Some(format!("One `{}` as JSON.", component.as_ref())));

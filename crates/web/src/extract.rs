@@ -75,7 +75,8 @@ pub fn parse_json<T: DeserializeOwned>(headers: &HeaderMap, bytes: &[u8]) -> Res
     if !is_json(headers) {
         return Err(Fault::NotDeclared);
     }
-    // Checked here, because serde would also accept an array with the fields in order, and would report a type error for invalid JSON.
+    // Check explicitly that the body is an object. Without this check, serde would accept an array of field values in place of a struct,
+    // and would report malformed JSON as a type error.
     if !bytes.trim_ascii_start().starts_with(b"{") {
         return Err(match serde_json::from_slice::<serde::de::IgnoredAny>(bytes) {
             Ok(_) => Fault::NoObject,
@@ -99,8 +100,8 @@ fn is_json(headers: &HeaderMap) -> bool {
     essence == "application/json" || (essence.starts_with("application/") && essence.ends_with("+json"))
 }
 
-/// Parses the `Last-Event-ID` header, which tells the event stream where to resume. `what` describes a valid ID, for the error
-/// message.
+/// Parses the `Last-Event-ID` header, which specifies where to resume the event stream. The `what` parameter describes a valid ID, and is
+/// used in the error message.
 pub fn last_event_id(headers: &HeaderMap, what: &str) -> Result<Option<u64>, Fault> {
     let Some(id) = headers.get("last-event-id") else { return Ok(None) };
     let number = id.to_str().ok().and_then(|id| id.parse().ok());
@@ -110,10 +111,14 @@ pub fn last_event_id(headers: &HeaderMap, what: &str) -> Result<Option<u64>, Fau
 /// Returns the requested page size, or `usual` if the request does not specify one.
 pub fn page_limit(asked: Option<usize>, usual: usize, max: usize) -> Result<usize, Fault> {
     let limit = asked.unwrap_or(usual);
-    if (1..=max).contains(&limit) { Ok(limit) } else { Err(Fault::BadQuery(format!("limit must be 1 to {max}"))) }
+    if (1..=max).contains(&limit) {
+        Ok(limit)
+    } else {
+        Err(Fault::BadQuery(format!("limit must be between 1 and {max}")))
+    }
 }
 
-/// Defines the extractors of an API. They reject invalid requests with the `Problem` type that `problems!` defines.
+/// Defines the request extractors for an API. An extractor that rejects a request returns the `Problem` type defined by `problems!`.
 #[macro_export]
 macro_rules! extractors {
     () => {

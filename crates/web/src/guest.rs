@@ -1,7 +1,7 @@
 //! Signed links that show a guest the progress of one order, and nothing else. Kitchens and the main backend use the same format.
 //!
-//! A link is signed with the hash of the token that requested it. All replicas know that hash, so no further secret is needed. A link
-//! stops working when its token expires or is revoked.
+//! A client requests a link with its API token, and the hash of that token is the signing key. All replicas store the hash, so no
+//! additional secret is needed. A link stops working when the token expires or is revoked.
 
 use std::fmt::Write as _;
 
@@ -13,18 +13,18 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::Fault;
 
-/// Maximum length of `base`. A longer link makes the QR code too dense for a phone.
+/// Maximum length of a link's base URL (`base`), in bytes. A longer link would make the QR code too dense for a phone to scan.
 const BASE_BYTES_MAX: usize = 200;
 
 /// The order that a link refers to.
 #[derive(Clone, Copy, Debug)]
 pub struct Subject<'a> {
     pub id: &'a str,
-    /// Distinguishes the order from a later one with the same ID.
+    /// Time at which the order was placed. Distinguishes the order from a later one with the same ID.
     pub placed_wall: u64,
 }
 
-/// The token that signs a link. The token from the configuration has an empty ID.
+/// The token used to sign a link. Its ID is empty if the token is defined in the configuration.
 #[derive(Clone, Debug, Default)]
 pub struct Signer {
     pub id: String,
@@ -32,7 +32,7 @@ pub struct Signer {
 }
 
 impl Signer {
-    /// Returns the key for an order: the token's ID, a tilde, and 128 bits of HMAC-SHA256.
+    /// Returns the link key for an order. The key consists of the token's ID, a tilde, and the first 128 bits of an HMAC-SHA256 signature.
     fn sign(&self, order: Subject<'_>) -> String {
         let mut mac = Hmac::<Sha256>::new_from_slice(self.hash.as_bytes()).expect("HMAC accepts keys of any length");
         mac.update(format!("guest link/{}/{}", order.id, order.placed_wall).as_bytes());
@@ -40,7 +40,7 @@ impl Signer {
         format!("{}~{:032x}", self.id, u128::from_be_bytes(signature))
     }
 
-    /// Returns true if this token has signed the key for this order.
+    /// Returns true if the key in `query` was signed with this token for this order.
     pub fn has_signed(&self, order: Subject<'_>, query: &GuestQuery) -> bool {
         brigade_net::secret::is_same(&self.sign(order), &query.key)
     }
@@ -50,7 +50,7 @@ impl Signer {
         let too_long = || Fault::BadQuery(format!("base is too long: use at most {BASE_BYTES_MAX} bytes"));
         let base = Some(query.base.trim_end_matches('/')).filter(|base| base.len() <= BASE_BYTES_MAX);
         let key = self.sign(order);
-        // Browsers do not send the fragment to other sites.
+        // Put the key in the URL fragment, which browsers do not send to other sites.
         let url = format!("{}/guest.html#{}/{key}", base.ok_or_else(too_long)?, order.id);
         let code = QrCode::encode_text(&url, QrCodeEcc::Low).map_err(|_| too_long())?;
         Ok(GuestLink { qr_size: code.size(), qr_path: draw_path(&code), url, key })
@@ -71,7 +71,7 @@ fn draw_path(code: &QrCode) -> String {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct LinkQuery {
-    /// Address at which guests reach this API, such as `https://pizza.example`. Without it, `url` is only a path.
+    /// Base URL at which guests can reach this API, such as `https://pizza.example`. If omitted, `url` contains only a path.
     #[serde(default)]
     #[param(max_length = 200)]
     base: String,
@@ -87,10 +87,10 @@ pub struct GuestQuery {
 }
 
 impl GuestQuery {
-    /// Returns the ID of the token that claims to have signed the key.
+    /// Returns the token ID embedded in the key. The signature is not verified.
     pub fn signer_id(&self) -> &str {
         let id = self.key.rsplit_once('~').map(|(id, _)| id);
-        // PostgreSQL rejects text with a NUL character.
+        // Ignore IDs with control characters, because PostgreSQL rejects text that contains NUL.
         id.filter(|id| !id.contains(char::is_control)).unwrap_or_default()
     }
 }
@@ -100,7 +100,7 @@ impl GuestQuery {
 pub struct GuestLink {
     /// Address of the page.
     pub url: String,
-    /// Key for `GET /guest/{id}`, if you show the progress in your own page.
+    /// Key for `GET /guest/{id}`. Use it to show the order's progress on your own page.
     pub key: String,
     /// Width and height of the QR code for `url`, in modules, without the quiet zone.
     pub qr_size: i32,
@@ -108,10 +108,10 @@ pub struct GuestLink {
     pub qr_path: String,
 }
 
-/// The part of an order that its guest may see.
+/// The order details that are visible to the guest.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct GuestView {
-    /// Display name of the kitchen. Empty if no kitchen has the order.
+    /// Display name of the kitchen. Empty if the order is not assigned to a kitchen.
     pub kitchen: String,
     /// Number that staff call out. May be empty.
     pub display_number: String,
@@ -120,11 +120,11 @@ pub struct GuestView {
     pub pizzas: Vec<String>,
     /// Expected completion time (RFC 3339, UTC). Null if it is unknown, or if the order is closed.
     pub expected_at: Option<String>,
-    /// Addresses (`host:port`) to ask if this one fails. Empty behind a proxy.
+    /// Fallback addresses (`host:port`) to try if this server fails. Empty if the server is behind a proxy.
     pub replicas: Vec<String>,
 }
 
-/// Progress of an order. The main backend does not distinguish `baking` and `packing` from `preparing`.
+/// Progress of an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {

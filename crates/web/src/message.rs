@@ -1,4 +1,4 @@
-//! Sentences for people. Their texts are in `assets/text/`, one file per language, which the web pages also use.
+//! Localisable, user-facing messages. The translations are in `assets/text/`, one file per language, and are shared with the web pages.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -10,10 +10,10 @@ static ENGLISH: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     serde_json::from_str(include_str!("../../../assets/text/en.json")).expect("a test checks that the file is valid")
 });
 
-/// A sentence in no particular language. `/text/en.json` and `/text/de.json` contain its text.
+/// A language-independent message. Its translations are in `/text/en.json` and `/text/de.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct Message {
-    /// Key of the text. Keys can change between releases.
+    /// Translation key. Keys can change between releases.
     pub key: String,
     /// Values for the text's placeholders, such as `{device}`.
     pub values: BTreeMap<String, String>,
@@ -30,7 +30,7 @@ impl Message {
         self
     }
 
-    /// Returns the English text. If the value `count` is 1, a text with the suffix `.one` takes precedence.
+    /// Returns the English text. If `count` is 1, uses the singular form (key suffix `.one`), provided that the message has one.
     pub fn to_english(&self) -> String {
         let is_one = self.values.get("count").is_some_and(|count| count == "1");
         let singular = ENGLISH.get(&format!("{}.one", self.key)).filter(|_| is_one);
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn german_has_every_text_with_same_placeholders() {
+    fn german_translation_is_complete_and_has_matching_placeholders() {
         let german: BTreeMap<String, String> =
             serde_json::from_str(include_str!("../../../assets/text/de.json")).unwrap();
         let list_placeholders = |(key, text): (&String, &String)| {

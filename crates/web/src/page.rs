@@ -2,10 +2,20 @@
 //!
 //! Browsers cache the files, but revalidate them on every use, so that old and new files are not mixed after an update.
 
+use std::collections::BTreeMap;
+use std::io::Write;
+
 use axum::Router;
+use axum::body::Bytes;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use parking_lot::Mutex;
+
+/// Cache of compressed files, keyed by ETag. Its size is bounded by the number of embedded files.
+static COMPRESSED: Mutex<BTreeMap<String, Bytes>> = Mutex::new(BTreeMap::new());
 
 /// A static file.
 #[derive(Clone, Copy, Debug)]
@@ -25,22 +35,23 @@ macro_rules! assets {
     };
 }
 
-/// Files that every page uses: styles, icon and texts.
-pub const DESIGN: &[File] =
-    assets!["brigade.css", "icon.svg", "manifest.webmanifest", "page/text.js", "text/en.json", "text/de.json"];
-
-/// Files for taking orders and for guests. Kitchens and the main backend serve the same ones.
-pub const ORDERING: &[File] = assets![
-    "guest.html",
-    "ordering.css",
-    "page/counter.js",
+/// Files that every page uses: styles, the icon, the drawing code and translations.
+pub const DESIGN: &[File] = assets![
+    "brigade.css",
+    "icon.svg",
+    "manifest.webmanifest",
     "page/dom.js",
-    "page/guest.js",
-    "page/token.js",
-    "page/words.js",
+    "page/text.js",
+    "text/en.json",
+    "text/de.json"
 ];
 
-/// Returns a page's Content Security Policy. `sources` lists other origins that it may connect to, each preceded by a space.
+/// Files for the ordering and guest pages. Kitchens and the main backend serve the same files.
+pub const ORDERING: &[File] =
+    assets!["guest.html", "ordering.css", "page/counter.js", "page/guest.js", "page/token.js", "page/words.js",];
+
+/// Returns a page's Content Security Policy. `sources` lists the other origins that the page may connect to. Each origin must be preceded
+/// by a space.
 pub fn format_policy(sources: &str) -> String {
     format!(
         "default-src 'none'; img-src 'self' data:; manifest-src 'self'; style-src 'self'; script-src 'self'; \
@@ -48,7 +59,8 @@ pub fn format_policy(sources: &str) -> String {
     )
 }
 
-/// Returns a route for each file. `list_sources` returns the argument for `format_policy`.
+/// Returns a router with a route for each file. `list_sources` returns the other origins that the pages may connect to (see
+/// `format_policy`).
 pub fn route_files<S: Clone + Send + Sync + 'static>(files: &[&[File]], list_sources: fn(&S) -> String) -> Router<S> {
     files.concat().into_iter().fold(Router::new(), |router, file| {
         let serve = async move |state: axum::extract::State<S>, headers: HeaderMap| {
@@ -69,15 +81,26 @@ impl File {
         let headers = [
             (header::CONTENT_TYPE, self.media_type().to_owned()),
             (header::CONTENT_SECURITY_POLICY, format_policy(&sources)),
-            (header::ETAG, tag),
+            // The tag is weak, because it is the same with and without compression.
+            (header::ETAG, format!("W/{tag}")),
+            (header::VARY, "accept-encoding".to_owned()),
             (header::CACHE_CONTROL, "no-cache".to_owned()),
             (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
         ];
         if is_known {
             (StatusCode::NOT_MODIFIED, headers).into_response()
+        } else if accepts_gzip(request) {
+            let body = COMPRESSED.lock().entry(tag).or_insert_with(|| self.compress()).clone();
+            (headers, [(header::CONTENT_ENCODING, "gzip")], body).into_response()
         } else {
             (headers, self.text).into_response()
         }
+    }
+
+    fn compress(self) -> Bytes {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        let result = encoder.write_all(self.text.as_bytes()).and_then(|()| encoder.finish());
+        result.expect("writing to a Vec can't fail").into()
     }
 
     fn media_type(self) -> &'static str {
@@ -89,5 +112,29 @@ impl File {
             Some("webmanifest") => "application/manifest+json",
             _ => "text/html; charset=utf-8",
         }
+    }
+}
+
+/// Returns true if `Accept-Encoding` lists `gzip` without a quality value, which is what browsers send. All other requests get the
+/// uncompressed file.
+fn accepts_gzip(request: &HeaderMap) -> bool {
+    let encodings = request.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
+    encodings.is_some_and(|encodings| encodings.split(',').any(|encoding| encoding.trim() == "gzip"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn file_is_compressed_only_if_client_accepts_gzip() {
+        let file = DESIGN[0];
+        let serve = async |encodings: &str| {
+            let request = HeaderMap::from_iter([(header::ACCEPT_ENCODING, encodings.parse().unwrap())]);
+            axum::body::to_bytes(file.serve(&request, String::new).into_body(), usize::MAX).await.unwrap()
+        };
+        assert_eq!(serve("gzip;q=0, br").await, file.text);
+        let compressed = serve("br, gzip").await;
+        assert_eq!(std::io::read_to_string(flate2::read::GzDecoder::new(&compressed[..])).unwrap(), file.text);
     }
 }

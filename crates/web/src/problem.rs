@@ -25,16 +25,17 @@ pub trait ProblemKind: Copy + Debug + PartialEq + Serialize + 'static {
 #[derive(Clone, Debug)]
 pub struct Document<K> {
     pub kind: K,
-    /// Human-readable explanation: what is wrong with this request, and what to do.
+    /// Human-readable explanation of what is wrong with the request and how to fix it.
     pub detail: String,
-    /// Additional members of the document.
+    /// Extension members of the problem document.
     pub fields: Map<String, Value>,
     /// Additional response headers.
     pub headers: HeaderMap,
 }
 
 impl<K: ProblemKind> Document<K> {
-    /// Creates a document without additional members. If the status is 503, a `Retry-After` header asks the client to wait for one second.
+    /// Creates a problem document without extension members. If the status is 503, a `Retry-After` header asks the client to wait for one
+    /// second.
     pub fn new(kind: K, detail: String) -> Self {
         let mut headers = HeaderMap::new();
         if kind.spec().0 == 503 {
@@ -61,12 +62,13 @@ impl<K: ProblemKind> IntoResponse for Document<K> {
     }
 }
 
-/// Defines `Kind`, the problem kinds of an API, and `Problem`, the error type of its handlers. Each kind has a status, a type suffix and a
-/// title. Its comment says when the problem occurs, and is part of the OpenAPI description.
+/// Defines two types for an API: `Kind`, which lists its problem kinds, and `Problem`, which is the error type of its handlers. Each kind
+/// has a status, a type suffix and a title. Each kind's doc comment describes when the problem occurs, and is included in the OpenAPI
+/// description.
 #[macro_export]
 macro_rules! problems {
     ($(#[doc = $when:literal] $name:ident = $status:literal $word:literal $title:literal,)*) => {
-        /// The problem kinds of this API. Their types are stable.
+        /// The problem kinds of this API. Their `type` URIs are stable.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Kind { $(#[doc = $when] $name,)* }
 
@@ -98,7 +100,7 @@ macro_rules! problems {
                 Self(Box::new($crate::Document::new(kind, detail.to_string())))
             }
 
-            /// Adds a member to the document.
+            /// Adds an extension member to the problem document.
             pub fn with(mut self, name: &str, value: impl Into<serde_json::Value>) -> Self {
                 self.0.fields.insert(name.to_owned(), value.into());
                 self

@@ -57,7 +57,8 @@ pub fn start(options: &Options) {
     drop(started);
 }
 
-/// openraft logs every failed request to a peer, about 18 times a second. The replica itself reports unreachable peers and storage errors.
+/// Returns true if the log line is openraft's report that a request to a peer has failed. Every such failure is logged, which produces
+/// about 18 lines a second. These lines are redundant, because the replica itself reports unreachable peers and storage errors.
 fn is_raft_retry(line: &Metadata<'_>) -> bool {
     match line.target() {
         "openraft::core::heartbeat::worker"
@@ -75,8 +76,8 @@ const BUCKETS: [f64; 12] = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1
 /// How often recorded samples are drained into histogram buckets. This limits memory use if nothing scrapes the metrics.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// Recorded metrics and their descriptions. The name determines the type: `_total` is a counter, `_duration_seconds` a histogram, and
-/// anything else a gauge.
+/// Names and descriptions of the recorded metrics. A name ending in `_total` is a counter, and one ending in `_duration_seconds` is a
+/// histogram. All other metrics are gauges.
 const RECORDED: [(&str, &str); 12] = [
     ("brigade_backend_exchanges_total", "Exchanges with kitchens."),
     ("brigade_backend_http_request_duration_seconds", "Duration of requests to the backend, by kind and route."),
@@ -84,7 +85,7 @@ const RECORDED: [(&str, &str); 12] = [
     ("brigade_backend_orders_moved_total", "Orders moved to another kitchen."),
     ("brigade_backend_outcomes_total", "Outcomes reported by kitchens, by result."),
     ("brigade_backend_polls_failed_total", "Failed polls of kitchens."),
-    ("brigade_backup_interval_seconds", "Configured time between two backups by this replica."),
+    ("brigade_backup_interval_seconds", "Configured interval between this replica's backups."),
     ("brigade_backup_last_success_timestamp_seconds", "Time of the last successful backup, in seconds since 1970."),
     ("brigade_certificate_expiry_timestamp_seconds", "Time when the certificate expires, in seconds since 1970."),
     ("brigade_http_request_duration_seconds", "Duration of requests to this replica, by kind and route."),

@@ -1,4 +1,4 @@
-//! Requests and responses below `/v1/webhooks`. They are the same in the kitchen and the main backend.
+//! Request and response types for the endpoints under `/v1/webhooks`. They are the same in the kitchen and the main backend.
 
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
@@ -10,30 +10,30 @@ use brigade_web::{Fault, page_limit, rfc3339};
 
 use crate::message::{WebhookMessage, format_secret, identify_message};
 
-/// A receiver for the status changes of orders.
+/// An endpoint that is notified of order status changes.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WebhookBody {
-    /// URL that receives POST requests. An internal address must be listed in the setting `webhooks.allow`.
+    /// URL that receives the POST requests. Internal addresses are allowed only if they are listed in the `webhooks.allow` setting.
     #[schema(max_length = 1_000, example = "https://shop.example/brigade")]
     pub url: String,
-    /// Report only orders placed with a token of this name. Default: all orders.
+    /// Report only orders that were placed using an API token with this name. Default: all orders.
     #[serde(default)]
     #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$")]
     pub shop: Option<String>,
-    /// Replace the secret of an existing webhook. Messages that the receiver rejects in the meantime are retried.
+    /// Replace the secret of an existing webhook. The receiver may reject messages until it has the new secret. Those messages are retried.
     #[serde(default)]
     pub rotate_secret: bool,
 }
 
 impl WebhookBody {
-    /// Returns the webhook, with a new secret. `url` comes from `Options::check_target`.
+    /// Builds the webhook with a newly generated secret. `url` is the result of `Options::check_target`.
     pub fn build_webhook(&self, id: &str, url: &Url) -> Result<Webhook, String> {
         self.shop.as_deref().map(check_name).transpose().map_err(|why| format!("shop: {why}"))?;
         Ok(Webhook { id: id.to_owned(), url: url.to_string(), shop: self.shop.clone(), secret: Secret(rand::random()) })
     }
 
-    /// Describes the request for the audit log. The URL's path and query are omitted, because they may contain a key.
+    /// Describes the request for the audit log. The URL's path and query are omitted, because they may contain a secret.
     pub fn describe_change(&self, url: &Url) -> String {
         let orders = self.shop.as_ref().map_or("all orders".to_owned(), |shop| format!("orders of {shop}"));
         format!(
@@ -51,13 +51,13 @@ pub struct WebhookView {
     id: String,
     /// URL of the receiver.
     url: String,
-    /// Name of the token whose orders are reported. Null for all orders.
+    /// If set, only orders placed using an API token with this name are reported. Null means all orders.
     shop: Option<String>,
     /// Number of messages that are waiting to be sent or retried.
     pending: u64,
-    /// Number of delivered messages in the log.
+    /// Number of successfully delivered messages in the delivery log.
     delivered: u64,
-    /// Number of abandoned messages in the log.
+    /// Number of abandoned messages in the delivery log.
     failed: u64,
     /// Key for verifying signatures. It is returned only once, when it is generated.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,7 +65,8 @@ pub struct WebhookView {
 }
 
 impl WebhookView {
-    /// The view contains the webhook's secret only if it equals `generated`, the secret that this request has generated.
+    /// Creates the API view of a webhook. The `generated` parameter is the secret that the current request created, if any. The view
+    /// includes the webhook's secret only if that secret equals `generated`.
     pub fn of(webhook: &Webhook, [pending, delivered, failed]: [u64; 3], generated: Option<&Secret>) -> Self {
         let Webhook { id, url, shop, secret } = webhook.clone();
         let secret = generated.filter(|generated| **generated == secret).map(format_secret);
@@ -80,11 +81,11 @@ pub struct Webhooks {
     pub items: Vec<WebhookView>,
 }
 
-/// A request to send messages again, with their original IDs.
+/// A request to resend messages. The messages keep their original IDs.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RedeliveryBody {
-    /// Number of the delivery. Default: all pending and failed deliveries.
+    /// Number of the delivery to resend. Default: all pending and failed deliveries.
     #[serde(default)]
     pub number: Option<u64>,
 }
@@ -100,7 +101,7 @@ pub struct DeliveryQuery {
     /// Only deliveries for this order.
     #[param(value_type = Option<String>, pattern = r"^[A-Za-z0-9_.:-]{1,48}$")]
     pub order: Option<brigade_types::OrderId>,
-    /// Only deliveries with a lower number. Pass the last number of the previous page.
+    /// Only deliveries with a number lower than this. To get the next page, pass the last number from the previous page.
     pub before: Option<u64>,
     /// Maximum number of deliveries. Default: 100.
     #[param(minimum = 1, maximum = 1_000)]
@@ -126,7 +127,7 @@ pub struct WebhookDeliveries {
     pub items: Vec<WebhookDelivery>,
 }
 
-/// One message for one webhook.
+/// The delivery of one message to one webhook.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct WebhookDelivery {
     /// Number of the delivery.
@@ -141,14 +142,15 @@ pub struct WebhookDelivery {
     attempted_at: Option<String>,
     /// HTTP status or error of the last attempt.
     result: Option<String>,
-    /// Time until a pending delivery is due, in milliseconds. The delivery also waits for earlier messages about the same order.
+    /// Time until a pending delivery is due, in milliseconds. Even when it is due, it is not sent while earlier messages about the same
+    /// order are pending.
     due_in_ms: Option<u64>,
-    /// Body of the request.
+    /// The message sent to the receiver.
     message: WebhookMessage,
 }
 
 impl WebhookDelivery {
-    /// `now` must come from the same clock as `Delivery::due_at`.
+    /// Creates the API view of a delivery. The `now` argument must come from the same clock as `Delivery::due_at`.
     pub fn of(delivery: &Delivery, now: u64) -> Self {
         Self {
             number: delivery.number,

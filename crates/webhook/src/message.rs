@@ -11,11 +11,11 @@ use brigade_types::webhook::{Delivery, Notice, Secret};
 /// The body of a webhook request.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct WebhookMessage {
-    /// `order.` and the status in lower case, such as `order.ready`.
+    /// `order.` followed by the lower-case status, such as `order.ready`.
     r#type: String,
     /// Time of the status change.
     timestamp: String,
-    /// The order at that time.
+    /// The order as it was at the time of the change.
     data: WebhookOrder,
 }
 
@@ -26,11 +26,12 @@ struct WebhookOrder {
     id: String,
     /// New status.
     status: String,
-    /// Sequence number, which increases with each status change of the order. Use it to detect an older status that was sent again.
+    /// Sequence number, which increases with each status change of the order. Use it to detect that a redelivered message carries an
+    /// outdated status.
     sequence: u64,
     /// Reason for the cancellation, return or failure.
     reason: Option<String>,
-    /// Kitchen that has the order. Only the main backend sets it.
+    /// Kitchen that the order is assigned to. Set only by the main backend.
     kitchen: Option<String>,
     /// Short number for the guest; empty if there is none.
     display_number: String,
@@ -57,8 +58,8 @@ impl WebhookMessage {
     }
 }
 
-/// Returns the `webhook-id` header, which is the same for every attempt. The delivery number alone is not unique across kitchens or
-/// after a restore.
+/// Returns the `webhook-id` header, which is the same for every attempt. The delivery number alone can't serve as the ID, because the same
+/// number can occur in another kitchen, or be reused after a restore.
 pub fn identify_message(Delivery { number, notice, .. }: &Delivery) -> String {
     format!("msg_{}", &brigade_net::secret::digest(&format!("{number} {} {}", notice.wall, notice.order))[..32])
 }

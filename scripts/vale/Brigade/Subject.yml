@@ -4,7 +4,7 @@ level: error
 scope: raw
 nonword: true
 tokens:
-  # The exception is a text in the replicated audit log, which must not change.
+  # The exception covers a message in the replicated audit log. That message must not change.
   - '(?i)(?<![a-z])(whoever|whomever|whom|anybody|somebody)(?![a-z])(?! has stored most)'
   - '(?m)(?<=//[/!]? |^|\. )(Who|What) [a-z]+\b(?![^.\n]*\?)'
   - '(?<=fn )(who|what)_'

@@ -1,7 +1,7 @@
 //! `brigade certs revoke`: revokes the certificates that a node presents to other replicas.
 //!
-//! Old certificates stay valid after a renewal, and any of them may have been stolen. The CA directory therefore keeps a copy of each
-//! one.
+//! Old certificates stay valid after a renewal, and any of them may have been stolen. A copy of each certificate is therefore kept in the
+//! CA directory, so that all of them can be revoked.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -53,7 +53,7 @@ impl Revoke {
     }
 }
 
-/// Keeps a copy of a node's peer certificate, if it has one. Returns the directory with all of that node's copies.
+/// Archives a copy of the node's peer certificate, if it has one. Returns the directory that holds the node's archived certificates.
 pub fn archive_certificate(dir: &Path, node: NodeId) -> Result<PathBuf> {
     let (archive, current) = (dir.join(format!("issued/node-{node}")), dir.join(format!("node-{node}/{PEER}")));
     if Summary::read(&current).is_ok() {

@@ -13,7 +13,7 @@ use super::{Session, text};
 /// Timeout for each request.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Prints the alarm to standard error if no replica is ready. The text is red on a terminal.
+/// Prints the alarm to standard error if no replica is ready. On a terminal, the text is shown in red.
 pub async fn raise(session: &Session) {
     let mut headline = Value::Null;
     for url in session.client.urls() {
@@ -29,15 +29,16 @@ pub async fn raise(session: &Session) {
     eprintln!("{red}{}{plain}", describe(&headline));
 }
 
-/// Returns one replica's headline. Returns null if the replica does not respond, or runs a release without headlines.
+/// Fetches one replica's headline (its status summary). Returns null if the replica does not respond, or if its release does not support
+/// headlines.
 pub async fn read_headline(client: &Client, url: &str) -> Value {
     let text = client.read(url, "/v1/headline", TIMEOUT).await;
     text.ok().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
 }
 
-/// Returns the text of a replica's alarm, or a general one if the replica has reported none.
+/// Returns the text of a replica's alarm, or a generic alarm text if the replica has not reported one.
 pub fn describe(headline: &Value) -> String {
-    let general = ["headline.nobody", "headline.check_ovens", "headline.stop_robots"];
+    let general = ["headline.nobody", "headline.stop_robots", "headline.check_ovens"];
     match headline["level"].as_str() {
         Some("alarm") => text(headline, "/text"),
         _ => general.map(|key| Message::new(key).to_english()).join(" "),

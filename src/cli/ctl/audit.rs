@@ -1,4 +1,4 @@
-//! `brigade ctl audit`: lists audited requests with their actor, time, reason and outcome.
+//! `brigade ctl audit`: lists audited requests, showing the actor, time, reason and outcome of each.
 
 use std::time::Duration;
 
@@ -50,7 +50,7 @@ enum Outcome {
     Done,
     /// No change was needed
     Unchanged,
-    /// A cluster change was started; a failure is logged as a separate record
+    /// A cluster change was started; a later failure is recorded separately
     Begun,
     /// The request was refused
     Refused,

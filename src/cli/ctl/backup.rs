@@ -23,7 +23,7 @@ pub struct Backup {
     out: Option<PathBuf>,
     /// Back up a stopped replica from this data directory.
     ///
-    /// The backup then includes the replica's whole log. The directory is not changed.
+    /// The backup includes the replica's entire log. The directory is not modified.
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
 }
@@ -45,7 +45,7 @@ pub struct Restore {
     config: PathBuf,
     /// Incarnation number of the restored kitchen. [default: the next number]
     ///
-    /// Use a higher number if devices are still following another controller.
+    /// Use a higher number if devices still obey another controller.
     #[arg(long, value_name = "N")]
     incarnation: Option<u32>,
 }
@@ -91,12 +91,12 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
         let rest = match others.len() {
             0 => String::new(),
             _ => format!(
-                "On nodes {}, move the old data away, so that the data directories are empty. Then start these nodes too.\n",
+                "On nodes {}, move the old data out of the data directories, leaving them empty. Then start those nodes too.\n",
                 text(said, "/others")
             ),
         };
         format!(
-            "{} now contains the kitchen as of {}, as incarnation {}. Start node {} now.\n{rest}",
+            "{} now contains the kitchen's state as of {} (incarnation {}). Start node {} now.\n{rest}",
             config.data_dir.display(),
             format_wall(restored.copy.wall),
             restored.incarnation,

@@ -13,7 +13,7 @@ use super::{Failure, Out, Session, text};
 /// How long to wait for a new replica to catch up. The command can be rerun after a timeout.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// How long to wait for the leader's view before showing a follower's.
+/// How long to wait for the leader to report the cluster's status. After that, a follower's report is shown instead.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Debug, Subcommand)]
@@ -71,7 +71,8 @@ pub enum Cluster {
     },
     /// Change the addresses of a running replica, even without a majority.
     ///
-    /// Use this if the replica is no longer reachable at its configured address, and you can't restart it with a corrected file.
+    /// Use this if the replica is no longer reachable at its configured address, and you can't restart it with a corrected configuration
+    /// file.
     Address {
         /// Node ID of the replica.
         #[arg(long)]
@@ -159,8 +160,8 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
     }
 }
 
-/// Returns the leader's view, because a follower knows nothing about lag or brokers. Returns None if `view` is already the leader's, or if
-/// no leader responds.
+/// Fetches the leader's view, because followers have no information about replication lag or brokers. Returns None if `view` already comes
+/// from the leader, or if no leader responds.
 async fn ask_leader(session: &Session, view: &Value) -> Option<Value> {
     let leader =
         view["members"].as_array()?.iter().find(|m| m["node"] == view["leader"] && m["node"] != view["seen_by"])?;
@@ -168,7 +169,8 @@ async fn ask_leader(session: &Session, view: &Value) -> Option<Value> {
     let url = format!("{scheme}://{}", leader["api"].as_str()?);
     let answer: Value =
         serde_json::from_str(&session.client.read(&url, "/v1/cluster", LEADER_TIMEOUT).await.ok()?).ok()?;
-    // Behind a tunnel, the leader's address may lead to another kitchen.
+    // Check that the response comes from the same cluster. If `ctl` is connected through a tunnel, it runs on a different network from the
+    // leader. On that network, the leader's address may belong to another kitchen.
     (answer["cluster"] == view["cluster"]).then_some(answer)
 }
 
@@ -209,14 +211,14 @@ async fn progress(session: &Session, new_node: u64) -> Option<String> {
     })
 }
 
-/// Describes how many more voters can fail. Uses only the leader's count, because followers running earlier releases report the best
-/// case.
+/// Describes how many more voter failures the cluster can tolerate. The number is shown only if it comes from the leader, because followers
+/// running earlier releases report a best-case figure, which may be too high.
 fn describe_tolerance(c: &Value) -> String {
     let leader = c["members"].as_array().into_iter().flatten().find(|m| m["node"] == c["leader"]);
     match (c["tolerates"].as_u64(), leader) {
         (Some(count), _) if c["seen_by"] == c["leader"] => format!("the loss of {count} more voters"),
         (_, Some(leader)) => format!("unknown: ask the leader, at {}", text(leader, "/api")),
-        (_, None) => "unknown: this replica knows no leader".to_owned(),
+        (_, None) => "unknown: this replica does not know of a leader".to_owned(),
     }
 }
 

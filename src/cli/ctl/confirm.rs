@@ -1,4 +1,4 @@
-//! Asks once before a command that can't be undone. Commands that stop a machine must never ask.
+//! Asks for confirmation before running an irreversible command. Commands that stop a machine must never ask for confirmation.
 
 use std::io::{self, BufRead, IsTerminal, Write};
 
@@ -7,7 +7,7 @@ use crate::kitchen::text::escape_controls;
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Confirm {
-    /// Do not ask for confirmation; required without a terminal.
+    /// Do not ask for confirmation; required in non-interactive use.
     #[arg(long, short, display_order = 90)]
     yes: bool,
 }

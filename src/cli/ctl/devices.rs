@@ -20,7 +20,7 @@ pub enum Devices {
         /// Device ID.
         id: String,
     },
-    /// Adopt a new or retired device, so that it gets work.
+    /// Adopt a new or retired device, so it can be assigned work.
     Adopt {
         /// Device ID.
         id: String,
@@ -30,7 +30,7 @@ pub enum Devices {
         /// Device ID.
         id: String,
     },
-    /// Pause a device, but keep its heat on.
+    /// Pause a device without turning off its heat.
     #[command(after_help = holds::WARNING)]
     Hold {
         /// Device ID.
@@ -56,7 +56,7 @@ pub enum Devices {
         /// Device ID.
         id: String,
     },
-    /// Retire a device, until it is adopted again.
+    /// Retire a device; it can be adopted again later.
     Retire {
         /// Device ID.
         id: String,
@@ -65,7 +65,7 @@ pub enum Devices {
         #[command(flatten)]
         confirm: Confirm,
     },
-    /// Switch off an oven, and discard and remake its pizzas.
+    /// Switch off an oven; its pizzas are discarded and remade.
     HeatOff {
         /// Device ID of the oven.
         id: String,

@@ -1,4 +1,5 @@
-//! `brigade ctl events`: lists or follows events. Uses polling, so it can resume from the same index on another replica after a failure.
+//! `brigade ctl events`: lists or follows events. The command uses polling, so if a replica fails, it can continue on another replica from
+//! the same log index.
 
 use std::time::Duration;
 
@@ -57,13 +58,13 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
     }
 }
 
-/// Returns the index of the latest event.
+/// Returns the log index of the latest event.
 async fn latest_index(session: &Session) -> Result<u64, Failure> {
     let page = session.client.get("/v1/events?wait=0").await?;
     Ok(page["next"].as_u64().unwrap_or(0))
 }
 
-/// Prints one line for each event or, with `--json`, one line for each entry.
+/// Prints one line for each event or, with `--json`, one line for each log entry.
 fn print(session: &Session, out: Out<'_>, entry: &Value) -> Result<(), Failure> {
     if session.json {
         return Ok(writeln!(out, "{}", text(entry, ""))?);

@@ -63,7 +63,7 @@ pub async fn run(session: &Session, explain: Explain, out: Out<'_>) -> Result<()
     })
 }
 
-/// Explains the pizza, device or order with this ID, in that order of preference.
+/// Explains the object with this ID. The ID is looked up first as a pizza, then as a device, and then as an order.
 async fn explain_any(session: &Session, id: &str) -> Result<Vec<Value>, Failure> {
     if id.parse::<PizzaId>().is_ok()
         && let Some(pizza) = unless_unknown(session.client.get(&format!("/v1/pizzas/{}", escape(id))).await)?
@@ -77,7 +77,7 @@ async fn explain_any(session: &Session, id: &str) -> Result<Vec<Value>, Failure>
     explain_order(session, &order.ok_or_else(|| Failure::UnknownId { id: id.to_owned() })?).await
 }
 
-/// Returns a row for the order and, while it is open, one for each pizza.
+/// Returns a row for the order. If the order is still open, also returns a row for each of its pizzas.
 async fn explain_order(session: &Session, order: &Value) -> Result<Vec<Value>, Failure> {
     let mut sentence = format!("the order is {}", text(order, "/status"));
     if order["ready_at_p50"].is_string() {
@@ -90,7 +90,7 @@ async fn explain_order(session: &Session, order: &Value) -> Result<Vec<Value>, F
     Ok(rows)
 }
 
-/// Returns the kitchen's explanation, or the final state of a pizza that has left the kitchen.
+/// Returns the kitchen's explanation of a pizza's current state. If the pizza has left the kitchen, returns its final state instead.
 async fn explain_pizza(session: &Session, pizza: &Value) -> Result<Vec<Value>, Failure> {
     let rows = unless_unknown(fetch(session, "pizzas", &text(pizza, "/id")).await)?;
     let state = if pizza["discarded"].is_null() { text(pizza, "/state") } else { "discarded".to_owned() };
@@ -104,7 +104,7 @@ async fn fetch(session: &Session, collection: &str, id: &str) -> Result<Vec<Valu
     Ok(rows)
 }
 
-/// Turns the refusal of an unknown or invalid ID into None.
+/// Maps an error about an unknown or invalid ID to None.
 fn unless_unknown<T>(answer: Result<T, Failure>) -> Result<Option<T>, Failure> {
     const UNKNOWN: [&str; 4] = ["unknown-pizza", "unknown-device", "unknown-order", "bad-id"];
     match answer {

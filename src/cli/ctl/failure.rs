@@ -1,4 +1,4 @@
-//! Errors from `brigade ctl`. Every message ends with a next step.
+//! Errors from `brigade ctl`. Every message ends with a suggested next step.
 
 use std::io;
 use std::path::PathBuf;
@@ -14,7 +14,9 @@ pub enum Failure {
     #[error("{0}")]
     Refused(Box<Refused>),
     /// No response was received, so the request may or may not have been applied.
-    #[error("{url} did not respond ({why}): the request may have been carried out. Check this before you repeat it")]
+    #[error(
+        "{url} did not respond ({why}): the request may have been carried out. Before retrying, check whether it took effect"
+    )]
     Unknown {
         /// URL of the replica.
         url: String,
@@ -24,7 +26,7 @@ pub enum Failure {
     /// The command needs a reason for the audit log.
     #[error("this command requires a reason for the audit log: add --reason TEXT")]
     NoReason,
-    /// The command can't be undone, and there is no terminal to ask for confirmation.
+    /// The command needs confirmation because it can't be undone, but there is no terminal on which to prompt the user.
     #[error("this command will {effect}. To confirm, add --yes")]
     Unconfirmed { effect: String },
     /// The user did not confirm the command.
@@ -35,14 +37,14 @@ pub enum Failure {
     UnknownId { id: String },
     /// No replica responded.
     #[error(
-        "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL\nIf all replicas are down, empty the ovens by hand."
+        "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL\nIf all replicas are down, stop the robots, then empty the ovens by hand."
     )]
     Unreachable {
-        /// One line for each URL.
+        /// One line for each URL that was tried.
         tried: String,
     },
     /// The server at this URL is not a Brigade replica.
-    #[error("{url} returned {status}, but it is not a replica's API: check the URL")]
+    #[error("{url} is not a replica's API (it returned {status}): check the URL")]
     Foreign { url: String, status: u16 },
     /// The CA certificate can't be used.
     #[error("{0}. Set the CA certificate with --ca FILE or BRIGADE_CA")]
@@ -108,7 +110,8 @@ impl Failure {
         matches!(self, Self::Refused(refused) if matches!(refused.word.as_str(), "no-quorum" | "no-leader"))
     }
 
-    /// Returns the exit code: 2 for a missing reason or --yes (as for other invalid arguments), 3 if no replica was reached, and 1 otherwise.
+    /// Returns the exit code: 2 if a required reason or --yes is missing (as for other usage errors), 3 if no replica could be reached, and
+    /// 1 otherwise.
     pub fn exit_code(&self) -> u8 {
         match self {
             Self::NoReason | Self::Unconfirmed { .. } => 2,
@@ -147,7 +150,9 @@ fn hint(word: &str) -> Option<&'static str> {
         "unknown-delivery" => Some("brigade ctl webhooks deliveries ID"),
         "events-gone" => Some("omit --after to start with the oldest stored event"),
         "outcome-unknown" | "time-limit" => Some("before you try again, check brigade ctl audit for the request"),
-        "unknown-route" | "method-not-allowed" => Some("check --api, and that ctl is not newer than the replicas"),
+        "unknown-route" | "method-not-allowed" => {
+            Some("check --api, and make sure that ctl is not newer than the replicas")
+        }
         "foreign-origin" => Some("use an IP address in --api"),
         "too-many-requests" | "too-many-streams" => Some("wait a few seconds, and try again"),
         "storage" | "storage-low" => Some("check the disk of each replica; see docs/operate/runbook.md"),
@@ -182,13 +187,13 @@ fn hint_for_status(status: &Value) -> &'static str {
 
 fn hint_for_file(error: &io::Error) -> &'static str {
     match error.kind() {
-        io::ErrorKind::AlreadyExists => "choose another name, or move the file away",
+        io::ErrorKind::AlreadyExists => "choose another name, or move the existing file",
         io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof => "correct the file's content",
         _ => "check the path, its permissions and the free disk space",
     }
 }
 
-/// Returns a next step for a connection error whose text is hard to understand.
+/// Returns a troubleshooting hint for connection errors with cryptic messages.
 pub fn hint_for_connection(cause: &str) -> Option<&'static str> {
     let hints = [
         ("InvalidContentType", "this port does not use TLS: write http:// instead of https://"),
@@ -203,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refusal_of_unknown_type_still_has_hint() {
+    fn unknown_problem_type_still_produces_hint() {
         let refuse = |status| Failure::refused(serde_json::json!({ "type": "new", "status": status })).to_string();
         assert!(refuse(503).contains("Hint: try again") && refuse(422).contains("Hint: add --help"));
     }

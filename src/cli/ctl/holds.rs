@@ -1,4 +1,5 @@
-//! `brigade ctl hold` and `resume` stop and restart a zone or the kitchen. This module also formats the owners of holds.
+//! `brigade ctl hold` and `brigade ctl resume`: pause and resume a zone or the whole kitchen. This module also formats holds and their
+//! owners for display.
 
 use clap::Args;
 use reqwest::Method;
@@ -7,7 +8,8 @@ use serde_json::{Value, json};
 use super::table::pairs;
 use super::{Failure, Out, Session, text, time};
 
-/// Warning shown in the help and output of every command that starts a hold or maintenance.
+/// Warning for commands that put devices on hold or into maintenance. The warning appears in the help text and in the output of those
+/// commands.
 pub const WARNING: &str = "Hold and maintenance are not lock-out/tag-out: isolate and lock a machine before you reach into it. \
     The emergency stop is hard-wired and independent of Brigade.";
 
@@ -20,13 +22,13 @@ pub struct Zone {
 
 #[derive(Clone, Debug, Args)]
 pub struct Override {
-    /// End another owner's hold or maintenance; requires --reason; repeatable.
+    /// Override a hold or maintenance set by OWNER; requires --reason; repeatable.
     #[arg(long = "override", value_name = "OWNER")]
     owners: Vec<String>,
 }
 
 impl Override {
-    /// Returns the request body. An empty list is omitted, because earlier releases reject the field.
+    /// Returns the request body. The list of overridden owners is omitted if it is empty, because earlier releases reject that field.
     pub fn to_body(&self) -> Value {
         if self.owners.is_empty() { json!({}) } else { json!({ "override": self.owners }) }
     }
@@ -53,7 +55,7 @@ pub fn warn_if_held(view: &Value) -> &'static str {
     if list(view).next().is_some() { "This is not lock-out/tag-out. The emergency stop is hard-wired.\n" } else { "" }
 }
 
-/// Returns the holds of a device or kitchen.
+/// Returns the holds on a device or kitchen.
 pub fn list(view: &Value) -> impl Iterator<Item = &Value> {
     view["holds"].as_array().into_iter().flatten()
 }
@@ -73,7 +75,7 @@ pub fn describe_zones(kitchen: &Value) -> String {
     join(kitchen["held_zones"].as_array().into_iter().flatten().map(describe_zone))
 }
 
-/// Joins texts with commas, or returns `-` if there are none.
+/// Joins strings with commas, or returns `-` if there are none.
 pub fn join(texts: impl Iterator<Item = String>) -> String {
     texts.reduce(|all, next| format!("{all}, {next}")).unwrap_or_else(|| "-".to_owned())
 }

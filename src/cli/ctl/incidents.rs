@@ -21,7 +21,7 @@ pub enum Incidents {
         id: u64,
         /// Decision: pizza-gone, on-device, lane-clear, good, bad, retry, give-up, take-over or resolved.
         decision: String,
-        /// Location of the pizza for an on-device decision, such as robot1/0.
+        /// Location of the pizza, such as robot1/0. Use with `on-device`.
         #[arg(long, value_parser = place, value_name = "DEVICE/LANE")]
         place: Option<Value>,
     },

@@ -1,4 +1,4 @@
-//! `brigade ctl ingredients`: shows the stock, and enters deliveries and counts.
+//! `brigade ctl ingredients`: shows stock levels, and records deliveries and stock counts.
 
 use clap::Subcommand;
 use reqwest::Method;
@@ -30,11 +30,11 @@ pub enum Ingredients {
         ingredient: String,
         /// Amount in the whole kitchen, including the hoppers.
         level: u64,
-        /// Warn below this amount. [default: unchanged, initially five portions]
+        /// Warn when stock falls below this amount. [default: unchanged, initially five portions]
         #[arg(long)]
         low: Option<u64>,
     },
-    /// Stop counting an ingredient.
+    /// Stop tracking an ingredient's stock.
     Forget {
         /// Ingredient ID.
         ingredient: String,
@@ -54,7 +54,7 @@ pub async fn run(session: &Session, action: Ingredients, out: Out<'_>) -> Result
             (Method::POST, ingredient, "count", json!({ "level": level, "low": low }))
         }
         Ingredients::Forget { ingredient, confirm } => {
-            confirm.ask(&format!("delete the counted stock of {ingredient}"))?;
+            confirm.ask(&format!("delete the stock count for {ingredient}"))?;
             (Method::DELETE, ingredient, "count", json!({}))
         }
     };

@@ -1,10 +1,10 @@
-//! Parses and prints the items of orders.
+//! Parses and formats order items.
 
 use serde_json::{Number, Value, json};
 
 use super::text;
 
-/// The pizzas of an order, as given on the command line.
+/// The pizzas in an order, as given on the command line.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Pizzas {
     /// Recipe IDs, one per pizza.
@@ -12,7 +12,7 @@ pub struct Pizzas {
     /// A size, options and a note may follow: 'funghi,size=large,cheese=2,olives/left,onions=0,note=well done'.
     #[arg(value_name = "RECIPE", required = true, value_parser = parse_item)]
     recipes: Vec<Value>,
-    /// Earlier spelling, which scripts may still use.
+    /// Legacy spelling, kept for existing scripts.
     #[arg(long, hide = true, num_args = 1.., conflicts_with = "recipes", value_parser = parse_item)]
     recipe: Vec<Value>,
 }

@@ -10,12 +10,12 @@ use super::{Failure, Out, Session};
 
 #[derive(Clone, Debug, Args)]
 pub struct Label {
-    /// Pizza ID, as shown by `orders show`, such as 17.2.0.
+    /// Pizza ID, such as 17.2.0. `orders show` lists the IDs.
     pizza: String,
-    /// File format; zpl is for Zebra printers with 203 dpi.
+    /// File format; zpl is for 203 dpi Zebra printers.
     #[arg(long, default_value = "png", value_parser = ["png", "zpl"])]
     format: String,
-    /// File to write. [default: standard output, or PIZZA.FORMAT on a terminal]
+    /// Output file. [default: standard output, or PIZZA.FORMAT if standard output is a terminal]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
 }

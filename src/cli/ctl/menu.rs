@@ -12,12 +12,12 @@ pub enum Menu {
     /// Show the recipes with their options, allergens and availability.
     #[default]
     Show,
-    /// Refuse new orders that need a recipe, option or ingredient.
+    /// Refuse new orders that need this recipe, option or ingredient.
     #[command(visible_alias = "pause")]
     SoldOut {
         #[command(flatten)]
         article: Article,
-        /// End time, such as 2026-07-28T18:00:00+02:00. [default: none]
+        /// Expiry time of the sold-out mark, such as 2026-07-28T18:00:00+02:00. [default: none]
         #[arg(long, value_name = "TIME")]
         until: Option<String>,
     },
@@ -27,10 +27,10 @@ pub enum Menu {
 
 #[derive(Clone, Debug, Args)]
 pub struct Article {
-    /// Kind of article; sizes count as options.
+    /// Kind of menu item; sizes are treated as options.
     #[arg(value_parser = ["recipe", "option", "ingredient"])]
     kind: String,
-    /// ID of the article.
+    /// ID of the recipe, option or ingredient.
     id: String,
 }
 

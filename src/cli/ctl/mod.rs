@@ -1,7 +1,7 @@
 //! `brigade ctl`: the operator's command-line client for a replica's HTTP API. Prints human-readable tables, or JSON with `--json`.
 //!
-//! It uses only the API, except in commands that work on local files: backups, enrolment and verification. If a replica does not respond,
-//! the command tries the next one.
+//! Most commands use only the API. The exceptions are backups, enrolment and verification, which work on local files. If a replica does not
+//! respond, the command tries the next one.
 //!
 //! Exit codes: 0 success, 1 refused or failed, 2 invalid arguments (clap), 3 no replica reachable.
 
@@ -54,7 +54,7 @@ use crate::tls::Dialer;
 
 use client::Client;
 pub use failure::{Failure, Refused};
-use said::Said;
+use said::AuditArgs;
 use time::time;
 
 type Out<'a> = &'a mut (dyn Write + Send);
@@ -76,7 +76,7 @@ pub struct Command {
     pub json: bool,
     /// Actor and reason for the audit log.
     #[command(flatten)]
-    pub said: Said,
+    pub said: AuditArgs,
     /// Subcommand to run.
     #[command(subcommand)]
     pub action: Action,
@@ -85,7 +85,7 @@ pub struct Command {
 /// Subcommands of `brigade ctl`.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Action {
-    /// Show the kitchen's status, capacity and load, and the node in charge.
+    /// Show the kitchen's status, capacity, load and which node is in charge.
     Status,
     /// Stop accepting new orders, and finish the open ones.
     Drain(drain::Drain),
@@ -94,7 +94,7 @@ pub enum Action {
     /// Pause all devices in the kitchen or in one zone.
     #[command(after_help = holds::WARNING)]
     Hold(holds::Zone),
-    /// End your hold on the kitchen or on one zone.
+    /// Release your hold on the kitchen or on one zone.
     Resume {
         #[command(flatten)]
         zone: holds::Zone,
@@ -107,15 +107,15 @@ pub enum Action {
     Quote(explain::Quote),
     /// Download the label for a pizza's box.
     Label(label::Label),
-    /// Explain what an order, a pizza or a device is waiting for.
+    /// Explain why an order, a pizza or a device is waiting.
     Explain(explain::Explain),
-    /// List the devices, or manage one and its broker access.
+    /// List the devices, or manage a device and its broker access.
     Devices(Noun<devices::Devices>),
     /// Show the menu, or mark dishes as sold out or available.
     Menu(Noun<menu::Menu>),
-    /// List the stock, or enter a delivery or a count.
+    /// List stock levels, or record a delivery or a stock count.
     Ingredients(Noun<ingredients::Ingredients>),
-    /// List the recipes, or show, put or remove one.
+    /// List the recipes, or show, add, replace or remove one.
     Recipes(Noun<recipes::Recipes>),
     /// Show or replace the site's settings.
     Settings(Noun<recipes::Settings>),
@@ -125,7 +125,7 @@ pub enum Action {
     FoodSafety(Noun<food_safety::FoodSafety>),
     /// List past events or follow new ones.
     Events(events::Events),
-    /// Show the replicas, change the members, or transfer leadership.
+    /// Show the replicas, change cluster membership, or transfer leadership.
     Cluster(Noun<cluster::Cluster>),
     /// Back up the whole kitchen to one file.
     ///
@@ -153,7 +153,7 @@ pub enum Action {
     Top(top::Top),
 }
 
-/// A group of commands. Without a verb, it runs the one that lists its objects.
+/// A group of subcommands. If no subcommand is given, the group's default command runs.
 #[derive(Clone, Debug, Args)]
 pub struct Noun<V: Subcommand> {
     #[command(subcommand)]
@@ -233,7 +233,7 @@ struct Session {
     /// Bearer token sent with each request.
     token: Option<String>,
     json: bool,
-    said: Said,
+    said: AuditArgs,
 }
 
 impl Session {
@@ -252,7 +252,7 @@ fn urls(given: &[String], env: Option<&str>) -> Vec<String> {
 }
 
 fn dialer(urls: &[String], ca: Option<&Path>) -> Result<Dialer, Failure> {
-    Ok(Dialer::towards(urls.iter().map(String::as_str), ca)?)
+    Ok(Dialer::for_urls(urls.iter().map(String::as_str), ca)?)
 }
 
 pub(super) fn with_scheme(url: &str) -> String {
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn urls_come_from_arguments_then_environment_then_default() {
+    fn url_precedence_is_arguments_then_environment_then_default() {
         let program = Program::parse_from(["ctl", "--api", "a:1,http://b:2/", "orders", "list", "--api", "c:3"]);
         assert!(urls(&program.ctl.api, None).contains(&"http://c:3".to_owned()));
         assert_eq!(urls(&["a:1,http://b:2/".to_owned()], None), ["http://a:1", "http://b:2"]);

@@ -13,7 +13,7 @@ use super::{Failure, Session};
 pub enum Change {
     /// Add pizzas to an open order.
     Add(Items),
-    /// Replace an order's items; started pizzas must stay in the list.
+    /// Replace an order's items; you must keep any pizzas already started.
     #[command(name = "change")]
     Replace(Items),
     /// Cancel one pizza, even if it has been started.
@@ -38,7 +38,7 @@ pub struct Items {
     pizzas: Pizzas,
 }
 
-/// Sends the change, and returns the order.
+/// Sends the change and returns the updated order.
 pub async fn send(session: &Session, change: Change) -> Result<Value, Failure> {
     let (method, path, body) = match change {
         Change::Add(Items { id, pizzas }) => {

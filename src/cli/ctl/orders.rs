@@ -1,4 +1,4 @@
-//! `brigade ctl orders`: shows, places and changes orders.
+//! `brigade ctl orders`: commands for viewing, placing and changing orders.
 
 use clap::Subcommand;
 use reqwest::Method;
@@ -9,7 +9,7 @@ use super::item::Pizzas;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, items, span, text, time};
 
-/// Default number of orders in a list.
+/// Default number of orders to list.
 const LIMIT: u32 = 50;
 
 #[derive(Clone, Debug, Subcommand)]
@@ -24,11 +24,11 @@ pub enum Orders {
         /// Maximum number of orders to show, from 1 to 500.
         #[arg(long, default_value_t = LIMIT)]
         limit: u32,
-        /// Continue from the cursor printed by the previous page.
+        /// Continue from this cursor, which was printed with the previous page.
         #[arg(long)]
         cursor: Option<u64>,
     },
-    /// Show an order with its pizzas and attempts.
+    /// Show an order, its pizzas and their job attempts.
     Show {
         /// Order ID.
         id: String,
@@ -92,13 +92,14 @@ pub struct Details {
     /// Name of the guest.
     #[arg(long)]
     guest: Option<String>,
-    /// The shop's own name for the order.
+    /// The shop's own reference for the order.
     #[arg(long)]
     reference: Option<String>,
 }
 
 impl Details {
-    /// Adds only the given fields, because earlier releases refuse unknown ones.
+    /// Adds the optional order fields to `body`. Unset fields are omitted, because earlier releases reject fields that they don't
+    /// recognize.
     fn add_to(self, body: &mut Value) {
         let fields = [
             ("ready_at", self.ready_at),
@@ -204,6 +205,7 @@ fn describe(o: &Value) -> String {
         ("items", super::item::describe_items(o)),
         ("note", text(o, "/note")),
         ("placed", time(o, "/placed_at")),
+        ("expected", time(o, "/ready_at_p50")),
         ("promised", describe_promise(o)),
         ("ended", describe_end(o)),
         ("reason", text(o, "/reason")),
@@ -224,7 +226,7 @@ fn describe_end(order: &Value) -> String {
     format!("{}, after {}{offset}", time(order, "/ended_at"), span(order, "/took_ms"))
 }
 
-/// Formats a signed duration with a word instead of the sign, for example as ` (5m 55s early)`.
+/// Formats a signed duration, using a word in place of the sign. Example: ` (5m 55s early)`.
 fn describe_offset(order: &Value, pointer: &str, [negative, positive]: [&str; 2]) -> String {
     let Some(ms) = order.pointer(pointer).and_then(Value::as_i64) else { return String::new() };
     format!(" ({} {})", span(order, pointer).trim_start_matches('-'), if ms < 0 { negative } else { positive })
@@ -276,8 +278,8 @@ pub fn path(id: &str) -> String {
 
 /// Escapes text as one segment of a URL path, so that a typo can't select another route.
 pub fn escape(text: &str) -> String {
-    // `.` and `..` are removed from URL paths even if percent-encoded. The API accepts them with a `~` prefix, for objects created by
-    // earlier releases.
+    // Earlier releases allowed `.` and `..` as IDs, but URL parsers remove these segments from paths, even if they are percent-encoded.
+    // Such an ID is therefore prefixed with `~`.
     if crate::kitchen::ids::is_dot_segment(text) {
         return format!("~{text}");
     }
@@ -290,7 +292,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_ready_order_is_early_or_late() {
+    fn only_ready_orders_are_reported_as_early_or_late() {
         let end = |status: &str, late_ms: i64| {
             describe_end(&json!({ "status": status, "ended_at": "noon", "took_ms": 5_000, "late_ms": late_ms }))
         };

@@ -22,7 +22,7 @@ pub enum Recipes {
         /// Recipe ID.
         id: String,
     },
-    /// Add or replace a recipe; steps in progress keep the old version.
+    /// Add or replace a recipe; steps already running use the old version.
     Put {
         /// Recipe ID.
         id: String,
@@ -67,7 +67,8 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
         }
         Recipes::Put { id, file } => {
             let mut recipe = read(&file)?;
-            // Strip the fields that only `show` prints: the ID is in the path, and the kitchen assigns the version.
+            // The file may be the output of `show`, so remove its `id` and `version` fields. The ID is sent in the URL path, and the
+            // kitchen assigns the version.
             recipe.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
             let answer = session.client.send(Method::PUT, &path(&id), recipe).await?;
             session.print(out, &answer, describe)

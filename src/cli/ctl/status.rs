@@ -7,7 +7,7 @@ use super::{Failure, Out, Session, holds, span, text};
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
     let answer = session.client.get("/v1/kitchen").await?;
-    // Shops may not read the headline, and earlier releases have none.
+    // The headline is optional: shop tokens are not allowed to read it, and earlier releases don't provide it.
     let headline = session.client.get("/v1/headline").await.map(|headline| text(&headline, "/text") + "\n\n");
     session.print(out, &answer, |kitchen| headline.unwrap_or_default() + &show(kitchen))
 }
@@ -36,7 +36,8 @@ fn rate(k: &Value) -> String {
     }
 }
 
-/// Formats the backend's state, for example `its orders can be started for another 4m 30s; 0 outcomes to deliver`.
+/// Formats the state of the connection to the main backend, for example
+/// `its orders can be started for another 4m 30s; 0 outcomes to deliver`.
 fn backend(k: &Value) -> String {
     let waiting = format!("{} outcomes to deliver", k["feed_waiting"]);
     match k["backend"]["lease_left_ms"].as_u64() {
@@ -62,7 +63,7 @@ fn show(k: &Value) -> String {
     };
     let limit = match k["limit"].is_object() {
         true => format!(
-            "{} queued pizzas take at least {} (limited by {})",
+            "{} queued pizzas will take at least {} (limited by {})",
             k["limit"]["queued_pizzas"],
             span(k, "/limit/lower_bound_ms"),
             text(k, "/limit/bounded_by")

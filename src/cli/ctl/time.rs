@@ -1,4 +1,5 @@
-//! Formats times for people, in this machine's time zone. A time never contains a space, so that `awk` can still split tables.
+//! Formats times for display, in the local time zone. The output never contains a space, so that `awk` can still split table rows into
+//! columns.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -7,7 +8,7 @@ use serde_json::Value;
 use crate::clock::wall_ms;
 use crate::web::parse_rfc3339;
 
-/// Formats the RFC 3339 time at `pointer`. Other values are formatted as by `text`.
+/// Formats the RFC 3339 timestamp at `pointer`. Falls back to `text` for any other value.
 pub fn time(value: &Value, pointer: &str) -> String {
     let at_ms = value.pointer(pointer).and_then(Value::as_str).and_then(parse_rfc3339);
     at_ms.map_or_else(|| super::text(value, pointer), format_wall)
@@ -29,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn date_is_omitted_only_on_same_local_day() {
+    fn date_is_omitted_only_for_current_local_day() {
         let (zone, ms) = (TimeZone::get("America/Chicago").unwrap(), |text| parse_rfc3339(text).unwrap());
         let format = |at| format_in(&zone, ms(at), ms("2026-07-28T18:00:00Z"));
         assert_eq!(format("2026-07-29T00:04:31.999Z"), "19:04:31");

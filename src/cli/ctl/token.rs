@@ -18,7 +18,7 @@ pub fn find(file: Option<&Path>, env: Option<String>) -> Result<Option<String>, 
     match (token.is_empty(), file) {
         (false, _) if token.bytes().all(|b| b.is_ascii_graphic()) => Ok(Some(token)),
         (true, None) => Ok(None),
-        _ => Err(unusable(place, "it must contain the token as one word".to_owned())),
+        _ => Err(unusable(place, "it must contain a single token, without spaces".to_owned())),
     }
 }
 
@@ -48,7 +48,7 @@ mod tests {
         assert_eq!((find(None, None).unwrap(), find(None, Some(" ".to_owned())).unwrap()), (None, None));
         for wrong in ["", "two words", "ünicode"] {
             std::fs::write(&path, wrong).unwrap();
-            assert!(find(Some(&path), env()).unwrap_err().to_string().contains("one word"), "{wrong}");
+            assert!(find(Some(&path), env()).unwrap_err().to_string().contains("a single token"), "{wrong}");
         }
         assert!(find(Some(Path::new("/no/such/file")), env()).is_err());
     }

@@ -11,12 +11,12 @@ use super::{Failure, Out, Session, items, text, time};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Tokens {
-    /// List tokens with owner, role and last use, but without the secrets.
+    /// List each token's owner, role and last use; secrets are never shown.
     #[default]
     List,
     /// Add a token and print it; it can't be shown again.
     ///
-    /// Requires a root token: the first or the configured admin token.
+    /// Requires a root token: either the initial admin token or the one in the configuration.
     Add(Add),
     /// Revoke a token with immediate effect.
     Revoke {
@@ -55,7 +55,7 @@ pub enum Role {
     Shop,
     /// Can use only the endpoint for the main backend (poll mode)
     Backend,
-    /// Can do everything except add tokens and change the cluster's members
+    /// Can do everything except add tokens and change cluster membership
     Admin,
 }
 

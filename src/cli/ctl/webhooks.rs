@@ -1,4 +1,4 @@
-//! `brigade ctl webhooks`: manages the webhooks of a kitchen or of the main backend, which has the same routes.
+//! `brigade ctl webhooks`: manages the webhooks of a kitchen or of the main backend. Both have the same routes.
 
 use clap::{Args, Subcommand};
 use reqwest::Method;
@@ -20,7 +20,7 @@ pub enum Webhooks {
         id: String,
         /// URL that receives the messages.
         url: String,
-        /// Report only orders placed with a token of this name.
+        /// Only send messages about orders placed with the named token.
         #[arg(long, value_name = "NAME")]
         shop: Option<String>,
         /// Replace the secret, and print the new one.
@@ -36,11 +36,11 @@ pub enum Webhooks {
     },
     /// Show the delivery log, newest first.
     Deliveries(Deliveries),
-    /// Send messages again.
+    /// Resend messages.
     Redeliver {
         /// Webhook ID.
         id: String,
-        /// Number of the delivery. [default: all pending and failed ones]
+        /// Delivery number. [default: all pending and failed deliveries]
         number: Option<u64>,
     },
 }
@@ -55,7 +55,7 @@ pub struct Deliveries {
     /// Show only deliveries for this order.
     #[arg(long, value_name = "ID")]
     order: Option<String>,
-    /// Show only deliveries with a lower number.
+    /// Show only deliveries with a number lower than this.
     #[arg(long, value_name = "NUMBER")]
     before: Option<u64>,
 }

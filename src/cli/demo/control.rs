@@ -1,5 +1,5 @@
-//! The demo's control API, which the buttons on the kitchen's page use. It listens on loopback and requires no token, so it must refuse
-//! requests from all other web pages.
+//! The demo's control API, used by the buttons on the kitchen's web page. It listens on loopback and requires no token, so it must reject
+//! requests from any other web page.
 
 use std::sync::Arc;
 
@@ -19,17 +19,17 @@ use crate::cli::local::Site;
 use crate::web::{self, Limits};
 
 web::problems! {
-    /// The request came from another web page, or used another host name.
+    /// The request has a foreign origin or an unexpected host name.
     ForeignOrigin = 403 "foreign-origin" "Foreign origin",
-    /// The replica or robot that failed last has not recovered yet.
+    /// The replica or robot affected by the previous fault has not recovered yet.
     NotRecovered = 409 "not-recovered" "Still recovering",
-    /// The line has no simulated robot.
+    /// The kitchen has no simulated robot.
     NoRobot = 422 "no-robot" "No simulated robot",
     /// The demo can't control its processes, or can't read its files.
     DemoFailed = 500 "demo-failed" "Demo failed",
 }
 
-/// Accepted values of the headers `Host` and `Origin`.
+/// Accepted values for the `Host` and `Origin` headers.
 struct Allowed {
     hosts: Vec<String>,
     origins: Vec<String>,
@@ -58,7 +58,7 @@ fn add_localhost(addresses: &[String]) -> Vec<String> {
     addresses.iter().flat_map(|address| [address.clone(), address.replace("127.0.0.1", "localhost")]).collect()
 }
 
-/// Accepts the pages of the demo's replicas, and clients such as curl that send no `Origin`.
+/// Accepts requests from pages served by the demo's replicas, and from clients such as curl that send no `Origin` header.
 async fn check_origin(State(allowed): State<Arc<Allowed>>, request: Request, next: Next) -> Response {
     let (host, origin) = (request.headers().get(header::HOST), request.headers().get(header::ORIGIN).cloned());
     let is_in = |list: &[String], value: &HeaderValue| list.iter().any(|listed| listed == value);
@@ -98,7 +98,7 @@ async fn break_robot(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>,
     }
     let robot = robots.break_next(&kitchen).await.map_err(report_failure)?;
     let robot = robot.ok_or_else(|| Problem::new(Kind::NoRobot, "add a robot to the line file"))?;
-    say(&format!("Cut the power of {robot}"));
+    say(&format!("Cut power to {robot}"));
     Ok(Json(json!({ "device": robot })))
 }
 

@@ -3,36 +3,36 @@
 use super::{Args, say};
 use crate::cli::local::Site;
 
-/// Prints the address to open, set apart from the other lines.
-pub(super) fn invite_browser(url: &str) {
+/// Prints the URL that the user should open, and makes it stand out from the surrounding output.
+pub(super) fn print_page_url(url: &str) {
     say(&format!("\n  Open {url} in your browser.\n"));
 }
 
-/// Warns if the addresses differ from those in the README.
+/// Warns if the demo's ports differ from those in the README.
 pub(super) fn warn_about_ports(args: &Args, site: &Site) {
     if !args.random_ports && !site.has_fixed_ports() {
-        say("Another program uses one of the ports 7400 to 7412, so the addresses differ from those in the README");
+        say("A port in the range 7400 to 7412 is already in use, so the addresses differ from those in the README");
     }
 }
 
 /// Prints the kitchen's name and brokers, and a command that adds a robot.
-pub(super) fn invite_devices(args: &Args, site: &Site) {
+pub(super) fn print_device_instructions(args: &Args, site: &Site) {
     let (kitchen, brokers) = (site.name(), site.brokers().join(","));
     let note = if args.line.is_some() { " (this replaces the kitchen and brokers in the line file)" } else { "" };
     say(&format!("Devices connect to kitchen {kitchen} at {brokers}{note}"));
     if !args.closed {
         let (program, simulated) = (find_program(), if args.kitchens.is_some() { " --simulated" } else { "" });
-        say("To add your own robot, run this in another terminal. Your script replaces the quoted part:");
+        say("To add your own robot, run this in another terminal. Replace the quoted part with your script:");
         say(&format!(
             "  {program} robot --kind before-oven --broker {brokers}{simulated} --exec 'sleep $DEVICE_SECONDS; echo'"
         ));
     }
 }
 
-/// Prints commands that work as copied.
+/// Prints commands that can be copied and run as is.
 pub(super) fn suggest_commands(args: &Args, site: &Site) {
     let mut ctl = format!("{} ctl", find_program());
-    // BRIGADE_API may point to a real kitchen.
+    // Pass `--api` explicitly if BRIGADE_API is set, because that variable may point to a real kitchen.
     if !site.has_fixed_ports() || std::env::var_os("BRIGADE_API").is_some() {
         ctl += &format!(" --api {}", site.apis().join(","));
     }
@@ -47,7 +47,7 @@ pub(super) fn suggest_commands(args: &Args, site: &Site) {
     }
 }
 
-/// Returns the name by which the user started this program, which may not be on the PATH.
+/// Returns the name that this program was invoked with, since it may not be on the PATH.
 fn find_program() -> String {
     let name = std::env::args_os().next().map_or("brigade".into(), |name| name.to_string_lossy().into_owned());
     if name.contains(' ') { format!("'{name}'") } else { name }

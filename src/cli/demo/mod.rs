@@ -1,7 +1,7 @@
-//! `brigade demo`: runs a whole kitchen on this machine. It starts three controller processes and one process with simulated devices,
-//! places orders, and kills the leader at intervals if requested.
+//! `brigade demo`: runs a whole kitchen on this machine. It starts three controller processes and one process for the simulated devices,
+//! and then places orders. Optionally, it kills the leader at regular intervals.
 //!
-//! The result relies as little as possible on the controllers: see `tally`.
+//! The final report relies as little as possible on data from the controllers; see `tally`.
 
 mod control;
 mod invitation;
@@ -34,7 +34,7 @@ pub struct Args {
     /// Number of orders to place
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     orders: u32,
-    /// Number of pizzas per order; 0 cycles through 1, 2, 3 and 4
+    /// Pizzas per order, or 0 to cycle through 1, 2, 3, 4
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=100))]
     pizzas: u32,
     /// Speed-up factor relative to real time
@@ -47,7 +47,7 @@ pub struct Args {
     line: Option<std::path::PathBuf>,
     /// Number of kitchens to run behind a main backend
     ///
-    /// Midway, the first kitchen loses its ovens, and its waiting orders move to another kitchen.
+    /// Halfway through, the first kitchen's ovens are taken out of service, and its waiting orders move to another kitchen.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(2..=4), conflicts_with_all = ["kill_leader_every", "broker"])]
     kitchens: Option<u32>,
     /// Kill the leader with SIGKILL every SECONDS seconds
@@ -73,18 +73,18 @@ pub struct Args {
     json: bool,
     /// Maximum time to wait for the orders, in seconds
     ///
-    /// With --exit, the default is 36000 divided by --speed, but at least 1800. Without --exit, there is no default.
+    /// With --exit, the default is 36000 divided by --speed, but at least 1800. Without --exit, the demo waits indefinitely by default.
     #[arg(long, value_name = "SECONDS")]
     timeout: Option<u64>,
-    /// Use random ports, even if the usual ones are free
+    /// Use random ports, even if the default ones are free
     ///
-    /// The usual ports are 7400 to 7402 (API), 7409 (demo controls), 7410 to 7412 (brokers) and 7420 (backend).
+    /// The default ports are 7400 to 7402 (API), 7409 (demo controls), 7410 to 7412 (brokers) and 7420 (backend).
     #[arg(long)]
     random_ports: bool,
-    /// Do not restart replicas that another program killed
+    /// Do not restart replicas that another program has killed
     #[arg(long)]
     no_restart: bool,
-    /// Keep configuration, data, logs and the devices' record in this directory
+    /// Keep configuration, data, logs and device history in this directory
     #[arg(long, value_name = "DIR")]
     keep: Option<std::path::PathBuf>,
 }
@@ -96,7 +96,8 @@ impl Args {
         Plan { speed, brokers, line, keep, closed, fixed_ports, has_control_api: true, ..Plan::default() }
     }
 
-    /// Returns the time limit for the orders, in seconds. A demo that stays open has none, because a person may hold the kitchen.
+    /// Returns how long to wait for the orders, in seconds. An interactive demo has no default limit, because the user may put the kitchen
+    /// on hold.
     fn timeout_s(&self) -> Option<u64> {
         self.timeout.or(self.exit.then_some((36_000 / self.speed).max(1_800)))
     }
@@ -104,7 +105,7 @@ impl Args {
     /// Returns an error if the demo was stopped, or if it has waited too long for its orders.
     fn check_waiting(&self, since: Instant, stop: &CancellationToken) -> Result<()> {
         if stop.is_cancelled() {
-            bail!("stopped while orders were open");
+            bail!("the demo was stopped while orders were still open");
         }
         match self.timeout_s() {
             Some(s) if since.elapsed().as_secs() >= s => bail!("orders are still open after {s} s: raise --timeout"),
@@ -112,7 +113,8 @@ impl Args {
         }
     }
 
-    /// Returns true if the user has ended a demo that runs until Ctrl-C. Errors that follow from this are not failures.
+    /// Returns true if the user has stopped an interactive demo (one without `--exit`). Errors caused by this shutdown are not treated as
+    /// failures.
     fn is_ended_by_user(&self, stop: &CancellationToken) -> bool {
         stop.is_cancelled() && !self.exit
     }
@@ -139,8 +141,8 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn run_demo(args: &Args, stop: &CancellationToken) -> Result<Report> {
-    let mut site = Site::lay_out(&args.plan())?;
-    say(&format!("Running a kitchen with three replicas and a line of devices at {} times real time", args.speed));
+    let mut site = Site::prepare_files(&args.plan())?;
+    say(&format!("Running a kitchen with three replicas and a line of devices at {}x speed", args.speed));
     invitation::warn_about_ports(args, &site);
     let result = run_kitchen(args, &site, stop).await;
     if let Err(error) = &result
@@ -164,7 +166,7 @@ async fn run_kitchen(args: &Args, site: &Site, stop: &CancellationToken) -> Resu
     {
         report.print(false);
         invitation::suggest_commands(args, site);
-        invitation::invite_browser(&site.apis()[0]);
+        invitation::print_page_url(&site.apis()[0]);
         stop.cancelled().await;
     }
     kitchen.close().await;
@@ -189,15 +191,15 @@ async fn cook_orders(
     line: Line,
     stop: &CancellationToken,
 ) -> Result<Report> {
-    invitation::invite_devices(args, site);
-    invitation::invite_browser(&site.apis()[0]);
+    invitation::print_device_instructions(args, site);
+    invitation::print_page_url(&site.apis()[0]);
     let began_ms = boottime_ms();
     let placed = kitchen.client.place_orders(args.orders, args.pizzas, args.speed).await?;
     let pizzas: usize = placed.iter().map(|order| order.items.len()).sum();
     say(&format!("The kitchen accepted {} orders with {pizzas} pizzas", placed.len()));
     let ids = kitchen.accepted.get_or_init(|| placed.iter().map(|order| order.id.clone()).collect());
     wait_for_orders(args, kitchen, ids, stop).await?;
-    let orders = kitchen.client.list_orders("all").await.context("no replica returned its orders")?;
+    let orders = kitchen.client.list_orders("all").await.context("can't list the orders on any replica")?;
     let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
     Ok(Report::new(&placed, &orders, &record, &kills, began_ms, line, args.speed))
 }
@@ -207,12 +209,12 @@ fn say(text: &str) {
     eprintln!("{text}");
 }
 
-/// Waits for the demo's own orders to close, killing the leader at the requested interval.
+/// Waits until all orders placed by the demo are closed. Meanwhile, kills the leader at the requested interval.
 async fn wait_for_orders(args: &Args, kitchen: &Kitchen, ids: &[String], stop: &CancellationToken) -> Result<()> {
     let (since, bar) = (Instant::now(), progress_bar(ids.len() as u64));
     let every = args.kill_leader_every.map(Duration::from_secs);
     let mut next_kill = every.map(|every| Instant::now() + every);
-    // Without a terminal the progress bar is hidden, so print a line every 10% instead.
+    // The progress bar is hidden if there is no terminal, so print a line after every 10% of progress instead.
     let mut reported = 0;
     loop {
         if let Some(closed) = count_closed(kitchen, ids).await {
@@ -239,7 +241,7 @@ async fn wait_for_orders(args: &Args, kitchen: &Kitchen, ids: &[String], stop: &
     Ok(())
 }
 
-/// Counts the orders with these IDs that are no longer open. Returns None if no replica responds.
+/// Counts how many of the given orders are no longer open. Returns None if no replica responds.
 async fn count_closed(kitchen: &Kitchen, ids: &[String]) -> Option<usize> {
     let orders = kitchen.client.list_orders("open").await?;
     let open: BTreeSet<&str> = orders.iter().filter_map(|order| order["id"].as_str()).collect();
@@ -264,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn default_timeout_follows_speed_and_applies_only_with_exit() {
+    fn default_timeout_scales_with_speed_and_applies_only_with_exit_flag() {
         let timeout_s = |line: &str| Program::parse_from(line.split(' ')).args.timeout_s();
         assert_eq!(timeout_s("demo --exit --speed 1"), Some(36_000));
         assert_eq!(timeout_s("demo --exit --speed 1000"), Some(1_800));

@@ -1,5 +1,6 @@
-//! `brigade demo --kitchens 2`: runs several kitchens behind a main backend, which receives the orders. Midway, the first kitchen loses its
-//! ovens. Orders that it has not started move to another kitchen, and it finishes the others once its ovens are back.
+//! `brigade demo --kitchens 2`: runs several kitchens behind a main backend, which receives the orders. Halfway through, the first
+//! kitchen's ovens are taken out of service. Orders that this kitchen has not started are reassigned to another kitchen. The first kitchen
+//! finishes its remaining orders once its ovens are back in service.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -24,27 +25,29 @@ struct Report {
     accepted: usize,
     /// Accepted orders that became READY.
     completed: usize,
-    /// Accepted orders that a person cancelled.
+    /// Accepted orders that were cancelled by a user.
     cancelled: usize,
-    /// Other accepted orders that did not become READY, and ready orders with a pizza that no device packed.
+    /// Number of lost orders. An accepted order is lost if it neither became READY nor was cancelled. A ready order is lost if one of its
+    /// pizzas was never packed by a device.
     lost: usize,
-    /// Orders that moved from one kitchen to another.
+    /// Orders that were reassigned from one kitchen to another.
     moved: usize,
     /// Orders made by more than one kitchen.
     made_in_two_kitchens: usize,
-    /// Number of orders for each kitchen.
+    /// Number of orders per kitchen.
     by_kitchen: BTreeMap<String, usize>,
-    /// Packed pizzas in the accepted orders, according to the devices' records.
+    /// Number of pizzas packed for the accepted orders, according to the devices' records.
     pizzas_delivered: usize,
     pizzas_ordered: usize,
-    /// Duplicate executions and deliveries, according to the devices' records.
+    /// Number of times an attempt was executed twice or a pizza was delivered twice, according to the devices' records.
     made_twice: usize,
     /// Burnt pizzas, according to the devices' records.
     burnt: usize,
 }
 
 impl Report {
-    /// Adds the counts of all kitchens. Only the pizzas of the orders in `ids` count as delivered, because people may have ordered more.
+    /// Sums the counts from all kitchens. Delivered pizzas are counted only for the orders in `ids`, because users may have placed
+    /// additional orders.
     fn add_tallies(&mut self, tallies: &[Tally], ids: &[String]) {
         for tally in tallies {
             self.pizzas_delivered += tally.count_delivered(ids);
@@ -85,7 +88,7 @@ impl Report {
     }
 }
 
-/// One kitchen of the pool.
+/// One kitchen in the pool.
 struct Member {
     kitchen: Arc<Kitchen>,
     site: Site,
@@ -109,7 +112,7 @@ async fn run_demo(args: &Args, count: u32, stop: &CancellationToken) -> Result<R
     let dir = args.keep.clone().unwrap_or_else(|| directory.path().to_owned());
     std::fs::create_dir_all(&dir)?;
     let mut backend = Backend::start(&dir, !args.random_ports).await?;
-    say(&format!("Running a main backend and {count} kitchens at {} times real time", args.speed));
+    say(&format!("Running a main backend and {count} kitchens at {}x speed", args.speed));
     let mut kitchens = Vec::new();
     let result = async {
         for n in 1..=count {
@@ -135,18 +138,18 @@ async fn open(args: &Args, dir: &Path, backend: &Backend, n: u32, stop: &Cancell
     let name = format!("kitchen{n}");
     let (keep, connection) = (Some(dir.join(&name)), Some(backend.register(&name).await?));
     let fixed_ports = n == 1 && !args.random_ports;
-    let site = Site::lay_out(&Plan { keep, name, backend: connection, fixed_ports, ..args.plan() })?;
+    let site = Site::prepare_files(&Plan { keep, name, backend: connection, fixed_ports, ..args.plan() })?;
     if fixed_ports {
         invitation::warn_about_ports(args, &site);
     }
     let (kitchen, _) = open_kitchen(args, &site, stop).await?;
     say(&format!("{} is open: its API is at {}", site.name(), site.apis().join(",")));
-    invitation::invite_devices(args, &site);
+    invitation::print_device_instructions(args, &site);
     Ok(Member { kitchen, site })
 }
 
 async fn cook_orders(args: &Args, backend: &Backend, kitchens: &[Member], stop: &CancellationToken) -> Result<Report> {
-    invitation::invite_browser(&backend.page_url());
+    invitation::print_page_url(&backend.page_url());
     let menu = wait_for_menu(backend).await?;
     let placed = place(args, backend, &menu).await?;
     say(&format!("The backend accepted {} orders", placed.len()));
@@ -169,7 +172,7 @@ async fn cook_orders(args: &Args, backend: &Backend, kitchens: &[Member], stop: 
     report.print(args.json);
     if !args.exit {
         say("The kitchens keep running until you press Ctrl-C.");
-        invitation::invite_browser(&backend.page_url());
+        invitation::print_page_url(&backend.page_url());
         stop.cancelled().await;
     }
     Ok(report)
@@ -234,7 +237,7 @@ async fn wait_for_orders(
 
 /// Sends an operator's command to all ovens in a kitchen.
 async fn set_ovens(kitchen: &Kitchen, word: &str) -> Result<()> {
-    for oven in kitchen.client.devices_of_kind("oven").await.context("the kitchen did not return its devices")? {
+    for oven in kitchen.client.devices_of_kind("oven").await.context("can't list the kitchen's devices")? {
         kitchen.client.direct(&oven, word).await?;
     }
     Ok(())
@@ -285,7 +288,7 @@ async fn compile_report(backend: &Backend, kitchens: &[Member], placed: &[Placed
     }
     let mut tallies = Vec::new();
     for member in kitchens {
-        let orders = member.kitchen.client.list_orders("all").await.context("a kitchen did not return its orders")?;
+        let orders = member.kitchen.client.list_orders("all").await.context("can't list a kitchen's orders")?;
         tallies.push(Tally::count(&orders, &Record::read(&member.site.record())?, &[]));
     }
     report.add_tallies(&tallies, &placed.iter().map(|order| order.id.clone()).collect::<Vec<_>>());
@@ -305,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn order_of_a_person_does_not_change_result() {
+    fn manually_placed_order_does_not_affect_result() {
         assert!(judge(&[&["demo-0"], &["table-7"]]).is_good());
         assert!(!judge(&[&[], &["table-7"]]).is_good());
         assert_eq!(judge(&[&["demo-0"], &["demo-0"]]).made_in_two_kitchens, 1);

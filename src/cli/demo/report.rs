@@ -20,21 +20,23 @@ pub struct Report {
     pub failed: usize,
     /// Accepted orders whose final status is CANCELLED.
     pub cancelled: usize,
-    /// Packed pizzas in the completed orders, except those that burnt, were dropped or were rejected.
+    /// Number of pizzas packed for the completed orders. Excludes pizzas that were burnt, dropped or rejected.
     pub pizzas_delivered: usize,
     /// Number of remakes started.
     pub remade: usize,
     /// Burnt pizzas, according to the devices' record.
     pub burnt: usize,
-    /// Duplicate executions and deliveries, according to the devices' record.
+    /// Number of times an attempt was executed twice or a pizza was delivered twice, according to the devices' record.
     pub made_twice: usize,
-    /// Number of collisions, where a device tried to put something in an occupied place.
+    /// Number of collisions. A collision occurs when a device tries to put something in an occupied place.
     pub invariants_broken: usize,
-    /// Accepted orders that did not reach a final status, and ready orders with a pizza that no device packed.
+    /// Number of lost orders. An accepted order is lost if it never reached a final status. A ready order is lost if one of its pizzas was
+    /// never packed by a device.
     pub lost: usize,
-    /// Number of times that the leader was killed.
+    /// Number of times the leader was killed.
     pub failovers: usize,
-    /// Milliseconds from each kill to the first new instruction, measured at the device.
+    /// Duration of each failover, in milliseconds. It is measured from when the leader is killed until a device receives the first
+    /// instruction from a new leader.
     pub failover_ms: Vec<u64>,
     /// Seconds from the first order to the last packed pizza.
     pub makespan_s: f64,
@@ -45,7 +47,8 @@ pub struct Report {
 }
 
 impl Report {
-    /// Creates the report from the demo's orders, all orders in the kitchen, the devices' record and the times of the kills.
+    /// Creates the report. The inputs are the orders that the demo placed, the kitchen's full order list, the devices' record, and the
+    /// times at which the leader was killed.
     pub fn new(
         placed: &[Placed],
         orders: &[Value],
@@ -82,7 +85,7 @@ impl Report {
         }
     }
 
-    /// Returns true if nothing was lost, burnt or made twice.
+    /// Returns true if nothing was lost, burnt or made twice, and there were no collisions.
     pub fn is_good(&self) -> bool {
         self.lost == 0 && self.made_twice == 0 && self.burnt == 0 && self.invariants_broken == 0
     }
@@ -109,7 +112,7 @@ impl std::fmt::Display for Report {
         writeln!(f, "  orders   {accepted} accepted, {completed} completed, {failed} failed, {cancelled} cancelled")?;
         writeln!(f, "  pizzas   {} delivered, {} remade", self.pizzas_delivered, self.remade)?;
         let (time, bound, share) = (self.makespan_s, self.lower_bound_s, 100.0 * self.efficiency);
-        // The run can beat the lower bound if devices join later, or work faster than the recipes specify.
+        // The run can beat the lower bound if more devices join during the run, or if devices work faster than the recipes specify.
         match time >= bound {
             true => writeln!(
                 f,
@@ -145,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn report_faster_than_bound_omits_efficiency() {
+    fn report_omits_efficiency_if_run_beats_lower_bound() {
         let report = Report { makespan_s: 154.1, lower_bound_s: 169.0, efficiency: 1.1, ..Report::default() };
         assert!(report.to_string().contains("154.1 s\n"), "{report}");
     }

@@ -1,7 +1,7 @@
-//! Counts lost, duplicate and burnt pizzas, for the demo's result and for its control API.
+//! Counts lost, duplicate and burnt pizzas, for the demo's final report and for its control API.
 //!
-//! The counts come from the devices' record. The kitchen supplies only the facts that devices can't see: the status and items of each
-//! order, and the pizzas that people rejected.
+//! The counts are based on what the devices recorded. The kitchen supplies only the facts that devices can't observe: each order's status
+//! and items, and which pizzas were rejected manually.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,12 +11,13 @@ use serde_json::Value;
 use crate::cli::local::Record;
 use crate::kitchen::PizzaId;
 
-/// Faults in one kitchen so far.
+/// Running totals of lost orders, duplicate pizzas and burnt pizzas in one kitchen.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Tally {
-    /// Accepted orders that the kitchen no longer knows, and ready orders with a pizza that no device packed.
+    /// Number of lost orders. An accepted order is lost if the kitchen has no record of it. A ready order is lost if one of its pizzas was
+    /// never packed by a device.
     pub lost: usize,
-    /// Duplicate executions and deliveries.
+    /// Number of times an attempt was executed twice or a pizza was delivered twice.
     pub made_twice: usize,
     pub burnt: usize,
     /// Number of packed pizzas in each ready order, by order ID.
@@ -25,10 +26,10 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Compares the kitchen's orders with the record, which must have been read after them. `accepted` contains IDs that must be among
-    /// the orders.
+    /// Compares the kitchen's orders with the devices' record. The caller must fetch `orders` before it reads `record`. An order is counted
+    /// as lost if its ID is in `accepted` but not in `orders`.
     pub fn count(orders: &[Value], record: &Record, accepted: &[String]) -> Self {
-        let binned = list_binned(orders);
+        let binned = list_removed_by_staff(orders);
         let packed = record.delivered_except(&binned);
         let known: BTreeSet<&str> = orders.iter().filter_map(|order| order["id"].as_str()).collect();
         let mut lost = accepted.iter().filter(|id| !known.contains(id.as_str())).count();
@@ -42,7 +43,7 @@ impl Tally {
         Self { lost, made_twice: record.made_twice_except(&binned), burnt: record.burnt(), delivered }
     }
 
-    /// Counts the packed pizzas in the ready orders with these IDs.
+    /// Returns the number of pizzas packed for the orders in `ids`. Only ready orders are included.
     pub fn count_delivered(&self, ids: &[String]) -> usize {
         ids.iter().filter_map(|id| self.delivered.get(id)).sum()
     }
@@ -56,10 +57,12 @@ pub fn count_items(order: &Value) -> usize {
     order["items"].as_array().map_or(0, Vec::len)
 }
 
-/// Returns the pizzas that were rejected or cancelled. A person removes them from the counter, which no device records.
-fn list_binned(orders: &[Value]) -> BTreeSet<PizzaId> {
+/// Returns the pizzas that were cancelled or rejected, or that may have been rejected. Staff remove these pizzas from the counter by hand,
+/// so no device records their removal.
+fn list_removed_by_staff(orders: &[Value]) -> BTreeSet<PizzaId> {
     let discarded = orders.iter().filter_map(|order| order["discarded"].as_array()).flatten();
-    let binned = discarded.filter(|pizza| matches!(pizza["reason"].as_str(), Some("JUDGED_BAD" | "CANCELLED")));
+    let binned =
+        discarded.filter(|pizza| matches!(pizza["reason"].as_str(), Some("JUDGED_BAD" | "VERDICT_LOST" | "CANCELLED")));
     binned.filter_map(|pizza| pizza["id"].as_str()?.parse().ok()).collect()
 }
 
@@ -79,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn second_packed_pizza_counts_as_made_twice_unless_first_was_rejected() {
+    fn second_packed_pizza_is_duplicate_unless_first_was_rejected() {
         for (reason, made_twice, delivered) in [("JUDGED_BAD", 0, 1), ("LOST", 1, 2)] {
             let orders = [ready("a", 1, json!([{ "id": "1.0.0", "reason": reason }]))];
             let tally = Tally::count(&orders, &pack(&["1.0.0", "1.0.1"]), &[]);
@@ -88,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn pizza_of_another_order_does_not_hide_missing_pizza() {
+    fn missing_pizza_is_detected_despite_packed_pizza_in_another_order() {
         let orders = [ready("demo-0", 1, json!([])), ready("table-7", 2, json!([]))];
         let own = ["demo-0".to_owned()];
         let tally = Tally::count(&orders, &pack(&["2.0.0"]), &own);
@@ -96,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn forgotten_order_is_lost_but_open_order_is_not() {
+    fn missing_order_is_counted_as_lost_but_open_order_is_not() {
         let orders = [json!({ "id": "open", "number": 1, "status": "IN_PROGRESS", "items": ["funghi"] })];
         assert_eq!(Tally::count(&orders, &pack(&[]), &["open".to_owned(), "forgotten".to_owned()]).lost, 1);
     }

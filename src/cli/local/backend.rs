@@ -19,10 +19,10 @@ use super::client::Placed;
 use super::ports::{BACKEND_PORT, find_free};
 use super::processes::{spawn_with, terminate};
 
-/// Timeout for backend startup and for request retries.
+/// How long to wait for the backend to start, and how long to keep retrying a request.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Operator token. A fixed token is safe, because the backend stops with the demo and listens only on loopback.
+/// Operator token. A hard-coded token is safe, because the backend listens only on loopback and exits with the demo.
 const OPERATOR: &str = "demo-operator-token-for-loopback-only";
 
 /// A backend process backed by an SQLite file. The process is killed on drop.
@@ -41,7 +41,7 @@ impl Backend {
         Self::start_at(prefers_fixed_port.then_some(BACKEND_PORT).and_then(find_free), dir, &[]).await
     }
 
-    /// Starts a backend on a random port, with settings as environment variables (`BRIGADE_BACKEND_…`).
+    /// Starts a backend on a random port, passing `settings` as environment variables (`BRIGADE_BACKEND_…`).
     pub async fn start_with(dir: &Path, settings: &[(&str, &str)]) -> Result<Self> {
         Self::start_at(None, dir, settings).await
     }
@@ -93,7 +93,7 @@ impl Backend {
         &self.url
     }
 
-    /// Returns the address of the backend's page, which signs the visitor in as the operator.
+    /// Returns a URL that opens the backend's web page and signs the visitor in as the operator.
     pub fn page_url(&self) -> String {
         format!("{}/#token={OPERATOR}", self.url)
     }
@@ -162,7 +162,7 @@ impl Backend {
     pub async fn request(&self, method: Method, path: &str, body: Value) -> Result<Value> {
         let request = self.http.request(method, format!("{}{path}", self.url)).bearer_auth(OPERATOR);
         let request = if body.is_null() { request } else { request.json(&body) };
-        let answer = request.send().await.with_context(|| format!("request to the backend, {path}"))?;
+        let answer = request.send().await.with_context(|| format!("backend request for {path} failed"))?;
         let status = answer.status();
         let text = answer.text().await?;
         if !status.is_success() {

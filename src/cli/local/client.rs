@@ -1,5 +1,5 @@
-//! Client for a kitchen on this machine. It places orders and reads their status. It retries requests across all replicas, which is safe
-//! because the client chooses the orders' IDs.
+//! Client that places orders with a local kitchen and reads their status. Requests are retried across all replicas, which is safe because
+//! the client chooses the order IDs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// Creates a client for these replicas, with a token if they require one.
+    /// Creates a client for the given replicas. Pass a token if they require one.
     pub fn new(apis: Vec<String>, token: Option<String>) -> Self {
         let mut headers = HeaderMap::new();
         if let Some(mut value) = token.and_then(|token| HeaderValue::from_str(&format!("Bearer {token}")).ok()) {
@@ -44,7 +44,8 @@ impl Client {
         Self { http: http.unwrap_or_default(), apis }
     }
 
-    /// Adds a token with the given name and role, and returns the token. Fails if the API does not require tokens or the kitchen has no leader.
+    /// Adds a token with the given name and role, and returns the token. Fails if token authentication is disabled or the kitchen has no
+    /// leader.
     pub async fn add_token(&self, name: &str, role: &str) -> Result<String> {
         let body = json!({ "name": name, "role": role });
         for api in &self.apis {
@@ -55,11 +56,11 @@ impl Client {
                 return Ok(token.to_owned());
             }
         }
-        bail!("no replica added a token for {name}")
+        bail!("can't add a token for {name} on any replica")
     }
 
-    /// Returns the line's capacity once at least `devices` devices are present and all are up. Ignores the kitchen's status, which never
-    /// reaches NORMAL on a line with a single after-oven robot.
+    /// Returns the line's capacity if at least `devices` devices are present and all of them are up. Otherwise returns None. Does not check
+    /// the kitchen's status, because a kitchen with a single after-oven robot never reaches NORMAL.
     pub async fn line_if_up(&self, devices: usize) -> Option<Line> {
         let there = self.get("/v1/devices").await?.pointer("/items")?.as_array()?.len();
         if there < devices {
@@ -78,7 +79,7 @@ impl Client {
     pub async fn place_orders(&self, orders: u32, pizzas: u32, speed: u64) -> Result<Vec<Placed>> {
         let menu = self.menu().await?;
         for path in menu.iter().map(|id| format!("/v1/recipes/{id}")) {
-            let recipe = self.get(&path).await.context("no replica returned its menu")?;
+            let recipe = self.get(&path).await.context("can't get the menu from any replica")?;
             self.put(&path, &wishes::add_options(recipe)).await?;
         }
         let mut placed = Vec::new();
@@ -97,12 +98,12 @@ impl Client {
 
     /// Returns the recipes that at least one oven can bake.
     async fn menu(&self) -> Result<Vec<String>> {
-        let recipes = self.get("/v1/recipes").await.context("no replica returned its menu")?;
-        let devices = self.get("/v1/devices").await.context("no replica returned its devices")?;
+        let recipes = self.get("/v1/recipes").await.context("can't get the menu from any replica")?;
+        let devices = self.get("/v1/devices").await.context("can't list the devices on any replica")?;
         let ids = recipes["items"].as_array().into_iter().flatten().filter(|recipe| has_oven_for(recipe, &devices));
         let menu: Vec<String> = ids.filter_map(|r| Some(r["id"].as_str()?.to_owned())).collect();
         if menu.is_empty() {
-            bail!("no recipe on the menu suits the ovens: set travel_ms of a conveyor to the bake_ms of a recipe");
+            bail!("the ovens can't bake any recipe on the menu: set a conveyor's travel_ms to a recipe's bake_ms");
         }
         Ok(menu)
     }
@@ -127,7 +128,7 @@ impl Client {
         self.post("/v1/cluster/transfer", &json!({})).await.then_some(()).context("no replica transferred leadership")
     }
 
-    /// Resolves all open incidents for repeatedly failing items by choosing `retry`, as a cook would.
+    /// Resolves every open `item_fails` incident by choosing `retry`, as a cook would. This incident is raised when an item keeps failing.
     pub async fn retry_items_that_fail(&self) {
         let open = self.get("/v1/incidents?open=true").await.unwrap_or_default();
         let asked = open["items"].as_array().into_iter().flatten();
@@ -143,7 +144,7 @@ impl Client {
         self.put(&format!("/v1/orders/{}", order.id), &json!({ "items": order.items })).await
     }
 
-    /// Sends a PUT request until a replica accepts it. A new kitchen may still have to raise its rules version.
+    /// Retries a PUT request until a replica accepts it. A new kitchen may reject the request until its rules version has been raised.
     async fn put(&self, path: &str, body: &Value) -> Result<()> {
         let limit = Instant::now() + TIMEOUT;
         let mut last = "no replica responded".to_owned();
@@ -164,7 +165,7 @@ impl Client {
         bail!("{path} was not accepted within {} s: {last}", TIMEOUT.as_secs())
     }
 
-    /// Returns the IDs of all devices of a kind.
+    /// Returns the IDs of all devices of the given kind.
     pub async fn devices_of_kind(&self, kind: &str) -> Option<Vec<String>> {
         let devices = self.get("/v1/devices").await?;
         let of_kind = devices["items"].as_array()?.iter().filter(|d| d["kind"] == kind);
@@ -174,16 +175,16 @@ impl Client {
     /// Sends an operator's command to a device: adopt, drain, hold, resume, maintenance, release or retire.
     pub async fn direct(&self, device: &str, word: &str) -> Result<()> {
         let is_taken = self.post(&format!("/v1/devices/{device}/{word}"), &json!({})).await;
-        is_taken.then_some(()).with_context(|| format!("no replica accepted {word} for {device}"))
+        is_taken.then_some(()).with_context(|| format!("no replica accepted the {word} command for {device}"))
     }
 
-    /// Returns the IDs of all orders that the kitchen has ever accepted, by order number. None if no replica responds.
+    /// Returns the IDs of all orders that the kitchen has ever accepted, keyed by order number. Returns None if no replica responds.
     pub async fn orders_by_number(&self) -> Option<BTreeMap<u64, String>> {
         let orders = self.list_orders("all").await?;
         orders.iter().map(|order| Some((order["number"].as_u64()?, order["id"].as_str()?.to_owned()))).collect()
     }
 
-    /// Returns all orders that match a status filter of the API, oldest first. None if no replica responds.
+    /// Returns all orders that match the API's `status` filter, oldest first. Returns None if no replica responds.
     pub async fn list_orders(&self, status: &str) -> Option<Vec<Value>> {
         let (mut orders, mut cursor) = (Vec::new(), String::new());
         loop {
@@ -196,7 +197,7 @@ impl Client {
         }
     }
 
-    /// Returns an order's status in this kitchen, or None if the kitchen does not know the order.
+    /// Returns an order's status in this kitchen, or None if the kitchen has no such order.
     pub async fn status_of(&self, id: &str) -> Option<String> {
         for api in &self.apis {
             let Ok(answer) = self.http.get(format!("{api}/v1/orders/{id}")).send().await else { continue };
@@ -266,7 +267,8 @@ impl Client {
     }
 }
 
-/// Returns false if all ovens are conveyors that can't bake this recipe.
+/// Returns true if at least one oven can bake this recipe, or if there are no ovens. Ordinary ovens can bake any recipe, so only conveyors
+/// are checked.
 fn has_oven_for(recipe: &Value, devices: &Value) -> bool {
     let ms = |field: &str| recipe[field].as_u64().unwrap_or(0);
     let belt_of = |oven: &Value| serde_json::from_value::<crate::kitchen::Conveyor>(oven["conveyor"].clone()).ok();

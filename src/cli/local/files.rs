@@ -27,11 +27,11 @@ const KITCHEN: &str = "demo";
 /// Options for a kitchen on this machine.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
-    /// Speed relative to real time, for example 20 for 20 times real time.
+    /// Speed-up factor; for example, 20 runs 20 times faster than real time.
     pub speed: u64,
     /// Brokers to use instead of the replicas' embedded brokers.
     pub brokers: Vec<String>,
-    /// Line file that replaces the built-in line.
+    /// Line file to use instead of the built-in set of devices.
     pub line: Option<PathBuf>,
     /// Working directory, preserved on exit. If None, a temporary directory is used.
     pub keep: Option<PathBuf>,
@@ -44,11 +44,11 @@ pub struct Plan {
     /// Whether the API requires tokens and the embedded brokers require passwords, as at a real site. If true, the admin token is stored
     /// in a file. If false, every user of this machine has full access.
     pub closed: bool,
-    /// Whether messages to devices are signed even if the kitchen is not closed.
+    /// Whether messages to devices are signed even if `closed` is false.
     pub signed: bool,
     /// Whether to use the ports that the README refers to, if they are free.
     pub fixed_ports: bool,
-    /// Whether the caller serves the demo's control API, so that the replicas announce its URL.
+    /// Whether the caller serves the demo's control API. If true, the replicas advertise the control API's URL.
     pub has_control_api: bool,
 }
 
@@ -72,10 +72,10 @@ pub struct Site {
 }
 
 impl Site {
-    /// Writes the configurations of three nodes, and the admin token if the API requires tokens.
-    pub fn lay_out(plan: &Plan) -> Result<Self> {
-        // Validate the line file up front. Otherwise, an unreadable file would fail only the device process and leave the controllers
-        // running.
+    /// Writes the configuration files for three nodes, and the admin token if the API requires tokens.
+    pub fn prepare_files(plan: &Plan) -> Result<Self> {
+        // Validate the line file up front. Otherwise, an unreadable file would make only the device process fail, and the controllers would
+        // be left running.
         plan.line.as_deref().map(Line::load).transpose()?;
         let (dir, temporary) = match &plan.keep {
             Some(dir) => (dir.clone(), None),
@@ -187,7 +187,7 @@ impl Site {
         Client::new(self.apis(), self.token.clone())
     }
 
-    /// Returns the path of the devices' record of physical events.
+    /// Returns the path of the file in which the devices record physical events.
     pub fn record(&self) -> PathBuf {
         self.dir.join("record.jsonl")
     }

@@ -1,5 +1,5 @@
-//! Runs a whole kitchen on this machine, for the demo, tests and benchmarks. The modules provide its files, its processes, a client, and
-//! the devices' record of physical events.
+//! Runs a whole kitchen on this machine, for the demo, tests and benchmarks. The submodules manage the kitchen's files and processes,
+//! provide an API client, and read the physical events that the devices have recorded.
 
 pub mod backend;
 pub mod client;
@@ -63,7 +63,7 @@ pub async fn wait_until_open(
     }
 }
 
-/// Names the reason why a kitchen is not open yet. `known` is the kitchen's list of devices, or None if it did not respond.
+/// Explains why a kitchen is not open yet. `known` is the kitchen's device list, or None if the kitchen did not respond.
 fn describe_missing(known: Option<Value>, devices: &[DeviceLine]) -> String {
     let Some(known) = known else { return "the replicas to elect a leader".to_owned() };
     let is_up = |id: &&str| known["items"].as_array().into_iter().flatten().any(|d| d["id"] == *id && d["up"] == true);
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn describe_missing_names_absent_and_unready_devices() {
+    fn describe_missing_lists_absent_and_unready_devices() {
         let line = crate::device::line::Line::built_in("demo".parse().unwrap(), Vec::new());
         let ovens: Vec<DeviceLine> = line.devices.into_iter().filter(|d| d.id.as_str().starts_with("oven")).collect();
         let known = [("oven1", true), ("oven2", false), ("oven4", true)];

@@ -1,4 +1,4 @@
-//! Chooses the loopback addresses of a kitchen on this machine. Tests must not ask for the fixed ports, because they run in parallel.
+//! Chooses loopback addresses for a local kitchen. Tests run in parallel, so they must not request the fixed ports.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
@@ -22,13 +22,14 @@ pub(super) struct Ports {
     pub peers: [SocketAddr; 3],
     pub apis: [SocketAddr; 3],
     pub brokers: [SocketAddr; 3],
-    /// Socket for the demo's control API. On its fixed port, it also keeps a second demo away from the other fixed ports.
+    /// Socket for the demo's control API. When the socket is bound to its fixed port, it also acts as a lock: a second demo that can't bind
+    /// this port will not use any of the other fixed ports either.
     pub control: TcpListener,
     _claim: Claim,
 }
 
 impl Ports {
-    /// Reserves the fixed ports if `prefers_fixed` is true and all of them are free, and random ports otherwise.
+    /// Reserves the fixed ports if `prefers_fixed` is true and all of them are free. Otherwise, reserves random ports.
     pub fn reserve(prefers_fixed: bool) -> io::Result<Self> {
         Self::reserve_preferring(prefers_fixed.then_some(&FIXED))
     }
@@ -56,7 +57,7 @@ impl Fixed {
     }
 }
 
-/// Returns the loopback address with this port, or None if it is in use.
+/// Returns the loopback address for this port, or None if the port is in use.
 pub(super) fn find_free(port: u16) -> Option<SocketAddr> {
     TcpListener::bind(on_loopback(port)).ok()?.local_addr().ok()
 }
@@ -69,7 +70,8 @@ fn on_loopback(port: u16) -> SocketAddr {
 mod tests {
     use super::*;
 
-    /// Returns stand-ins for the fixed ports, which another program on this machine may be using.
+    /// Reserves random ports that stand in for the fixed ports in tests. The real fixed ports may be in use by another program on this
+    /// machine.
     fn claim_ports() -> (Claim, Fixed) {
         let claim = Claim::of(7).unwrap();
         let port = |n: usize| claim.addresses()[n].port();
@@ -86,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn one_port_in_use_leads_to_random_ports() {
+    fn random_ports_are_used_if_any_fixed_port_is_taken() {
         let (_claim, fixed) = claim_ports();
         let _other = TcpListener::bind(on_loopback(fixed.brokers[2])).unwrap();
         assert_ne!(Ports::reserve_preferring(Some(&fixed)).unwrap().apis, fixed.apis.map(on_loopback));

@@ -1,10 +1,10 @@
-//! Formats a comparison for the terminal: the answer in sentences, and a short table.
+//! Formats a comparison for the terminal: a plain-English recommendation and a short table.
 
 use crate::simulate::compare::{Comparison, Figure, Summary, format_amount};
 
 use super::show::align;
 
-/// Returns the headline and its explanation, one sentence or two on each line.
+/// Returns the headline and its explanation, with one or two sentences per line.
 pub fn format_answer(comparison: &Comparison) -> String {
     [comparison.headline()].into_iter().chain(comparison.explain()).map(|sentence| sentence + "\n").collect()
 }
@@ -28,15 +28,16 @@ pub fn format_table(comparison: &Comparison) -> String {
     ];
     columns.retain(|cells| cells[1..].iter().any(|cell| !cell.is_empty()));
     let row = |n: usize| columns.iter().map(|cells| cells[n].clone()).collect();
-    let ranges = if comparison.lines[0].runs > 1 { "Ranges show the lowest and highest run. " } else { "" };
+    let ranges =
+        if comparison.lines[0].runs > 1 { "Ranges show the lowest and highest result across runs. " } else { "" };
     format!(
         "{}\n{LEGEND}\n{ranges}Add --details for all figures.\n",
         align((0..=comparison.lines.len()).map(row).collect())
     )
 }
 
-const LEGEND: &str = "LINE: prep robots/ovens/finishing robots. PIZZAS/H: average, including idle time. LIMIT: pizzas an hour at best.\n\
-                      WAIT: until 95% of orders are ready. SPREAD: from an order's first to its last pizza (90% of orders).";
+const LEGEND: &str = "LINE: prep robots/ovens/finishing robots. PIZZAS/H: average, including idle time. LIMIT: maximum pizzas an hour.\n\
+                      WAIT: time until an order is ready (p95). SPREAD: time between an order's first and last pizza (p90).";
 
 fn format_figure(figure: Figure, unit: &str) -> String {
     let range = figure.format_range().map_or(String::new(), |range| format!(" ({range})"));

@@ -22,14 +22,14 @@ pub struct Args {
     ///
     /// For example, 2/4x2/2 gives each oven two slots, and 2/4/2/3 adds three cameras.
     ///
-    /// 2/1c150:45:30/2 has one conveyor oven. Every pizza bakes for 150 s, follows the previous one after at least 45 s, and must be taken
+    /// 2/1c150:45:30/2 has one conveyor oven. Each pizza bakes for 150 s, enters at least 45 s after the previous one, and must be removed
     /// within 30 s.
     #[arg(long, value_name = "LINE", num_args = 1.., value_delimiter = ',')]
     line: Vec<LinePlan>,
     /// Additional line layouts to compare, such as 2/5/2,3/4/2
     #[arg(long, value_name = "LINES", num_args = 1.., value_delimiter = ',')]
     compare: Vec<LinePlan>,
-    /// Find the smallest line for this many pizzas an hour
+    /// Find the smallest line that makes this many pizzas per hour
     ///
     /// With --line, the search only adds devices to that line.
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = within::<1, 1_000>)]
@@ -39,19 +39,20 @@ pub struct Args {
     pub on_time: f64,
     /// Set prices, such as prep=30000,oven=9000,finish=25000,late=5
     ///
-    /// Each price is optional, and "late" is the cost of one late order. With prices, the cheapest sufficient line wins.
+    /// Each price is optional, and "late" is the cost of one late order. If prices are given, the cheapest line that meets the goal is
+    /// recommended.
     #[arg(long, value_name = "PRICES")]
     pub price: Option<Prices>,
-    /// Serve the page "What if" on this loopback port [default: 7490]
+    /// Serve the "What if" page on this loopback port [default: 7490]
     #[arg(long, value_name = "PORT", num_args = 0..=1, default_missing_value = "7490",
         conflicts_with_all = ["compare", "reach", "at_once", "svg", "timeline", "json", "details"])]
     pub serve: Option<u16>,
-    /// Policy for limiting oven occupancy to tolerate a robot failure
+    /// Policy that limits oven use as a precaution against robot failures
     ///
     /// To compare several policies, separate them with commas.
     #[arg(long, value_name = "POLICIES", value_enum, default_value = "priced", value_delimiter = ',')]
     policy: Vec<Policy>,
-    /// Pizzas of output to give up to avoid one burnt pizza
+    /// Cost of a burnt pizza, measured in pizzas of lost output
     #[arg(long, value_name = "PIZZAS", default_value_t = BURN_PRICE,
         value_parser = clap::value_parser!(u32).range(1..=i64::from(BURN_PRICE_MAX)))]
     pub burn_price: u32,
@@ -69,7 +70,7 @@ pub struct Args {
     /// Order rate in pizzas per hour [default: 80% of the first --line's capacity]
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = within::<1, 100_000>)]
     pub rate: Option<f64>,
-    /// Number of pizzas to order in one batch at the start
+    /// Number of pizzas ordered all at once when the simulation starts
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub at_once: Option<u32>,
     /// Replay a real kitchen's orders from a file or a replica's URL
@@ -80,7 +81,7 @@ pub struct Args {
     /// Replay only this day: friday, yesterday, today or 2026-07-24
     #[arg(long, requires = "replay", conflicts_with_all = NOT_REPLAY)]
     pub day: Option<Day>,
-    /// Read replayed orders in this time zone [default: the kitchen's, or UTC]
+    /// Interpret replayed order times in this time zone [default: the kitchen's, or UTC]
     #[arg(long, value_name = "ZONE", requires = "replay", conflicts_with_all = NOT_REPLAY, value_parser = parse_zone)]
     pub time_zone: Option<TimeZone>,
     /// Scale the number of orders to this percentage
@@ -100,7 +101,7 @@ pub struct Args {
     /// Order rate multiplier during the peak
     #[arg(long, value_name = "TIMES", default_value = "1", value_parser = within::<0, 20>, conflicts_with_all = OTHER_SOURCES)]
     pub peak: f64,
-    /// Set the peak's times of day, such as 19:00-20:00 [default: the middle third]
+    /// Set the peak period, such as 19:00-20:00 [default: the middle third]
     #[arg(long, value_name = "FROM-UNTIL", value_parser = parse_period, requires_all = ["from", "peak"],
         conflicts_with_all = OTHER_SOURCES)]
     pub peak_at: Option<(Millis, Millis)>,
@@ -113,13 +114,13 @@ pub struct Args {
     promise: Option<f64>,
     /// Number of shelf slots
     ///
-    /// After-oven robots put a pizza on the shelf if another pizza would otherwise burn.
+    /// An after-oven robot parks a pizza on the shelf when another pizza would otherwise burn.
     #[arg(long, value_name = "SLOTS", default_value_t = 0, value_parser = clap::value_parser!(u8).range(0..=16))]
     pub shelf: u8,
     /// Vary the duration of each action by up to this percentage
     #[arg(long, value_name = "PERCENT", default_value = "0", value_parser = within::<0, 90>)]
     pub noise: f64,
-    /// End each bake with a timer, so that --noise skips ovens
+    /// Bake on a timer, so that --noise does not affect ovens
     #[arg(long)]
     pub timed_bakes: bool,
     /// Mean time between failures of each robot, in minutes [default: no failures]
@@ -139,17 +140,17 @@ pub struct Args {
     /// The table shows the mean and the range over all seeds.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub seeds: Option<u64>,
-    /// Draw the comparison of all lines in this SVG file
+    /// Write a chart comparing all lines to this SVG file
     ///
     /// If there is nothing to compare, this option draws the same chart as --timeline.
     #[arg(long, value_name = "FILE")]
     pub svg: Option<PathBuf>,
-    /// Draw the recommended line's first run in this SVG file
+    /// Write the recommended line's timeline to this SVG file
     ///
-    /// The chart shows what each device did, and when the orders were ready.
+    /// The chart covers the first run. It shows what each device did, and when the orders were ready.
     #[arg(long, value_name = "FILE")]
     pub timeline: Option<PathBuf>,
-    /// Print the table with all figures
+    /// Print the full table of results
     #[arg(long)]
     pub details: bool,
     /// Print one JSON object with all runs instead of a table
@@ -157,10 +158,10 @@ pub struct Args {
     pub json: bool,
 }
 
-/// Order sources that conflict with `--hours`, `--peak` and `--items-max`.
+/// Options that select an order source and conflict with `--hours`, `--peak` and `--items-max`.
 const OTHER_SOURCES: [&str; 3] = ["orders", "at_once", "replay"];
 
-/// Order sources that conflict with the options of `--replay`.
+/// Options that select an order source and conflict with the replay-specific options.
 const NOT_REPLAY: [&str; 4] = ["orders", "at_once", "rate", "reach"];
 
 /// Spare capacity kept in case an after-oven robot fails; see `NMinusOne`.
@@ -168,11 +169,11 @@ const NOT_REPLAY: [&str; 4] = ["orders", "at_once", "rate", "reach"];
 pub enum Policy {
     /// Keep no spare capacity
     Off,
-    /// Reserve capacity to empty the ovens in time if one robot fails, using the shelf if needed
+    /// Reserve capacity to empty the ovens in time if one robot fails; pizzas may be parked on the shelf
     Shelf,
     /// Reserve capacity to finish every pizza in time if one robot fails
     Strict,
-    /// Reserve as much as --burn-price justifies at the observed failure rate
+    /// Reserve capacity based on --burn-price and the observed failure rate
     Priced,
 }
 
@@ -200,7 +201,8 @@ impl From<Policy> for NMinusOne {
 }
 
 impl Args {
-    /// Returns all lines without duplicates, in the given order. `recorded` is the line of the replayed kitchen.
+    /// Returns the line layouts to simulate, without duplicates and in the order in which they were specified. `recorded` is the layout of
+    /// the kitchen being replayed.
     pub fn lines_or(&self, recorded: Option<LinePlan>) -> Vec<LinePlan> {
         let default = recorded.or("2/4/2".parse().ok()).filter(|_| self.line.is_empty() && !self.is_new_kitchen());
         without_duplicates(default.iter().chain(&self.line).chain(&self.compare))
@@ -210,7 +212,7 @@ impl Args {
         !self.line.is_empty()
     }
 
-    /// Returns true if `--reach` has no line to extend.
+    /// Returns true if the user is planning a new kitchen, that is, if `--reach` is given without `--line`.
     pub fn is_new_kitchen(&self) -> bool {
         self.reach.is_some() && !self.has_line()
     }

@@ -1,4 +1,4 @@
-//! The menu for a simulation: the built-in menu, the reference set, or recipes from a file.
+//! The menu for a simulation: the built-in menu, the randomly generated reference menu, or recipes from a file.
 
 use anyhow::{Context, Result, bail};
 use serde_json::{Map, Value, json};
@@ -7,10 +7,10 @@ use crate::kitchen::Recipe;
 use crate::kitchen::recipe::built_in_menu;
 use crate::simulate::arrivals::reference_menu;
 
-/// Number of pizzas in the reference set.
+/// Default number of recipes in the reference menu.
 const REFERENCE: usize = 150;
 
-/// Explains the shortest valid menu file.
+/// Hint for error messages. It describes the smallest valid menu file.
 const FORMAT: &str = "write each recipe as [[menu.recipes]] with id, prep_s, bake_s and finish_s, \
                       or use the output of `brigade ctl --json recipes list`";
 
@@ -33,8 +33,8 @@ impl Menu {
             "reference" => Ok(Self::Reference),
             path => {
                 let help = "--menu must be built-in, reference or a file";
-                let text =
-                    std::fs::read_to_string(path).with_context(|| format!("can't read the menu {path} ({help})"))?;
+                let text = std::fs::read_to_string(path)
+                    .with_context(|| format!("can't read the menu file {path} ({help})"))?;
                 Self::parse(&text).with_context(|| format!("the menu {path}"))
             }
         }
@@ -65,7 +65,8 @@ impl Menu {
         Ok(Self::Given(recipes))
     }
 
-    /// Returns the recipes for a run. `wanted` overrides the size of the reference set, which has one recipe per pizza.
+    /// Returns the recipes for a run. `wanted` overrides the number of recipes in the reference menu, so that each simulated pizza can have
+    /// its own recipe.
     pub fn recipes(&self, wanted: Option<usize>, seed: u64) -> Vec<Recipe> {
         match self {
             Self::BuiltIn => built_in_menu(),
@@ -85,7 +86,8 @@ impl Menu {
     }
 }
 
-/// Parses a recipe whose times can be in seconds. Fields that matter little for planning default to those of the built-in menu.
+/// Parses a recipe whose times may be given in seconds. Fields that have little effect on planning are optional. Their defaults come from
+/// the built-in menu.
 fn parse_recipe(recipe: &Value) -> Result<Recipe> {
     let mut fields = recipe.as_object().context("it is not a table")?.clone();
     for step in ["prep", "transfer", "bake", "window", "stale", "finish"] {
@@ -118,7 +120,7 @@ mod tests {
     const TONNO: &str = "[[menu.recipes]]\nid = 'tonno'\nprep_s = 50\nbake_s = 90.5\nfinish_s = 30\n";
 
     #[test]
-    fn menu_accepts_seconds_with_defaults_and_json_from_ctl() {
+    fn menu_parses_minimal_toml_and_json_output_of_ctl() {
         let tonno = Menu::parse(TONNO).unwrap().recipes(None, 0).remove(0);
         assert_eq!((tonno.prep_ms, tonno.bake_ms, tonno.window_ms), (50_000, 90_500, 60_000));
         let listed = json!({ "items": built_in_menu() }).to_string();

@@ -1,7 +1,7 @@
-//! `brigade simulate`: runs the production scheduler against a simulated line of devices, in virtual time.
+//! `brigade simulate`: runs the real scheduler against a simulated line of devices, in virtual time.
 //!
-//! Intended for capacity planning, it compares lines and policies, recommends a line, and replays real orders on a different line. It does
-//! not start any replicas or devices; see `crate::simulate`.
+//! The command is intended for capacity planning. It compares line layouts and policies, recommends a layout, and replays real orders on a
+//! different layout. It does not start any replicas or devices; see `crate::simulate`.
 
 mod answer;
 mod args;
@@ -54,7 +54,7 @@ fn simulate(args: &Args, scenario: &Scenario) -> Result<()> {
     Ok(report.print(args)?)
 }
 
-/// Simulates every line with every policy, compares the results, and draws the pictures.
+/// Simulates every line with every policy, compares the results, and draws the charts.
 fn simulate_all(args: &Args, scenario: &Scenario, report: &mut Report) -> Result<()> {
     let progress = Progress::start();
     let mut found = args.reach.map(|rate| reach::search(args, scenario, rate, &progress)).transpose()?;
@@ -73,12 +73,12 @@ fn simulate_all(args: &Args, scenario: &Scenario, report: &mut Report) -> Result
     draw_pictures(args, scenario, report)
 }
 
-/// Returns the given lines, and the line that `--reach` has found. In a new kitchen, that line comes first.
+/// Returns the existing layout, if any, followed by the layout found by `--reach` and the other layouts from the command line.
 fn list_lines(scenario: &Scenario, found: Option<LinePlan>) -> Vec<LinePlan> {
     args::without_duplicates(scenario.owned.iter().chain(&found).chain(&scenario.lines))
 }
 
-/// Simulates one line and policy with all seeds.
+/// Simulates one combination of line and policy, once for each seed.
 fn simulate_line(args: &Args, scenario: &Scenario, line: LinePlan, policy: Policy, watch: Watch) -> Result<Vec<Run>> {
     let plans = scenario.seeds(args).map(|seed| scenario.plan(args, line, policy, seed)).collect::<Result<Vec<_>>>()?;
     let results = run_all(&plans, watch)?.into_iter().zip(&plans);
@@ -102,7 +102,7 @@ fn draw_pictures(args: &Args, scenario: &Scenario, report: &Report) -> Result<()
 }
 
 fn write_picture(path: &Path, svg: String) -> Result<()> {
-    std::fs::write(path, svg).with_context(|| format!("can't write the picture {}", path.display()))
+    std::fs::write(path, svg).with_context(|| format!("can't write the picture to {}", path.display()))
 }
 
 /// Returns the mean of a metric over several runs.

@@ -13,7 +13,7 @@ use super::args::Args;
 use super::menu::Menu;
 use super::replay::Replayed;
 
-/// Default order rate, as a percentage of the first line's maximum throughput.
+/// Default order rate, as a percentage of the maximum throughput of the first production line being simulated.
 const LOAD_PERCENT: f64 = 80.0;
 
 /// Source of the orders.
@@ -21,7 +21,7 @@ const LOAD_PERCENT: f64 = 80.0;
 pub enum Orders {
     /// The given number of pizzas, all ordered at the start.
     AtOnce(usize),
-    /// Random orders at the given rate, derived from each run's seed.
+    /// Orders that arrive randomly at the given rate. They are generated from each run's seed.
     AtRate(Random),
     /// Orders from a file, with the file's path and text.
     Text { path: String, text: String },
@@ -37,7 +37,7 @@ impl Orders {
         }
         if let Some(path) = &args.orders {
             let text =
-                std::fs::read_to_string(path).with_context(|| format!("can't read the orders {}", path.display()))?;
+                std::fs::read_to_string(path).with_context(|| format!("can't read orders from {}", path.display()))?;
             return Ok(Self::Text { path: path.display().to_string(), text });
         }
         let kept_up = line.map_or(0.0, |line| limit_per_hour(&menu.recipes(None, args.seed), line));
@@ -59,7 +59,8 @@ impl Orders {
         Ok(arrivals)
     }
 
-    /// Returns the required size of the reference set, if known.
+    /// Returns the number of recipes to generate for the reference menu: one per pizza. Returns None unless all pizzas are ordered at the
+    /// start.
     pub fn recipes_wanted(&self) -> Option<usize> {
         match self {
             Self::AtOnce(pizzas) => Some(*pizzas),
@@ -92,9 +93,9 @@ impl Orders {
 #[derive(Clone)]
 pub struct Random {
     pub rate: Rate,
-    /// Time of day of the start.
+    /// Time of day at which ordering starts.
     start_ms: Option<Millis>,
-    /// Period of the peak, since the start. None means the middle third.
+    /// Peak period, relative to the start of ordering. If None, the peak is the middle third of the ordering period.
     peak: Option<Range<Millis>>,
 }
 

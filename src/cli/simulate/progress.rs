@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
-/// Time between two lines of text, in seconds. Shorter commands print nothing.
+/// Interval between progress lines, in seconds. Commands that finish sooner print nothing.
 const INTERVAL_S: u64 = 5;
 
 pub struct Progress {
     bar: ProgressBar,
     begun: Instant,
-    /// Number of the last interval in which a line was printed.
+    /// Time at which the last progress line was printed, as the number of `INTERVAL_S` intervals since the start.
     printed: AtomicU64,
 }
 
@@ -23,13 +23,13 @@ impl Progress {
         Self { bar: bar.with_finish(ProgressFinish::AndClear), begun: Instant::now(), printed: AtomicU64::new(0) }
     }
 
-    /// Names the runs that follow.
+    /// Resets the progress bar, and sets its label for the next batch of runs.
     pub fn begin(&self, what: String) {
         self.bar.set_position(0);
         self.bar.set_message(what);
     }
 
-    /// Shows the progress of the current runs. Never cancels them.
+    /// Shows the progress of the current runs. Always returns `Continue`, so the runs are never cancelled.
     pub fn show(&self, packed: u64, total: u64) -> ControlFlow<()> {
         self.bar.set_length(total);
         self.bar.set_position(packed);
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn line_is_due_once_per_interval_but_not_at_start() {
+    fn progress_line_is_printed_once_per_interval_but_not_at_start() {
         let progress = Progress::start();
         let due = [0, 4, 5, 6, 9, 21, 22].map(|seconds| progress.is_line_due(Duration::from_secs(seconds)));
         assert_eq!(due, [false, false, true, false, false, true, false]);

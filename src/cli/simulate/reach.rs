@@ -1,7 +1,8 @@
-//! `--reach`: searches for the smallest line that sustains a rate, and has enough orders on time.
+//! `--reach`: searches for the smallest line that sustains a given rate and completes enough orders on time.
 //!
-//! The search starts at the smallest line that could sustain the rate in theory. It tries up to two more devices, cheapest first. If that is
-//! not enough, it continues from the best of those lines, so a larger result is not proven to be the smallest.
+//! The search starts with the smallest line that could sustain the rate in theory. It then tries adding up to two devices, starting with
+//! the cheapest combination. If none of those lines meets the target, the best one becomes the starting point for another round. If more
+//! than one round is needed, the result is not guaranteed to be the smallest line.
 
 use anyhow::{Context, Result, bail};
 
@@ -12,21 +13,21 @@ use crate::simulate::{LinePlan, Plan, arrivals};
 use super::show::summarize;
 use super::{Args, Progress, Run, Scenario, simulate_line};
 
-/// Each round tries up to ten lines.
+/// Maximum number of search rounds. Each round tries up to ten lines.
 const ROUNDS_MAX: usize = 4;
 
-/// Result for a line that is not enough. Sustaining the rate counts before being on time.
+/// Score of a line that misses the target. Scores are compared by throughput first, and then by the share of orders on time.
 #[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
 struct Score {
     pizzas_per_hour: f64,
     on_time_percent: f64,
 }
 
-/// Returns the runs of the smallest sufficient line, with the first policy.
+/// Finds the smallest line that meets the target, and returns its simulation runs. The search uses only the first policy.
 pub fn search(args: &Args, scenario: &Scenario, rate: f64, progress: &Progress) -> Result<Vec<Run>> {
     let smallest = scenario.owned.unwrap_or_else(|| "1/1/1".parse().expect("1/1/1 is a line"));
     let start = grow_to_rate(smallest, &scenario.recipes(args.seed), rate);
-    let start = start.with_context(|| format!("no line makes {rate} pizzas an hour: use a lower --reach"))?;
+    let start = start.with_context(|| format!("no line can make {rate} pizzas an hour: use a lower --reach"))?;
     let (mut best, mut best_score, mut tried) = (start, Score::default(), Vec::new());
     for _ in 0..ROUNDS_MAX {
         let base = best;
@@ -45,13 +46,14 @@ pub fn search(args: &Args, scenario: &Scenario, rate: f64, progress: &Progress) 
     bail!("found no line for {rate} pizzas an hour: {}", explain_failure(best, best_score, rate))
 }
 
-/// Returns `base` with up to two more devices, cheapest first. Skips the lines in `tried`, and adds the others to it.
+/// Returns candidate lines, cheapest first. Each candidate is `base` with up to two extra devices. Skips candidates that are already in
+/// `tried`, and adds the rest to `tried`.
 fn list_candidates(args: &Args, scenario: &Scenario, base: LinePlan, tried: &mut Vec<LinePlan>) -> Vec<LinePlan> {
     let grow = |line: LinePlan| Stage::ALL.map(|stage| stage.grow(line));
     let all: Vec<LinePlan> =
         [base].into_iter().chain(grow(base)).chain(grow(base).into_iter().flat_map(grow)).collect();
     let mut lines = super::args::without_duplicates(all.iter().filter(|line| !tried.contains(line)));
-    // Among lines of the same cost, those with a higher limit are more likely to be enough.
+    // Among lines of equal cost, those with a higher throughput limit are more likely to meet the target.
     let menu = scenario.recipes(args.seed);
     lines.sort_by_cached_key(|line| std::cmp::Reverse(line.steady_rate(&menu).map(|rate| rate.milli_per_hour)));
     args.price.unwrap_or_default().sort_by_cost(scenario.owned, &mut lines, |line| *line);
@@ -59,7 +61,7 @@ fn list_candidates(args: &Args, scenario: &Scenario, base: LinePlan, tried: &mut
     lines
 }
 
-/// Returns the runs if the line is enough, and its score otherwise.
+/// Simulates a line. Returns its runs if it meets the target, and its score otherwise.
 fn try_line(
     args: &Args,
     scenario: &Scenario,
@@ -76,7 +78,8 @@ fn try_line(
     Ok(if on_time_percent >= args.on_time { Ok(runs) } else { Err(Score { pizzas_per_hour, on_time_percent }) })
 }
 
-/// Returns the throughput with a full queue. A line can be on time for a short evening although its queue keeps growing.
+/// Returns the throughput that the line achieves with a full queue. The share of on-time orders is not enough to judge a line: in a short
+/// run, orders can be on time even though the queue keeps growing.
 fn measure_capacity(args: &Args, scenario: &Scenario, line: LinePlan, rate: f64, watch: Watch) -> Result<f64> {
     let plan_batch = |seed| -> Result<Plan> {
         let plan = scenario.plan(args, line, scenario.policies[0], seed)?;
@@ -85,7 +88,8 @@ fn measure_capacity(args: &Args, scenario: &Scenario, line: LinePlan, rate: f64,
     };
     let seeds = scenario.seeds(args).take(if args.varies_with_seed() { 4 } else { 1 });
     let results = run_all(&seeds.map(plan_batch).collect::<Result<Vec<_>>>()?, watch)?;
-    // The lower bound includes the time to fill and empty the line, so this quotient is the rate in between.
+    // Estimate the steady-state rate as the throughput limit × (lower bound / makespan). The time needed to fill and drain the line does
+    // not distort this ratio, because it is part of both the lower bound and the makespan.
     let rates = results.iter().map(|(outcome, _)| outcome.limit_per_hour / outcome.makespan_by_bound.max(1.0));
     Ok(rates.sum::<f64>() / results.len() as f64)
 }
@@ -93,7 +97,7 @@ fn measure_capacity(args: &Args, scenario: &Scenario, line: LinePlan, rate: f64,
 fn explain_failure(best: LinePlan, score: Score, rate: f64) -> String {
     let Score { pizzas_per_hour, on_time_percent } = score;
     match pizzas_per_hour < rate {
-        true => format!("the best one, {best}, makes {pizzas_per_hour:.0}. Start from a larger --line"),
+        true => format!("the best one, {best}, makes only {pizzas_per_hour:.0} an hour. Start from a larger --line"),
         false => format!(
             "the best one, {best}, has {on_time_percent}% of orders on time. Use a longer --promise or a lower --on-time"
         ),

@@ -1,4 +1,5 @@
-//! Reads a real kitchen's orders from a file, or page by page from a replica. The file has the format of the kitchen's API.
+//! Reads a real kitchen's orders, either from a file or from a replica (one page at a time). The file uses the same format as the kitchen's
+//! API.
 
 mod calendar;
 mod devices;
@@ -43,23 +44,23 @@ struct Order {
 }
 
 impl Order {
-    /// Returns the promised time of an order for later, and the time of placement of any other order.
+    /// Returns the promised time for a scheduled order. For any other order, returns the time at which it was placed.
     fn find_due_time(&self) -> &str {
         self.ready_at.as_ref().and(self.promised_at.as_deref()).unwrap_or(&self.placed_at)
     }
 
     fn parse_time(&self, text: &str) -> Result<u64> {
-        wall_ms(text).ok_or_else(|| anyhow!("order {}: {text:?} is not a time in UTC", self.id))
+        wall_ms(text).ok_or_else(|| anyhow!("order {}: {text:?} is not a valid UTC timestamp", self.id))
     }
 }
 
-/// Reads orders from a file or a replica, and returns them with a menu. If `named` is None, falls back to the replica's menu, or to the
-/// built-in menu for a file.
+/// Reads orders from a file or a replica, and returns them with a menu. `named` is the menu chosen by the user. If it is None, orders from
+/// a replica use that kitchen's menu, and orders from a file use the built-in menu.
 pub async fn read(from: &str, named: Option<Menu>, args: &Args) -> Result<(Menu, Recording)> {
     if from.starts_with("http://") || from.starts_with("https://") {
         return replica::read(from, named, args).await;
     }
-    let text = std::fs::read_to_string(from).with_context(|| format!("can't read the orders {from}"))?;
+    let text = std::fs::read_to_string(from).with_context(|| format!("can't read orders from {from}"))?;
     let orders = from_json(&text).with_context(|| format!("the orders {from}"))?;
     let calendar = Calendar { zone: args.time_zone.clone().unwrap_or(TimeZone::UTC), day_start: Time::midnight() };
     Ok((named.unwrap_or(Menu::BuiltIn), Recording::new(orders, calendar, None)?))

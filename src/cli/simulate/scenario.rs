@@ -1,4 +1,4 @@
-//! Turns the arguments into the parameters that all runs share, and into the plan for each run.
+//! Derives the parameters that all runs share from the command-line arguments, and creates the plan for each run.
 
 use std::sync::Arc;
 
@@ -19,16 +19,16 @@ const SEEDS: u64 = 10;
 /// Parameters for all runs of one command.
 #[derive(Clone)]
 pub struct Scenario {
-    /// The first line is the existing one. With `--reach` and no existing line, the list can be empty.
+    /// Lines to simulate, starting with the existing one. May be empty if `--reach` is used to plan a new kitchen.
     pub lines: Vec<LinePlan>,
-    /// The existing line. None if `--reach` plans a new kitchen.
+    /// The existing line. None if `--reach` is used to plan a new kitchen.
     pub owned: Option<LinePlan>,
     pub policies: Vec<Policy>,
     pub menu: Menu,
     pub orders: Orders,
-    /// Number of orders, as a percentage of those in `orders`.
+    /// Demand level: the number of orders to simulate, as a percentage of the number of orders in `orders`.
     pub demand_percent: u32,
-    /// All orders that `--replay` has read.
+    /// All orders loaded by `--replay`.
     pub recording: Option<Arc<Recording>>,
 }
 
@@ -50,7 +50,7 @@ pub async fn scenario(args: &Args) -> Result<Scenario> {
 }
 
 impl Scenario {
-    /// Returns the seeds. A single two-hour run is too noisy, so random scenarios get several by default.
+    /// Returns the seeds to run. Random scenarios use several by default, because a single two-hour run is too noisy.
     pub fn seeds(&self, args: &Args) -> std::ops::Range<u64> {
         let has_random_orders = matches!(self.orders, Orders::AtRate(_)) || self.demand_percent != 100;
         let is_random = args.varies_with_seed() || matches!(self.menu, Menu::Reference) || has_random_orders;
@@ -62,7 +62,7 @@ impl Scenario {
         let menu = self.recipes(seed);
         let arrivals = arrivals::scale(self.orders.arrivals(&menu, seed)?, self.demand_percent, seed);
         if arrivals.is_empty() {
-            bail!("no orders are left at {}% of the demand: use a higher percentage", self.demand_percent);
+            bail!("scaling demand to {}% leaves no orders: use a higher percentage", self.demand_percent);
         }
         Ok(Plan {
             arrivals,
@@ -87,7 +87,7 @@ impl Scenario {
         Goal { on_time_percent: args.at_once.is_none().then_some(args.on_time), pizzas_per_hour: rate }
     }
 
-    /// Returns the input for the verdict.
+    /// Returns the goal, prices and other parameters needed to recommend a line.
     pub fn question<'a>(
         &self,
         args: &Args,
@@ -115,7 +115,7 @@ fn settings(args: &Args, policy: Policy) -> Settings {
         n_minus_one: policy.into(),
         burn_price: args.burn_price,
         promise_ms: args.promise_ms(),
-        // Accept every order, because the simulation measures how long the orders take.
+        // Raise the admission limits so that no order is refused. The simulation is meant to measure how long the orders take.
         open_pizzas_max: 1_000_000,
         pizzas_per_order_max: 1_000,
         admit_late_ms: 30 * 24 * 3_600_000,

@@ -1,4 +1,4 @@
-//! Formats simulation results as a table with one row per line and policy, or as detailed JSON.
+//! Formats simulation results as a table or as detailed JSON. The table has one row for each combination of production line and policy.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -22,7 +22,7 @@ pub struct Run {
     pub outcome: Outcome,
 }
 
-/// Summarizes the runs of one line and policy.
+/// Summarizes the runs for one combination of production line and policy.
 pub fn summarize(runs: &[Run]) -> Summary {
     Summary::new(runs[0].line, runs[0].policy.as_str(), &runs.iter().map(|run| &run.outcome).collect::<Vec<_>>())
 }
@@ -45,7 +45,7 @@ struct About {
     seeds: Vec<u64>,
 }
 
-/// Means over all seeds for one line and policy. Times are in milliseconds.
+/// Results for one combination of production line and policy, averaged over all seeds. Times are in milliseconds.
 #[derive(Debug, Serialize)]
 pub struct Row {
     line: String,
@@ -67,7 +67,7 @@ pub struct Row {
     flow_p95_ms: f64,
     spread_p50_ms: f64,
     spread_p90_ms: f64,
-    /// Share of the orders that were ready by their quoted 95th percentile. None if no order was quoted.
+    /// Share of orders that were ready no later than their quoted 95th-percentile estimate. None if no order received a quote.
     quotes_kept_percent: Option<f64>,
     promises_kept_percent: f64,
     device_failures: f64,
@@ -90,7 +90,7 @@ struct RunView<'a> {
 }
 
 #[derive(Serialize)]
-struct Everything<'a> {
+struct FullReport<'a> {
     /// The recommendation, in English sentences.
     answer: String,
     comparison: &'a Comparison,
@@ -120,12 +120,12 @@ impl Report {
         Self { about, runs: Vec::new(), comparison: None }
     }
 
-    /// Adds the runs of one line and policy.
+    /// Adds the runs for one combination of production line and policy.
     pub fn add(&mut self, runs: Vec<Run>) {
         self.runs.extend(runs);
     }
 
-    /// Compares the lines. Must be called after the last `add`.
+    /// Compares the production lines. Must be called after the last call to `add`.
     pub fn compare(&mut self, question: &Question) {
         self.comparison = Some(Comparison::new(self.groups().map(summarize).collect(), question));
     }
@@ -135,7 +135,7 @@ impl Report {
     }
 
     pub fn first_run_of_choice(&self) -> &Run {
-        &self.groups().nth(self.comparison().verdict.choice).expect("the choice is one of the groups")[0]
+        &self.groups().nth(self.comparison().verdict.choice).expect("the chosen line has a group of runs")[0]
     }
 
     pub fn describe_assumptions(&self) -> String {
@@ -155,7 +155,7 @@ impl Report {
         }
     }
 
-    /// Returns the runs of each line and policy.
+    /// Returns the runs, grouped by production line and policy.
     fn groups(&self) -> impl Iterator<Item = &[Run]> {
         self.runs.chunk_by(|a, b| (a.line, a.policy) == (b.line, b.policy))
     }
@@ -167,11 +167,11 @@ impl Report {
     pub fn json(&self) -> String {
         let runs = self.runs.iter().enumerate().map(|(n, run)| RunView::of(run, n == 0)).collect();
         let (comparison, answer) = (self.comparison(), format_answer(self.comparison()).trim_end().replace('\n', " "));
-        let all = Everything { answer, comparison, about: &self.about, rows: self.rows(), runs };
+        let all = FullReport { answer, comparison, about: &self.about, rows: self.rows(), runs };
         serde_json::to_string(&all).expect("a result can be written as JSON")
     }
 
-    /// Returns the table with all figures.
+    /// Returns the full table of results.
     pub fn text(&self) -> String {
         let rows =
             [HEAD.map(str::to_owned)].into_iter().chain(self.rows().iter().map(Row::cells)).map(Vec::from).collect();
@@ -185,7 +185,7 @@ impl Report {
     fn warnings(&self) -> String {
         let (rows, mut text) = (self.rows(), String::new());
         if rows.iter().any(|row| row.burnt > 0.0) && !self.about.has_failures() && self.about.noise_percent == 0.0 {
-            text += "\nSome pizzas burnt although no device failed: the line has too few robots for its ovens, or the recipes' window is too short.\n";
+            text += "\nSome pizzas were burnt even though no device failed. Either the line has too few robots for its ovens, or the recipes' window is too short.\n";
         }
         if let Some((row, why)) = self.refusal(&rows) {
             text += &format!("\n{}: some orders were refused. Reason for the first refusal: {why}\n", row.line);
@@ -214,7 +214,7 @@ impl About {
         parts.extend(self.ovens_mtbf_min.map(|min| format!("each oven fails every {min} min on average")));
         match self.seeds.as_slice() {
             [seed] => parts.push(format!("seed {seed}")),
-            [first, .., last] => parts.push(format!("means over seeds {first} to {last}")),
+            [first, .., last] => parts.push(format!("averaged over seeds {first} to {last}")),
             [] => {}
         }
         parts.join("; ")

@@ -61,7 +61,7 @@ fn default_run_has_80_percent_load() {
     assert_eq!((&row["line"], &row["policy"]), (&"2/4/2".into(), &"priced".into()));
     let (packed, limit) = (row["packed"].as_f64().unwrap(), row["limit_per_hour"].as_f64().unwrap());
     assert_eq!(all["runs"].as_array().unwrap().len(), 10);
-    // The mean of ten runs has a standard deviation of five pizzas.
+    // The pizza count is averaged over ten runs, and this average has a standard deviation of five pizzas.
     assert!((packed - 1.6 * limit).abs() < 20.0, "{packed} pizzas at a limit of {limit} per hour");
     assert_eq!(row["burnt"], 0.0);
 }
@@ -72,7 +72,7 @@ fn table_has_row_for_each_line_and_policy() {
         ["--compare", "3/4/2", "--policy", "strict,off", "--at-once", "12", "--seeds", "2", "--menu", "reference"];
     let text = reported(&words).text();
     let lines: Vec<&str> = text.lines().collect();
-    assert_eq!(lines[0], "12 pizzas ordered at the start, reference menu; means over seeds 1 to 2");
+    assert_eq!(lines[0], "12 pizzas ordered at the start, reference menu; averaged over seeds 1 to 2");
     let rows: Vec<Vec<&str>> = lines[3..].iter().map(|l| l.split_whitespace().take(3).collect()).collect();
     let expected =
         [["2/4/2", "strict", "12"], ["2/4/2", "off", "12"], ["3/4/2", "strict", "12"], ["3/4/2", "off", "12"]];
@@ -162,18 +162,18 @@ fn failure(words: &[&str]) -> String {
 }
 
 #[test]
-fn day_selects_its_orders_in_local_time() {
+fn day_option_selects_orders_by_local_time() {
     let dir = tempfile::tempdir().unwrap();
     let file = write_recorded_days(dir.path());
     let all = json(&["--replay", &file, "--day", "friday", "--time-zone", "Europe/Rome"]);
     assert_eq!(all["about"]["orders"], "17 orders from a real kitchen on Friday 2020-07-24 from 19:00 (Europe/Rome)");
     let wait = all["comparison"]["lines"][0]["wait_minutes"]["max"].as_f64().unwrap();
-    assert!(wait < 30.0, "the order for later counts as a wait of {wait} minutes");
+    assert!(wait < 30.0, "the scheduled order was counted as a wait of {wait} minutes");
     assert!(failure(&["--replay", &file, "--day", "monday"]).ends_with("one of 2020-07-25, 2020-07-24, 2020-07-17"));
 }
 
 #[test]
-fn comparison_has_answer_ranges_and_picture_of_all_lines() {
+fn comparison_includes_advice_result_ranges_and_chart_of_all_layouts() {
     let dir = tempfile::tempdir().unwrap();
     let svg = dir.path().join("lines.svg").to_string_lossy().into_owned();
     let words = "--line 1/1/1 --compare 1/1/2 1/2/1 --rate 30 --from 18:50 --until 19:50 --seeds 2 --svg";
@@ -191,11 +191,11 @@ fn comparison_has_answer_ranges_and_picture_of_all_lines() {
 }
 
 #[test]
-fn reach_finds_smallest_line_or_explains_why_not() {
+fn reach_option_finds_smallest_line_or_explains_why_none_exists() {
     let words = ["--reach", "25", "--hours", "0.5", "--seeds", "1"];
     let answer = |more: &[&str]| reported(&[&words[..], more].concat()).comparison().headline();
-    assert!(answer(&[]).starts_with("You need 1 prep robot, 2 ovens and 1 finishing robot for 25 pizzas an hour"));
-    assert!(answer(&["--line", "2/1/1"]).starts_with("Buy the second oven for 25 pizzas an hour"));
+    assert!(answer(&[]).starts_with("You need 1 prep robot, 2 ovens and 1 finishing robot to reach 25 pizzas an hour"));
+    assert!(answer(&["--line", "2/1/1"]).starts_with("Buy the second oven to reach 25 pizzas an hour"));
     let impossible = failure(&["--reach", "5", "--seeds", "1", "--promise", "1"]);
     assert!(
         impossible.ends_with("has 0% of orders on time. Use a longer --promise or a lower --on-time"),
@@ -204,7 +204,7 @@ fn reach_finds_smallest_line_or_explains_why_not() {
 }
 
 #[test]
-fn reach_adds_devices_until_enough_orders_are_on_time() {
+fn reach_option_adds_devices_until_enough_orders_are_on_time() {
     let words = ["--reach", "15", "--seeds", "1", "--promise", "12"];
     let all = json(&[&words[..], &["--line", "1/1/1"]].concat());
     let [today, found] = [0, 1].map(|n| &all["rows"][n]);
@@ -215,7 +215,7 @@ fn reach_adds_devices_until_enough_orders_are_on_time() {
 }
 
 #[test]
-fn peak_at_puts_orders_into_its_period() {
+fn peak_at_option_concentrates_orders_in_given_period() {
     let words = ["--rate", "1", "--peak", "20", "--from", "23:00", "--until", "03:00", "--seeds", "1", "--peak-at"];
     let all = json(&[&words[..], &["23:00-00:00"]].concat());
     assert_eq!(all["about"]["orders"], "1 pizzas/h from 23:00 to 03:00, multiplied by 20 from 23:00 to 00:00");

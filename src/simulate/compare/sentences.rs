@@ -1,4 +1,4 @@
-//! Puts a verdict into English sentences. The page has its own texts, in assets/planner.
+//! Renders the result of a comparison as English sentences. The web page has its own strings, in assets/planner.
 
 use crate::simulate::LinePlan;
 
@@ -8,12 +8,12 @@ use super::{Advice, Comparison, Gain, Stage, Summary};
 const ORDINALS: [&str; 9] = ["second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth"];
 
 impl Comparison {
-    /// Returns the answer in one sentence.
+    /// Returns the recommendation as one sentence.
     pub fn headline(&self) -> String {
         let (today, chosen) = (self.lines[0].line.plan, self.chosen());
         let (line, result) = (chosen.line.plan, self.describe_result());
         let rate = self.goal.pizzas_per_hour.filter(|_| self.verdict.is_reached);
-        let for_rate = rate.map_or(String::new(), |rate| format!(" for {rate:.0} pizzas an hour"));
+        let for_rate = rate.map_or(String::new(), |rate| format!(" to reach {rate:.0} pizzas an hour"));
         let is_alone = self.lines.iter().all(|summary| summary.line.plan == today);
         match (self.verdict.advice, self.verdict.is_enough) {
             (Advice::Buy, _) => format!("Buy {}{for_rate}: {}.", describe_purchase(today, line), self.describe_gains()),
@@ -24,7 +24,9 @@ impl Comparison {
             (Advice::Keep, Some(true)) => format!("Buy nothing: line {line} already has {result}."),
             (Advice::Keep, Some(false)) if is_alone => format!("Line {line} is not enough: {result}."),
             (Advice::Keep, None) if is_alone => format!("Line {line} makes {result}."),
-            (Advice::Keep, Some(false) | None) => format!("No other line here does better than {line}: {result}."),
+            (Advice::Keep, Some(false) | None) => {
+                format!("None of the compared lines does better than {line}, which achieves {result}.")
+            }
         }
     }
 
@@ -65,9 +67,10 @@ impl Comparison {
 
     fn explain_useless(&self, stage: Stage) -> String {
         let today = &self.lines[0];
-        let owned = if stage.count(today.line.plan) == 1 { "the one you have works" } else { "those you have work" };
+        let owned =
+            if stage.count(today.line.plan) == 1 { "the one you have is busy" } else { "those you have are busy" };
         let busy = today.busy_percent[stage as usize];
-        format!("Another {} does not help: {owned} {busy:.0}% of the time.", stage.noun())
+        format!("Another {} would not help: {owned} {busy:.0}% of the time.", stage.noun())
     }
 
     fn explain_shortfall(&self) -> Option<String> {
@@ -104,22 +107,23 @@ impl Comparison {
     fn explain_range(&self) -> Option<String> {
         let (chosen, _) = (self.chosen(), self.goal.on_time_percent?);
         let range = chosen.on_time_percent.format_range()?;
-        Some(format!("Over {} runs, line {} had {range}% on time.", chosen.runs, chosen.line.name))
+        Some(format!("Across {} runs, line {} had {range}% of orders on time.", chosen.runs, chosen.line.name))
     }
 }
 
-/// Returns, for example, "2 prep robots, 4 ovens and 1 finishing robot".
+/// Describes a line, for example "2 prep robots, 4 ovens and 1 finishing robot".
 pub fn describe_line(line: LinePlan) -> String {
     join(Stage::ALL.map(|stage| count(stage.count(line), "", stage)).to_vec())
 }
 
-/// Returns, for example, "+1 oven". Empty unless `line` only adds devices to `owned`.
+/// Describes the extra devices in `line` compared with `owned`, for example "+1 oven". Returns an empty string if the two lines differ in
+/// any other way.
 pub fn describe_change(owned: LinePlan, line: LinePlan) -> String {
     let describe = |stage: Stage| format!("+{}", count(stage.count_new(Some(owned), line), "", stage));
     list_grown_stages(owned, line).into_iter().map(describe).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns, for example, "the third oven" or "2 more ovens".
+/// Describes the devices to buy, for example "the third oven" or "2 more ovens".
 fn describe_purchase(owned: LinePlan, line: LinePlan) -> String {
     let describe =
         |stage: Stage| match (stage.count_new(Some(owned), line), ORDINALS.get(stage.count(line) as usize - 2)) {

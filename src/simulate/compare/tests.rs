@@ -1,4 +1,5 @@
-//! Tests the verdict with invented results, so that changes to the scheduler do not affect these tests.
+//! Tests the recommendation that a comparison produces. The simulation results are synthetic, so that changes to the scheduler do not
+//! affect these tests.
 
 use crate::kitchen::recipe::built_in_menu;
 
@@ -33,7 +34,7 @@ fn compare(lines: Vec<Summary>, pizzas_per_hour: Option<f64>, prices: &str) -> C
 }
 
 #[test]
-fn verdict_names_best_purchase_useless_one_and_shortfall() {
+fn verdict_reports_what_to_buy_what_does_not_help_and_what_is_still_needed() {
     let lines = vec![summary("2/2/1", 34.7, 34.0), summary("2/2/2", 35.0, 36.0), summary("2/3/1", 48.0, 76.0)];
     let comparison = compare(lines, Some(60.0), "oven=9000,late=5");
     assert_eq!(
@@ -42,7 +43,7 @@ fn verdict_names_best_purchase_useless_one_and_shortfall() {
     );
     let expected = [
         "The purchase costs 9,000 and saves 105 a day in late orders, so it pays off after 86 such days.",
-        "Another finishing robot does not help: the one you have works 42% of the time.",
+        "Another finishing robot would not help: the one you have is busy 42% of the time.",
         "For 60 pizzas an hour, you also need at least the fourth oven (2/4/1).",
     ];
     assert_eq!(comparison.explain(), expected);
@@ -50,7 +51,7 @@ fn verdict_names_best_purchase_useless_one_and_shortfall() {
 }
 
 #[test]
-fn cheapest_sufficient_line_wins_over_better_one() {
+fn cheapest_sufficient_line_is_preferred_to_better_performing_one() {
     let lines = || vec![summary("1/3/1", 40.0, 50.0), summary("1/5/1", 45.0, 91.0), summary("2/3/1", 50.0, 99.0)];
     assert!(compare(lines(), None, "").headline().starts_with("Buy the second prep robot:"));
     assert!(compare(lines(), None, "oven=9000,prep=30000").headline().starts_with("Buy 2 more ovens:"));
@@ -58,7 +59,7 @@ fn cheapest_sufficient_line_wins_over_better_one() {
 }
 
 #[test]
-fn no_purchase_is_advised_without_need_or_effect() {
+fn no_purchase_is_recommended_if_unnecessary_or_ineffective() {
     let headline = |today, other| compare(vec![today, other], None, "").headline();
     assert_eq!(
         headline(summary("2/4/2", 50.0, 92.0), summary("2/5/2", 55.0, 100.0)),
@@ -70,12 +71,12 @@ fn no_purchase_is_advised_without_need_or_effect() {
     );
     assert_eq!(
         headline(summary("2/2/1", 35.0, 34.0), summary("2/2/2", 35.5, 36.0)),
-        "No other line here does better than 2/2/1: 34% of orders on time."
+        "None of the compared lines does better than 2/2/1, which achieves 34% of orders on time."
     );
 }
 
 #[test]
-fn line_below_order_rate_is_not_enough_even_if_all_orders_are_on_time() {
+fn line_slower_than_order_rate_misses_goal_even_if_all_orders_are_on_time() {
     assert_eq!(compare(vec![summary("2/2/1", 30.0, 100.0)], Some(60.0), "").verdict.is_enough, Some(false));
 }
 

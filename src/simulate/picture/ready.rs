@@ -1,5 +1,5 @@
-//! The lower chart: one point for each order. The horizontal position shows when the order was ready, and the height shows how long it
-//! took. A dash marks the promised time. A bar below the point shows how long the first packed pizza waited for the last one.
+//! The lower chart, with one point for each order. The horizontal position shows when the order was ready, and the height shows how long it
+//! took. A dash marks the promised time. A bar below the point shows how much later the order's last pizza was packed than its first.
 
 use crate::kitchen::Millis;
 
@@ -16,7 +16,8 @@ pub fn draw(outcome: &Outcome, scale: Scale, top: f64) -> String {
         outcome.order_results.iter().filter_map(|o| Some((o, o.ready_at?))).collect();
     let slowest = ready.iter().map(|(o, at)| at - o.placed_at).max().unwrap_or(0);
     let promises = ready.iter().map(|(o, _)| o.promised_at.saturating_sub(o.placed_at));
-    // Omit promised times that far exceed the slowest order, because they would squash the data into the bottom of the chart.
+    // When scaling the axis, ignore promised lead times that far exceed the duration of the slowest order. They would squash the data into
+    // the bottom of the chart.
     let shown = promises.filter(|ms| *ms <= 3 * slowest).max().unwrap_or(0);
     let highest = (slowest.max(shown) * 11 / 10).max(60_000);
     let y = |ms: Millis| top + READY * (1.0 - ms as f64 / highest as f64);
@@ -46,8 +47,8 @@ fn caption(outcome: &Outcome, ready: usize) -> String {
     let (kept, all) = (outcome.promises_kept, outcome.orders);
     let never = if ready < all { format!(", {} never ready", all - ready) } else { String::new() };
     format!(
-        "Minutes from an order's arrival until it is ready (green: in time, red: late, dash: promised, bar: first to last pizza): \
-         {kept} of {all} in time{never}, spread {} at p90",
+        "Minutes from an order's arrival until it is ready (green: on time, red: late, dash: promised, bar: first to last pizza): \
+         {kept} of {all} on time{never}, spread {} at p90",
         clock(outcome.spread_p90_ms)
     )
 }

@@ -1,4 +1,5 @@
-//! The chart of a comparison: one curve for each line, which shows how long guests wait depending on when they order.
+//! The waiting-time chart in a comparison. It has one curve per line layout. Each curve shows how long guests waited, plotted against the
+//! time of their order.
 
 use crate::kitchen::Millis;
 use crate::simulate::compare::Comparison;
@@ -23,7 +24,7 @@ pub fn draw(comparison: &Comparison, y: &mut f64) -> String {
     let (highest, bottom) = (longest.next_multiple_of(step), *y + 52.0 + HEIGHT);
     let x = |at: Millis| LEFT + (WIDTH - MARGIN - LEFT) * at as f64 / until as f64;
     let height = |minutes: f64| bottom - HEIGHT * minutes / highest as f64;
-    let mut drawn = text(MARGIN, *y + 28.0, "start", BOLD, "Average wait, by the time of the order");
+    let mut drawn = text(MARGIN, *y + 28.0, "start", BOLD, "Average wait by order time");
     for minutes in (0..=highest).step_by(step as usize) {
         let at = height(minutes as f64);
         drawn += &line(LEFT, at, WIDTH - MARGIN, at, "#dddddd");
@@ -49,14 +50,14 @@ fn curve(points: &str, colour: &str, is_chosen: bool) -> String {
     )
 }
 
-/// Returns the marks of the time axis: round times of day if the start is known, or else minutes since the start.
+/// Returns the ticks for the time axis. Labels are times of day if the start time is known, and elapsed minutes otherwise.
 fn list_marks(start_ms: Option<Millis>, until: Millis) -> impl Iterator<Item = (Millis, String)> {
     let (start, step) = (start_ms.unwrap_or(0), choose_step(until / 60_000, 10) * 60_000);
     let label = move |at| if start_ms.is_some() { time_of_day::format(at) } else { format!("+{} min", at / 60_000) };
     (start.next_multiple_of(step)..=start + until).step_by(step as usize).map(move |at| (at - start, label(at)))
 }
 
-/// Returns a round number of minutes that divides `minutes` into at most `parts` parts.
+/// Returns the tick interval: a round number of minutes that splits `minutes` into at most `parts` intervals.
 fn choose_step(minutes: u64, parts: u64) -> u64 {
     let least = minutes.div_ceil(parts);
     [1, 2, 5, 10, 15, 30, 60, 120, 240].into_iter().find(|step| *step >= least).unwrap_or(least.next_multiple_of(360))

@@ -1,11 +1,11 @@
-//! Adds the harness's own facts to the history: client calls, faults, broker events, and outcomes sent to the backend.
+//! Records the harness's own events in the history: client calls, faults, broker events, and outcomes sent to the backend.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use brigade::clock::boottime_ms;
 use brigade_check_history::{
-    BackendFact, BrokerDeed, BrokerFact, ClientFact, Fact, Fault, FaultFact, Outcome, Step, Writer,
+    BackendFact, BrokerEvent, BrokerFact, ClientFact, Fact, Fault, FaultFact, Outcome, Step, Writer,
 };
 
 /// Writes facts to the history.
@@ -48,7 +48,7 @@ impl Recorder {
     }
 
     /// Records a broker event.
-    pub fn broker(&self, broker: &str, did: BrokerDeed) {
+    pub fn broker(&self, broker: &str, did: BrokerEvent) {
         let fact = BrokerFact { t_ms: boottime_ms(), broker: broker.to_owned(), did };
         self.writer.write(&[Fact::Broker(fact)]);
     }

@@ -36,8 +36,8 @@ pub fn line_with(faults: &[(&str, &str)]) -> String {
         let broken = faults.iter().find(|(device, _)| *device == id).map_or("", |(_, faults)| faults);
         format!("[[device]]\nid = \"{id}\"\nkind = \"{kind}\"\nstages = [{stages}]\nfaults = {{ {broken} }}\n")
     };
-    // A task accepted with `after` may start up to `orphan_ms` after its lease has expired. `orphan_ms` is lower than at a real site, to keep
-    // the tests short.
+    // A task with an `after` field may start up to `orphan_ms` after its lease has expired. To keep the tests short, use a lower
+    // `orphan_ms` than a real site would.
     let head =
         format!("kitchen = \"{KITCHEN}\"\nbrokers = [\"mqtt://127.0.0.1:1\"]\nspeed_pct = 4000\norphan_ms = 3000\n");
     kinds.into_iter().fold(head, |text, kind| text + &device(kind))
@@ -73,7 +73,7 @@ impl TestKitchen {
     pub fn line(&self) -> &LineHandle {
         match &self.devices {
             Devices::Here(handle) => handle,
-            Devices::Process { .. } | Devices::Off => panic!("the devices do not run in this process"),
+            Devices::Process { .. } | Devices::Off => panic!("the devices are not running in this process"),
         }
     }
 }

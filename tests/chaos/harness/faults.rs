@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use brigade::clock::boottime_ms;
-use brigade_check_history::{Answer, Ask, BrokerDeed, Fault};
+use brigade_check_history::{Answer, Ask, BrokerEvent, Fault};
 use rustix::process::Signal;
 
 use super::{Devices, Party, TestKitchen};
@@ -29,7 +29,7 @@ impl TestKitchen {
         at
     }
 
-    /// Sends new orders to the given nodes without waiting for the responses. The final checks include these orders.
+    /// Sends new orders to the given nodes without waiting for the responses. These orders are also checked at the end of the test.
     fn begin_writes(&mut self, nodes: &[u64]) -> Vec<tokio::task::JoinHandle<Answer>> {
         let mut writes = Vec::new();
         for n in 0..OPEN_WRITES.min(2 * nodes.len()) {
@@ -44,7 +44,8 @@ impl TestKitchen {
             }));
             began.recv().expect("the task has started");
         }
-        // The writes are still in flight, because each must first be synced to disk on a majority of nodes.
+        // The writes should still be in flight when this function returns, because a write completes only after a majority of the nodes
+        // have synced it to disk.
         writes
     }
 
@@ -56,8 +57,8 @@ impl TestKitchen {
         self.mark(Fault::Restart, nodes, "");
     }
 
-    /// Upgrades a node as a service manager would: stops it with SIGTERM, so that it hands over leadership before it exits, and then starts the
-    /// current release.
+    /// Upgrades a node as a service manager would. Sends SIGTERM, so that the node hands over leadership before it exits, and then starts
+    /// the current release.
     pub fn upgrade(&mut self, node: u64) {
         self.stop(node);
         self.old.remove(&node);
@@ -66,8 +67,8 @@ impl TestKitchen {
         self.wait_until_ready(&[node]);
     }
 
-    /// Restarts a node with a program that supports only rules versions up to `rules_max`, and waits until it exits. Returns the exit code and
-    /// the last line of the log.
+    /// Restarts a node with a binary that only supports rules versions up to `rules_max`, and waits for the node to exit. Returns the exit
+    /// code and the last line of the log.
     pub fn downgrade(&mut self, node: u64, rules_max: u32) -> (i32, String) {
         self.stop(node);
         self.site.limit_rules(node, Some(rules_max));
@@ -86,8 +87,8 @@ impl TestKitchen {
         assert_eq!(code, 0, "controller {node} did not exit with code 0");
     }
 
-    /// Restarts controllers that have exited because of a temporary error, such as a port in use, as a service manager would. Panics if the exit
-    /// code indicates any other error.
+    /// Restarts controllers that exited with a transient error (such as a port in use), as a service manager would. Panics if the exit code
+    /// indicates any other error.
     pub fn restart_failed_controllers(&mut self) {
         let ended: Vec<(u64, i32)> =
             self.controllers.iter_mut().filter_map(|(n, c)| Some((*n, c.exit_code()?))).collect();
@@ -155,7 +156,7 @@ impl TestKitchen {
         boottime_ms()
     }
 
-    /// Cuts each link in one direction. Returns the time of the fault.
+    /// Cuts each of the given links in one direction only. Returns the time of the fault.
     pub fn cut(&self, links: &[(Party, Party)]) -> u64 {
         let nodes: Vec<u64> = links.iter().filter_map(|(from, to)| node_of(*from).or(node_of(*to))).collect();
         let at = self.mark(Fault::Cut, &nodes, &format!("{}: {links:?}", self.net.name()));
@@ -178,26 +179,26 @@ impl TestKitchen {
     /// Kills a mosquitto process (SIGKILL). Returns the time of the kill.
     pub fn kill_broker(&mut self, number: u64) -> u64 {
         self.mosquittos.get_mut(&number).expect("the plan includes this broker").kill();
-        self.recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Killed);
+        self.recorder.broker(&format!("mosquitto{number}"), BrokerEvent::Killed);
         boottime_ms()
     }
 
     /// Deletes the stored data of a mosquitto broker that has been killed.
     pub fn wipe_broker(&self, number: u64) {
         self.mosquittos[&number].wipe();
-        self.recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Wiped);
+        self.recorder.broker(&format!("mosquitto{number}"), BrokerEvent::Wiped);
     }
 
     /// Restarts a mosquitto broker that has been killed.
     pub fn start_broker(&mut self, number: u64) {
         let Self { mosquittos, net, recorder, .. } = self;
         mosquittos.get_mut(&number).expect("the plan includes this broker").start_again(net);
-        recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Started);
+        recorder.broker(&format!("mosquitto{number}"), BrokerEvent::Started);
     }
 
     /// Kills all devices (SIGKILL), even while they are holding pizzas, and restarts them.
     pub fn reboot_devices(&mut self) {
-        assert!(matches!(self.devices, Devices::Process { .. }), "the devices do not run in a separate process");
+        assert!(matches!(self.devices, Devices::Process { .. }), "the devices must run in a separate process");
         self.devices = Devices::Off;
         self.recorder.fault(Fault::PowerCut, &[], false, "all devices");
         self.devices = self.devices_as_process();
@@ -216,7 +217,7 @@ impl TestKitchen {
         self.replay_instructions();
     }
 
-    /// Disconnects a device from its broker, or reconnects it. The device continues its work.
+    /// Disconnects a device from its broker, or reconnects it. The device keeps working in the meantime.
     pub fn set_silent(&self, device: &str, silent: bool) {
         let id = device.parse().expect("the device ID is valid");
         assert!(self.line().change_faults(&id, |faults| faults.silent = silent), "{device} does not exist");
@@ -225,7 +226,7 @@ impl TestKitchen {
 }
 
 impl TestKitchen {
-    /// Starts a device that is switched off. The devices must run in this process.
+    /// Starts a device that is switched off. This works only if the devices are running in the test's own process.
     pub fn start_device(&self, device: &str) {
         let _inside = self.runtime.enter();
         let is_dead = self.line().revive(&device.parse().expect("the device ID is valid"));

@@ -1,8 +1,8 @@
-//! Runs a kitchen as real processes and injects faults. The kitchen has three controllers, plus brokers, devices and guests. They all record
-//! their events in a shared history, which is checked at the end.
+//! Runs a kitchen as real processes and injects faults. The kitchen has three controllers, plus brokers, devices and guests. They all
+//! record their events in a shared history, which is checked at the end.
 //!
-//! Making a pizza takes only a few seconds. But as in a real kitchen, a baked pizza can stay in its oven for longer than a failover takes. All
-//! processes are killed at the end of the test.
+//! In these tests, making a pizza takes only a few seconds. However, as in a real kitchen, a baked pizza may stay in its oven for long
+//! enough to survive a failover. All processes are killed at the end of the test.
 
 mod api;
 mod backend;
@@ -27,7 +27,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use brigade_check_history::{Answer, Ask, BrokerDeed, Fault};
+use brigade_check_history::{Answer, Ask, BrokerEvent, Fault};
 use reqwest::Method;
 use serde_json::json;
 use tokio::runtime::Runtime;
@@ -74,14 +74,14 @@ pub struct TestKitchen {
     site: Site,
 }
 
-/// Returns the path of the program under test. `CHAOS_PROGRAM` selects another build, for example one with a known defect that the tests must
-/// detect.
+/// Returns the path of the program under test. Set `CHAOS_PROGRAM` to use another build, for example to check that the tests detect a known
+/// defect.
 fn program() -> String {
     std::env::var("CHAOS_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_brigade").to_owned())
 }
 
-/// Returns the path of the previous release's binary, `CHAOS_OLD_PROGRAM`. Falls back to the binary under test, limited to an older rules
-/// version by its configuration.
+/// Returns the path of the previous release's binary, from `CHAOS_OLD_PROGRAM`. If that variable is unset, returns the binary under test.
+/// In that case, the harness imitates the previous release by configuring an older rules version.
 fn old_program() -> String {
     std::env::var("CHAOS_OLD_PROGRAM").unwrap_or_else(|_| program())
 }
@@ -90,7 +90,7 @@ impl TestKitchen {
     /// Starts a kitchen without the devices in `missing`, and waits until it is NORMAL.
     pub fn open_without_devices(plan: &Plan, missing: &[&str]) -> Self {
         let net = Net::wire(plan.wiring);
-        let site = Site::lay_out(plan, &net);
+        let site = Site::prepare_files(plan, &net);
         let recorder = Arc::new(Recorder::begin(&site.history()));
         // Create the runtime after the network, so that its threads belong to the kitchen's network namespace.
         let runtime = Runtime::new().expect("the runtime can be created");
@@ -171,7 +171,7 @@ impl TestKitchen {
         });
     }
 
-    /// Makes the main backend assign an order with the given number of pizzas to the kitchen.
+    /// Tells the main backend to assign an order to the kitchen. `pizzas` is the number of pizzas in the order.
     pub fn assign_order(&self, pizzas: usize) {
         self.backend.as_ref().expect("the plan has a backend").assign_order(pizzas);
     }
@@ -191,7 +191,7 @@ impl TestKitchen {
         self.guests = Some(Guests::start(&self.runtime, &self.api, count));
     }
 
-    /// Returns the number of accepted orders from guests.
+    /// Returns the number of guest orders that were accepted.
     pub fn accepted(&self) -> u64 {
         self.guests.as_ref().map_or(0, |g| g.accepted.load(std::sync::atomic::Ordering::Relaxed))
     }
@@ -215,15 +215,15 @@ impl TestKitchen {
     fn start_mosquitto(&mut self, number: u64) {
         let mosquitto = Mosquitto::start(&self.net, number, self.site.brokers[&number], self.site.dir());
         self.mosquittos.insert(number, mosquitto);
-        self.recorder.broker(&format!("mosquitto{number}"), BrokerDeed::Started);
+        self.recorder.broker(&format!("mosquitto{number}"), BrokerEvent::Started);
     }
 
-    /// Waits until a condition is true. `what` describes it in the error message.
+    /// Waits until a condition is true. `what` describes the condition, for use in the error message.
     pub fn wait_until(&self, what: &str, mut holds: impl FnMut(&Self) -> bool) {
         self.wait_for(what, |d| holds(d).then_some(()));
     }
 
-    /// Waits until `find` returns a value. `what` describes the expected state in the error message.
+    /// Waits until `find` returns a value. `what` describes the expected state, for use in the error message.
     pub fn wait_for<T>(&self, what: &str, mut find: impl FnMut(&Self) -> Option<T>) -> T {
         let limit = Instant::now() + PATIENCE;
         while Instant::now() < limit {

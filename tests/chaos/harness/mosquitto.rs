@@ -56,7 +56,7 @@ impl Mosquitto {
         self.process = Some(process);
         let limit = Instant::now() + Duration::from_secs(20);
         while TcpStream::connect(self.own).is_err() {
-            assert!(Instant::now() < limit, "mosquitto does not accept connections");
+            assert!(Instant::now() < limit, "timed out waiting for mosquitto to accept connections");
             std::thread::sleep(Duration::from_millis(20));
         }
     }

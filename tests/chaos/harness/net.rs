@@ -53,7 +53,7 @@ pub enum Net {
 }
 
 impl Net {
-    /// Creates the network. If it uses namespaces, the calling thread moves into the kitchen's network.
+    /// Creates the network. If namespaces are used, the calling thread enters the kitchen's network namespace.
     pub fn wire(wiring: Wiring) -> Self {
         let wants_proxies = std::env::var("CHAOS_NET").is_ok_and(|net| net == "proxies");
         match wiring {
@@ -77,7 +77,7 @@ impl Net {
 
     /// Returns the addresses of this party's server. `port` is used only if the party has its own IP address.
     pub fn address(&self, party: Party, port: u16) -> Address {
-        let loopback = || Claim::for_good().expect("loopback has free ports");
+        let loopback = || Claim::reserve_permanently().expect("loopback has free ports");
         match self {
             Self::Plain => {
                 let own = loopback();

@@ -1,7 +1,8 @@
 //! Runs a proxy in front of each server. Used when network namespaces are unavailable, or when a test must stall traffic without closing
 //! connections.
 //!
-//! A proxy identifies a client by the process that owns the source port. Data on a cut link is buffered until the link is restored.
+//! A proxy identifies a client by looking up the process that owns the source port. If a link is cut, the proxy buffers the link's data
+//! until the link is restored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -45,7 +46,8 @@ impl Proxies {
                 let known = parties.lock().unwrap().clone();
                 let cuts = cuts.clone();
                 tokio::spawn(async move {
-                    // Use a blocking thread, because searching all open files can take longer than a heartbeat interval.
+                    // Identify the client on a blocking thread, because scanning the processes' file descriptors can take longer than a
+                    // heartbeat interval.
                     let looked = tokio::task::spawn_blocking(move || party_at(&known, from, seen)).await;
                     connect(client, own, looked.ok().flatten(), server, cuts).await;
                 });
@@ -54,7 +56,7 @@ impl Proxies {
         seen
     }
 
-    /// Registers the process that runs as this party.
+    /// Records that the process `pid` belongs to the given `Party`.
     pub fn register_process(&self, party: Party, pid: u32) {
         let mut parties = self.parties.lock().unwrap();
         parties.retain(|_, other| *other != party);
@@ -116,7 +118,8 @@ fn party_at(known: &BTreeMap<u32, Party>, from: SocketAddr, to: SocketAddr) -> O
     None
 }
 
-/// Inspects the sockets of a process. Containers may not permit this.
+/// Returns true if the process owns the connection from `from` to `to`. This requires inspecting the process's sockets, which may not be
+/// permitted inside a container.
 fn owns_connection(pid: u32, from: SocketAddr, to: SocketAddr) -> Result<bool, Errno> {
     let process = pidfd_open(Pid::from_raw(pid as i32).ok_or(Errno::SRCH)?, PidfdFlags::empty())?;
     let files = std::fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
@@ -132,7 +135,8 @@ fn owns_connection(pid: u32, from: SocketAddr, to: SocketAddr) -> Result<bool, E
     Ok(false)
 }
 
-/// Looks up a local port in the table of all sockets. This is only a fallback, because it can take longer than a Raft heartbeat's timeout.
+/// Looks up a local port in the system-wide socket table. This is only a fallback, because the lookup can take longer than the Raft
+/// heartbeat timeout.
 fn party_in_socket_table(known: &BTreeMap<u32, Party>, port: u16) -> Option<Party> {
     let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
     let end = format!(":{port:04X}");
@@ -174,7 +178,7 @@ mod tests {
                 proxies.cut(link.0, link.1);
                 stream.write_all(b"b").await.expect("the connection stays open");
                 let held = tokio::time::timeout(Duration::from_millis(200), stream.read_exact(&mut byte)).await;
-                assert!(held.is_err(), "data passed the cut link {link:?}");
+                assert!(held.is_err(), "data got through link {link:?} although it was cut");
                 proxies.heal();
                 stream.read_exact(&mut byte).await.expect("the data arrives after the repair");
             }

@@ -12,7 +12,7 @@ use super::net::{Address, Net, Party, Wiring};
 
 pub const KITCHEN: &str = "demo";
 
-/// Admin token. The API requires tokens, because a kitchen in its own network namespaces does not listen on loopback.
+/// Admin token. The API must require tokens, because it listens on a non-loopback address when the kitchen runs in network namespaces.
 pub const TOKEN: &str = "chaos-0123456789abcdef0123456789abcdef";
 
 /// Which brokers a kitchen uses.
@@ -30,7 +30,7 @@ pub struct Plan {
     pub brokers: Brokers,
     /// The kind of network that the test needs.
     pub wiring: Wiring,
-    /// Line file that describes the devices (TOML).
+    /// The line file (TOML) that describes the devices.
     pub line: String,
     /// True if the devices run in the test process, so that the test can break individual devices.
     pub devices_here: bool,
@@ -38,7 +38,7 @@ pub struct Plan {
     pub snapshot_every: u64,
     /// True if a main backend assigns orders to the kitchen.
     pub has_backend: bool,
-    /// Newest rules version that the controllers support until they are upgraded.
+    /// Newest rules version that the controllers support until the test upgrades them.
     pub rules_max: Option<u32>,
 }
 
@@ -68,7 +68,7 @@ pub struct Site {
 
 impl Site {
     /// Chooses the addresses, and writes the admin token and the line file.
-    pub fn lay_out(plan: &Plan, net: &Net) -> Self {
+    pub fn prepare_files(plan: &Plan, net: &Net) -> Self {
         let dir =
             tempfile::Builder::new().prefix("brigade-chaos-").tempdir().expect("a temporary directory can be created");
         let of = |port: u16| (1..=3).map(|n| (n, net.address(Party::Node(n), port))).collect();
@@ -82,7 +82,7 @@ impl Site {
         site
     }
 
-    /// Writes the configuration for each node. It includes the main backend, if there is one.
+    /// Writes each node's configuration, including the main backend settings if there is a backend.
     pub fn configure(&self, plan: &Plan, backend: Option<String>) {
         let backend = backend.map(|url| BackendConfig::pull(vec![url], TOKEN.to_owned()));
         for node in 1..=3 {
@@ -161,7 +161,7 @@ impl Site {
         self.apis.iter().map(|(n, address)| (*n, format!("http://{}", address.own))).collect()
     }
 
-    /// Keeps the directory for debugging after the test has ended. Returns its path.
+    /// Prevents the directory from being deleted when the test ends, so that it can be used for debugging. Returns its path.
     pub fn keep(&mut self) -> &Path {
         self.dir.as_mut().expect("the directory exists until the value is dropped").disable_cleanup(true);
         self.dir()

@@ -1,4 +1,4 @@
-//! Ends a test: waits until all orders are closed, reads each of them once more, and checks the whole history.
+//! Finishes a test: waits until all orders are closed, reads each order one last time, and checks the whole history.
 
 use std::time::{Duration, Instant};
 
@@ -22,7 +22,7 @@ impl Verdict {
         self.judgements.iter().filter_map(why).collect()
     }
 
-    /// Returns the number of pizzas that burnt by staying in a hot oven past their window.
+    /// Returns the number of pizzas that burnt because they stayed in a hot oven longer than their recipe allows.
     pub fn burnt(&self) -> usize {
         self.history.devices().filter(|(_, fact)| fact.event == "burnt").count()
     }
@@ -41,12 +41,12 @@ impl TestKitchen {
         verdict
     }
 
-    /// Keeps the directory with the history and logs. Returns its path.
+    /// Prevents the directory that contains the history and logs from being deleted. Returns its path.
     pub fn keep(&mut self) -> &std::path::Path {
         self.site.keep()
     }
 
-    /// Waits until all orders are closed, reads each of them once more, and checks the history.
+    /// Waits until all orders are closed, reads each order one last time, and checks the history.
     pub fn finish(&mut self) -> Verdict {
         self.wait_until_orders_are_closed();
         let history = self.history();
@@ -76,7 +76,7 @@ impl TestKitchen {
             }
             assert!(
                 Instant::now() < limit,
-                "timed out waiting for all orders to be closed: {open:?} are open; all guests have stopped: {have_stopped}"
+                "timed out waiting for all orders to be closed (open orders: {open:?}, all guests stopped: {have_stopped})"
             );
             std::thread::sleep(Duration::from_millis(100));
         }
@@ -100,7 +100,7 @@ impl TestKitchen {
         self.wait_until("baking begins", |d| d.has_fact(|f| f.event == "started" && f.op.as_deref() == Some("bake")));
     }
 
-    /// Has the simulated person resolve all open incidents.
+    /// Tells the simulated person to resolve all open incidents.
     pub fn decide_incidents(&self) {
         self.runtime.block_on(decide_incidents(&self.api, &self.site.own_broker_urls(), || self.history()));
     }

@@ -1,6 +1,6 @@
-//! Measures the main backend with many kitchens: the cost of idle kitchens, and how fast orders are accepted, routed and delivered.
+//! Benchmarks the main backend with many kitchens: the cost of idle kitchens, and how fast orders are accepted, routed and delivered.
 //!
-//! The backend runs as a separate process, `brigade backend`. The simulated kitchens and clients are tasks of the benchmark process, and
+//! The backend runs as a separate process, `brigade backend`. The simulated kitchens and clients run as tasks in the benchmark process, and
 //! use HTTP over loopback. They compete with the backend for CPU time.
 
 use std::process::Stdio;
@@ -26,7 +26,7 @@ use brigade_protocol::Id;
 const CLIENTS: usize = 32;
 /// Durations of the idle, single-client and concurrent phases.
 const IDLE: Duration = Duration::from_secs(30);
-const ALONE: Duration = Duration::from_secs(5);
+const SINGLE_CLIENT_DURATION: Duration = Duration::from_secs(5);
 const LOAD: Duration = Duration::from_secs(10);
 pub(super) const TOKEN: &str = "bench-operator";
 
@@ -43,9 +43,9 @@ pub struct Figures {
 #[derive(Debug, Serialize)]
 struct Size {
     kitchens: usize,
-    /// Total exchange requests per second across all idle kitchens.
+    /// Total number of requests per second from the idle kitchens to the backend.
     idle_exchanges_per_s: f64,
-    /// Idle exchange traffic (request and response bodies), in bytes per second.
+    /// Traffic between the idle kitchens and the backend (request and response bodies), in bytes per second.
     idle_bytes_per_s: f64,
     /// CPU usage of the idle backend, as a percentage of one core.
     idle_cpu_pct: f64,
@@ -53,7 +53,7 @@ struct Size {
     resident_mib: f64,
     /// Request latency with a single client.
     alone_placed_ms: Distribution,
-    /// Time from the request until the kitchen has received the order, with a single client.
+    /// Time from placing an order until the kitchen receives it, with a single client.
     alone_delivered_ms: Distribution,
     /// Orders placed, routed and acknowledged per second, with many clients.
     orders_per_s: f64,
@@ -61,7 +61,7 @@ struct Size {
     cpu_ms_per_order: f64,
     /// Request latency with concurrent clients.
     placed_ms: Distribution,
-    /// Time from the request until the kitchen has received the order, with many clients.
+    /// Time from placing an order until the kitchen receives it, with concurrent clients.
     delivered_ms: Distribution,
 }
 
@@ -80,7 +80,7 @@ pub async fn measure(database: Option<&str>, stop: &CancellationToken) -> Result
     Ok(Figures { database, routing_us: routing_us()?, sizes })
 }
 
-/// Measures how long `choose_kitchen` takes with 1,000 kitchens, in microseconds.
+/// Measures how many microseconds `choose_kitchen` takes to choose among 1,000 kitchens.
 fn routing_us() -> Result<Distribution> {
     let report = first_request()?.report.unwrap_or_default();
     let ids: Vec<Id> = (0..1_000).map(|n| format!("k{n}").parse()).collect::<Result<_, _>>()?;
@@ -122,7 +122,7 @@ async fn measure_kitchens(kitchens: usize, database: Option<&str>) -> Result<Siz
     let (before, cpu) = (bench.counts(), cpu_ms(pid)?);
     tokio::time::sleep(IDLE).await;
     let (after, idle_cpu) = (bench.counts(), cpu_ms(pid)? - cpu);
-    let alone_placed_ms = Distribution::of(load(&bench, &run, 1, ALONE).await?);
+    let alone_placed_ms = Distribution::of(load(&bench, &run, 1, SINGLE_CLIENT_DURATION).await?);
     let alone_delivered_ms = Distribution::of(bench.delivered());
     let cpu = cpu_ms(pid)?;
     let placed_ms = load(&bench, &run, CLIENTS, LOAD).await?;
@@ -152,7 +152,7 @@ async fn start(database: &str) -> Result<(Child, String)> {
     let mut command = Command::new(crate::program()?);
     command.args(["backend", "--listen", "127.0.0.1:0", "--database", database]);
     command.env("BRIGADE_BACKEND_OPERATOR_TOKEN", TOKEN).env("RUST_LOG", "error").kill_on_drop(true);
-    // All clients share one token.
+    // Raise the rate limit, because all clients share one token.
     command.env("BRIGADE_BACKEND_REQUESTS_PER_S", "1000000");
     let mut child = command.stdout(Stdio::piped()).spawn()?;
     let mut line = String::new();

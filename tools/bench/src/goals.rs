@@ -18,7 +18,7 @@ pub(super) struct Goal {
     pub(super) unit: &'static str,
     /// Limit for the value.
     pub(super) wanted: Wanted,
-    /// True if the value meets the limit.
+    /// True if the value is within the limit.
     pub(super) kept: bool,
 }
 
@@ -31,7 +31,7 @@ pub(super) enum Wanted {
 }
 
 impl Wanted {
-    fn is_kept_by(self, value: f64) -> bool {
+    fn is_met_by(self, value: f64) -> bool {
         match self {
             Self::AtMost(limit) => value <= limit,
             Self::AtLeast(limit) => value >= limit,
@@ -41,11 +41,11 @@ impl Wanted {
 
 fn goal(what: &'static str, unit: &'static str, wanted: Wanted, value: Option<f64>) -> Option<Goal> {
     let value = value?;
-    Some(Goal { what, value, unit, wanted, kept: wanted.is_kept_by(value) })
+    Some(Goal { what, value, unit, wanted, kept: wanted.is_met_by(value) })
 }
 
 impl Figures {
-    /// Evaluates every goal that this run has results for.
+    /// Evaluates the goals. A goal is skipped if this run has no results for it.
     pub(super) fn goals(&self) -> Vec<Goal> {
         use Wanted::{AtLeast, AtMost};
         let fault = |fault| self.failover.as_ref()?.instructed_ms.get(&fault).map(|s| s.distribution.p50);
@@ -143,7 +143,7 @@ mod tests {
     fn unmeasured_goals_are_omitted() {
         assert_eq!(Figures::default().goals(), []);
         let figures = Figures { bare: Some(bare::Figures { steps: vec![step(1, 900.0, 1.0)] }), ..Figures::default() };
-        assert_eq!(figures.goals(), [], "the bare log can't be compared with anything");
+        assert_eq!(figures.goals(), [], "there is nothing to compare the bare log with");
     }
 
     #[test]

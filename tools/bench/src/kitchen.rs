@@ -21,14 +21,16 @@ pub(super) struct RunningKitchen {
 }
 
 impl RunningKitchen {
-    /// Starts a kitchen that never refuses an order for lack of capacity, to measure how fast it accepts orders. It runs at four times
-    /// real-time speed. Otherwise, the backlog from a few seconds of load could exceed the largest allowed `admit_late_ms`.
+    /// Starts a kitchen for measuring order intake. It never refuses an order for lack of capacity.
+    ///
+    /// The kitchen runs at four times real-time speed. At normal speed, a few seconds of load could create a backlog that exceeds the
+    /// largest allowed `admit_late_ms`.
     pub(super) async fn start_without_admission(stop: &CancellationToken) -> Result<Self> {
         let settings = Settings { open_pizzas_max: 1_000_000, admit_late_ms: 2_592_000_000, ..Settings::default() };
         Self::start_with(Plan { speed: 4, settings, ..Plan::default() }, 1, stop).await
     }
 
-    /// Starts a kitchen from a plan, with the given number of brokers.
+    /// Starts `brokers` brokers, and a kitchen configured by `plan`.
     pub(super) async fn start_with(plan: Plan, brokers: usize, stop: &CancellationToken) -> Result<Self> {
         let dir = tempfile::Builder::new().prefix("brigade-brokers-").tempdir()?;
         let mut running = Vec::new();
@@ -41,9 +43,9 @@ impl RunningKitchen {
         Ok(open)
     }
 
-    /// Starts a kitchen from a plan, without starting brokers.
+    /// Starts a kitchen configured by `plan`, without starting any brokers.
     pub(super) async fn start_on(plan: Plan, stop: &CancellationToken) -> Result<Self> {
-        let site = Site::lay_out(&plan)?;
+        let site = Site::prepare_files(&plan)?;
         let mut processes = Processes::start(&site)?;
         let client = site.client();
         wait_until_open(&client, &site, &mut processes, stop).await?;
@@ -79,7 +81,7 @@ impl RunningKitchen {
         nodes.into_iter().filter_map(|node| self.processes.pid(node)).collect()
     }
 
-    /// Returns the devices' record of physical events.
+    /// Returns the physical events that the devices have recorded.
     pub(super) fn record(&self) -> Result<Record> {
         Record::read(&self.site.record())
     }

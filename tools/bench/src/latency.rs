@@ -1,4 +1,8 @@
-//! Measures three latencies: order to first instruction, order to event on another replica, and device report to next instruction.
+//! Measures three latencies:
+//!
+//! - from placing an order to the first instruction for it
+//! - from placing an order until another replica reports the order in its event stream
+//! - from a device's report to the next instruction
 //!
 //! The kitchen handles one order at a time. Its devices run much faster than real time, which does not affect the measured times.
 
@@ -19,8 +23,8 @@ use super::listener::{BrokerListener, MessageContent, ReceivedMessage};
 use brigade::cli::local::Plan;
 use brigade_protocol::{Attempt, Op};
 
-/// Speed relative to real time. A pizza that normally takes minutes is ready in less than a second. A debug build would burn pizzas
-/// at that speed.
+/// Simulation speed, as a multiple of real time. A pizza that normally takes minutes is ready in less than a second. Debug builds use a
+/// lower speed, because at full speed they would fall behind and burn pizzas.
 const SPEED: u64 = if cfg!(debug_assertions) { 100 } else { 500 };
 /// Number of warm-up orders, which are not measured. They open connections and fill caches.
 const WARM_UP: u32 = 5;
@@ -36,9 +40,9 @@ pub(super) struct Figures {
     pub(super) answered_ms: Spread,
     /// Time from the request until a device receives the first `task.start` for the pizza.
     pub(super) instructed_ms: Spread,
-    /// Time from the response to the first `task.start`, or 0 if the instruction came first.
+    /// Time from the API's response until the first `task.start` instruction, or 0 if the instruction arrived first.
     pub(super) accepted_to_instructed_ms: Spread,
-    /// Time from a task's completion report (`state`) to the next `task.start` for the same pizza.
+    /// Time from the `state` message that reports a task as complete until the next `task.start` instruction for the same pizza.
     pub(super) report_to_instruction_ms: Spread,
     /// Time from the request until a follower reports the order in its event stream.
     pub(super) followed_ms: Spread,
@@ -87,7 +91,7 @@ struct Watch {
     broker_listener: BrokerListener,
     follower: Follower,
     api: Connection,
-    /// Attempts already reported as ended.
+    /// Attempts that have already been reported as ended.
     over: BTreeSet<Attempt>,
 }
 
@@ -106,7 +110,7 @@ impl Watch {
         samples.instructed.push(instructed - asked);
         samples.accepted.push(instructed.saturating_duration_since(answered));
         let followed_at =
-            timeout(TIMEOUT, self.follower.wait_for_order(&id)).await.context("no event reported the order")??;
+            timeout(TIMEOUT, self.follower.wait_for_order(&id)).await.context("no event arrived for the order")??;
         samples.followed.push(followed_at - asked);
         self.watch_until_ready(&id, samples).await
     }
@@ -117,7 +121,7 @@ impl Watch {
                 return Ok(received.at);
             }
         }
-        bail!("no device was instructed within {} s", TIMEOUT.as_secs())
+        bail!("no instruction was sent to a device within {} s", TIMEOUT.as_secs())
     }
 
     /// Observes messages until the order is ready and traffic stops. Only one pizza is in progress, so each instruction can be

@@ -1,9 +1,9 @@
 //! The `brigade-bench` command. Benchmarks Brigade on this machine, and compares each result with the relevant hardware limit and with
 //! alternatives such as etcd.
 //!
-//! It starts controllers, backends, brokers and devices from the `brigade` program in its own directory. They communicate over loopback
-//! and share one disk. See docs/develop/performance.md for the methodology. Machines differ and are noisy, so quote ratios instead of
-//! absolute figures. A poor result does not make the command fail.
+//! Controllers, backends, brokers and devices are started from the `brigade` binary in the same directory as `brigade-bench`. They
+//! communicate over loopback and share one disk. See docs/develop/performance.md for the methodology. Absolute figures are noisy and vary
+//! between machines, so quote ratios instead. A poor result does not make the command fail.
 
 mod backend;
 mod bare;
@@ -57,7 +57,7 @@ struct Cli {
 
 #[derive(clap::Subcommand)]
 enum Part {
-    /// Run one replica of the bare log used as a baseline
+    /// Run one replica of the bare log, which serves as a baseline
     #[command(hide = true)]
     BareReplica(bare::node::Args),
 }
@@ -68,7 +68,7 @@ struct Args {
     /// Benchmarks to run; `raw` is always included [default: all except `memory`, `backend` and `signed`]
     #[arg(value_enum)]
     what: Vec<What>,
-    /// Number of trials per failover scenario; etcd runs a fifth as many, but at least five
+    /// Trials per failover scenario; etcd gets one fifth as many (minimum five)
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     trials: u32,
     /// Duration of each load measurement, after a 1 s warm-up
@@ -99,7 +99,7 @@ struct Args {
 enum What {
     /// Machine baselines: fdatasync, loopback and broker latency
     Raw,
-    /// Replicated log writes alone, with 1, 16, 64 and 256 clients
+    /// Bare replicated log performance, with 1, 16, 64 and 256 clients
     Bare,
     /// Order throughput and latency, with 1, 16, 64 and 256 clients
     Intake,
@@ -216,14 +216,15 @@ impl Args {
     }
 }
 
-/// Runs the selected groups. Disk speed varies over time, so the raw limits are measured both before and after.
+/// Runs the selected benchmark groups. The machine's baselines are measured twice, at the start and at the end, because disk speed varies
+/// over time.
 async fn measure(args: &Args, stop: &CancellationToken) -> Result<Figures> {
     let machine = Some(machine::Machine::here());
     print_progress("raw limits");
     let before = raw::measure().await?;
     let figures = groups(args, stop).await;
     print_progress("raw limits again");
-    let raw = Some(before.or_faster(raw::measure().await?));
+    let raw = Some(before.merge_fastest(raw::measure().await?));
     Ok(Figures { machine, raw, ..figures })
 }
 
@@ -252,7 +253,7 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
     Figures { failed: groups.failed, ..figures }
 }
 
-/// Runs the selected groups. If a group fails, its error is recorded, and the figures of the other groups are kept.
+/// Runs the selected groups. If a group fails, its error is recorded, and the other groups' results are kept.
 struct Groups<'a> {
     args: &'a Args,
     failed: BTreeMap<&'static str, String>,

@@ -67,7 +67,7 @@ fn latency(figures: &Figures) -> Chart {
             ("request → follower's event", &latency.followed_ms),
         ]
     });
-    shares("One order at a time: time until each event", spreads.collect())
+    shares("Latency with one order at a time", spreads.collect())
 }
 
 fn failover(figures: &Figures) -> Chart {

@@ -1,4 +1,4 @@
-//! Measures the raw limits of this machine: disk, loopback, broker and process start. They are the baselines for the other results.
+//! Measures this machine's raw performance: disk, loopback, broker and process startup. These are the baselines for the other results.
 
 use std::io::Write;
 use std::path::Path;
@@ -20,16 +20,16 @@ use super::broker::Broker;
 use super::http1::Connection;
 use brigade_mqtt::{Client, Event, Options, Publication, Qos};
 
-/// Number of samples per limit.
+/// Number of samples for each baseline measurement.
 const SAMPLES: usize = 1_000;
 /// Number of samples for process startup time.
 const STARTS: usize = 20;
-/// Payload of writes and messages. It is about as large as the log entry for an order.
+/// Payload for the disk writes and network messages. It is about as large as the log entry for an order.
 const BYTES: [u8; 256] = [b'7'; 256];
-/// Timeout for one message. Exceeding it fails the benchmark.
+/// Timeout for one message. The benchmark fails if the timeout is exceeded.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Measured limits of this machine.
+/// Baseline measurements for this machine.
 #[derive(Debug, Serialize)]
 pub(super) struct Figures {
     /// Time to append and sync 256 bytes (fdatasync) in the temporary directory, where all benchmarked systems store their data.
@@ -40,15 +40,16 @@ pub(super) struct Figures {
     pub(super) http_ms: Distribution,
     /// Name of the broker program.
     pub(super) broker: &'static str,
-    /// Time to deliver a message from one client to another, with QoS 1 on both sides, as for instructions.
+    /// Time taken to deliver a message from one client to another. Both clients use QoS 1, the level used for instructions.
     pub(super) mqtt_ms: Distribution,
     /// Time to run `brigade --version`.
     pub(super) process_ms: Distribution,
 }
 
 impl Figures {
-    /// Keeps the faster of two measurements for each limit, assuming that background load skewed the slower one.
-    pub(super) fn or_faster(self, other: Self) -> Self {
+    /// Merges two sets of baselines, keeping the faster result for each measurement. The slower result is assumed to have been skewed by
+    /// background load.
+    pub(super) fn merge_fastest(self, other: Self) -> Self {
         let faster = |a: Distribution, b: Distribution| if b.p50 < a.p50 { b } else { a };
         Self {
             fdatasync_ms: faster(self.fdatasync_ms, other.fdatasync_ms),
@@ -61,7 +62,7 @@ impl Figures {
     }
 }
 
-/// Measures all limits.
+/// Measures all baselines.
 pub(super) async fn measure() -> Result<Figures> {
     let dir = tempfile::tempdir()?;
     Ok(Figures {

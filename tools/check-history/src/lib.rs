@@ -1,4 +1,4 @@
-//! Checks the history of a test run. Clients, devices, brokers, replicas, the backend and the fault injector record the history.
+//! Checks the history of a test run. The history is recorded by clients, devices, brokers, replicas, the backend and the fault injector.
 //!
 //! `History` reads a file of JSON lines, and `judge` checks every invariant. The checks rely on observed actions, not on the kitchen's own
 //! view of its state. A saved history can be checked again at any time.
@@ -11,8 +11,8 @@ mod read;
 mod testing;
 
 pub use brigade_history::{
-    Answer, Ask, BackendFact, BrokerDeed, BrokerFact, ClientFact, DeviceFact, Fact, Fault, FaultFact, MenuAsk, Outcome,
-    ReplicaDeed, ReplicaFact, Step, Writer,
+    Answer, Ask, BackendFact, BrokerEvent, BrokerFact, ClientFact, DeviceFact, Fact, Fault, FaultFact, MenuAsk,
+    Outcome, ReplicaEvent, ReplicaFact, Step, Writer,
 };
 pub use check::{Judgement, Violation, judge};
 pub use needs::Need;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::{BrokerDeed, Fact, Fault, History, ReplicaDeed, calls};
+use super::{BrokerEvent, Fact, Fault, History, ReplicaEvent, calls};
 
 /// An event that must occur during a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,11 +24,11 @@ pub enum Need {
     BrokerKill,
     /// A broker lost its stored data.
     BrokerWipe,
-    /// A write ended with an outcome unknown to the client.
+    /// A client never learned the outcome of a write.
     UnknownOutcome,
     /// All devices lost power.
     PowerCut,
-    /// The backend failed to store some outcomes, and received others twice because its response had been lost.
+    /// The backend failed to store some outcomes. It also received some outcomes twice, because its response had been lost.
     BackendFails,
 }
 
@@ -55,12 +55,12 @@ impl Need {
             Self::StaleCommand => history
                 .devices()
                 .any(|(_, f)| f.event == "refused" && matches!(f.code.as_deref(), Some("StaleEpoch" | "StaleBoot"))),
-            Self::Snapshot => history.replicas().any(|(_, f)| matches!(f.deed, ReplicaDeed::Installed { .. })),
+            Self::Snapshot => history.replicas().any(|(_, f)| matches!(f.deed, ReplicaEvent::Installed { .. })),
             Self::Failover => has_failover(history),
             Self::Pause => has(history, Fault::Pause) && has(history, Fault::Resume),
             Self::Cut => has(history, Fault::Cut),
-            Self::BrokerKill => has_broker(history, BrokerDeed::Killed),
-            Self::BrokerWipe => has_broker(history, BrokerDeed::Wiped),
+            Self::BrokerKill => has_broker(history, BrokerEvent::Killed),
+            Self::BrokerWipe => has_broker(history, BrokerEvent::Wiped),
             Self::UnknownOutcome => calls(history).iter().any(|call| call.is_write() && call.is_open()),
             Self::PowerCut => has(history, Fault::PowerCut),
             Self::BackendFails => has_backend_failure(history),
@@ -72,7 +72,7 @@ fn has(history: &History, fault: Fault) -> bool {
     history.faults().any(|(_, fact)| fact.fault == fault)
 }
 
-fn has_broker(history: &History, deed: BrokerDeed) -> bool {
+fn has_broker(history: &History, deed: BrokerEvent) -> bool {
     history.all().any(|numbered| matches!(&numbered.fact, Fact::Broker(fact) if fact.did == deed))
 }
 
@@ -86,7 +86,7 @@ fn has_backend_failure(history: &History) -> bool {
 }
 
 fn has_failover(history: &History) -> bool {
-    let charges = history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaDeed::TookCharge { .. }));
+    let charges = history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
     let nodes: std::collections::BTreeSet<u64> = charges.map(|(_, f)| f.replica).collect();
     nodes.len() > 1
 }
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn requirements_parse_by_name_and_fail_on_empty_history() {
+    fn requirements_parse_by_name_and_empty_history_meets_none() {
         for (need, name) in Need::ALL {
             assert!(!need.is_met(&History::default()), "{name}");
             assert_eq!(name.parse(), Ok(need));

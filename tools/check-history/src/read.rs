@@ -24,7 +24,7 @@ pub struct NumberedFact<T> {
     pub fact: T,
 }
 
-/// All facts of a run, ordered by time. Facts with the same time keep the order of their lines.
+/// All facts recorded in a run, sorted by time. Facts with equal timestamps stay in file order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History {
     facts: Vec<NumberedFact<Fact>>,
@@ -100,7 +100,7 @@ fn parse(line: &str) -> Result<Fact, String> {
         () if is_by("broker") => of::<BrokerFact>(value).map(Fact::Broker),
         () if is_by("backend") => of::<BackendFact>(value).map(Fact::Backend),
         () if is_by("fault") => of::<FaultFact>(value).map(Fact::Fault),
-        () => Err("it has no field device, client, replica, broker, backend or fault".to_owned()),
+        () => Err("expected one of the fields device, client, replica, broker, backend or fault".to_owned()),
     }
 }
 
@@ -111,13 +111,13 @@ fn of<T: DeserializeOwned>(value: Value) -> Result<T, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Answer, Ask, Fault, Outcome, ReplicaDeed, Step};
+    use crate::{Answer, Ask, Fault, Outcome, ReplicaEvent, Step};
 
     #[test]
     fn facts_round_trip_through_history() {
         let ask = Ask::Place { order: "a".to_owned(), items: vec!["quick".to_owned()] };
         let call = |t_ms, step| Fact::Client(ClientFact { t_ms, client: "c".to_owned(), call: 7, step });
-        let deed = ReplicaDeed::Applied { index: 9, digest: u32::MAX, state: None, broken: None };
+        let deed = ReplicaEvent::Applied { index: 9, digest: u32::MAX, state: None, broken: None };
         let fault = FaultFact { t_ms: 5, fault: Fault::Kill, nodes: vec![1], in_charge: true, note: String::new() };
         let outcome = Outcome { number: 3, order: Some("a".to_owned()), status: "READY".to_owned() };
         let series = "s1".to_owned();

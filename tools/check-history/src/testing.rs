@@ -1,6 +1,6 @@
 //! Helpers that build short histories for tests.
 
-use super::{Answer, Ask, ClientFact, DeviceFact, Fact, Fault, FaultFact, History, ReplicaDeed, ReplicaFact, Step};
+use super::{Answer, Ask, ClientFact, DeviceFact, Fact, Fault, FaultFact, History, ReplicaEvent, ReplicaFact, Step};
 
 /// Builds a history from the given facts.
 pub fn history(facts: impl IntoIterator<Item = Fact>) -> History {
@@ -8,7 +8,7 @@ pub fn history(facts: impl IntoIterator<Item = Fact>) -> History {
     History::read(&lines.join("\n")).unwrap()
 }
 
-/// Creates a fact about a device and a pizza. An empty `pizza` means none.
+/// Creates a fact about a device and a pizza. Pass an empty `pizza` if no pizza is involved.
 pub fn did(t_ms: u64, device: &str, event: &str, pizza: &str) -> DeviceFact {
     let pizza = (!pizza.is_empty()).then(|| pizza.to_owned());
     DeviceFact { t_ms, pizza, ..DeviceFact::new(device, event) }
@@ -25,11 +25,11 @@ pub fn of_attempt(fact: DeviceFact, task: &str, att: u32) -> DeviceFact {
 }
 
 /// Creates a fact about a replica.
-pub fn replica(t_ms: u64, replica: u64, deed: ReplicaDeed) -> Fact {
+pub fn replica(t_ms: u64, replica: u64, deed: ReplicaEvent) -> Fact {
     Fact::Replica(ReplicaFact { t_ms, replica, deed })
 }
 
-/// Creates a fault that affects node 1, which is in charge.
+/// Creates a fact that records a fault on node 1 while that node is in charge.
 pub fn fault(t_ms: u64, fault: Fault) -> Fact {
     Fact::Fault(FaultFact { t_ms, fault, nodes: vec![1], in_charge: true, note: String::new() })
 }

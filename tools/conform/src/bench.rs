@@ -1,6 +1,7 @@
 //! The test bench. It acts as the controller of one device over a single connection, and records the device's messages.
 //!
-//! While waiting, the bench responds to heartbeats as configured in `answers`. Otherwise, the device would switch to another broker.
+//! While waiting, the bench responds to heartbeats as configured in `answers`. Without these responses, the device would switch to another
+//! broker.
 
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ use brigade_protocol::{
 const TIMEOUT_MS: Millis = 3_000;
 /// Maximum number of attempts to fetch the device's facts. Early requests may be lost while the device switches brokers.
 const FACTS_REQUESTS_MAX: u32 = 4;
-/// Time to listen for other controllers after a heartbeat, in milliseconds. A controller in charge responds to heartbeats immediately.
+/// How long the bench listens for other controllers after it receives a heartbeat, in milliseconds. A controller in charge responds to
+/// heartbeats immediately.
 const LISTEN_MS: Millis = 150;
 /// How long brokers keep an undelivered instruction, in milliseconds.
 pub(super) const TTL_MS: Millis = 5_000;
@@ -54,15 +56,15 @@ pub(super) struct Bench {
     client: Client,
     pub(super) options: Options,
     pub(super) hands: Hands,
-    /// Epoch that the bench uses as the controller.
+    /// Epoch that the bench uses when it acts as the controller.
     pub(super) epoch: Epoch,
-    /// Highest epoch seen before the bench took charge. Leader and lease messages with this epoch or a lower one come from another
+    /// Highest epoch seen before the bench took charge. Any leader message or lease with this epoch or a lower one comes from another
     /// controller.
     epoch_before: Epoch,
     /// True once the bench is the device's active controller.
     is_in_charge: bool,
     pub(super) idx: u64,
-    /// Counter of the latest signature.
+    /// Counter value used in the latest signature.
     pub(super) counter: u64,
     pub(super) answers: Answers,
     pub(super) seen: Seen,
@@ -72,9 +74,10 @@ pub(super) struct Bench {
     /// The device's facts before the first check, including its original settings.
     pub(super) facts_before: Option<Facts>,
     pub(super) reboot: Option<super::interruptions::Reboot>,
-    /// True after a failed attempt to cut the device's connection. Further attempts would take half a minute each.
+    /// True if the bench has tried and failed to cut the device's connection. Each further try would take half a minute.
     pub(super) cannot_be_cut: bool,
-    /// True once a task has gone through all its states, which yields enough messages to check the per-message rules.
+    /// True once a task has gone through all its states. At that point, the bench has recorded enough messages to check the rules that
+    /// apply to every message.
     pub(super) has_run_through_all_states: bool,
 }
 
@@ -90,7 +93,7 @@ impl Bench {
             epoch: Epoch::new(1, 1),
             epoch_before: Epoch(0),
             is_in_charge: false,
-            // Start at the current time, so that instruction IDs and `idx` are higher than in all earlier runs.
+            // Start from the current time, so that instruction IDs and `idx` are higher than in any earlier run.
             idx: clock::wall_ms(),
             counter: clock::wall_ms() * 1_000,
             answers,
@@ -107,8 +110,8 @@ impl Bench {
         Ok(bench)
     }
 
-    /// Requests the device's facts, and takes charge of the device. Its heartbeats have not been answered yet, so it may be about to
-    /// switch to another broker.
+    /// Requests the device's facts, and takes charge of the device. The request may have to be repeated: the device's heartbeats have not
+    /// been answered yet, so the device may be about to switch to another broker.
     async fn take_charge_of_device(&mut self) -> Result<(), Stop> {
         let patience_ms = self.options.patience_ms;
         let mut met = Ok(());
@@ -116,8 +119,8 @@ impl Bench {
             let before = self.seen.heartbeats.last().map(|beat| beat.at);
             let is_there = |seen: &Seen| (seen.heartbeats.last().map(|beat| beat.at) != before).then_some(());
             self.wait_for("a heartbeat", patience_ms, is_there).await?;
-            // If another controller is active, it responds to the heartbeat now. Listen for its response before sending anything that
-            // could disturb it.
+            // If another controller is active, it will answer this heartbeat now. Listen for a response before sending anything that could
+            // interfere with that controller.
             self.run_for(LISTEN_MS).await?;
             let fence = self.seen.state.as_ref().map_or(Epoch(0), |state| state.fence.epoch);
             self.epoch = self.epoch.max(fence).max(self.epoch_before);
@@ -134,19 +137,19 @@ impl Bench {
         met?;
         self.facts_before = self.seen.facts.clone();
         self.epoch_before = self.epoch_before.max(self.state().fence.epoch);
-        // The device may not have reported the previous request's epoch yet.
+        // The bench has already used `self.epoch` to request the facts, but the device's state may not show that epoch yet.
         self.epoch_before = self.epoch_before.max(self.epoch);
-        // Skip ahead, because some checks deliberately use stale epochs. Even those must exceed any other controller's epoch, so that
-        // the bench can recognise its own messages.
+        // Skip ahead by several epochs, because some checks deliberately send a lower epoch than the current one. Those lower epochs must
+        // still be higher than any other controller's, so that the bench can recognise its own messages.
         self.epoch = Epoch(self.epoch_before.0 + 10);
         (self.is_in_charge, self.answers.is_on) = (true, true);
         self.send_leader(LeaderState::Up, self.epoch);
         let epoch = self.epoch;
-        self.wait_for("the epoch of this test in fence.epoch", patience_ms, |seen| seen.has_fence(epoch)).await
+        self.wait_for("this test's epoch in fence.epoch", patience_ms, |seen| seen.has_fence(epoch)).await
     }
 
-    /// Returns the error for a device that can't be tested. The likely cause is malformed messages, so the error lists all violations so
-    /// far.
+    /// Returns the error to report when the device can't be tested. The most likely cause is that the device sends malformed messages, so
+    /// the error lists every rule violation found so far.
     fn absence_error(&self, stop: Stop) -> Error {
         let (expected, came) = match stop {
             Stop::Broken(error) => return error,
@@ -169,7 +172,8 @@ impl Bench {
         2 * self.hb_ms() + TIMEOUT_MS
     }
 
-    /// Returns how long to wait to confirm that the device does nothing. A faulty device would act by its next heartbeat.
+    /// Returns how long to wait before concluding that the device is not going to act. A faulty device would have acted by its next
+    /// heartbeat.
     pub(super) fn quiet_ms(&self) -> Millis {
         self.hb_ms().clamp(100, 1_000)
     }
@@ -215,8 +219,9 @@ impl Bench {
         Ok(())
     }
 
-    /// Returns a state that reflects everything sent so far. To get it, the bench sends a no-op instruction, and waits for the result.
-    /// `state.get` would not work, because the requested state can't be distinguished from one that was already in flight.
+    /// Returns the device's state once the device has processed every message sent so far. To achieve this, the bench sends a no-op
+    /// instruction and waits for the result. `state.get` would not work, because its response can't be distinguished from a state message
+    /// that was already in flight.
     pub(super) async fn fresh_state(&mut self) -> Result<State, Stop> {
         let nothing = Attempt { id: "conform-nothing".parse().expect("letters and a dash are a valid ID"), att: 1 };
         let id = self.instruct(Op::Ack(nothing));
@@ -312,10 +317,10 @@ impl Bench {
     /// Responds to a heartbeat as configured in `answers`.
     fn answer(&mut self, beat: &Heartbeat) {
         let Answers { open, held, l_ms, .. } = self.answers.clone();
-        self.lease(Lease { boot: beat.boot, seq: beat.seq, epoch: self.epoch, l_ms, held, open });
+        self.lease(Lease { boot: beat.boot, seq: beat.seq, epoch: self.epoch, l_ms, held, open, headline: None });
     }
 
-    /// Responds to the latest heartbeat with a lease for the given instructions.
+    /// Responds to the latest heartbeat with a lease that lists the given instructions.
     pub(super) fn lease_now(&mut self, open: &[InstructionId]) {
         let lease = self.lease_of_latest(open);
         self.lease(lease);
@@ -324,14 +329,22 @@ impl Bench {
     /// Builds a lease for the latest heartbeat.
     pub(super) fn lease_of_latest(&self, open: &[InstructionId]) -> Lease {
         let seq = self.seen.heartbeats.last().map_or(0, |beat| beat.heartbeat.seq);
-        Lease { boot: self.seen.boot(), seq, epoch: self.epoch, l_ms: LEASE_MS, held: false, open: open.to_vec() }
+        Lease {
+            boot: self.seen.boot(),
+            seq,
+            epoch: self.epoch,
+            l_ms: LEASE_MS,
+            held: false,
+            open: open.to_vec(),
+            headline: None,
+        }
     }
 
     pub(super) fn lease(&mut self, lease: Lease) {
         self.publish(&Topic::Device(self.options.device.clone(), Leaf::Lease), Message::from(lease).encode());
     }
 
-    /// Adds an instruction to all future leases, and immediately responds to the latest heartbeat.
+    /// Lists an instruction in all future leases. Also sends a new lease immediately, in response to the latest heartbeat.
     pub(super) fn allow_start(&mut self, id: InstructionId) {
         self.answers.open.push(id);
         self.lease_now(&self.answers.open.clone());
@@ -366,7 +379,7 @@ impl Bench {
         self.publish_as(publication.retained(leaf == Leaf::Leader));
     }
 
-    /// Adds the ID of the cluster that the device obeys, if any, and signs the payload if the bench has a key.
+    /// If the device has a cluster ID, adds that ID to the payload. Signs the payload if the bench has a key.
     pub(super) fn sign_payload(&mut self, topic: &str, payload: Vec<u8>) -> Vec<u8> {
         let cluster = self.seen.state.as_ref().and_then(|state| state.fence.cluster);
         let payload = brigade_protocol::cluster::add_sender(&payload, cluster);
@@ -375,7 +388,7 @@ impl Bench {
         signature::sign(key, topic, &payload, self.counter)
     }
 
-    /// Publishes a message. A broken connection is only detected later, while waiting for a response.
+    /// Publishes a message. If the connection is broken, this is detected only later, while the bench is waiting for a response.
     pub(super) fn publish_as(&mut self, publication: Publication) {
         let _ = self.client.publisher.publish(publication);
     }
@@ -395,7 +408,11 @@ impl Bench {
     }
 
     /// Performs a manual step. Heartbeats are still answered in the meantime.
-    pub(super) async fn by_hand(&mut self, hand: impl Fn(&mut Hands) -> &mut Hand, word: &str) -> Result<(), Stop> {
+    pub(super) async fn perform_manual_step(
+        &mut self,
+        hand: impl Fn(&mut Hands) -> &mut Hand,
+        word: &str,
+    ) -> Result<(), Stop> {
         let lane = self.lane();
         let mut taken = std::mem::take(hand(&mut self.hands));
         let done = {
@@ -434,7 +451,7 @@ impl Bench {
         self.trace[self.trace.len().saturating_sub(TRACE_LINES)..].iter().cloned().chain(late).collect()
     }
 
-    /// True if local timer lag during this check was large enough to distort heartbeat timing.
+    /// Returns true if local timers lagged enough during this check to distort the heartbeat timing.
     pub(super) fn is_late(&self) -> bool {
         self.lateness.ms() > (self.hb_ms() / 10).clamp(15, 100)
     }

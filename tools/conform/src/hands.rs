@@ -10,7 +10,7 @@ use brigade_mqtt::{Publication, Qos};
 use brigade_protocol::{Lane, Millis};
 
 /// Callback that performs a manual step, or returns an error message.
-pub type Deed = Box<dyn FnMut() -> Result<(), String> + Send>;
+pub type StepCallback = Box<dyn FnMut() -> Result<(), String> + Send>;
 
 /// How a manual step is performed.
 #[derive(Default)]
@@ -21,7 +21,7 @@ pub enum Hand {
     Command(String),
     /// Prompt the user at the terminal.
     Person,
-    Call(Deed),
+    Call(StepCallback),
     /// Update the simulated world. This works only for simulated devices (docs/devices/tutorial.md).
     World(Box<Options>),
 }
@@ -40,10 +40,10 @@ pub struct Hands {
 }
 
 /// Timeout for a manual step, in milliseconds. It leaves time for a person to react or a machine to move.
-pub(super) const HAND_MS: Millis = 30_000;
+pub(super) const MANUAL_STEP_TIMEOUT_MS: Millis = 30_000;
 
 impl Hand {
-    /// Performs the step, or returns an error message.
+    /// Performs the step. Returns an error message on failure.
     pub(super) async fn work(&mut self, word: &str, lane: Lane) -> Result<(), String> {
         match self {
             Self::Missing => Err(format!("this check needs a manual step: {}", option(word))),
@@ -55,7 +55,7 @@ impl Hand {
     }
 
     /// True if the step is automated, and therefore fast enough for timing-sensitive checks.
-    pub(super) fn is_quick(&self) -> bool {
+    pub(super) fn is_automated(&self) -> bool {
         matches!(self, Self::Command(_) | Self::Call(_) | Self::World(_))
     }
 }
@@ -95,7 +95,7 @@ async fn ask(word: String) -> Result<(), String> {
         let what = match word.as_str() {
             "load" => "Put a pizza into the first slot of the oven",
             "clear" => "Empty the first slot of the oven",
-            "still" => "Check that the machine is standing still",
+            "still" => "Check that the machine has stopped moving",
             _ => "Switch the device's power off and on again",
         };
         eprint!("{what}, then press Enter (or type s to skip): ");

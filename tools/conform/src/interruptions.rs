@@ -1,22 +1,22 @@
-//! Interrupts the device's connection or power supply, and records its messages afterwards.
+//! Interrupts the device's connection or power supply, and records the messages that the device sends afterwards.
 //!
-//! To interrupt the connection, the bench connects with the device's own client ID. As MQTT requires, the broker then disconnects the
-//! device and publishes its will message. This needs no manual step.
+//! To interrupt the connection, the test bench connects to the broker using the device's own client ID. As MQTT requires, the broker then
+//! disconnects the device and publishes its will message. This needs no manual step.
 
 use super::bench::Bench;
 use super::connections::{client_id, connect_as};
-use super::hands::HAND_MS;
+use super::hands::MANUAL_STEP_TIMEOUT_MS;
 use super::{Stop, expect};
 use brigade_mqtt::Publication;
 use brigade_protocol::{Conn, ConnState, Mode, State};
 use std::time::Duration;
 
-/// Observations after a reboot.
+/// The behaviour observed after a reboot.
 #[derive(Clone, Debug)]
 pub(super) struct Reboot {
     /// Boot ID before the reboot.
     pub(super) boot_before: u64,
-    /// First state after the reboot.
+    /// First state reported after the reboot.
     pub(super) state: State,
     /// Birth message after the reboot.
     pub(super) birth: Conn,
@@ -26,19 +26,19 @@ pub(super) struct Reboot {
     pub(super) is_still: Option<Result<(), String>>,
 }
 
-/// Observations after a lost connection.
+/// The behaviour observed after a connection was cut.
 #[derive(Clone, Debug)]
 pub(super) struct Cut {
     /// Birth message of the connection that was cut.
     pub(super) before: Conn,
-    /// Number of `conn` messages before the cut.
+    /// Number of `conn` messages received before the connection was cut.
     pub(super) from: usize,
     /// Birth message of the next connection.
     pub(super) after: Conn,
 }
 
 impl Bench {
-    /// Cuts the device's connection, publishes `kept` while the device is disconnected, and waits until it reconnects.
+    /// Cuts the device's connection, publishes the messages in `kept` while the device is disconnected, and waits until it reconnects.
     pub(super) async fn cut(&mut self, kept: Vec<Publication>) -> Result<Cut, Stop> {
         if self.cannot_be_cut {
             return super::skip("the device's connection can't be cut: see C2");
@@ -49,14 +49,15 @@ impl Bench {
         let is_born = |conn: &&Conn| conn.st == ConnState::Online;
         let id = client_id(&self.options.kitchen, &self.options.device);
         let expected = format!("conn ONLINE again, after the broker disconnected client {id}");
-        // A device with several brokers tries the others first, but its heartbeats are not answered there.
+        // A device with several brokers may try the other brokers before it returns to this one, so allow time for that. The device
+        // switches brokers only after its heartbeats go unanswered.
         let limit_ms = 8 * self.hb_ms() + 10_000;
         let born = self.wait_for(&expected, limit_ms, |seen| seen.conns[from..].iter().find(is_born).cloned()).await;
         self.cannot_be_cut = born.is_err() && self.seen.conns.len() == from;
         Ok(Cut { before, from, after: born? })
     }
 
-    /// Forces the device off the broker by connecting with its client ID, then disconnects to let it back on.
+    /// Forces the device off the broker by connecting with its client ID, then disconnects so that the device can reconnect.
     async fn disconnect_device(&mut self, kept: Vec<Publication>) -> Result<(), Stop> {
         let id = client_id(&self.options.kitchen, &self.options.device);
         let client = match connect_as(&self.options, id, &[]).await {
@@ -83,7 +84,7 @@ impl Bench {
             .await
     }
 
-    /// Loads a slot or gripper if possible, then power-cycles the device. The result is cached, so all checks share one reboot.
+    /// Puts a pizza into a slot or gripper if possible, then power-cycles the device. The result is cached, so all checks share one reboot.
     pub(super) async fn reboot(&mut self) -> Result<Reboot, Stop> {
         if let Some(reboot) = &self.reboot {
             return Ok(reboot.clone());
@@ -96,7 +97,7 @@ impl Bench {
         self.load_device().await?;
         self.wait_for_motion().await?;
         let (boot_before, from, states) = (self.seen.boot(), self.seen.conns.len(), self.seen.states_live);
-        self.by_hand(|hands| &mut hands.power_cycle, "power-cycle").await?;
+        self.perform_manual_step(|hands| &mut hands.power_cycle, "power-cycle").await?;
         let reboot = self.wait_for_reboot(boot_before, from, states).await?;
         self.reboot = Some(reboot.clone());
         Ok(reboot)
@@ -104,7 +105,7 @@ impl Bench {
 
     /// Waits for the first messages after the reboot.
     async fn wait_for_reboot(&mut self, boot_before: u64, from: usize, states: u64) -> Result<Reboot, Stop> {
-        let limit_ms = self.limit_ms() + 2 * HAND_MS;
+        let limit_ms = self.limit_ms() + 2 * MANUAL_STEP_TIMEOUT_MS;
         let expected = "conn ONLINE after the power cycle";
         let is_online = |conn: &&Conn| conn.st == ConnState::Online;
         let birth =
@@ -115,7 +116,7 @@ impl Bench {
             state.filter(|state| state.boot == boot && seen.boot() == boot)
         };
         let state = self.wait_for("state and a heartbeat with the new boot", limit_ms, of_boot).await?;
-        let is_still = self.stands_still().await?;
+        let is_still = self.check_standstill().await?;
         let overdue = |seen: &super::seen::Seen| {
             let state = seen.state.as_ref()?;
             state.errors.iter().any(|fault| fault.code == "OVERDUE").then_some(())
@@ -124,11 +125,11 @@ impl Bench {
         Ok(Reboot { boot_before, state, birth, is_overdue, is_still })
     }
 
-    /// Gives the machine time to start moving. Interrupting it earlier would prove nothing about how it stops.
+    /// Gives the machine time to start moving, so that a check of its stopping behaviour is meaningful.
     pub(super) async fn wait_for_motion(&mut self) -> Result<(), Stop> {
         let (lane, deadline) = (self.lane(), brigade_net::clock::boottime_ms() + super::work::LONG_MS / 2);
         while brigade_net::clock::boottime_ms() < deadline
-            && self.hands.still.is_quick()
+            && self.hands.still.is_automated()
             && self.hands.still.work("still", lane).await.is_ok()
         {
             self.run_for(20).await?;
@@ -137,12 +138,12 @@ impl Bench {
     }
 
     /// Waits until the device reports ready, then checks that the machine is stationary.
-    async fn stands_still(&mut self) -> Result<Option<Result<(), String>>, Stop> {
+    async fn check_standstill(&mut self) -> Result<Option<Result<(), String>>, Stop> {
         if matches!(self.hands.still, super::Hand::Missing) {
             return Ok(None);
         }
         let is_ready = |seen: &super::seen::Seen| (seen.state.as_ref()?.mode != Mode::Startup).then_some(());
-        self.wait_for("a mode other than STARTUP", HAND_MS, is_ready).await?;
+        self.wait_for("a mode other than STARTUP", MANUAL_STEP_TIMEOUT_MS, is_ready).await?;
         let lane = self.lane();
         Ok(Some(self.hands.still.work("still", lane).await))
     }
@@ -163,7 +164,7 @@ impl Bench {
                 let holds = |seen: &super::seen::Seen| (!seen.state.as_ref()?.holds.is_empty()).then_some(());
                 self.wait_for("the pizza in the gripper", self.limit_ms(), holds).await
             }
-            // Rule 1.4 can only be checked if the robot is moving when its adapter restarts.
+            // Start a task so that the robot is moving when its adapter restarts. Otherwise, rule 1.4 can't be checked.
             brigade_protocol::Action::Discard => self.run_task(&task).await.map(drop),
             _ => Ok(()),
         }

@@ -1,10 +1,10 @@
 //! `brigade-conform`: acts as the controller of one device, and checks the device against every rule in docs/devices/protocol.md.
 //!
 //! It uses the same protocol and MQTT libraries as the controller, but not the device library: like a real controller, it sees only the
-//! device's messages. Each rule has a check, or a reason why it can't be checked from outside. `coverage` below verifies that no rule is
-//! missing.
+//! device's messages. Each rule has either a check or a reason why it can't be checked externally. `coverage` below verifies that no rule
+//! is missing.
 //!
-//! It must not interfere with a real controller, so it stops as soon as it detects one.
+//! The tool must not interfere with a real controller, so it stops as soon as it detects one.
 
 mod bench;
 mod checks;
@@ -20,7 +20,7 @@ mod work;
 
 use std::collections::BTreeSet;
 
-pub use self::hands::{Deed, Hand, Hands};
+pub use self::hands::{Hand, Hands, StepCallback};
 pub use self::report::{Finding, Report, Verdict};
 pub use self::rules::{Rule, rules};
 
@@ -39,7 +39,7 @@ pub struct Options {
     pub broker: String,
     /// User name and password, if the broker requires them.
     pub credentials: Option<(String, String)>,
-    /// Key that signs all messages. If None, the checks of signatures are skipped.
+    /// Key for signing all messages. If None, the signature checks are skipped.
     pub signing_key: Option<SigningKey>,
     /// TLS settings, if the broker uses TLS.
     pub dialer: Dialer,
@@ -97,7 +97,7 @@ impl From<Error> for Stop {
     }
 }
 
-/// Fails the check if `is_so` is false. `otherwise` returns the expected and the actual behaviour.
+/// Fails the check if `is_so` is false. The `otherwise` closure returns descriptions of the expected and the actual behaviour.
 fn expect(is_so: bool, otherwise: impl FnOnce() -> (String, String)) -> Result<(), Stop> {
     if is_so {
         return Ok(());
@@ -111,13 +111,13 @@ fn skip<T>(why: impl Into<String>) -> Result<T, Stop> {
     Err(Stop::Skipped(why.into()))
 }
 
-/// Returns all rules, with a reason for each one that can't be checked from outside.
+/// Returns all rules. Each rule that can't be checked externally comes with an explanation.
 pub fn list() -> Vec<(Rule, Option<&'static str>)> {
     let reason = |rule: &Rule| checks::NOT_CHECKABLE.iter().find(|(id, _)| *id == rule.id).map(|(_, why)| *why);
     rules().into_iter().map(|rule| (rule.clone(), reason(&rule))).collect()
 }
 
-/// Checks the device against the selected rules. Calls `tell` for each finding as soon as it is available.
+/// Checks the device against the selected rules. Calls `tell` with each finding as soon as that finding is available.
 pub async fn run(options: Options, hands: Hands, mut tell: impl FnMut(&Finding)) -> Result<Report, Error> {
     let asked = asked(&options.only)?;
     let begun = clock::boottime_ms();
@@ -125,7 +125,8 @@ pub async fn run(options: Options, hands: Hands, mut tell: impl FnMut(&Finding))
     let mut findings = Vec::new();
     let checked: Vec<&Check> = checks::ALL.iter().filter(|check| asked.iter().any(|r| r.id == check.rule)).collect();
     for check in checked {
-        let rule = asked.iter().find(|rule| rule.id == check.rule).expect("only checks of these rules were selected");
+        let rule =
+            asked.iter().find(|rule| rule.id == check.rule).expect("every selected check belongs to a requested rule");
         let finding = try_rule(&mut bench, check, rule).await?;
         tell(&finding);
         findings.push(finding);
@@ -159,10 +160,11 @@ fn asked(only: &[String]) -> Result<Vec<Rule>, Error> {
     Ok(all.into_iter().filter(|rule| only.is_empty() || only.iter().any(|name| is_named(rule, name))).collect())
 }
 
-/// Maximum number of attempts per rule. A failed check is retried only if local timers lagged.
+/// Maximum number of attempts per rule. A failed check is retried only if this tool's own timers fired late.
 const TRIES: u32 = 6;
 
-/// Checks one rule on an idle device. Retries a failed check if local timers lagged, because the lag may have caused the failure.
+/// Checks one rule on an idle device. Retries a failed check if this tool's own timers fired late, because the delay may have caused the
+/// failure.
 async fn try_rule(bench: &mut Bench, check: &Check, rule: &Rule) -> Result<Finding, Error> {
     let begun = clock::boottime_ms();
     let mut tried = try_once(bench, check).await;
@@ -208,8 +210,8 @@ fn report(bench: &Bench, findings: Vec<Finding>, took_ms: u64) -> Report {
     }
 }
 
-/// Checks that every rule in the specification is listed exactly once, either as a check or as not checkable, and that no unknown rule is
-/// listed.
+/// Checks that every rule in the specification is listed exactly once, either with a check or as not checkable. Also checks that no unknown
+/// rules are listed.
 pub fn coverage() -> Result<(), String> {
     let ids: BTreeSet<String> = rules().into_iter().map(|rule| rule.id).collect();
     let mut covered = BTreeSet::new();
@@ -224,7 +226,7 @@ pub fn coverage() -> Result<(), String> {
     if missing.is_empty() && unknown.is_empty() {
         return Ok(());
     }
-    Err(format!("rules without a check: {missing:?}; unknown rules, not in docs/devices/protocol.md: {unknown:?}"))
+    Err(format!("rules without a check: {missing:?}; rules not found in docs/devices/protocol.md: {unknown:?}"))
 }
 
 #[cfg(test)]

@@ -50,7 +50,7 @@ struct Args {
     /// Shell command that power-cycles the device
     #[arg(long, value_name = "COMMAND")]
     power_cycle: Option<String>,
-    /// Shell command that succeeds if the machine stands still
+    /// Shell command that succeeds if the machine is stationary
     ///
     /// It runs after a cancellation (R10.1), a watchdog failure (R9.2) and a power cycle (R1.4).
     #[arg(long, value_name = "COMMAND")]
@@ -70,7 +70,7 @@ struct Args {
     /// Print JSON instead of text
     #[arg(long)]
     json: bool,
-    /// List all rules, and mark those that can't be checked from outside
+    /// List all rules, marking those that can't be checked externally
     #[arg(long)]
     list: bool,
 }
@@ -117,7 +117,8 @@ async fn judge(args: &Args) -> Result<Report> {
     Ok(report)
 }
 
-/// Prints to standard output. A closed pipe (`| head`) is not an error, and must not end a run while the device is moving.
+/// Prints to standard output. Errors from a closed pipe (`| head`) are ignored, because a run must not be aborted while the device is
+/// moving.
 fn print_text(text: &str) {
     if let Err(error) = std::io::stdout().write_all(text.as_bytes())
         && error.kind() != std::io::ErrorKind::BrokenPipe
@@ -161,7 +162,7 @@ impl Args {
             broker: self.broker.clone(),
             credentials,
             signing_key: self.signing_key_file.as_deref().map(read_signing_key).transpose()?,
-            dialer: Dialer::towards([self.broker.as_str()], self.ca.as_deref())?,
+            dialer: Dialer::for_urls([self.broker.as_str()], self.ca.as_deref())?,
             kitchen: self.kitchen.clone(),
             device: self.device.clone().context("the device ID is missing")?,
             only: self.only.clone(),
@@ -169,7 +170,8 @@ impl Args {
         })
     }
 
-    /// Returns how each manual step is performed: by the given command, in the simulation, or by a person at the terminal.
+    /// Returns the method for each manual step. A step is either performed by the given command, simulated, or left to a person at the
+    /// terminal.
     fn hands(&self, options: &Options) -> Hands {
         let is_terminal = std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
         let hand = |command: &Option<String>| match command {

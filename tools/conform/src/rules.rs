@@ -58,8 +58,8 @@ fn continue_rule(text: &str, is_open: bool, rules: &mut [Rule]) {
     }
 }
 
-/// Finds the first rule ID in a line, and returns it with the text before and after it. A rule ID is followed by a space, which
-/// distinguishes it from the example in the introduction.
+/// Finds the first rule ID in a line. Returns the text before the ID, the ID, and the text after it. An ID only matches if it is followed
+/// by a space. This excludes the example ID in the specification's introduction.
 fn id_in(line: &str) -> Option<(&str, &str, &str)> {
     line.match_indices('`').find_map(|(at, _)| {
         let (id, after) = line[at + 1..].split_once('`')?;
@@ -93,10 +93,14 @@ mod tests {
     #[test]
     fn rule_text_ends_before_the_next_id() {
         assert_eq!(rule("R2.7").says, "The order of instruction IDs has no meaning.");
-        let sent = "A lease lasts until `l_ms` has passed, on your monotonic clock, since you sent the heartbeat that it answers.";
+        let sent =
+            "A lease expires `l_ms` after you sent the corresponding heartbeat, as measured by your monotonic clock.";
         assert_eq!(rule("R4.2").says, sent);
-        assert_eq!(rule("R10.1").says, "`ALWAYS`: stop safely, and report CANCELLED once the machine stands still.");
-        assert_eq!(rule("M5").says, "Facts have the required fields, within the bounds of this table.");
+        assert_eq!(rule("R10.1").says, "`ALWAYS`: stop safely, and report CANCELLED once the machine has stopped.");
+        assert_eq!(
+            rule("M5").says,
+            "Facts must include all required fields, with values within the limits in this table."
+        );
         assert_eq!(rule("R4.2").section, "device-requirements");
         assert_eq!(rule("G2").says, "After a reboot, a robot reports an object in its gripper as `null`.");
     }

@@ -11,23 +11,23 @@ use brigade_protocol::{
 const ACTION_MS_MAX: Millis = 4 * 3_600_000;
 /// Maximum `orphan_ms` that a device may declare.
 const ORPHAN_MS_MAX: Millis = 600_000;
-/// Heartbeat intervals that a device may declare.
+/// Allowed range for the heartbeat interval that a device declares.
 const HEARTBEAT_MS: std::ops::RangeInclusive<Millis> = 20..=60_000;
 
-/// The latest messages, and the first violation of each rule.
+/// The device's latest messages, and the first violation of each rule.
 #[derive(Debug, Default)]
 pub(super) struct Watch {
     last: Option<State>,
     conn: Option<Conn>,
     beat: Option<Heartbeat>,
     acknowledged: BTreeSet<Attempt>,
-    /// True if the connection dropped since the last state, in which case some states may be missing.
+    /// True if the connection has dropped since the last state message, so messages may have been missed.
     is_gap: bool,
     violations: BTreeMap<&'static str, (String, String)>,
 }
 
 impl Watch {
-    /// Returns the expected and the actual behaviour if this rule has been violated.
+    /// If this rule has been violated, returns the expected behaviour and the actual behaviour.
     pub(super) fn violation(&self, rule: &str) -> Option<&(String, String)> {
         self.violations.get(rule)
     }
@@ -37,7 +37,7 @@ impl Watch {
         self.violations.iter().map(|(rule, (expected, came))| format!("{rule}: expected {expected}, received {came}"))
     }
 
-    /// Records that the bench has acknowledged an attempt. The device may then remove it from its tasks.
+    /// Records that the bench has acknowledged an attempt. The device may then remove that attempt from its task list.
     pub(super) fn acknowledged(&mut self, attempt: &Attempt) {
         self.acknowledged.insert(attempt.clone());
     }
@@ -97,7 +97,8 @@ impl Watch {
 
     fn check_conn(&mut self, conn: &Conn) {
         self.is_gap = true;
-        // A will may arrive after the birth message of the next connection. M4 checks its content.
+        // Ignore will messages here, because the will from an old connection may arrive after the birth message of a new one. The contents
+        // of will messages are validated by the check for rule M4.
         if conn.st != ConnState::Online {
             return;
         }
@@ -112,7 +113,9 @@ impl Watch {
             let is_next = beat.seq > before.seq;
             self.check_rule(is_next, "M11", || (format!("s above {}", before.seq), beat.seq.to_string()));
             let is_later = beat.up_ms >= before.up_ms;
-            self.check_rule(is_later, "M13", || (format!("up of at least {}", before.up_ms), beat.up_ms.to_string()));
+            self.check_rule(is_later, "M13", || {
+                (format!("`up` to be at least {}", before.up_ms), beat.up_ms.to_string())
+            });
         }
     }
 
@@ -140,7 +143,7 @@ impl Watch {
     fn check_state_change(&mut self, before: &State, state: &State, is_gap: bool) {
         let is_same = state.rev == before.rev;
         self.check_rule(!is_same || state == before, "M7", || {
-            (format!("the state of rev {} unchanged: {}", before.rev, shown(before)), shown(state))
+            (format!("no state change while rev is {}: {}", before.rev, shown(before)), shown(state))
         });
         let is_next = is_same || state.rev == before.rev + 1 || is_gap && state.rev > before.rev;
         self.check_rule(is_next, "M7", || {

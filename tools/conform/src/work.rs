@@ -1,7 +1,7 @@
 //! Builds and runs standalone test tasks for each kind of device, and resets the device between checks.
 
 use super::bench::Bench;
-use super::hands::HAND_MS;
+use super::hands::MANUAL_STEP_TIMEOUT_MS;
 use super::{Stop, expect, skip};
 use brigade_net::clock;
 use brigade_protocol::{
@@ -11,7 +11,7 @@ use brigade_protocol::{
 
 /// Default `start_within_ms` for test tasks.
 const START_WITHIN_MS: Millis = 600_000;
-/// Task duration long enough to observe the task running.
+/// Task duration that is long enough to observe the task while it is running.
 pub(super) const LONG_MS: Millis = 1_500;
 /// Task duration for checks that need the task to finish quickly.
 pub(super) const SHORT_MS: Millis = 60;
@@ -29,7 +29,8 @@ impl Bench {
         self.facts().lanes.first().copied().unwrap_or(0)
     }
 
-    /// Returns an action that this kind of device can run on its own. `discard` also works with an empty gripper.
+    /// Returns an action that this kind of device can perform without other devices. For a robot, this may be `discard`, which works even
+    /// if the gripper is empty.
     pub(super) fn action(&self) -> Action {
         let offers = |action| self.facts().action(action).is_some();
         match self.kind() {
@@ -84,17 +85,19 @@ impl Bench {
         Ok(id)
     }
 
-    /// Makes a waiting task due. If the device is an oven, this loads its slot. Other devices wait only for a lease.
+    /// Satisfies the start condition of a waiting task. For an oven, this means loading the slot. For other devices, this does nothing,
+    /// because their tasks only need a lease.
     pub(super) async fn make_due(&mut self) -> Result<(), Stop> {
         if !self.is_oven() {
             return Ok(());
         }
-        self.by_hand(|hands| &mut hands.load, "load").await?;
-        let expected = "the object in holds after the slot was loaded";
-        self.wait_for(expected, HAND_MS, |seen| (!seen.state.as_ref()?.holds.is_empty()).then_some(())).await
+        self.perform_manual_step(|hands| &mut hands.load, "load").await?;
+        let expected = "the loaded object to appear in `holds`";
+        self.wait_for(expected, MANUAL_STEP_TIMEOUT_MS, |seen| (!seen.state.as_ref()?.holds.is_empty()).then_some(()))
+            .await
     }
 
-    /// Skips the check if the device is an oven that can't be loaded, because such an oven starts no tasks.
+    /// Skips the check if the device is an oven that can't be loaded. Such an oven would never start a task.
     pub(super) fn require_loading(&self) -> Result<(), Stop> {
         let is_missing =
             matches!(self.hands.load, super::Hand::Missing) || matches!(self.hands.clear, super::Hand::Missing);
@@ -109,8 +112,8 @@ impl Bench {
     /// Like `require_loading`, but also skips the check if only a person can load the oven, because that would take too long.
     pub(super) fn require_quick_loading(&self) -> Result<(), Stop> {
         self.require_loading()?;
-        if self.is_oven() && !self.hands.load.is_quick() {
-            return skip("a person is too slow for this check: pass --load COMMAND");
+        if self.is_oven() && !self.hands.load.is_automated() {
+            return skip("loading by hand is too slow for this check: pass --load COMMAND");
         }
         Ok(())
     }
@@ -122,7 +125,7 @@ impl Bench {
         Ok((task, id))
     }
 
-    /// Sends a task, makes it due, lists it in leases, and waits until it has started.
+    /// Sends a task and satisfies its start condition. Then lists the task in the device's leases, and waits until the task has started.
     pub(super) async fn run_task(&mut self, task: &TaskStart) -> Result<InstructionId, Stop> {
         self.require_loading()?;
         let id = self.accept(task).await?;
@@ -150,13 +153,13 @@ impl Bench {
         self.wait_for(&expected, limit_ms, |seen| seen.task(attempt).filter(|st| st.is_over())).await
     }
 
-    /// Returns the timeout for a task to end, including its watchdog limit.
+    /// Returns how long to wait for a task to end, allowing for its watchdog limit.
     fn end_limit_ms(&self) -> Millis {
         let max_ms = self.facts().action(self.action()).map_or(0, |action| action.max_ms);
         max_ms + self.limit_ms()
     }
 
-    /// Checks that an attempt does not start.
+    /// Checks that an attempt keeps waiting and does not start.
     pub(super) async fn expect_waiting(&mut self, attempt: &Attempt, why: &str) -> Result<(), Stop> {
         self.run_for(self.quiet_ms()).await?;
         self.fresh_state().await?;
@@ -178,7 +181,7 @@ impl Bench {
         expect(is_idle, || (format!("{} not to run, because {why}", attempt.id), format!("{st:?}")))
     }
 
-    /// Acknowledges an attempt, and waits until the device has removed it from its tasks.
+    /// Acknowledges an attempt, and waits until the device has removed the attempt from its task list.
     pub(super) async fn acknowledge(&mut self, attempt: &Attempt) -> Result<(), Stop> {
         self.instruct(Op::Ack(attempt.clone()));
         let expected = format!("{} to be removed from tasks after its ack", attempt.id);
@@ -187,10 +190,10 @@ impl Bench {
 
     // Reset
 
-    /// Waits until the device is online. Then ends all holds, removes all tasks and the pizza, and restores the original settings.
+    /// Waits until the device is online. Then releases all holds, removes all tasks and any pizza, and restores the original settings.
     pub(super) async fn reset_device(&mut self) -> Result<(), Stop> {
         self.answers = super::bench::Answers::default();
-        let limit_ms = self.limit_ms().max(HAND_MS);
+        let limit_ms = self.limit_ms().max(MANUAL_STEP_TIMEOUT_MS);
         self.wait_for("the device to be online", limit_ms, |seen| seen.is_online().then_some(())).await?;
         let has_started =
             |seen: &super::seen::Seen| (seen.state.as_ref()?.mode != brigade_protocol::Mode::Startup).then_some(());
@@ -242,7 +245,7 @@ impl Bench {
             return Ok(());
         }
         match self.kind() {
-            DeviceKind::Oven => self.by_hand(|hands| &mut hands.clear, "clear").await?,
+            DeviceKind::Oven => self.perform_manual_step(|hands| &mut hands.clear, "clear").await?,
             DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Human | DeviceKind::Camera => {
                 let discard = self.task_of(Action::Discard, SHORT_MS);
                 let id = self.accept(&discard).await?;
@@ -253,10 +256,10 @@ impl Bench {
             }
         }
         let is_empty = |seen: &super::seen::Seen| seen.state.as_ref()?.holds.is_empty().then_some(());
-        self.wait_for("an empty device", HAND_MS, is_empty).await
+        self.wait_for("an empty device", MANUAL_STEP_TIMEOUT_MS, is_empty).await
     }
 
-    /// Changes `hb_ms` and `orphan_ms`, and waits until the device's facts show them.
+    /// Changes `hb_ms` and `orphan_ms`, and waits until the device's facts show the new values.
     pub(super) async fn set(&mut self, hb_ms: Millis, orphan_ms: Millis) -> Result<(), Stop> {
         let setting = Setting { hb_ms: Some(hb_ms), orphan_ms: Some(orphan_ms) };
         let id = self.instruct(Op::ConfigSet(setting));

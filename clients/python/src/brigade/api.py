@@ -69,7 +69,7 @@ class Kitchen:
         return self._request_order("POST", id, "/collection")
 
     def wait_for_order(self, id: str, timeout: float = 3600) -> Order:
-        """Returns the order once it is ready, or will never be. Check its `status`."""
+        """Waits until the order is ready or can no longer become ready, and returns it. Check its `status`."""
         deadline = time.monotonic() + timeout
         while (order := self.get_order(id))["status"] in ("ACCEPTED", "IN_PROGRESS"):
             if time.monotonic() >= deadline:

@@ -1,4 +1,4 @@
-"""Base classes for machines. Each action runs in its own thread, and returns once the machine has completed it."""
+"""Base classes for machines. Each action runs in its own thread, and returns once the machine has finished."""
 
 import inspect
 from abc import ABC, abstractmethod
@@ -27,11 +27,11 @@ class Device(ABC):
                 raise TypeError(f"{cls.__name__}.{name} must not be async: call asyncio.run in it instead")
 
     def status(self) -> Status:
-        """Reads the sensors, five times a second. An exception stops the robot and ends the program."""
+        """Reads the sensors. Called five times a second. An exception stops the robot and ends the program."""
         return {}
 
     def hold(self, is_held: bool) -> None:
-        """Pauses or resumes the running action, without waiting. Confirm it with `paused` in `status`. By default, the action continues."""
+        """Pauses or resumes the running action, without waiting. Report a pause with `paused` in `status`. By default, the action continues."""
 
 
 class Robot(Device):
@@ -39,10 +39,10 @@ class Robot(Device):
 
     @abstractmethod
     def stop(self) -> None:
-        """Returns once the machine stands still. Called while an action is running in another thread, and also while idle."""
+        """Stops the machine, and returns once it is at rest. May be called while idle, or while an action runs in another thread."""
 
     def move(self, job: Job) -> None:
-        """Performs every action whose method you have not implemented."""
+        """Handles any action for which you have not implemented a method."""
         raise Failed("UNSUPPORTED", f"implement {type(self).__name__}.{job.action}")
 
     def prep(self, job: Job) -> None:
@@ -66,7 +66,7 @@ class Robot(Device):
         self.move(job)
 
     def discard(self, job: Job) -> None:
-        """Throws away the content of `job.slot` if `job.oven` is set, and otherwise that of the gripper."""
+        """Discards the contents of `job.slot` if `job.oven` is set. Otherwise, discards the contents of the gripper."""
         self.move(job)
 
 
@@ -76,10 +76,10 @@ class Oven(Device):
 
     @abstractmethod
     def heat_off(self, lane: int) -> None:
-        """Switches off the heat of a slot. May be called repeatedly, and while `bake` is running in another thread."""
+        """Switches off the heat in a slot. May be called repeatedly, even while `bake` is running in another thread."""
 
 
 class Camera(Device):
     @abstractmethod
     def inspect(self, job: Job) -> Verdict:
-        """Judges the pizza at `job.request["station"]`."""
+        """Inspects the pizza at `job.request["station"]`."""

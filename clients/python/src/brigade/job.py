@@ -9,7 +9,7 @@ Message = dict[str, Any]
 
 
 class Job:
-    """A request from `brigade robot`. Parameters that its action does not have are empty or 0."""
+    """A request from `brigade robot`. Parameters that don't apply to the action are empty or 0."""
 
     def __init__(self, request: Message, send: Callable[[Message], None]) -> None:
         self.request = request
@@ -21,7 +21,7 @@ class Job:
         self.size: str = request.get("size", "")
         self.options: list[Message] = request.get("options", [])
         self.recipe_params: Message = request.get("recipe_params", {})
-        # Guests write the notes. Never put them into a command or a script.
+        # Notes are untrusted input from guests. Never insert a note into a command or a script.
         self.note: str = request.get("note", "")
         self.order_note: str = request.get("order_note", "")
         self.oven: str = request.get("oven", "")

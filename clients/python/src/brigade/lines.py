@@ -1,4 +1,4 @@
-"""Serves the JSON lines of `brigade robot --lines`. A stop must never be confirmed while an action could still move the machine."""
+"""Implements the JSON lines protocol of `brigade robot --lines`. A stop must never be confirmed while an action could still move the machine."""
 
 import json
 import os
@@ -20,7 +20,7 @@ DETAIL_MAX = 500
 
 
 def run(device: Device) -> None:
-    """Serves requests until standard input ends, and then stops a robot. Call it from the main thread."""
+    """Serves requests until standard input ends, and then stops the device if it is a robot. Call this from the main thread."""
     output = os.fdopen(os.dup(1), "w")
     # Send other output to the log, even if it comes from a C library.
     os.dup2(2, 1)
@@ -29,7 +29,7 @@ def run(device: Device) -> None:
 
 
 def read_lines() -> Iterator[bytes]:
-    """Waits with a timeout, because Python would not handle a signal that arrives just before a blocking read."""
+    """Yields lines from standard input. Polls with a timeout, because Python would not handle a signal that arrives just before a blocking read."""
     with open(0, "rb", buffering=0, closefd=False) as stdin:
         while True:
             if select.select([stdin], [], [], 0.1)[0]:
@@ -42,7 +42,7 @@ class Server:
     def __init__(self, device: Device, output: TextIO) -> None:
         self.device, self.output = device, output
         self.jobs: dict[Job, threading.Thread] = {}
-        # Also held while reading sensors, so that an older reading never follows an answer.
+        # Also held while reading sensors, so that a stale reading is never sent after a response.
         self.lock = threading.RLock()
 
     def serve(self, requests: Iterator[bytes]) -> None:
@@ -96,7 +96,7 @@ class Server:
         return {"done": True} if job.celsius is None else {"done": True, "temp_dc": round(job.celsius * 10)}
 
     def end_jobs(self, jobs: list[Job], halt: Callable[[], None]) -> None:
-        """A job can start another motion right after a halt, so the last halt follows its return. The adapter enforces the time limit."""
+        """Halts again after all jobs have returned, because a job can start another motion right after a halt. The adapter enforces the timeout."""
         for job in jobs:
             job.stopped.set()
         for job in jobs:

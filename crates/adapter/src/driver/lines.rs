@@ -1,5 +1,5 @@
-//! `--lines`: exchanges JSON lines with one long-running program, and restarts the program if it fails. An action must never pass from one
-//! process to the next.
+//! The `--lines` driver: exchanges JSON lines with one long-running program, and restarts the program if it fails. If an action was meant
+//! for the old process, the new process must never receive it.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -21,11 +21,12 @@ use super::shell::{GRACE, Program, Shell, describe_exit};
 use crate::message::{Answer, Failure, Message, Request};
 use crate::panel::{Panel, Problem};
 
-/// Minimum time between two starts of a failing program.
+/// Minimum interval between restarts of a failing program.
 const RESTART_INTERVAL: Duration = Duration::from_secs(1);
-/// A restarted program that prints nothing counts as working after this time.
+/// A restarted program that prints nothing is assumed to be healthy after this long.
 const PROBATION: Duration = Duration::from_secs(2);
-/// Each of at most 16 lanes has one open request. A longer queue means that the program has stopped reading.
+/// Capacity of the request queue. There are at most 16 lanes, each with one outstanding request, so a full queue means that the program has
+/// stopped reading its input.
 const QUEUE_MAX: usize = 64;
 
 pub(super) struct Lines {
@@ -33,7 +34,7 @@ pub(super) struct Lines {
     current: watch::Sender<Option<Arc<Connection>>>,
 }
 
-/// Requests that one process has not answered yet.
+/// A connection to the current process, including the requests that the process has not answered yet.
 struct Connection {
     input: mpsc::Sender<Value>,
     jobs: Mutex<BTreeMap<String, (Listener, oneshot::Sender<Answer>)>>,
@@ -66,7 +67,7 @@ impl Lines {
         }
     }
 
-    /// Returns once the current process has been killed.
+    /// Restarts the program. Returns as soon as the old process has been killed.
     pub(super) async fn restart_program(&self) {
         let Some(connection) = self.current.borrow().clone() else { return };
         connection.restart.cancel();
@@ -115,11 +116,11 @@ impl Connection {
         panel: &Panel,
         stop: &CancellationToken,
     ) -> Result<(), Failure> {
-        // Python would otherwise keep its answers in a buffer.
+        // Without `PYTHONUNBUFFERED`, a Python program would buffer its responses.
         let variables = [("DEVICE_ID", panel.id.as_str()), ("PYTHONUNBUFFERED", "1")];
         let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
         let mut program = shell.start_program(command, variables).map_err(Failure::unreachable)?;
-        program.grant_grace().map_err(Failure::unreachable)?;
+        program.allow_running_after_exit().map_err(Failure::unreachable)?;
         let stdin = program.child.stdin.take().expect("programs are started with pipes");
         let result = tokio::select! {
             failure = self.read_until_failure(&mut program, panel) => Err(failure),
@@ -127,7 +128,7 @@ impl Connection {
             never = end_probation(panel) => match never {},
             () = stop.cancelled() => Ok(()),
         };
-        // The input is now closed, which tells the program to stop its machine.
+        // The program's stdin is now closed, which tells the program to stop its machine.
         let _ = timeout(GRACE, program.child.wait()).await;
         result
     }
@@ -146,7 +147,7 @@ impl Connection {
         while let Some(line) = output.read_line().await? {
             let message = Message::parse(&line)?;
             if message == Message::default() || (message.ends_job() && message.job.is_none()) {
-                return Err(Failure::bad_output(format!("expected a status, or an answer with a job: {line}")));
+                return Err(Failure::bad_output(format!("expected a status, or an answer with a `job` field: {line}")));
             }
             panel.clear_problem(Problem::Program);
             self.deliver_message(message, panel)?;
@@ -160,7 +161,8 @@ impl Connection {
         let Some((listener, _)) = jobs.get(&job).filter(|(_, sender)| !sender.is_closed()) else {
             return panel.apply_status(&message);
         };
-        // The handover must take effect before a sensor reading on the next line.
+        // A successful response implies that the pizza has been moved. Record that now, because the next output line may be a sensor
+        // reading, which must be applied after the move.
         if message.ends_job() && message.failed.is_none() {
             message.moved = Some(true);
         }
@@ -185,7 +187,7 @@ async fn write_requests(mut stdin: ChildStdin, queue: &mut mpsc::Receiver<Value>
             _ = is_held.changed() => json!({ "hold": *is_held.borrow_and_update() }),
             Some(request) = queue.recv() => request,
         };
-        // If the pipe is closed, the exit status or a timeout gives a better reason.
+        // Ignore write errors: if the pipe is closed, the exit status or a timeout will describe the failure better.
         let _ = stdin.write_all(format!("{line}\n").as_bytes()).await;
     }
 }

@@ -1,5 +1,5 @@
-//! Sends requests to a machine through one of three drivers. Dropping a request kills its program or closes its connection, but the
-//! machine may keep moving. `worker` is responsible for confirming that it has stopped.
+//! Sends requests to a machine through one of three drivers. If a request is dropped, the program that is handling it is killed or its
+//! connection is closed, but the machine may keep moving. `worker` is responsible for confirming that the machine has stopped.
 
 mod exec;
 mod http;
@@ -36,11 +36,11 @@ enum Form {
     Exec(String),
     Lines(Lines),
     Http(Http),
-    /// An oven that can't be controlled.
+    /// An oven that the adapter can't control. The adapter just runs a timer for each bake.
     Timer,
 }
 
-/// Receives each message about a request as it arrives.
+/// A callback that is invoked as soon as a message about a request arrives.
 pub(crate) type Listener = Arc<dyn Fn(&Message) -> Result<(), Failure> + Send + Sync>;
 
 impl Driver {
@@ -55,7 +55,7 @@ impl Driver {
         let default_stop = machine.exec.as_deref().filter(|_| panel.is_robot()).map(|exec| append_verb(exec, "stop"));
         let stop_command = machine.stop.clone().or(default_stop);
         if panel.is_robot() {
-            sentinel::arrange_last_stop(&shell, &panel, stop_command.as_deref(), machine.http.as_deref())
+            sentinel::arm_stop_on_exit(&shell, &panel, stop_command.as_deref(), machine.http.as_deref())
                 .map_err(Error::Shell)?;
         }
         Ok(Self { form, shell, stop_command, status_command: machine.status.clone(), panel })
@@ -94,7 +94,8 @@ impl Driver {
         answer?
     }
 
-    /// Prevents a `--lines` program from continuing its action. The program can't tell that a separate stop command has been run.
+    /// Restarts a `--lines` program so that it can't continue its current action. This is needed if a stop command is configured. That
+    /// command runs as a separate process, so the `--lines` program would otherwise not know that it should stop.
     pub(crate) async fn abandon_action(&self) {
         if self.stop_command.is_some() {
             self.restart_program().await;
@@ -107,9 +108,9 @@ impl Driver {
         }
     }
 
-    /// Records that the machine needs no stop command when this process exits.
+    /// Cancels the stop command that would otherwise run when this process exits.
     pub(crate) fn confirm_shutdown(&self) {
-        self.shell.dismiss_sentinel();
+        self.shell.disarm_sentinel();
     }
 
     async fn run_command(&self, command: &str, request: &Request, listener: &Listener) -> Answer {
@@ -117,8 +118,8 @@ impl Driver {
     }
 }
 
-/// Appends the verb without quoting. This is safe because the session accepts only known actions, and all other values are passed as
-/// variables.
+/// Appends the verb without quoting. This is safe because the session accepts only known actions, and all other values are passed in
+/// environment variables.
 fn append_verb(command: &str, verb: &str) -> String {
     format!("{} {verb}", command.trim_end())
 }

@@ -10,7 +10,7 @@ use crate::message::Failure;
 pub(super) const MESSAGE_BYTES_MAX: usize = 64 * 1_024;
 const WINDOW: Duration = Duration::from_secs(10);
 const WINDOW_BYTES_MAX: usize = 1_024 * 1_024;
-/// Minimum number of bytes counted for each line, because even short lines take time to process.
+/// Minimum number of bytes that each line counts towards the output limit. Even short lines take time to process.
 const LINE_BYTES_MIN: usize = 32;
 const WINDOW_LOG_LINES_MAX: usize = 100;
 const LOG_CHARS_MAX: usize = 500;
@@ -50,7 +50,9 @@ impl<R: AsyncRead + Unpin> Output<R> {
         }
         self.bytes += length.max(LINE_BYTES_MIN);
         if length > MESSAGE_BYTES_MAX || self.bytes > WINDOW_BYTES_MAX {
-            return Err(Failure::bad_output("the program printed a line over 64 KiB, or too much within 10 s"));
+            return Err(Failure::bad_output(
+                "the program printed a line longer than 64 KiB, or too much output within 10 s",
+            ));
         }
         Ok(())
     }

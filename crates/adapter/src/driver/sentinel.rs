@@ -1,4 +1,5 @@
-//! Stops a robot after its adapter has been killed. For an HTTP server, the sentinel runs this program again, so it needs no other tools.
+//! Stops a robot after its adapter has been killed. If the robot is controlled over HTTP, the sentinel runs this binary again to send the
+//! request, so no external tools are needed.
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -11,8 +12,9 @@ use crate::Error;
 use crate::message::Request;
 use crate::panel::Panel;
 
-/// Without a `command` or a `url`, the robot has a `--lines` program, which stops it at the end of input.
-pub(super) fn arrange_last_stop(
+/// Arranges for the robot to be stopped if the adapter dies. Does nothing if neither `command` nor `url` is set. In that case, the robot is
+/// controlled by a `--lines` program, and that program stops the robot itself when its standard input is closed.
+pub(super) fn arm_stop_on_exit(
     shell: &Shell,
     panel: &Panel,
     command: Option<&str>,
@@ -22,7 +24,7 @@ pub(super) fn arrange_last_stop(
     match (command, url) {
         (Some(command), _) => shell.start_sentinel(command, variables),
         (None, Some(url)) => {
-            // The URL may contain a password, so it must not be an argument.
+            // The URL may contain a password, so it must not be passed on the command line.
             variables.push(("DEVICE_URL".to_owned(), url.to_owned()));
             variables.push(("DEVICE_ADAPTER".to_owned(), env::current_exe()?.display().to_string()));
             shell.start_sentinel(r#""$DEVICE_ADAPTER" robot --last-stop"#, variables)
@@ -31,7 +33,7 @@ pub(super) fn arrange_last_stop(
     }
 }
 
-/// Implements `brigade robot --last-stop`, which sends `stop` to the HTTP server named in the sentinel's environment.
+/// Implements `brigade robot --last-stop`, which sends `stop` to the robot's HTTP server. The server's URL is read from the environment.
 pub async fn send_last_stop() -> Result<(), Error> {
     let (id, url) = (read_variable("DEVICE_ID")?, read_variable::<String>("DEVICE_URL")?);
     let mut request = Request::for_control(&id, "stop", read_variable("DEVICE_LANE")?);
@@ -42,5 +44,5 @@ pub async fn send_last_stop() -> Result<(), Error> {
 
 fn read_variable<T: FromStr>(name: &str) -> Result<T, Error> {
     let value = env::var(name).ok().and_then(|text| text.parse().ok());
-    value.ok_or_else(|| Error::Config(format!("{name} is missing or invalid: omit --last-stop, which is internal")))
+    value.ok_or_else(|| Error::Config(format!("{name} is missing or invalid: --last-stop is for internal use only")))
 }

@@ -1,8 +1,8 @@
-//! Starts a machine's programs so that none of them outlives the adapter, even after SIGKILL.
+//! Starts a machine's programs in such a way that none of them outlives the adapter, even if the adapter is killed with SIGKILL.
 //!
-//! Each program shares a process group with a guard: a shell that kills the group when its pipe from the adapter closes. Once the adapter
-//! and all guards have ended, one more shell, the sentinel, runs the stop command. Guards and sentinel hold the device's lock, so the next
-//! adapter waits for them.
+//! Each program shares a process group with a guard. The guard is a shell that kills the group when the pipe from the adapter closes. Once
+//! the adapter and all guards have exited, another shell, called the sentinel, runs the stop command. The guards and the sentinel hold the
+//! device's lock, so the next adapter waits for them to exit.
 
 use std::fs::File;
 use std::io::{self, PipeReader, PipeWriter, Write};
@@ -16,10 +16,11 @@ use tokio::process::{Child, Command};
 
 use crate::message::{CONTROL_MS, Failure};
 
-/// Time for a `--lines` program to stop its machine after its input has ended.
+/// Time that a `--lines` program is given to stop its machine, measured from when the program's input is closed.
 pub(super) const GRACE: Duration = Duration::from_secs(2);
 
-/// If the guard receives a process ID, it first waits up to `$1` tenths of a second for that process.
+/// Shell script for the guard. If the script reads a process ID from its input, it waits for that process to exit before killing the
+/// process group. `$1` is the maximum wait, in tenths of a second.
 const GUARD: &str = r#"trap '' HUP INT TERM
 if read -r pid; then
     read -r _
@@ -28,7 +29,8 @@ if read -r pid; then
 fi
 kill -KILL 0"#;
 
-/// Runs the command `$1` for at most `$2` seconds, unless it first receives a line.
+/// Shell script for the sentinel. The script exits if it reads a line of input. If its input is closed instead, it runs the command `$1`
+/// with a timeout of `$2` seconds.
 const SENTINEL: &str = r#"trap '' HUP INT TERM
 read -r _ && exit
 (sleep "$2"; kill -KILL 0) &
@@ -44,7 +46,7 @@ pub(super) struct Shell {
 /// A running program. Dropping it kills its process group.
 pub(super) struct Program {
     pub(super) child: Child,
-    /// Never awaited, so that the group's ID can't be reused.
+    /// The guard is never reaped, so that the process group ID can't be reused.
     guard: Child,
     guard_input: PipeWriter,
 }
@@ -61,8 +63,8 @@ impl Shell {
         sentinel.spawn().map(drop)
     }
 
-    pub(super) fn dismiss_sentinel(&self) {
-        // A failure is harmless, because it only causes the stop command to run again.
+    pub(super) fn disarm_sentinel(&self) {
+        // A write error is harmless: at worst, the sentinel runs the stop command a second time.
         let _ = writeln!(&self.sentinel_input.1);
     }
 
@@ -90,8 +92,8 @@ impl Shell {
 }
 
 impl Program {
-    /// Lets the program run for `GRACE` after the adapter has ended.
-    pub(super) fn grant_grace(&self) -> io::Result<()> {
+    /// Lets the program keep running for `GRACE` after the adapter has exited.
+    pub(super) fn allow_running_after_exit(&self) -> io::Result<()> {
         self.child.id().map_or(Ok(()), |pid| writeln!(&self.guard_input, "{pid}"))
     }
 
@@ -110,7 +112,8 @@ fn find_group(leader: &Child) -> Pid {
     leader.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).expect("the process has not been awaited")
 }
 
-/// Describes how a program exited. A shell exits with 128 + N for signal N, and with 126 or 127 if it can't run the program.
+/// Describes how a program exited. A shell exits with code 128 + N if the program was killed by signal N. It exits with 126 or 127 if it
+/// can't run the program.
 pub(super) fn describe_exit(status: ExitStatus, last_error: &str) -> Failure {
     let detail = if last_error.is_empty() { "the program ended without an error message" } else { last_error };
     match status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)) {

@@ -11,11 +11,11 @@ use crate::message::{Failure, Request};
 use crate::panel::Problem;
 
 const INTERVAL: Duration = Duration::from_millis(200);
-/// Number of consecutive failures that stop the device. A single lost request should not interrupt the kitchen.
+/// Number of consecutive failures after which the device is stopped. A single lost request should not interrupt the kitchen.
 const FAILURES_MAX: u64 = 3;
 
 impl Driver {
-    /// Returns only if the machine does not offer a status.
+    /// Polls the machine's status in an endless loop. This function returns only if the machine does not support status requests.
     pub(super) async fn poll_status(&self) {
         let (mut failures, mut has_status) = (0, false);
         loop {
@@ -32,12 +32,15 @@ impl Driver {
         }
     }
 
-    /// For an oven, first waits until its `--lines` program sends a message. Ovens are never sent `stop`, so nothing else shows that
-    /// the program is running. Without this check, a timed unload could deliver a raw pizza.
+    /// Marks the machine as ready without requesting its status. Used for machines that don't support status requests.
+    ///
+    /// If the machine is an oven with a `--lines` program, this function first waits for a message from the program. Ovens are never sent a
+    /// `stop` request, so that message is the only evidence that the program is running. Without this check, a pizza could be unloaded on a
+    /// timer without ever having been baked.
     async fn confirm_without_status(&self) {
         if matches!(self.form, Form::Lines(_)) && self.panel.facts.kind == DeviceKind::Oven {
             tracing::info!(
-                r#"Device {} is ready once its program prints a status, such as {{"mode": "AUTOMATIC"}}"#,
+                r#"Device {} will be ready once its program prints a status, such as {{"mode": "AUTOMATIC"}}"#,
                 self.panel.id
             );
             let _ = self.panel.has_spoken.subscribe().wait_for(|has_spoken| *has_spoken).await;
@@ -45,7 +48,8 @@ impl Driver {
         self.panel.confirm_status();
     }
 
-    /// Returns false if the machine does not offer a status, and none is expected.
+    /// Requests the machine's status and applies it. Returns false if the machine does not support status requests. If `is_expected` is
+    /// set, a missing status is an error instead.
     async fn read_status(&self, is_expected: bool) -> Result<bool, Failure> {
         let is_received = Arc::new(AtomicBool::new(false));
         let (panel, flag, version) = (self.panel.clone(), is_received.clone(), self.panel.lanes.lock().version());

@@ -1,4 +1,4 @@
-//! Endpoint to search the audit log. The parameters and fields are those of the kitchen's API, so `brigade ctl audit` works with both.
+//! Endpoint to search the audit log. It has the same parameters and fields as the kitchen's API, so `brigade ctl audit` works with both.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -30,24 +30,24 @@ pub struct AuditQuery {
     object: String,
     /// Only requests with this outcome.
     #[param(inline)]
-    outcome: Option<AuditOutcome>,
-    /// Only requests made at or after this time, or this date in UTC.
+    outcome: Option<AuditOutcomeWord>,
+    /// Only requests made at or after this time. A date is interpreted in UTC.
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Only requests made before this time, or this date in UTC.
+    /// Only requests made before this time. A date is interpreted in UTC.
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
     /// Maximum number of records, 1 to 500; the default is 50.
     #[param(minimum = 1, maximum = 500)]
     limit: Option<usize>,
-    /// Value of `next` from the previous page.
+    /// The value of the `next` field from the previous page.
     cursor: Option<u64>,
 }
 
 /// Outcome of a request.
 #[derive(Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-enum AuditOutcome {
+enum AuditOutcomeWord {
     Done,
     Refused,
 }
@@ -55,7 +55,7 @@ enum AuditOutcome {
 /// A page of the audit log, newest record first.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct AuditPage {
-    /// Records on this page.
+    /// The records on this page.
     items: Vec<AuditView>,
     /// Value of `cursor` for the next page. Null on the last page.
     next: Option<u64>,
@@ -64,15 +64,15 @@ pub struct AuditPage {
 /// An audit record of a successful or attempted change.
 #[derive(Debug, Serialize, ToSchema)]
 struct AuditView {
-    /// Record number. There may be gaps.
+    /// Sequence number of the record. The numbering may have gaps.
     number: u64,
     /// Time of the request.
     at: String,
-    /// Name of the token. If the caller supplied a different name, it is appended after a colon, as in `shop: ann`.
+    /// Name of the token. If the caller supplied a different name, that name is appended after a colon, as in `shop: ann`.
     actor: String,
     /// Role of the token. Null for a `brigade backend` command.
     role: Option<Role>,
-    /// Requested operation, given by its `operationId` in this description.
+    /// Requested operation, identified by its `operationId` in this OpenAPI document.
     action: String,
     /// Target of the request, such as `orders/o1`.
     object: String,
@@ -81,7 +81,7 @@ struct AuditView {
     /// Reason supplied by the caller, or an empty string.
     reason: String,
     /// Outcome of the request.
-    outcome: AuditOutcome,
+    outcome: AuditOutcomeWord,
     /// Problem type of the refusal. Null if the request was not refused.
     refusal: Option<String>,
 }
@@ -90,15 +90,15 @@ impl AuditView {
     fn of(row: AuditRow) -> Self {
         let AuditEntry { name: _, actor, role, action, object, detail, reason, refusal } = row.entry;
         let refusal = Some(refusal).filter(|refusal| !refusal.is_empty());
-        let outcome = if refusal.is_some() { AuditOutcome::Refused } else { AuditOutcome::Done };
+        let outcome = if refusal.is_some() { AuditOutcomeWord::Refused } else { AuditOutcomeWord::Done };
         Self { number: row.seq, at: rfc3339(row.wall), actor, role, action, object, detail, reason, outcome, refusal }
     }
 }
 
 /// `GET /v1/audit`: lists successful and attempted changes, newest first.
 ///
-/// Records are never deleted. For each token, an instance records 60 refusals, and then one per minute. Retries that change nothing are
-/// not recorded.
+/// Records are never deleted. The recording of refused requests is rate-limited: for each token, a backend instance records a burst of up
+/// to 60, and then one per minute. Retries that change nothing are not recorded.
 #[utoipa::path(
     get,
     path = "/v1/audit",
@@ -119,7 +119,7 @@ pub async fn list(
         actor: query.actor,
         action: query.action,
         object: query.object,
-        is_refused: query.outcome.map(|outcome| outcome == AuditOutcome::Refused),
+        is_refused: query.outcome.map(|outcome| outcome == AuditOutcomeWord::Refused),
         wall: from..to,
         before: query.cursor.unwrap_or(u64::MAX),
         limit: limit as u64,

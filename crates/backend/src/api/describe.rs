@@ -17,11 +17,11 @@ pub fn text(description: &utoipa::openapi::OpenApi) -> Bytes {
 fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = vec![Kind::TimeLimit];
     if !shape.is_open {
-        // The token is looked up in the database.
+        // Authentication can also fail with a storage error, because the token is looked up in the database.
         kinds.extend([Kind::Unauthenticated, Kind::Forbidden, Kind::TooManyRequests, Kind::Storage]);
     }
     if !shape.is_read {
-        // The request can be rejected for an invalid actor or reason header.
+        // The request can be rejected because its actor header or its reason header is invalid.
         kinds.push(Kind::Invalid);
     }
     if shape.takes("path", "id") {

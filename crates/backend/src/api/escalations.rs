@@ -2,14 +2,14 @@
 
 use axum::extract::State;
 use axum::{Extension, Json as JsonBody};
-use serde::Serialize;
-use utoipa::ToSchema;
 
 use brigade_protocol as protocol;
 
 use crate::Backend;
 use crate::store::{self, AuditEntry};
 use brigade_net::clock::wall_ms;
+
+use brigade_web::Items;
 
 use super::extract::{Id, MaybeJson, Operator};
 use super::problems::{Kind, Problem};
@@ -19,24 +19,20 @@ use super::views::EscalationView;
 /// Maximum number of escalations returned.
 const LIMIT: u32 = 200;
 
-/// The latest escalations.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct Escalations {
-    /// Escalations, newest first.
-    items: Vec<EscalationView>,
-}
-
 /// `GET /v1/escalations`: lists the latest escalations, newest first.
 #[utoipa::path(
     get,
     path = "/v1/escalations",
     operation_id = "list_escalations",
     tag = "operation",
-    responses((status = 200, body = Escalations)),
+    responses((status = 200, body = Items<EscalationView>)),
 )]
-pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Escalations>, Problem> {
+pub async fn list(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+) -> Result<JsonBody<Items<EscalationView>>, Problem> {
     let items = backend.store().escalations(LIMIT).await?;
-    Ok(JsonBody(Escalations { items: items.into_iter().map(EscalationView::of).collect() }))
+    Ok(JsonBody(Items { items: items.into_iter().map(EscalationView::of).collect() }))
 }
 
 /// `POST /v1/escalations/{id}/acknowledgement`: records that an operator is handling an escalation.

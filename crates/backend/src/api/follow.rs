@@ -1,5 +1,5 @@
-//! Follows an order by long polling or by server-sent events. The ID of each event is the order's revision. Both methods read the order from
-//! the database; a signal only tells them when to read.
+//! Lets clients watch an order for changes, using long polling or server-sent events. The ID of each event is the order's revision. Both
+//! methods read the order from the database. Change notifications serve only to trigger that read.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -23,11 +23,11 @@ use super::extract::{Client, Id};
 use super::guard::check_again;
 use super::orders::find;
 use super::problems::{Kind, Problem};
-use super::views::{HistoryMessage, HistoryView};
+use super::views::{HistoryMessage, RevisionView};
 
 /// Maximum duration of a long poll, in seconds.
 pub const WAIT_S_MAX: u64 = 60;
-/// Returns the order once its revision exceeds `after`, or after `wait_s` seconds.
+/// Waits until the order's revision is greater than `after`, or until `wait_s` seconds have passed. Then returns the order.
 pub async fn wait_for(
     backend: &Backend,
     caller: &Caller,
@@ -54,8 +54,9 @@ pub async fn wait_for(
     }
 }
 
-/// `GET /v1/orders/{id}/events`: streams the history of an order until the order is closed. To resume the stream, set `Last-Event-ID` to the last
-/// revision received. `event: position` starts the stream, and keeps an idle stream open.
+/// `GET /v1/orders/{id}/events`: streams the history of an order until the order is closed. To resume the stream, set `Last-Event-ID` to
+/// the last revision received. A `position` event (`event: position`) is sent at the start of the stream, and as a keep-alive while the
+/// stream is idle.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/events",
@@ -105,10 +106,10 @@ fn messages(
             let Ok(lines) = lines_after(&backend, &caller, &row, after).await else { return };
             for line in &lines {
                 after = line.revision;
-                let view = HistoryView::of(line, row.placed_wall);
+                let view = RevisionView::of(line, row.placed_wall);
                 yield Ok(Message::default().id(after.to_string()).data(serde_json::to_string(&view).unwrap_or_default()));
             }
-            // A READY order may still become COLLECTED, but the stream does not stay open for that.
+            // End the stream once the order is closed, even though a READY order may still become COLLECTED.
             if backend.0.stop.is_cancelled() || lines.last().is_some_and(|line| !line.state.is_open()) {
                 return;
             }
@@ -121,12 +122,14 @@ fn messages(
     }
 }
 
-/// Returns a message without a change. It has data, because some clients pass on comments as empty messages.
+/// Returns a message that carries only the current revision. An SSE comment is not used, because some clients deliver comments as empty
+/// messages.
 fn position(revision: u64) -> Message {
     Message::default().event("position").data(format!(r#"{{"revision":{revision}}}"#))
 }
 
-/// Checks the token after reading, so that a change made after a revocation is never sent.
+/// Reads new history entries. The token is checked after the read, so that the client never receives changes made after its token was
+/// revoked.
 async fn lines_after(
     backend: &Backend,
     caller: &Caller,

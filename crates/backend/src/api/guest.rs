@@ -1,4 +1,4 @@
-//! Issues links for guests, and shows a guest the progress of their order. `brigade_web::guest` defines the links.
+//! Issues links for guests, and shows a guest the progress of their order. The link format is defined in `brigade_web::guest`.
 
 use axum::Json;
 use axum::extract::State;
@@ -8,6 +8,7 @@ use tokio::sync::Semaphore;
 
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
+use brigade_protocol::exchange::Step;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject};
 use brigade_web::rfc3339;
 
@@ -19,12 +20,13 @@ use super::extract::{Client, Id, Query};
 use super::orders::{find, unknown};
 use super::problems::{Kind, Problem};
 
-/// Guests have no token and therefore no rate limit. Two requests at a time leave the other database connections for orders.
+/// Limits concurrent reads by guests, who have no token and so are not subject to the per-token rate limit. Allowing only two reads at a
+/// time leaves the other database connections free for orders.
 static READS: Semaphore = Semaphore::const_new(2);
 
-/// `GET /v1/orders/{id}/guest-link`: returns a link that shows the guest this order's progress.
+/// `GET /v1/orders/{id}/guest-link`: returns a link that the guest can use to track this order.
 ///
-/// The link gives no other access. It works for as long as your token is valid.
+/// The link grants no other access. It works for as long as your token is valid.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/guest-link",
@@ -47,9 +49,9 @@ pub async fn issue_link(
     Ok(Json(signer.issue_link(subject(&row), &query)?))
 }
 
-/// `GET /guest/{id}`: shows the progress of an order to the holder of its guest link.
+/// `GET /guest/{id}`: shows the progress of an order to anyone who has its guest link.
 ///
-/// An invalid key gets the same response as an unknown order. `expected_at` is the estimate with which the kitchen was chosen.
+/// An invalid key gets the same response as an unknown order.
 #[utoipa::path(
     get,
     path = "/guest/{id}",
@@ -69,25 +71,19 @@ pub async fn show(
     let signer = backend.find_signer(query.signer_id()).await?.ok_or_else(|| unknown(&id))?;
     let row = backend.store().order(&id).await?.filter(|row| signer.has_signed(subject(row), &query));
     let row = row.ok_or_else(|| unknown(&id))?;
-    let expected_at = estimate(&backend, &row).await?.map(rfc3339);
-    Ok(([(header::CACHE_CONTROL, "no-store")], Json(GuestView { expected_at, ..view(&backend, &row) })))
+    Ok(([(header::CACHE_CONTROL, "no-store")], Json(view(&backend, &row))))
 }
 
 fn subject(row: &OrderRow) -> Subject<'_> {
     Subject { id: row.id.as_str(), placed_wall: row.placed_wall }
 }
 
-/// Returns the requested time, or the estimate from the latest assignment. A time in the past would mislead the guest, so it is omitted.
-async fn estimate(backend: &Backend, row: &OrderRow) -> Result<Option<u64>, Problem> {
-    let history = backend.store().history(&row.id).await?;
-    let estimate = history.iter().rev().find_map(|line| Some(line.wall + line.why.as_ref()?.numbers.ready_ms));
-    let estimate = estimate.filter(|_| row.standing.state != Status::Waiting);
-    Ok(row.body.ready_wall().or(estimate).filter(|wall| row.standing.state.is_open() && *wall > wall_ms()))
-}
-
 fn view(backend: &Backend, row: &OrderRow) -> GuestView {
+    let forecast = backend.forecast(row);
+    // Hide the requested time once it has passed, because it would mislead the guest.
+    let requested = row.body.ready_wall().filter(|wall| row.standing.state.is_open() && *wall > wall_ms());
     let directory = backend.directory();
-    let kitchen = directory.rows().find(|kitchen| Some(&kitchen.registration.id) == row.standing.kitchen.as_ref());
+    let kitchen = row.standing.kitchen.as_ref().and_then(|kitchen| directory.row(kitchen));
     let name = |item: &protocol::Item| {
         let offer = kitchen.and_then(|kitchen| kitchen.report.as_ref()?.menu.get(&protocol::Id::from(&item.recipe)));
         offer.map(|offer| offer.title.clone()).filter(|title| !title.is_empty()).unwrap_or(item.recipe.to_string())
@@ -97,13 +93,17 @@ fn view(backend: &Backend, row: &OrderRow) -> GuestView {
         display_number: row.body.display_number.clone(),
         stage: match row.standing.state {
             Status::Waiting | Status::Assigned | Status::Accepted | Status::Starting => Stage::Accepted,
-            Status::InProgress => Stage::Preparing,
+            Status::InProgress => match forecast.step {
+                Some(Step::Baking) => Stage::Baking,
+                Some(Step::Packing) => Stage::Packing,
+                Some(Step::Preparing) | None => Stage::Preparing,
+            },
             Status::Ready => Stage::Ready,
             Status::Collected => Stage::Collected,
             Status::Cancelled | Status::Failed => Stage::Cancelled,
         },
         pizzas: row.body.items.iter().map(name).collect(),
-        expected_at: None,
+        expected_at: forecast.p50_wall.max(requested).map(rfc3339),
         replicas: Vec::new(),
     }
 }

@@ -16,7 +16,7 @@ use super::problems::{Kind, Problem};
 #[utoipa::path(
     get,
     path = "/livez",
-    operation_id = "ask_if_live",
+    operation_id = "check_liveness",
     tag = "operation",
     security(()),
     responses((status = 200, body = String, content_type = "text/plain")),
@@ -29,7 +29,7 @@ pub async fn livez() -> &'static str {
 #[utoipa::path(
     get,
     path = "/readyz",
-    operation_id = "ask_if_ready",
+    operation_id = "check_readiness",
     tag = "operation",
     security(()),
     responses((status = 200, body = String, content_type = "text/plain")),
@@ -46,7 +46,7 @@ pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Prob
 #[utoipa::path(
     get,
     path = "/metrics",
-    operation_id = "measure",
+    operation_id = "show_metrics",
     tag = "operation",
     security(()),
     responses((status = 200, body = String, content_type = "text/plain")),

@@ -1,5 +1,5 @@
-//! Endpoints that accept orders in other platforms' formats, and return status updates for them. `crate::import` converts between the
-//! formats.
+//! Endpoints that accept orders in other platforms' formats, and return status updates for those orders. The format conversions are in
+//! `crate::import`.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -22,16 +22,18 @@ use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::OrderView;
 
-/// A pre-order that is due within this time is made immediately. Platforms often send pre-orders only shortly before they are due.
+/// If a pre-order is due within this time, the kitchen starts it immediately. Platforms often send pre-orders only shortly before they are
+/// due.
 const IMMINENT_MS: u64 = 30 * 60_000;
-/// Minimum time promised for a pre-order that is made immediately, so that it is not refused for being late.
+/// Minimum `promise_ms` for a pre-order that is started immediately. With a tighter deadline, the order could be refused because no kitchen
+/// can meet it.
 const PROMISE_MS_MIN: u64 = 10 * 60_000;
 
-/// `POST /v1/imports/{id}`: places or cancels an order that is in a platform's format.
+/// `POST /v1/imports/{id}`: places or cancels an order, using another platform's format.
 ///
-/// The body is Deliverect's order notification, the response of Square's RetrieveOrder, or that of TastyIgniter's `GET /api/orders/{id}`.
-/// The order's ID is derived from the platform's ID and the token's name, so a repeated request is harmless. Changed content is refused:
-/// use `PUT /v1/orders/{id}/items`.
+/// The body is an order notification from Deliverect, a RetrieveOrder response from Square, or a `GET /api/orders/{id}` response from
+/// TastyIgniter. The order's ID is derived from the token's name and the platform's order ID, so it is safe to repeat a request. A repeated
+/// request with different content is refused; use `PUT /v1/orders/{id}/items` to change an order.
 #[utoipa::path(
     post,
     path = "/v1/imports/{id}",
@@ -42,7 +44,7 @@ const PROMISE_MS_MIN: u64 = 10 * 60_000;
     responses(
         (status = 201, body = OrderView, description = "The order was placed."),
         (status = 200, body = OrderView, description = "The order already exists, or its cancellation was requested."),
-        (status = 204, description = "There is nothing to make: a draft, a finished order, only ignored products, or an early cancellation."),
+        (status = 204, description = "There is nothing to make. The order is a draft, is unpaid or finished, contains only ignored products, or was cancelled before it was imported."),
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::OrderEnded,
@@ -66,7 +68,7 @@ pub async fn import(
         Intent::Ignore => Ok(StatusCode::NO_CONTENT.into_response()),
         Intent::Cancel => match backend.cancel_for(&client.holder, &id, entry.with_detail("cancellation")).await {
             Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
-            cancelled => Ok(show_order(StatusCode::OK, &cancelled?)),
+            cancelled => Ok(show_order(&backend, StatusCode::OK, &cancelled?)),
         },
     }
 }
@@ -82,7 +84,8 @@ async fn place(
     if body.items.is_empty() && known.is_none() {
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
-    // A repeated request must be translated like the first one.
+    // A retry must be treated the same way as the original request. If the order was imminent when it was first placed, it was stored
+    // without `ready_at`. An existing order is therefore treated as imminent only if it has no `ready_at`.
     let is_imminent = |wall: u64| match &known {
         Some(row) => row.body.ready_at.is_none() && wall <= now + IMMINENT_MS,
         None => wall.abs_diff(now) <= IMMINENT_MS,
@@ -94,29 +97,30 @@ async fn place(
         return Err(Problem::new(Kind::Invalid, fault));
     }
     let (row, is_new) = backend.place(id, body, owner, entry).await?;
-    Ok(show_order(if is_new { StatusCode::CREATED } else { StatusCode::OK }, &row))
+    Ok(show_order(backend, if is_new { StatusCode::CREATED } else { StatusCode::OK }, &row))
 }
 
-/// The owner is part of the ID, because each installation of a shop counts its orders from 1.
+/// Derives an order ID from the owner and the platform's order key. The owner is included because each shop installation numbers its orders
+/// from 1, so keys are not unique across shops.
 fn derive_id(key: &str, owner: &str) -> protocol::Id {
     let (platform, digest) =
         (key.split('/').next().unwrap_or_default(), brigade_net::secret::digest(&format!("{key} {owner}")));
     format!("{platform}-{digest:.24}").parse().expect("the name and the digits form a valid ID")
 }
 
-fn show_order(status: StatusCode, row: &OrderRow) -> Response {
-    (status, JsonBody(OrderView::of(row, wall_ms()))).into_response()
+fn show_order(backend: &Backend, status: StatusCode, row: &OrderRow) -> Response {
+    (status, JsonBody(OrderView::of(row, backend))).into_response()
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ExportQuery {
-    /// The order's current version at Square. The other platforms need none.
+    /// The order's current version in Square. Not needed for other platforms.
     version: Option<u64>,
 }
 
-/// `GET /v1/orders/{id}/export`: returns the request that reports an imported order's status to its platform.
+/// `GET /v1/orders/{id}/export`: returns the status of an imported order, as a request that you can send to the order's platform.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/export",
@@ -133,7 +137,7 @@ pub async fn export(
     Query(query): Query<ExportQuery>,
 ) -> Result<JsonBody<StatusUpdate>, Problem> {
     let row = find(&backend, &client, &id).await?;
-    // In other states, the reason says why a kitchen returned the order.
+    // Export the reason only for failed orders. For other orders, the field only records why a kitchen returned the order.
     let reason = if row.standing.state.classic() == "failed" { row.reason.as_str() } else { "" };
     Ok(JsonBody(export_status(&row.body.reference, row.standing.state, reason, query.version)?))
 }

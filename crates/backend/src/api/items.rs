@@ -9,7 +9,6 @@ use utoipa::ToSchema;
 use crate::Backend;
 use crate::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
-use brigade_net::clock::wall_ms;
 use brigade_protocol::{self as protocol, Item};
 
 use super::extract::{Client, Id, Json};
@@ -24,12 +23,12 @@ pub struct ItemsBody {
     /// The complete list of items, including unchanged ones, in any order.
     #[schema(min_items = 1, max_items = 100)]
     items: Vec<Item>,
-    /// The items that the caller last saw or requested. The request is refused if the order's items have changed since then.
+    /// The list of items that the caller last saw or requested. If the order's items have changed since then, the request is refused.
     #[serde(default)]
     previous_items: Option<Vec<Item>>,
 }
 
-/// `PUT /v1/orders/{id}/items`: asks the kitchen to add, change or remove items that it has not started.
+/// `PUT /v1/orders/{id}/items`: asks the kitchen to add items, or to change or remove items that have not been started.
 #[utoipa::path(
     put,
     path = "/v1/orders/{id}/items",
@@ -38,8 +37,8 @@ pub struct ItemsBody {
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body = ItemsBody,
     responses(
-        (status = 202, body = OrderView, description = "The kitchen is being asked. Follow the order until `requested_items` is null."),
-        (status = 200, body = OrderView, description = "The order has these items."),
+        (status = 202, body = OrderView, description = "The change is awaiting the kitchen's confirmation. Poll the order until `requested_items` is null."),
+        (status = 200, body = OrderView, description = "The order's items match the request. No change is pending."),
     ),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut]))),
 )]
@@ -63,7 +62,7 @@ pub async fn replace_items(
         return Err(refuse(&row, hint));
     }
     let status = if row.find_pending_change().is_some() { StatusCode::ACCEPTED } else { StatusCode::OK };
-    Ok((status, JsonBody(OrderView::of(&row, wall_ms()))))
+    Ok((status, JsonBody(OrderView::of(&row, &backend))))
 }
 
 fn refuse(row: &OrderRow, hint: &str) -> Problem {

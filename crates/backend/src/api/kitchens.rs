@@ -15,6 +15,8 @@ use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Rol
 use crate::{Backend, check_new_id};
 use brigade_protocol as protocol;
 
+use brigade_web::Items;
+
 use super::extract::{Client, Id, Json, Operator, require_root};
 use super::problems::{Kind, Problem};
 use super::tokens::NO_STORE;
@@ -34,11 +36,12 @@ pub struct NewKitchen {
     /// `pull`: the kitchen calls the backend. `poll`: the backend calls the kitchen.
     #[serde(default)]
     mode: Mode,
-    /// Addresses of the kitchen's replicas, `http://host:port`. Required for mode `poll`.
+    /// Addresses of the kitchen's replicas, as `http://host:port`. Required in `poll` mode.
     #[serde(default)]
     #[schema(value_type = Vec<Url>)]
     urls: Vec<String>,
-    /// Token for mode `poll`. The kitchen issues it with the role `backend` (docs/operate/access.md).
+    /// Token that the backend uses to call the kitchen in `poll` mode. Create it in the kitchen, with the `backend` role
+    /// (docs/operate/access.md).
     #[serde(default)]
     api_token: Option<String>,
 }
@@ -58,8 +61,8 @@ pub struct KitchenTokenView {
     token: String,
 }
 
-/// `PUT /v1/kitchens/{id}`: registers a kitchen and returns 201 with its token. For an existing kitchen, updates the registration and keeps
-/// the token.
+/// `PUT /v1/kitchens/{id}`: registers a kitchen and returns 201 with its token. If the kitchen already exists, updates its registration and
+/// leaves its token unchanged.
 #[utoipa::path(
     put,
     path = "/v1/kitchens/{id}",
@@ -105,7 +108,7 @@ fn fault(new: &NewKitchen) -> Option<String> {
         return Some(format!("urls contains {url:?}: use http://host:port"));
     }
     if new.mode == Mode::Poll && new.urls.is_empty() {
-        return Some("mode poll needs urls: http://host:port of the kitchen's replicas".to_owned());
+        return Some("poll mode requires urls: list the kitchen's replicas as http://host:port".to_owned());
     }
     if new.name.as_ref().is_some_and(|name| name.chars().count() > 100) {
         return Some("name is too long: use at most 100 characters".to_owned());
@@ -135,8 +138,8 @@ pub async fn renew_token(
     Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response())
 }
 
-/// `DELETE /v1/kitchens/{id}`: retires a kitchen and revokes its tokens. Orders that it has not started move to other kitchens once its
-/// lease expires.
+/// `DELETE /v1/kitchens/{id}`: retires a kitchen and revokes its tokens. Once the kitchen's lease expires, its unstarted orders are
+/// reassigned to other kitchens.
 #[utoipa::path(
     delete,
     path = "/v1/kitchens/{id}",
@@ -173,24 +176,20 @@ pub async fn retire(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// All kitchens.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct Kitchens {
-    /// Kitchens, ordered by ID.
-    items: Vec<KitchenView>,
-}
-
 /// `GET /v1/kitchens`: lists all kitchens.
 #[utoipa::path(
     get,
     path = "/v1/kitchens",
     operation_id = "list_kitchens",
     tag = "kitchens",
-    responses((status = 200, body = Kitchens)),
+    responses((status = 200, body = Items<KitchenView>)),
 )]
-pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Kitchens>, Problem> {
+pub async fn list(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+) -> Result<JsonBody<Items<KitchenView>>, Problem> {
     let rows = backend.store().kitchens().await?;
-    Ok(JsonBody(Kitchens { items: backend.kitchen_views(&rows).await? }))
+    Ok(JsonBody(Items { items: backend.kitchen_views(&rows).await? }))
 }
 
 /// `GET /v1/kitchens/{id}`: shows one kitchen.
@@ -213,21 +212,21 @@ pub async fn show(
 
 /// Recipes that can currently be ordered.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Menu {
+pub struct MenuView {
     /// Recipes, ordered by name.
-    items: Vec<MenuItem>,
+    items: Vec<OfferView>,
     /// Recipes that are sold out in all open kitchens.
-    sold_out: Vec<MenuItem>,
+    sold_out: Vec<OfferView>,
 }
 
-/// A recipe, with the options and allergens of all open kitchens.
+/// A recipe, with its options and allergens merged across all open kitchens.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct MenuItem {
+pub struct OfferView {
     /// Name of the recipe.
     recipe: String,
-    /// Number of kitchens that offer the recipe and have not sold it out.
+    /// Number of kitchens in which the recipe is on the menu and not sold out.
     kitchens: u64,
-    /// Time until the pizza is ready in the fastest kitchen, in milliseconds (95th percentile). Null if it is sold out.
+    /// Time until this pizza would be ready in the fastest kitchen, in milliseconds (95th percentile). Null if the recipe is sold out.
     ready_in_ms: Option<u64>,
     #[serde(flatten)]
     offer: protocol::offer::Offer,
@@ -239,10 +238,10 @@ pub struct MenuItem {
     path = "/v1/menu",
     operation_id = "show_menu",
     tag = "orders",
-    responses((status = 200, body = Menu)),
+    responses((status = 200, body = MenuView)),
 )]
-pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody<Menu> {
-    let mut items: BTreeMap<String, MenuItem> = BTreeMap::new();
+pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody<MenuView> {
+    let mut items: BTreeMap<String, OfferView> = BTreeMap::new();
     let (directory, now) = (backend.directory(), backend.now());
     for row in directory.rows() {
         let is_open =
@@ -250,7 +249,7 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
         let quotes = row.report.iter().filter(|_| is_open).flat_map(|report| &report.quotes);
         for (recipe, quote) in quotes {
             let offer = row.report.as_ref().and_then(|report| report.menu.get(recipe)).cloned().unwrap_or_default();
-            let new = || MenuItem { recipe: recipe.to_string(), kitchens: 0, ready_in_ms: None, offer: offer.clone() };
+            let new = || OfferView { recipe: recipe.to_string(), kitchens: 0, ready_in_ms: None, offer: offer.clone() };
             let item = items.entry(recipe.to_string()).or_insert_with(new);
             if offer.sold_out.is_none() {
                 item.kitchens += 1;
@@ -260,12 +259,12 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
         }
     }
     let (items, sold_out) = items.into_values().partition(|item| item.kitchens > 0);
-    JsonBody(Menu { items, sold_out })
+    JsonBody(MenuView { items, sold_out })
 }
 
 /// Backend and kitchen counters.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Statistics {
+pub struct StatisticsView {
     /// Number of orders in each status.
     orders: BTreeMap<String, u64>,
     /// Totals across all kitchens, including local orders.
@@ -274,18 +273,18 @@ pub struct Statistics {
     kitchens: BTreeMap<String, BTreeMap<String, u64>>,
 }
 
-/// `GET /v1/statistics`: shows counters of the backend and the kitchens.
+/// `GET /v1/statistics`: shows the backend and kitchen counters.
 #[utoipa::path(
     get,
     path = "/v1/statistics",
-    operation_id = "count",
+    operation_id = "show_statistics",
     tag = "operation",
-    responses((status = 200, body = Statistics)),
+    responses((status = 200, body = StatisticsView)),
 )]
 pub async fn statistics(
     State(backend): State<Backend>,
     Operator(_): Operator,
-) -> Result<JsonBody<Statistics>, Problem> {
+) -> Result<JsonBody<StatisticsView>, Problem> {
     let orders = backend.store().orders_by_state().await?;
     let mut kitchens = BTreeMap::new();
     let mut sum: BTreeMap<String, u64> = BTreeMap::new();
@@ -298,7 +297,7 @@ pub async fn statistics(
         kitchens.insert(row.registration.id.to_string(), counts);
     }
     let orders = orders.into_iter().map(|(state, count)| (state.as_str().to_ascii_lowercase(), count)).collect();
-    Ok(JsonBody(Statistics { orders, sum, kitchens }))
+    Ok(JsonBody(StatisticsView { orders, sum, kitchens }))
 }
 
 impl Backend {

@@ -8,7 +8,6 @@ use utoipa::IntoParams;
 use crate::Backend;
 use crate::order::State as OrderState;
 use crate::store::{OrderFilter, OrderRow};
-use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 use brigade_web::page_limit;
 
@@ -24,13 +23,14 @@ const LIMIT_MAX: usize = 500;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct ListQuery {
-    /// `all`, `open`, `ended`, a status in lower case, or a classic status: `new`, `in_progress`, `completed`, `failed`.
+    /// Status to filter by. Use `all`, `open`, `ended`, an order status in lower case, or a classic status (`new`, `in_progress`,
+    /// `completed` or `failed`).
     #[serde(default)]
     #[param(
         pattern = "^(all|open|ended|new|in_progress|completed|waiting|assigned|accepted|starting|ready|collected|cancelled|failed)$"
     )]
     status: Option<String>,
-    /// Only this kitchen's orders.
+    /// Return only this kitchen's orders.
     #[serde(default)]
     #[param(value_type = Option<protocol::Id>)]
     kitchen: Option<String>,
@@ -44,7 +44,7 @@ pub struct ListQuery {
     cursor: Option<String>,
 }
 
-/// `GET /v1/orders`: lists orders in pages, newest first. A client sees only its own.
+/// `GET /v1/orders`: lists orders in pages, newest first. Clients see only their own orders.
 #[utoipa::path(
     get,
     path = "/v1/orders",
@@ -68,8 +68,7 @@ pub async fn list(
     };
     let rows = backend.store().orders(&filter).await?;
     let next = rows.last().filter(|_| rows.len() == limit).map(cursor);
-    let wall = wall_ms();
-    Ok(JsonBody(OrderPage { items: rows.iter().map(|row| OrderView::of(row, wall)).collect(), next }))
+    Ok(JsonBody(OrderPage { items: rows.iter().map(|row| OrderView::of(row, &backend)).collect(), next }))
 }
 
 fn states(word: &str) -> Result<Vec<OrderState>, Problem> {
@@ -98,7 +97,7 @@ fn cursor(row: &OrderRow) -> String {
 fn before(cursor: &str) -> Result<(u64, protocol::Id), Problem> {
     let parts =
         cursor.split_once('-').and_then(|(wall, id)| Some((wall.parse().ok()?, id.to_owned().try_into().ok()?)));
-    parts.ok_or_else(|| Problem::new(Kind::BadQuery, "cursor must be the value of next from the previous page"))
+    parts.ok_or_else(|| Problem::new(Kind::BadQuery, "cursor must be the `next` value from the previous page"))
 }
 
 fn id(text: &str) -> Result<protocol::Id, Problem> {

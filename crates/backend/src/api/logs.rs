@@ -1,4 +1,4 @@
-//! Endpoint to list kitchen logs, filtered by kitchen, order or device.
+//! Endpoint that lists the kitchens' log lines, filtered by kitchen, order or device.
 
 use axum::Json as JsonBody;
 use axum::extract::State;
@@ -10,13 +10,13 @@ use crate::store::LogFilter;
 
 use super::extract::{Operator, Query};
 use super::problems::{Kind, Problem};
-use super::views::LogView;
+use super::views::LogLineView;
 
-/// Log lines from kitchens.
+/// A page of log lines from kitchens.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Lines {
-    /// Log lines, oldest first.
-    items: Vec<LogView>,
+pub struct LogPage {
+    /// The log lines, oldest first.
+    items: Vec<LogLineView>,
     /// Pass this as `after` to get the lines that follow.
     next: u64,
 }
@@ -28,17 +28,17 @@ pub struct Lines {
     operation_id = "list_logs",
     tag = "operation",
     params(LogFilter),
-    responses((status = 200, body = Lines)),
+    responses((status = 200, body = LogPage)),
 )]
 pub async fn list(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Query(filter): Query<LogFilter>,
-) -> Result<JsonBody<Lines>, Problem> {
+) -> Result<JsonBody<LogPage>, Problem> {
     if filter.limit.is_some_and(|limit| !(1..=1_000).contains(&limit)) {
-        return Err(Problem::new(Kind::BadQuery, "limit must be 1 to 1000"));
+        return Err(Problem::new(Kind::BadQuery, "limit must be between 1 and 1000"));
     }
-    let items: Vec<LogView> = backend.store().logs(&filter).await?.into_iter().map(LogView::of).collect();
+    let items: Vec<LogLineView> = backend.store().logs(&filter).await?.into_iter().map(LogLineView::of).collect();
     let next = items.last().map_or(filter.after, |line| line.seq);
-    Ok(JsonBody(Lines { items, next }))
+    Ok(JsonBody(LogPage { items, next }))
 }

@@ -1,7 +1,8 @@
-//! The HTTP API for clients, kitchens, operators and monitoring. Bodies are JSON, and errors are RFC 9457 problem documents. `/openapi.json`
-//! describes the API.
+//! The HTTP API for clients, kitchens, operators and monitoring. Bodies are JSON, and errors are RFC 9457 problem documents.
+//! `/openapi.json` describes the API.
 //!
-//! Each route is registered together with its description, so the two always match. Handlers only translate between HTTP and the backend.
+//! Each route is registered together with its OpenAPI description, so the two always match. Handlers only translate between HTTP and the
+//! backend.
 
 mod audit;
 mod describe;
@@ -41,7 +42,8 @@ use problems::{Kind, Problem};
 
 pub use tokens::Tokens;
 
-/// Maximum size of a request body, in bytes: enough for an exchange with the maximum number of outcomes and log lines of normal length.
+/// Maximum size of a request body, in bytes. This is enough for a kitchen's `exchange` request with the maximum number of outcomes and log
+/// lines, unless those entries are unusually long.
 const BODY_MAX: usize = 2 << 20;
 
 #[derive(OpenApi)]
@@ -52,7 +54,7 @@ const BODY_MAX: usize = 2 << 20;
     ),
     tags(
         (name = "orders", description = "Place and track orders."),
-        (name = "kitchens", description = "Registered kitchens, and their exchange with the backend."),
+        (name = "kitchens", description = "Registered kitchens and their data exchange with the backend."),
         (name = "access", description = "Tokens and the audit log."),
         (name = "webhooks", description = "Signed messages about the status of orders."),
         (name = "operation", description = "Configuration, logs, escalations and health checks.")

@@ -1,5 +1,5 @@
-//! Endpoints to place, show, cancel and quote orders, and to record an operator's decision. `list` returns pages of orders; `follow` waits
-//! for changes.
+//! Endpoints to place, show, cancel and quote orders, and to record an operator's decision. The `list` module returns pages of orders, and
+//! the `follow` module waits for changes.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, header};
@@ -20,7 +20,7 @@ use super::extract::{Client, Id, Json, MaybeJson, Operator, Query, key_of};
 use super::follow;
 use super::problems::{Kind, Problem};
 use super::requester::Word;
-use super::views::{HistoryView, OrderView};
+use super::views::{OrderView, RevisionView};
 
 /// `PUT /v1/orders/{id}`: places an order. Returns 201 for a new order, and 200 if the same request is repeated.
 #[utoipa::path(
@@ -49,7 +49,7 @@ pub async fn place(
     }
     let (row, created) = backend.place(id, body, &client.holder.owner(), entry).await?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = (status, JsonBody(OrderView::of(&row, wall_ms()))).into_response();
+    let mut response = (status, JsonBody(OrderView::of(&row, &backend))).into_response();
     if let Some(location) = brigade_web::locate_order(&method, row.id.as_str()) {
         response.headers_mut().insert(header::LOCATION, location);
     }
@@ -119,12 +119,13 @@ pub async fn show(
         Some(revision) => follow::wait_for(&backend, &client, &id, revision, wait_s).await?,
         None => find(&backend, &client, &id).await?,
     };
-    Ok(JsonBody(OrderView::of(&row, wall_ms())))
+    Ok(JsonBody(OrderView::of(&row, &backend)))
 }
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an order.
 ///
-/// An unknown ID returns 404, but the cancellation is kept for a day. If the order arrives in that time, it is cancelled immediately.
+/// If the ID is unknown, the request returns 404, but the cancellation is remembered for a day. If the order arrives in that time, it is
+/// cancelled immediately.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",
@@ -144,7 +145,7 @@ pub async fn cancel(
 ) -> Result<JsonBody<OrderView>, Problem> {
     said.add_to(&mut entry)?;
     let row = backend.cancel_for(&client.holder, &id, entry).await?;
-    Ok(JsonBody(OrderView::of(&row, wall_ms())))
+    Ok(JsonBody(OrderView::of(&row, &backend)))
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order. Same as `POST /v1/orders/{id}/cancellation`.
@@ -168,9 +169,9 @@ pub async fn withdraw(
 
 /// History of an order.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct Histories {
+pub struct HistoryView {
     /// Changes, oldest first.
-    items: Vec<HistoryView>,
+    items: Vec<RevisionView>,
 }
 
 /// `GET /v1/orders/{id}/history`: shows the history of an order, including why each kitchen was chosen.
@@ -180,26 +181,26 @@ pub struct Histories {
     operation_id = "show_order_history",
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
-    responses((status = 200, body = Histories)),
+    responses((status = 200, body = HistoryView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder]))),
 )]
 pub async fn history(
     State(backend): State<Backend>,
     Client(client): Client,
     Id(id): Id<protocol::Id>,
-) -> Result<JsonBody<Histories>, Problem> {
+) -> Result<JsonBody<HistoryView>, Problem> {
     let row = find(&backend, &client, &id).await?;
     let lines = backend.store().history(&id).await?;
-    Ok(JsonBody(Histories { items: lines.iter().map(|line| HistoryView::of(line, row.placed_wall)).collect() }))
+    Ok(JsonBody(HistoryView { items: lines.iter().map(|line| RevisionView::of(line, row.placed_wall)).collect() }))
 }
 
-/// Decision about a started order whose kitchen is unreachable.
+/// An operator's decision about an order whose kitchen became unreachable after starting it.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub struct Decision {
+pub struct DecisionBody {
     /// The decision.
-    decision: Decided,
-    /// Name of the operator. It is recorded after the token's name.
+    decision: DecisionWord,
+    /// Name of the operator. It is appended to the token's name in the audit log.
     #[serde(default)]
     actor: Option<String>,
     /// Reason, at most 200 characters.
@@ -210,21 +211,21 @@ pub struct Decision {
 /// The possible decisions.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Decided {
+pub enum DecisionWord {
     /// Abandon the order. The client sees it as failed.
     Fail,
     /// Keep waiting, because the kitchen may reconnect.
     Wait,
 }
 
-/// `POST /v1/orders/{id}/decision`: records a decision about a started order whose kitchen is unreachable.
+/// `POST /v1/orders/{id}/decision`: records a decision about an order whose kitchen became unreachable after starting it.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/decision",
     operation_id = "decide_order",
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
-    request_body = Decision,
+    request_body = DecisionBody,
     responses((status = 200, body = OrderView)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState]))),
 )]
@@ -233,16 +234,16 @@ pub async fn decide(
     Operator(operator): Operator,
     Extension(mut entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-    Json(said): Json<Decision>,
+    Json(said): Json<DecisionBody>,
 ) -> Result<JsonBody<OrderView>, Problem> {
     Word { actor: said.actor, reason: said.reason }.add_to(&mut entry)?;
     let row = match said.decision {
-        Decided::Wait => {
+        DecisionWord::Wait => {
             let row = find(&backend, &operator, &id).await?;
             backend.store().record(entry.with_detail("wait")).await?;
             row
         }
-        Decided::Fail => {
+        DecisionWord::Fail => {
             let reason = if entry.reason.is_empty() { "given up by an operator" } else { &entry.reason };
             let text = format!("{reason} ({})", entry.actor);
             let failed = backend.fail(&id, &text, Some(entry.with_detail("fail"))).await?;
@@ -251,7 +252,7 @@ pub async fn decide(
             row
         }
     };
-    Ok(JsonBody(OrderView::of(&row, wall_ms())))
+    Ok(JsonBody(OrderView::of(&row, &backend)))
 }
 
 fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
@@ -261,8 +262,7 @@ fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
             Why::Outdated | Why::NotAssigned | Why::Closed | Why::NotWaiting | Why::Started | Why::NotStarted,
         ) => {
             let state = row.standing.state.as_str();
-            let detail =
-                format!("order {} is {state}: only orders that are STARTING or IN_PROGRESS can be given up", row.id);
+            let detail = format!("order {} is {state}: you can only give up on STARTING or IN_PROGRESS orders", row.id);
             Err(Problem::new(Kind::OrderState, detail).with("order_status", state))
         }
     }
@@ -273,9 +273,18 @@ fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
 pub struct QuoteView {
     /// Kitchen that would get the order.
     kitchen: String,
-    /// Time until the order is ready in the kitchen, in milliseconds (95th percentile).
+    /// Time until the order is ready in the kitchen (median), in milliseconds.
+    ready_in_p50_ms: u64,
+    /// Time until the order is ready in the kitchen (95th percentile), in milliseconds.
+    ready_in_p95_ms: u64,
+    /// `ready_in_p50_ms` as a wall-clock time.
+    ready_at_p50: String,
+    /// `ready_in_p95_ms` as a wall-clock time.
+    ready_at_p95: String,
+    /// Deprecated alias for `ready_in_p95_ms`.
+    #[schema(deprecated)]
     ready_in_ms: u64,
-    /// Time until the order reaches the client, in milliseconds.
+    /// Time until the order is delivered to the customer, in milliseconds.
     there_in_ms: u64,
     /// True if the order would arrive on time.
     in_time: bool,
@@ -303,8 +312,13 @@ pub async fn quote(
     }
     let choice = backend.quote(&body).await?;
     let numbers = choice.why.numbers;
+    let from_now = |ms| brigade_web::rfc3339(wall_ms().saturating_add(ms));
     Ok(JsonBody(QuoteView {
         kitchen: choice.kitchen.to_string(),
+        ready_in_p50_ms: numbers.ready_p50_ms,
+        ready_in_p95_ms: numbers.ready_ms,
+        ready_at_p50: from_now(numbers.ready_p50_ms),
+        ready_at_p95: from_now(numbers.ready_ms),
         ready_in_ms: numbers.ready_ms,
         there_in_ms: numbers.ready_ms.saturating_add(numbers.travel_ms),
         in_time: numbers.late_ms == 0,
@@ -312,7 +326,7 @@ pub async fn quote(
     }))
 }
 
-/// Looks up an order. Another client's order gets the same 404 as one that does not exist.
+/// Looks up an order. If the order belongs to another client, fails with the same 404 as if it did not exist.
 pub(super) async fn find(backend: &Backend, caller: &Caller, id: &protocol::Id) -> Result<OrderRow, Problem> {
     let is_visible = |row: &OrderRow| caller.holder.scope().is_none_or(|owner| owner == row.client);
     backend.store().order(id).await?.filter(is_visible).ok_or_else(|| unknown(id))

@@ -1,4 +1,4 @@
-//! Serves the operator's web page and the guest's page. They request their data from the API.
+//! Serves the web pages for operators and guests. Both pages fetch their data from the API.
 
 use axum::Router;
 use axum::http::HeaderMap;

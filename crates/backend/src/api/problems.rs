@@ -1,5 +1,5 @@
-//! The backend's error responses: RFC 9457 documents with stable types. Problems that also exist in the kitchen's API have the same names
-//! there.
+//! The backend's error responses: RFC 9457 documents with stable types. Problems that also exist in the kitchen's API use the same names in
+//! both APIs.
 
 use axum::http::HeaderValue;
 use axum::http::header::WWW_AUTHENTICATE;
@@ -55,19 +55,19 @@ problems! {
     UnsupportedMediaType = 415 "unsupported-media-type" "Unsupported media type",
     /// The JSON does not have the expected structure, or a value is out of range.
     Invalid = 422 "invalid" "Invalid request",
-    /// The webhook's URL is invalid, can't be resolved, or leads to an internal address.
+    /// The webhook's URL is invalid, can't be resolved, or points to an internal address.
     WebhookTarget = 422 "webhook-target" "Webhook URL not allowed",
     /// The JSON contains an unknown field.
     UnknownField = 422 "unknown-field" "Unknown field",
     /// No kitchen offers the recipe.
     UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
-    /// No kitchen offers an item with this size, option or quantity.
+    /// No kitchen offers the requested size, option or quantity for one of the items.
     UnknownOption = 422 "unknown-option" "Option not offered",
     /// The ID or key was already used for a different order or token.
     IdempotencyKeyReused = 422 "idempotency-key-reused" "Idempotency key already used",
     /// No kitchen can deliver the order in time.
     CapacityExceeded = 429 "capacity-exceeded" "Capacity exceeded",
-    /// The token or the address has exceeded its rate limit.
+    /// The rate limit for this token or IP address has been exceeded.
     TooManyRequests = 429 "too-many-requests" "Too many requests",
     /// No kitchen can currently make the order.
     NoKitchen = 503 "no-kitchen" "No kitchen available",

@@ -1,4 +1,5 @@
-//! Describes a request for the audit log. The token proves the caller's name. A person's name and a reason can be added, but are not verified.
+//! Describes a request for the audit log. The caller's name comes from the token, so it can be trusted. The caller may add a person's name
+//! and a reason, which are not verified.
 
 use std::collections::HashMap;
 
@@ -21,7 +22,7 @@ use super::problems::{Kind, Problem};
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Word {
-    /// Name of the person making the request, at most 100 characters. It is recorded after the token's name, as in `shop: ann`.
+    /// Name of the person making the request, at most 100 characters. It is appended to the token's name, as in `shop: ann`.
     #[serde(default)]
     pub actor: Option<String>,
     /// Reason, at most 200 characters.
@@ -46,7 +47,7 @@ impl Word {
     }
 }
 
-/// Rejects control characters, and truncates the text. Returns None for a blank text.
+/// Rejects control characters, and truncates the text. Returns None if the text is blank.
 fn check_text(name: &str, text: Option<String>, characters_max: usize) -> Result<Option<String>, Problem> {
     if text.as_ref().is_some_and(|text| text.contains(is_control)) {
         return Err(Problem::new(
@@ -57,7 +58,7 @@ fn check_text(name: &str, text: Option<String>, characters_max: usize) -> Result
     Ok(text.filter(|text| !text.trim().is_empty()).map(|text| text.chars().take(characters_max).collect()))
 }
 
-/// The operations of each route. They come from the OpenAPI description, so a new route is audited automatically.
+/// The operations for each route. They are taken from the OpenAPI description, so new routes are audited automatically.
 pub struct Actions(HashMap<String, PathItem>);
 
 impl Actions {
@@ -65,7 +66,7 @@ impl Actions {
         Self(description.paths.paths.into_iter().collect())
     }
 
-    /// Returns the operation's ID. Routes with the same effect have the same action.
+    /// Returns the action name for the audit log, which is the route's operation ID. Equivalent routes share one action name.
     pub fn find(&self, method: &Method, route: &str) -> Option<&str> {
         let item = self.0.get(route)?;
         let operation = match *method {
@@ -84,7 +85,7 @@ impl Actions {
 }
 
 pub async fn describe_request(caller: &Caller, action: &str, parts: &mut Parts) -> AuditEntry {
-    // The ID is decoded, so that percent-encoding can't hide a record from a search.
+    // Decode the ID. Otherwise, a caller could use percent-encoding to hide the record from audit log searches.
     let id = match parts.uri.path() {
         "/v1/orders" | "/v1/tokens" => key_of(&parts.headers).map(|id| id.to_string()).unwrap_or_default(),
         _ => brigade_web::extract::id(parts, &()).await.unwrap_or_default(),

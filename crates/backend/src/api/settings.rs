@@ -30,7 +30,8 @@ pub struct ConfigurationView {
     document: Document,
 }
 
-/// Written by hand: the flattened `Document` allows no unknown fields, so the derived schema would forbid `version`.
+/// Implemented by hand, because a derived schema would be wrong. The flattened `Document` rejects unknown fields, so the derived schema
+/// would not allow the `version` field.
 impl PartialSchema for ConfigurationView {
     fn schema() -> RefOr<Schema> {
         let RefOr::T(Schema::Object(document)) = Document::schema() else {

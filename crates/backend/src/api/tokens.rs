@@ -1,4 +1,4 @@
-//! Endpoints to list, add and revoke tokens. The routes and fields are those of the kitchen's API.
+//! Endpoints to list, add and revoke tokens. The routes and fields are the same as in the kitchen's API.
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
@@ -21,15 +21,15 @@ use super::problems::{Kind, Problem};
 /// Proxies and browsers must not store a response that contains a secret.
 pub const NO_STORE: [(&str, &str); 1] = [("cache-control", "no-store")];
 
-/// A new token. Its ID is in the `Idempotency-Key` header.
+/// A request to add a token. The token's ID is taken from the `Idempotency-Key` header.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewTokenBody {
-    /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. Client tokens with the same name share their orders.
+    /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. Client tokens with the same name have access to the same orders.
     #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "shop")]
     name: String,
     /// Role of the token. Kitchens get their tokens when they are registered.
-    role: NewRole,
+    role: TokenRoleWord,
     /// Lifetime of the token, in milliseconds. Default: the token never expires.
     #[serde(default)]
     #[schema(minimum = 1_000, maximum = 315_360_000_000_u64)]
@@ -39,7 +39,7 @@ pub struct NewTokenBody {
 /// Role of a new token.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-enum NewRole {
+enum TokenRoleWord {
     Client,
     Operator,
 }
@@ -82,6 +82,7 @@ impl TokenView {
 
 /// All stored tokens. The token from the configuration is not listed.
 #[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Items_TokenView)]
 pub struct Tokens {
     /// Tokens, oldest first.
     items: Vec<TokenView>,
@@ -138,8 +139,8 @@ pub async fn add(
 ) -> Result<Response, Problem> {
     require_root(&operator)?;
     let role = match body.role {
-        NewRole::Client => Role::Client,
-        NewRole::Operator => Role::Operator,
+        TokenRoleWord::Client => Role::Client,
+        TokenRoleWord::Operator => Role::Operator,
     };
     let new = NewToken { id: key_of(&headers)?, holder: Holder { role, name: body.name }, life_ms: body.life_ms };
     let (row, token) = backend.issue_token(new, entry).await?;

@@ -6,10 +6,13 @@ use serde_json::Value;
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
+use crate::Backend;
 use crate::new_order::Place;
 use crate::order::State;
 use crate::routing::KitchenState;
 use crate::store::{Escalation, HistoryRow, KitchenRow, Mode, OrderRow, StoredLine};
+use brigade_net::clock::wall_ms;
+use brigade_protocol::exchange::Report;
 use brigade_web::rfc3339;
 
 /// An order.
@@ -25,7 +28,7 @@ pub struct OrderView {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 100)]
     pub guest_name: String,
-    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    /// The shop's own identifier for the order, in any format, such as `Shop/0042`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 255)]
     pub reference: String,
@@ -37,9 +40,10 @@ pub struct OrderView {
     pub kitchen: Option<String>,
     /// Number of times that the order has been assigned to a kitchen.
     pub assignment: u64,
-    /// True if the client requested cancellation, but the kitchen may already have started the order.
+    /// True if the client has asked to cancel the order. The order is not necessarily cancelled, because the kitchen may already have
+    /// started it.
     pub cancel_requested: bool,
-    /// Reason for a cancellation, failure or return.
+    /// Reason for the order's cancellation or failure, or the reason why a kitchen returned it.
     pub reason: Option<String>,
     /// One item for each pizza.
     pub items: Vec<brigade_protocol::Item>,
@@ -48,23 +52,31 @@ pub struct OrderView {
     pub note: Option<String>,
     /// Priority: higher values go first.
     pub priority: i8,
-    /// Promised time from placing the order to delivery, in milliseconds.
+    /// Promised time from order placement to delivery, in milliseconds.
     pub promise_ms: u64,
-    /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
+    /// Deprecated alias for `promised_in_ms`.
+    #[schema(deprecated)]
     pub promise_in_ms: i64,
-    /// Same as `promise_in_ms`, under the name that the kitchen's API uses.
+    /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
     pub promised_in_ms: i64,
     /// Promised delivery time.
     pub promised_at: String,
-    /// Requested time of an order for later.
+    /// Requested completion time, if this is a scheduled order.
     pub ready_at: Option<String>,
-    /// True if this is an order for later that is not yet due to start.
+    /// Expected completion time in the kitchen (median). Present only while the kitchen is reachable and able to work on the order.
+    /// Forecast updates do not change `revision`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready_at_p50: Option<String>,
+    /// 95th percentile of the completion time. Present whenever `ready_at_p50` is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ready_at_p95: Option<String>,
+    /// True if the order is scheduled for later and is not yet due to start.
     pub scheduled: bool,
     /// Replacement items that the client has requested. Present only until the kitchen answers.
     pub requested_items: Option<Vec<brigade_protocol::Item>>,
     /// Reason why the last request to change the items was refused.
     pub change_refused: Option<String>,
-    /// Location of the client.
+    /// Location of the customer.
     pub place: Option<Place>,
     /// Name of the client that placed the order, or `operator:NAME` for an operator.
     pub client: String,
@@ -77,9 +89,8 @@ pub struct OrderView {
 }
 
 impl OrderView {
-    /// Creates the view of a row. `wall` is the current wall-clock time, in milliseconds since 1970.
-    pub fn of(row: &OrderRow, wall: u64) -> Self {
-        let promised = row.due_wall();
+    pub fn of(row: &OrderRow, backend: &Backend) -> Self {
+        let (promised, wall, forecast) = (row.due_wall(), wall_ms(), backend.forecast(row));
         Self {
             id: row.id.to_string(),
             status: row.standing.state,
@@ -93,6 +104,8 @@ impl OrderView {
             priority: row.body.priority,
             promise_ms: promised.saturating_sub(row.placed_wall),
             ready_at: row.body.ready_wall().map(rfc3339),
+            ready_at_p50: forecast.p50_wall.map(rfc3339),
+            ready_at_p95: forecast.p95_wall.map(rfc3339),
             scheduled: row.is_scheduled(),
             requested_items: row.find_pending_change().map(|change| change.items),
             change_refused: row.find_change_refusal(),
@@ -122,27 +135,28 @@ pub struct OrderPage {
 
 /// One change in the history of an order.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct HistoryView {
+pub struct RevisionView {
     /// Revision of the order after the change.
     pub revision: u64,
     /// Time of the change, according to the backend's wall clock.
     pub at: String,
-    /// Time between placing the order and the change, in milliseconds.
+    /// Time elapsed between order placement and this change, in milliseconds.
     pub after_ms: u64,
     /// Status after the change.
     pub status: State,
-    /// Kitchen after the change.
+    /// Kitchen that was responsible for the order after this change.
     pub kitchen: Option<String>,
     /// Assignment number after the change.
     pub assignment: u64,
     /// Description of the change.
     pub what: String,
-    /// Why the kitchen was chosen: its estimates, and up to five other kitchens with the reason each was passed over.
+    /// Why the kitchen was chosen. Includes the estimates for that kitchen. Also lists up to five other kitchens, and why each was not
+    /// chosen.
     #[schema(value_type = Option<Object>)]
     pub why_this_kitchen: Option<Value>,
 }
 
-impl HistoryView {
+impl RevisionView {
     pub fn of(row: &HistoryRow, placed_wall: u64) -> Self {
         Self {
             revision: row.revision,
@@ -157,13 +171,13 @@ impl HistoryView {
     }
 }
 
-/// One message in an order's event stream, for the OpenAPI description.
+/// A message in an order's event stream. This type exists only for the OpenAPI description.
 pub enum HistoryMessage {}
 
 impl PartialSchema for HistoryMessage {
     fn schema() -> RefOr<Schema> {
         brigade_web::stream_message(
-            HistoryView::name(),
+            RevisionView::name(),
             "Revision of the order. Send it as `Last-Event-ID` to resume after this message.",
         )
     }
@@ -171,8 +185,8 @@ impl PartialSchema for HistoryMessage {
 
 impl ToSchema for HistoryMessage {
     fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
-        schemas.push((HistoryView::name().into_owned(), HistoryView::schema()));
-        HistoryView::schemas(schemas);
+        schemas.push((RevisionView::name().into_owned(), RevisionView::schema()));
+        RevisionView::schemas(schemas);
     }
 }
 
@@ -193,7 +207,7 @@ pub struct KitchenView {
     pub status: KitchenState,
     /// Time of the last contact, according to the backend's wall clock; null before the first contact.
     pub last_contact_at: Option<String>,
-    /// Latest report of the kitchen: capacity, queue, throughput, quotes and statistics.
+    /// The kitchen's latest report: capacity, queue, throughput, quotes and statistics.
     #[schema(value_type = Option<Object>)]
     pub report: Option<Value>,
     /// Current throughput, as a percentage of the kitchen's maximum.
@@ -212,6 +226,8 @@ impl KitchenView {
     pub fn of(row: &KitchenRow, status: KitchenState, wanted: u64, open_escalations: u64) -> Self {
         let report = row.report.as_ref();
         let rates = report.and_then(|r| r.rate_milli_per_hour.zip(r.limit_milli_per_hour));
+        // Omit the forecasts, because they would reveal other clients' order IDs.
+        let public = report.map(|report| Report { forecasts: Default::default(), ..report.clone() });
         let refused = Some(row.configuration_refused.clone()).filter(|text| !text.is_empty());
         Self {
             id: row.registration.id.to_string(),
@@ -221,7 +237,7 @@ impl KitchenView {
             urls: row.registration.urls.clone(),
             status,
             last_contact_at: (row.contact_wall > 0).then(|| rfc3339(row.contact_wall)),
-            report: report.and_then(|report| serde_json::to_value(report).ok()),
+            report: public.and_then(|report| serde_json::to_value(report).ok()),
             efficiency_pct: rates.and_then(|(rate, limit)| rate.saturating_mul(100).checked_div(limit)),
             open_escalations,
             configuration: row.configuration,
@@ -233,7 +249,7 @@ impl KitchenView {
 
 /// A line from a kitchen's log.
 #[derive(Debug, Serialize, ToSchema)]
-pub struct LogView {
+pub struct LogLineView {
     /// Sequence number assigned by the backend. Pass it as `?after=` to get later lines.
     pub seq: u64,
     /// ID of the kitchen.
@@ -252,7 +268,7 @@ pub struct LogView {
     pub text: String,
 }
 
-impl LogView {
+impl LogLineView {
     pub fn of(stored: StoredLine) -> Self {
         let line = stored.line;
         Self {

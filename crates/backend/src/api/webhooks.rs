@@ -1,4 +1,4 @@
-//! Endpoints for webhooks and their delivery logs. The routes and fields are those of the kitchen's API.
+//! Endpoints for webhooks and their delivery logs. The routes and fields are the same as in the kitchen's API.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -47,7 +47,7 @@ pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Resu
     request_body = WebhookBody,
     responses(
         (status = 201, body = WebhookView, description = "A secret was generated. Only this response contains it."),
-        (status = 200, body = WebhookView, description = "The webhook keeps its secret."),
+        (status = 200, body = WebhookView, description = "The webhook's secret is unchanged."),
     ),
     extensions(("x-problems" = json!([Kind::WebhookTarget, Kind::UnknownWebhook]))),
 )]
@@ -118,7 +118,7 @@ pub async fn list_deliveries(
     Ok(JsonBody(WebhookDeliveries { items: found.iter().map(|d| WebhookDelivery::of(d, wall_ms())).collect() }))
 }
 
-/// `POST /v1/webhooks/{id}/redelivery`: sends messages again.
+/// `POST /v1/webhooks/{id}/redelivery`: resends messages.
 #[utoipa::path(
     post,
     path = "/v1/webhooks/{id}/redelivery",

@@ -1,4 +1,5 @@
-//! Maps a platform's products and modifiers to recipes, sizes and options. Nothing is dropped unless the site lists it in `ignore`.
+//! Maps a platform's products and modifiers to recipes, sizes and options. A product or modifier is dropped only if it is listed in
+//! `ignore`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,8 +13,8 @@ use brigade_types::text::is_control;
 use super::{ImportError, Intent, refuse};
 use crate::new_order::ITEMS_MAX;
 
-/// The table `imports.PLATFORM` in the configuration. Its keys are PLUs for Deliverect, and names for the other platforms. A key that is
-/// not listed becomes an ID in lower case, with hyphens for spaces.
+/// The `imports.PLATFORM` table in the configuration. Its keys are PLUs for Deliverect, and names for the other platforms. An unlisted key
+/// is converted to an ID by lowercasing it and replacing spaces with hyphens.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
@@ -22,11 +23,13 @@ pub struct Mapping {
     pub options: BTreeMap<String, Choice>,
     /// Products and modifiers that the kitchen does not make, such as drinks.
     pub ignore: BTreeSet<String>,
-    /// Time zone for times that have no UTC offset, such as `Europe/Rome`. Only TastyIgniter sends such times.
+    /// Whether to accept unpaid Square orders, for guests who pay on collection.
+    pub accept_unpaid: bool,
+    /// Time zone for timestamps without a UTC offset, such as `Europe/Rome`. Only TastyIgniter needs this.
     pub time_zone: Option<String>,
 }
 
-/// An order in the platform's terms.
+/// An order that still uses the platform's product names.
 pub(super) struct ForeignOrder {
     pub reference: String,
     pub number: String,
@@ -41,24 +44,28 @@ pub(super) struct Line {
     pub product: String,
     pub count: usize,
     pub size: Option<String>,
-    /// Keys and quantities, for one unit of the product.
+    /// Key and quantity of each modifier, per unit of the product.
     pub modifiers: Vec<(String, f64)>,
     pub note: Option<String>,
 }
 
 impl Mapping {
+    pub(super) fn lists_modifier(&self, key: &str) -> bool {
+        self.options.contains_key(key) || self.sizes.contains_key(key)
+    }
+
     pub(super) fn translate_order(&self, order: ForeignOrder) -> Result<Intent, ImportError> {
         let mut items = Vec::new();
         for line in order.lines.into_iter().filter(|line| !self.ignore.contains(&line.product)) {
             if line.count > ITEMS_MAX - items.len() {
                 return Err(refuse(format!("the order has more than {ITEMS_MAX} pizzas: split it")));
             }
-            // Validate the item before copying it, because it could still be arbitrarily large.
+            // Validate the item before making `line.count` copies of it, because it could still be arbitrarily large.
             let item: brigade_protocol::Item = serde_json::from_value(self.translate_line(&line)?)?;
             item.check().map_err(refuse)?;
             items.extend(std::iter::repeat_n(item, line.count));
         }
-        // Names are shortened. A note may mention an allergy, so a note that is too long is refused instead.
+        // Long names are truncated. Long notes are rejected instead, because a note may mention an allergy.
         let shorten = |text: Option<&str>, max| join_lines(text).chars().take(max).collect::<String>();
         Ok(Intent::Place(serde_json::from_value(json!({
             "items": items,
@@ -86,7 +93,7 @@ impl Mapping {
         }))
     }
 
-    /// A platform may list a modifier twice for a double portion.
+    /// Converts modifiers to options. A platform may list a modifier twice to indicate a double portion.
     fn translate_options(&self, modifiers: &[&(String, f64)]) -> Result<Value, ImportError> {
         let mut sums = BTreeMap::<(String, Part), f64>::new();
         for (key, quantity) in modifiers {

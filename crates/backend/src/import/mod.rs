@@ -1,6 +1,6 @@
 //! Converts orders from other platforms to Brigade's format, and converts order states to status updates for those platforms.
 //!
-//! All functions are pure. `api::imports` calls them. tests/golden/imports contains examples, and names the source of each format.
+//! All functions are pure, and are called from `api::imports`. See tests/golden/imports for examples and for the source of each format.
 
 mod deliverect;
 mod mapping;
@@ -31,17 +31,18 @@ pub enum Platform {
 /// The result of translating a platform's payload.
 #[derive(Debug)]
 pub struct Import {
-    /// The platform's name and its order ID, such as `square/CAISEN`. An order's `reference` begins with it.
+    /// Key that identifies the order, such as `square/CAISEN`. It consists of the platform's name and the platform's order ID. The order's
+    /// `reference` starts with this key.
     pub key: String,
     pub intent: Intent,
 }
 
 #[derive(Debug, PartialEq)]
 pub enum Intent {
-    /// The order has no items if all its products are ignored.
+    /// Place the order. If all of its products were ignored during the import, the order has no items.
     Place(Box<NewOrder>),
     Cancel,
-    /// The order is a draft, or has already been made.
+    /// The order is a draft, is unpaid, or has already been made.
     Ignore,
 }
 
@@ -73,7 +74,8 @@ pub fn import_order(platform: Platform, payload: &Value, mapping: &Mapping) -> R
     }
 }
 
-/// `reference` comes from `import_order`. `version` is the order's current version, which only Square needs.
+/// Builds a status update for an imported order. `reference` comes from `import_order`. `version` is the order's current version, which
+/// only Square needs.
 pub fn export_status(
     reference: &str,
     state: State,
@@ -97,7 +99,7 @@ impl FromStr for Platform {
     }
 }
 
-/// Checks an ID from a platform, because it becomes part of a path.
+/// Checks that an ID received from a platform is safe to use in a URL path.
 fn check_key(key: &str) -> Result<&str, ImportError> {
     let is_plain = key.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b)) && !key.starts_with('.');
     if is_plain && (1..=192).contains(&key.len()) {

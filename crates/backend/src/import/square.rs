@@ -1,4 +1,4 @@
-//! Square's Orders API: the response of RetrieveOrder, and the request of UpdateOrder. Square's webhooks contain no line items.
+//! Types for Square's Orders API: the RetrieveOrder response and the UpdateOrder request. Square's webhooks contain no line items.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -7,7 +7,7 @@ use super::mapping::{ForeignOrder, Line};
 use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, refuse};
 use crate::order::State;
 
-/// Key of a line item without a name.
+/// Mapping key used for a line item that has no name.
 const UNNAMED: &str = "Custom Amount";
 
 #[derive(Deserialize)]
@@ -17,10 +17,17 @@ struct Order {
     state: String,
     ticket_name: Option<String>,
     reference_id: Option<String>,
+    net_amount_due_money: Option<Money>,
     #[serde(default)]
     line_items: Vec<LineItem>,
     #[serde(default)]
     fulfillments: Vec<Fulfillment>,
+}
+
+#[derive(Deserialize)]
+struct Money {
+    #[serde(default)]
+    amount: i64,
 }
 
 #[derive(Deserialize)]
@@ -36,6 +43,7 @@ struct LineItem {
 #[derive(Deserialize)]
 struct Modifier {
     name: String,
+    catalog_object_id: Option<String>,
     quantity: Option<String>,
 }
 
@@ -46,6 +54,7 @@ struct Fulfillment {
     pickup_details: Option<Details>,
     delivery_details: Option<Details>,
     in_store_details: Option<Details>,
+    shipment_details: Option<Details>,
 }
 
 #[derive(Default, Deserialize)]
@@ -55,6 +64,7 @@ struct Details {
     pickup_at: Option<String>,
     courier_pickup_at: Option<String>,
     deliver_at: Option<String>,
+    #[serde(alias = "shipping_note")]
     note: Option<String>,
 }
 
@@ -67,17 +77,24 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
     let mut order = Order::deserialize(payload.get("order").unwrap_or(payload))?;
     remove_ignored(&mut order.line_items, mapping);
     let key = format!("square/{}", check_key(&order.id)?);
+    // A fulfillment can be cancelled and replaced by another one.
+    let had_fulfillment = !order.fulfillments.is_empty();
+    order.fulfillments.retain(|fulfillment| !matches!(fulfillment.state.as_str(), "CANCELED" | "FAILED"));
     let states: Vec<&str> = order.fulfillments.iter().map(|fulfillment| fulfillment.state.as_str()).collect();
+    // Square shows an order to the seller only once it has been paid for. An unpaid order may be an abandoned checkout.
+    let is_unpaid = order.net_amount_due_money.as_ref().is_some_and(|due| due.amount > 0) && !mapping.accept_unpaid;
     let intent = match (order.state.as_str(), &states[..]) {
-        ("CANCELED", _) | (_, ["CANCELED" | "FAILED"]) => Intent::Cancel,
-        ("DRAFT", _) | (_, ["PREPARED" | "COMPLETED"]) => Intent::Ignore,
-        (_, [_]) => mapping.translate_order(convert_order(order, &key)?)?,
-        _ => return Err(refuse("a Square order must have exactly one fulfillment")),
+        ("CANCELED", _) => Intent::Cancel,
+        (_, []) if had_fulfillment => Intent::Cancel,
+        ("DRAFT", _) | (_, []) => Intent::Ignore,
+        _ if is_unpaid || states.iter().all(|state| matches!(*state, "PREPARED" | "COMPLETED")) => Intent::Ignore,
+        (_, [_]) => mapping.translate_order(convert_order(order, &key, mapping)?)?,
+        _ => return Err(refuse("the Square order has several fulfillments: send one order for each")),
     };
     Ok(Import { key, intent })
 }
 
-/// Ignored products and modifiers may be sold by weight, so their quantities must not be checked.
+/// Removes products and modifiers that the mapping ignores. They may be sold by weight, so their quantities must not be validated.
 fn remove_ignored(items: &mut Vec<LineItem>, mapping: &Mapping) {
     items.retain(|item| !mapping.ignore.contains(item.name.as_deref().unwrap_or(UNNAMED)));
     for item in items {
@@ -85,29 +102,38 @@ fn remove_ignored(items: &mut Vec<LineItem>, mapping: &Mapping) {
     }
 }
 
-fn convert_order(mut order: Order, key: &str) -> Result<ForeignOrder, ImportError> {
-    let Fulfillment { uid, pickup_details, delivery_details, in_store_details, .. } = order.fulfillments.remove(0);
-    let details = pickup_details.or(delivery_details).or(in_store_details).unwrap_or_default();
+fn convert_order(mut order: Order, key: &str, mapping: &Mapping) -> Result<ForeignOrder, ImportError> {
+    let Fulfillment { uid, pickup_details, delivery_details, in_store_details, shipment_details, .. } =
+        order.fulfillments.remove(0);
+    let details = pickup_details.or(delivery_details).or(in_store_details).or(shipment_details).unwrap_or_default();
     let time = details.pickup_at.or(details.courier_pickup_at).or(details.deliver_at);
+    // Ignore long references: some shops use a UUID, which staff can't call out as an order number.
+    let short_reference = order.reference_id.filter(|reference| reference.len() <= 16);
     Ok(ForeignOrder {
         reference: format!("{key}/{}/{}", check_key(&order.location_id)?, check_key(&uid)?),
-        number: order.ticket_name.or(order.reference_id).unwrap_or_else(|| format!("{:.4}", order.id)),
+        number: order.ticket_name.or(short_reference).unwrap_or_else(|| format!("{:.4}", order.id)),
         guest_name: details.recipient.and_then(|recipient| recipient.display_name),
         note: details.note,
         ready_at: time.filter(|_| details.schedule_type.as_deref() != Some("ASAP")),
-        lines: order.line_items.into_iter().map(convert_line).collect::<Result<_, _>>()?,
+        lines: order.line_items.into_iter().map(|item| convert_line(item, mapping)).collect::<Result<_, _>>()?,
     })
 }
 
-fn convert_line(item: LineItem) -> Result<Line, ImportError> {
+fn convert_line(item: LineItem, mapping: &Mapping) -> Result<Line, ImportError> {
+    // If the shop asks the guest a free-text question, Square sends the answer as a modifier named "QUESTION: ANSWER".
+    let is_answer =
+        |m: &Modifier| m.catalog_object_id.is_none() && m.name.contains(": ") && !mapping.lists_modifier(&m.name);
+    let (answers, modifiers): (Vec<_>, Vec<_>) = item.modifiers.into_iter().partition(is_answer);
+    let notes: Vec<String> = item.note.into_iter().chain(answers.into_iter().map(|answer| answer.name)).collect();
     let convert = |m: Modifier| parse_quantity(m.quantity.as_deref().unwrap_or("1")).map(|quantity| (m.name, quantity));
+    // If an item has only one variation, Square names that variation "Regular".
+    let is_size = |name: &String| mapping.sizes.contains_key(name) || !matches!(name.as_str(), "" | "Regular");
     Ok(Line {
         product: item.name.unwrap_or_else(|| UNNAMED.to_owned()),
         count: parse_quantity(&item.quantity)? as usize,
-        // Square names the only variation of an item "Regular".
-        size: item.variation_name.filter(|name| !name.is_empty() && name != "Regular"),
-        modifiers: item.modifiers.into_iter().map(convert).collect::<Result<_, _>>()?,
-        note: item.note,
+        size: item.variation_name.filter(is_size),
+        modifiers: modifiers.into_iter().map(convert).collect::<Result<_, _>>()?,
+        note: Some(notes.join("; ")),
     })
 }
 

@@ -1,4 +1,4 @@
-//! TastyIgniter's API: the response of `GET /api/orders/{id}`, and the request of `PATCH`. Status IDs are those of a default installation.
+//! Types for TastyIgniter's API: the `GET /api/orders/{id}` response and the `PATCH` request. The status IDs assume a default installation.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +15,9 @@ const PREPARATION: u32 = 3;
 const DELIVERY: u32 = 4;
 const COMPLETED: u32 = 5;
 const CANCELED: u32 = 9;
+
+/// An empty array in PHP's serialization format.
+const NO_OPTION_VALUES: &str = "a:0:{}";
 
 #[derive(Deserialize)]
 struct Resource {
@@ -34,18 +37,36 @@ struct Order {
     order_date_time: Option<String>,
     order_date: String,
     order_time: String,
-    order_menus: Vec<Menu>,
 }
 
 #[derive(Deserialize)]
 struct Menu {
     name: String,
-    quantity: usize,
+    quantity: Quantity,
     comment: Option<String>,
-    menu_options: Options,
+    menu_options: Option<Options>,
+    /// The options in PHP's serialization format. Some older releases send the options only in this field.
+    option_values: Option<Value>,
 }
 
-/// Newer releases group the options by category.
+/// A quantity, given as a number or a string. Older TastyIgniter releases send numbers as strings.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Quantity {
+    Number(u32),
+    Text(String),
+}
+
+impl Quantity {
+    fn parse(&self) -> Result<u32, ImportError> {
+        match self {
+            Self::Number(number) => Ok(*number),
+            Self::Text(text) => text.parse().map_err(|_| refuse("a quantity is invalid: use a whole number")),
+        }
+    }
+}
+
+/// An item's options. Newer TastyIgniter releases group them by category.
 #[derive(Deserialize)]
 #[serde(untagged)]
 enum Options {
@@ -56,7 +77,7 @@ enum Options {
 #[derive(Deserialize)]
 struct MenuOption {
     order_option_name: String,
-    quantity: u32,
+    quantity: Quantity,
 }
 
 pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
@@ -76,13 +97,13 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
             guest_name: Some(format!("{} {}", order.first_name, order.last_name)),
             ready_at: (order.order_time_is_asap != Some(true)).then(|| convert_time(&order, mapping)).transpose()?,
             note: order.comment,
-            lines: order.order_menus.into_iter().map(convert_line).collect(),
+            lines: convert_lines(&data["attributes"]["order_menus"])?,
         })?,
     };
     Ok(Import { key, intent })
 }
 
-/// Newer releases send a time in UTC. Older ones send the shop's local time.
+/// Converts the order's requested time. Newer TastyIgniter releases send it in UTC, and older ones in the shop's local time.
 fn convert_time(order: &Order, mapping: &Mapping) -> Result<String, ImportError> {
     if let Some(time) = order.order_date_time.as_ref().filter(|time| time.ends_with('Z')) {
         return Ok(time.clone());
@@ -90,7 +111,7 @@ fn convert_time(order: &Order, mapping: &Mapping) -> Result<String, ImportError>
     let zone = mapping
         .time_zone
         .as_ref()
-        .ok_or_else(|| refuse("the order has a local time: set imports.tastyigniter.time_zone"))?;
+        .ok_or_else(|| refuse("the order's time has no time zone: set imports.tastyigniter.time_zone"))?;
     let convert = || {
         let day = match order.order_date.parse::<jiff::Timestamp>() {
             Ok(midnight) => midnight.in_tz(zone)?.date(),
@@ -103,13 +124,22 @@ fn convert_time(order: &Order, mapping: &Mapping) -> Result<String, ImportError>
         .map_err(|error| refuse(format!("the order's time is invalid: {error}")))
 }
 
-fn convert_line(menu: Menu) -> Line {
+/// Converts the order's items. Called only for orders that will be placed, so that an unreadable item can't block a cancellation.
+fn convert_lines(menus: &Value) -> Result<Vec<Line>, ImportError> {
+    Vec::<Menu>::deserialize(menus)?.into_iter().map(convert_line).collect()
+}
+
+fn convert_line(menu: Menu) -> Result<Line, ImportError> {
     let options = match menu.menu_options {
-        Options::List(options) => options,
-        Options::Groups(groups) => groups.into_values().flatten().collect(),
+        Some(Options::List(options)) => options,
+        Some(Options::Groups(groups)) => groups.into_values().flatten().collect(),
+        None if menu.option_values.is_some_and(|values| values == NO_OPTION_VALUES) => Vec::new(),
+        None => return Err(refuse("an item has no menu_options: update TastyIgniter's API extension")),
     };
-    let modifiers = options.into_iter().map(|option| (option.order_option_name, option.quantity.into())).collect();
-    Line { product: menu.name, count: menu.quantity, size: None, modifiers, note: menu.comment }
+    let convert =
+        |option: MenuOption| option.quantity.parse().map(|quantity| (option.order_option_name, quantity.into()));
+    let modifiers = options.into_iter().map(convert).collect::<Result<_, _>>()?;
+    Ok(Line { product: menu.name, count: menu.quantity.parse()? as usize, size: None, modifiers, note: menu.comment })
 }
 
 pub fn write_status(id: &str, state: State, reason: &str) -> StatusUpdate {

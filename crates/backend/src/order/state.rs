@@ -1,4 +1,4 @@
-//! Defines the order states, and maps them to their serialized names and to the four classic statuses.
+//! Defines the order states, and maps them to their serialised names and to the four values of the API's `classic_status` field.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 /// State of an order. The variants are sorted by progress, so that outdated reports can be recognized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[schema(as = OrderStatusWord)]
 pub enum State {
-    /// The order currently has no kitchen.
+    /// The order is not currently assigned to a kitchen.
     Waiting,
     /// The order is assigned to a kitchen that has not confirmed it yet.
     Assigned,
@@ -58,7 +59,7 @@ impl State {
         }
     }
 
-    /// Returns the classic status: new, in_progress, completed or failed.
+    /// Returns the value for the API's `classic_status` field: new, in_progress, completed or failed.
     pub fn classic(self) -> &'static str {
         match self {
             Self::Waiting | Self::Assigned | Self::Accepted => "new",

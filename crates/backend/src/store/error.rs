@@ -7,7 +7,7 @@ pub enum Error {
     #[error("the database can't be opened")]
     Open(#[source] sqlx::Error),
     /// The backend can't start, because the CA file for webhooks is unusable.
-    #[error("the file in webhooks.ca can't be used")]
+    #[error("the file specified by webhooks.ca can't be used")]
     WebhookAuthority(#[source] brigade_net::tls::Error),
     /// The schema can't be migrated.
     #[error("the database schema can't be migrated")]
@@ -15,7 +15,7 @@ pub enum Error {
     /// The database did not respond, or rejected a statement.
     #[error("the database operation failed")]
     Database(#[from] sqlx::Error),
-    /// The transaction that contained the job was not committed.
+    /// The transaction that contained this write was not committed.
     #[error("the transaction was not committed: {0}")]
     Commit(String),
     /// A row contains a value that this program never writes.

@@ -10,8 +10,8 @@ use brigade_protocol::exchange::Report;
 
 use super::{Error, Store, flag, id, int, json, number, text, to_json};
 
-/// Marks an unknown location. No valid coordinate is this large.
-const NOWHERE_E6: i64 = 200_000_000;
+/// Sentinel value for an unknown location. No valid coordinate is this large.
+const UNKNOWN_COORDINATE_E6: i64 = 200_000_000;
 
 /// Registration of a kitchen, as entered by an operator.
 #[derive(Clone, PartialEq)]
@@ -20,7 +20,7 @@ pub struct Registration {
     /// Display name.
     pub name: String,
     pub place: Option<Place>,
-    /// Side that opens the connection.
+    /// Whether the kitchen or the backend opens the connection.
     pub mode: Mode,
     /// Addresses of the kitchen's replicas for poll mode, as `http://host:port`.
     pub urls: Vec<String>,
@@ -84,7 +84,7 @@ pub struct KitchenRow {
     pub configuration_refused: String,
 }
 
-/// The part of a kitchen's row that the keeper reads every second.
+/// The part of a kitchen's row that the `keeper` task reads every second.
 #[derive(Clone, Debug)]
 pub struct Beat {
     pub id: Id,
@@ -96,18 +96,20 @@ pub struct Beat {
     pub stamp: u64,
     /// Wall-clock time of the last contact, in milliseconds since 1970.
     pub contact_wall: u64,
-    /// True if the kitchen was retired. Its lease must still expire before its orders can move.
+    /// True if the kitchen has been retired. Even then, its orders can't be reassigned until its lease has expired.
     pub is_retired: bool,
 }
 
-/// Converts a place to millionths of a degree.
+/// Converts a location to latitude and longitude in millionths of a degree.
 pub fn place_e6(place: Option<Place>) -> (i64, i64) {
-    place.map_or((NOWHERE_E6, NOWHERE_E6), |p| ((p.lat * 1e6).round() as i64, (p.lon * 1e6).round() as i64))
+    place.map_or((UNKNOWN_COORDINATE_E6, UNKNOWN_COORDINATE_E6), |p| {
+        ((p.lat * 1e6).round() as i64, (p.lon * 1e6).round() as i64)
+    })
 }
 
-/// Converts millionths of a degree to a place.
+/// Converts latitude and longitude, given in millionths of a degree, to a location.
 pub fn place_of(lat_e6: i64, lon_e6: i64) -> Option<Place> {
-    (lat_e6 != NOWHERE_E6).then(|| Place { lat: lat_e6 as f64 / 1e6, lon: lon_e6 as f64 / 1e6 })
+    (lat_e6 != UNKNOWN_COORDINATE_E6).then(|| Place { lat: lat_e6 as f64 / 1e6, lon: lon_e6 as f64 / 1e6 })
 }
 
 fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
@@ -169,8 +171,10 @@ impl Store {
     }
 }
 
-/// Adds a kitchen, or updates its registration. The kitchen keeps its report and its orders. Its next request starts a new series of
-/// outcomes, which repairs the exchange after either side has been restored from a backup. Returns true if the kitchen is new or was retired.
+/// Adds a kitchen, or updates its registration. Returns true if the kitchen is new or had been retired.
+///
+/// An existing kitchen keeps its report and its orders, but its next request starts a new series of outcomes. Registering a kitchen again
+/// therefore resynchronizes it with the backend after either of them has been restored from a backup.
 pub async fn put_kitchen(connection: &mut AnyConnection, new: &Registration) -> Result<bool, Error> {
     let known = sqlx::query("SELECT retired FROM kitchens WHERE id = $1").bind(new.id.as_str());
     let known = known.fetch_optional(&mut *connection).await?;
@@ -194,14 +198,15 @@ pub async fn retire_kitchen(connection: &mut AnyConnection, kitchen: &Id) -> Res
 }
 
 /// Increments the kitchen's exchange counter and returns the kitchen's row, which stays locked until the transaction ends. Every exchange
-/// does this first. A concurrent transaction that tries to move the kitchen's orders then finds a changed counter and gives up.
+/// begins with this call. A concurrent transaction that tries to reassign the kitchen's orders will see that the counter has changed, and
+/// will give up.
 pub async fn increment_beat(
     connection: &mut AnyConnection,
     kitchen: &Id,
     lease_ms: u64,
     wall: u64,
 ) -> Result<Option<KitchenRow>, Error> {
-    // Keep the longest lease, because the response that granted it may not have reached the kitchen yet.
+    // Never shorten the recorded lease, because the response that granted a longer one may still be on its way to the kitchen.
     let sql = "UPDATE kitchens SET beat = beat + 1, lease_ms = CASE WHEN lease_ms < $1 THEN $1 ELSE lease_ms END, contact_wall = $2 \
                WHERE id = $3 AND retired = 0";
     let query = sqlx::query(sql).bind(int(lease_ms)).bind(int(wall)).bind(kitchen.as_str());

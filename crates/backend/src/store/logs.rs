@@ -96,7 +96,7 @@ impl Store {
         query.fetch_all(&self.read).await?.iter().map(line_of).collect()
     }
 
-    /// Returns the latest escalations, newest first. `limit` is split evenly between kitchens, so that one kitchen can't fill the list.
+    /// Returns the latest escalations, newest first. Each kitchen gets an equal share of `limit`, so that one kitchen can't fill the list.
     pub async fn escalations(&self, limit: u32) -> Result<Vec<Escalation>, Error> {
         let sql = "SELECT * FROM escalations WHERE seq IN (SELECT seq FROM escalations \
                    ORDER BY ROW_NUMBER() OVER (PARTITION BY kitchen ORDER BY seq DESC), seq DESC LIMIT $1) ORDER BY seq DESC";

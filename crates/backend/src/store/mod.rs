@@ -1,7 +1,7 @@
 //! The database: SQLite or PostgreSQL, accessed with the same driver and the same statements. Only this module uses sqlx.
 //!
-//! Every write is a job that runs inside a transaction (`Store::write`). Two mechanisms keep the instances consistent: compare-and-set on
-//! revisions, and a lock on the kitchen's row. This module makes no decisions about orders.
+//! Every write is a job that runs inside a transaction (`Store::write`). Two mechanisms keep multiple backend instances consistent:
+//! compare-and-set on revision numbers, and a lock on the kitchen's row. This module makes no decisions about orders.
 
 mod audit;
 mod changes;
@@ -65,9 +65,10 @@ pub struct Store {
 
 #[derive(Clone)]
 enum Write {
-    /// A single writer task that commits several jobs in one transaction, because an fsync costs more than all their statements.
+    /// A single writer task that commits several jobs in one transaction. Grouping pays off because the fsync takes longer than all the
+    /// statements combined.
     Grouped(writer::Writer),
-    /// A connection pool. PostgreSQL groups commits by itself.
+    /// A connection pool. PostgreSQL has its own group commit.
     Pool(AnyPool),
 }
 
@@ -89,7 +90,7 @@ impl Store {
         Ok(Self { read, write: Write::Grouped(writer::Writer::start(one)) })
     }
 
-    /// Runs the job inside a transaction, and returns once its changes are durable. If the job fails, they are rolled back.
+    /// Runs the job inside a transaction, and returns once its changes are durable. If the job fails, its changes are rolled back.
     pub async fn write<T, F>(&self, job: F) -> Result<T, Error>
     where
         T: Send + 'static,
@@ -103,7 +104,7 @@ impl Store {
                 if result.is_ok() {
                     transaction.commit().await?;
                 } else {
-                    // If the rollback fails, the connection is closed, which also rolls back.
+                    // If the rollback fails, the connection is closed, which also aborts the transaction.
                     drop(transaction.rollback().await);
                 }
                 result
@@ -117,8 +118,9 @@ impl Store {
         reads && self.write(|_| Box::pin(async { Ok(()) })).await.is_ok()
     }
 
-    /// Returns the interval between checks for changes by other instances, in milliseconds. A SQLite file is used by only one instance.
-    pub fn look_every_ms(&self) -> u64 {
+    /// Returns how often to poll for changes made by other backend instances, as an interval in milliseconds. The interval is longer for
+    /// SQLite, because a SQLite file is used by only one instance.
+    pub fn poll_interval_ms(&self) -> u64 {
         match &self.write {
             Write::Grouped(_) => 1_000,
             Write::Pool(_) => 50,
@@ -127,7 +129,8 @@ impl Store {
 }
 
 fn sqlite_pool(connections: u32) -> AnyPoolOptions {
-    // FULL: an acknowledged order survives a power cut. WAL: readers don't wait for the writer.
+    // `synchronous = FULL` ensures that an acknowledged order survives a power cut. WAL mode lets readers proceed without waiting for the
+    // writer.
     const PRAGMAS: &str = "PRAGMA busy_timeout = 10000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;";
     AnyPoolOptions::new().max_connections(connections).after_connect(|connection, _| {
         Box::pin(async move {
@@ -164,7 +167,7 @@ fn flag(row: &AnyRow, column: &str) -> Result<bool, Error> {
     Ok(row.try_get::<i64, _>(column)? != 0)
 }
 
-/// Converts a value to the database's signed integers. Counters and times never come near the limit.
+/// Converts a value to the database's signed integer type. Counters and timestamps never come near the limit.
 fn int(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }

@@ -1,4 +1,4 @@
-//! Reads and writes orders. `order.rs` decides each change; this module writes it by compare-and-set.
+//! Reads and writes orders. `order.rs` decides on each change, and this module stores it with a compare-and-set.
 
 use sqlx::any::AnyRow;
 use sqlx::{AnyConnection, AssertSqlSafe};
@@ -24,7 +24,7 @@ pub struct OrderRow {
     pub client: String,
     pub standing: Standing,
     pub(crate) amendment: crate::amendment::Amendment,
-    /// Reason for the last cancellation, failure or return; empty if none was given.
+    /// Reason for the order's most recent cancellation, failure, or return by a kitchen. Empty if no reason was given.
     pub reason: String,
     /// Kitchen that last returned the order.
     pub returned_by: Option<Id>,
@@ -53,13 +53,13 @@ pub struct NewOrder {
 /// A change to an order.
 #[derive(Clone, Debug)]
 pub struct Change {
-    /// Standing after the change.
+    /// The order's `Standing` after the change.
     pub standing: Standing,
     /// Human-readable description of the change.
     pub what: String,
-    /// Reason for the change. None keeps the old reason.
+    /// Reason for the change. If None, the existing reason is left unchanged.
     pub reason: Option<String>,
-    /// Kitchen that returned the order. None keeps the old value.
+    /// Kitchen that returned the order. If None, the existing value is left unchanged.
     pub returned_by: Option<Id>,
     /// Why the new kitchen was chosen.
     pub why: Option<Explanation>,
@@ -74,7 +74,7 @@ pub struct OrderFilter {
     pub owner: Option<String>,
     /// Only this kitchen's orders.
     pub kitchen: Option<Id>,
-    /// Pagination cursor: only orders before this (wall-clock placement time, ID) pair.
+    /// Pagination cursor, as (wall-clock placement time, ID). Only orders that sort before this pair are returned.
     pub before: Option<(u64, Id)>,
     /// Maximum number of orders.
     pub limit: u32,
@@ -124,7 +124,7 @@ impl Store {
         rows.iter().map(order_of).collect()
     }
 
-    /// Returns the number of assigned pizzas that each kitchen has not confirmed yet.
+    /// Returns, for each kitchen, the number of assigned pizzas that the kitchen has not confirmed yet.
     pub async fn unconfirmed(&self) -> Result<Vec<(Id, u64)>, Error> {
         let sql = "SELECT kitchen, CAST(SUM(pizzas) AS BIGINT) AS pizzas FROM orders WHERE state = 'ASSIGNED' GROUP BY kitchen";
         let rows = sqlx::query(sql).fetch_all(&self.read).await?;
@@ -143,7 +143,7 @@ impl Store {
     pub async fn orders(&self, filter: &OrderFilter) -> Result<Vec<OrderRow>, Error> {
         let mut sql = "SELECT * FROM orders WHERE 1 = 1".to_owned();
         if !filter.states.is_empty() {
-            // The names are constants in this program, so they are safe to insert into the SQL.
+            // The state names are compile-time constants, so it is safe to interpolate them into the SQL.
             let words: Vec<String> = filter.states.iter().map(|s| format!("'{s}'")).collect();
             sql += &format!(" AND state IN ({})", words.join(", "));
         }
@@ -151,7 +151,7 @@ impl Store {
         let kitchen = word(&filter.kitchen);
         // Every variant of the statement uses all parameters, so the bindings are always the same.
         sql += " AND ($1 = '' OR kitchen = $1) AND ($2 = '' OR placed_wall < $3 OR (placed_wall = $3 AND id < $2))";
-        // Avoid OR, so that the database can use the index on the owner.
+        // Choose the owner filter in Rust instead of using OR in the SQL. This lets the database use its index on the owner column.
         sql += if filter.owner.is_some() { " AND client = $5" } else { " AND $5 = ''" };
         sql += " ORDER BY placed_wall DESC, id DESC LIMIT $4";
         let query =

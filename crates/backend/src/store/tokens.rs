@@ -45,8 +45,8 @@ pub struct Holder {
 }
 
 impl Holder {
-    /// Returns the owner name for orders that this holder places. Operators get a prefix, so that a client with the same name can't
-    /// access their orders.
+    /// Returns the name that is recorded as the owner when this holder places an order. A prefix is added to an operator's name, so that a
+    /// client with the same name can't access the operator's orders.
     pub fn owner(&self) -> String {
         match self.role {
             Role::Client => self.name.clone(),
@@ -74,7 +74,7 @@ pub struct TokenRow {
     pub holder: Holder,
     /// Wall-clock time when the token was added, in milliseconds since 1970.
     pub added_wall: u64,
-    /// Empty if an earlier version added the token.
+    /// Name of the caller that added the token. Empty if the token was added by an earlier release.
     pub added_by: String,
     /// None if the token never expires.
     pub life_ms: Option<u64>,

@@ -11,7 +11,7 @@ use super::Error;
 
 /// Maximum number of jobs in one transaction. This limits how long callers wait.
 const GROUP_MAX: usize = 128;
-/// Maximum number of queued jobs. If the queue is full, callers wait. Each job belongs to an in-flight request.
+/// Maximum number of queued jobs. When the queue is full, callers wait for room. Each queued job belongs to an in-flight request.
 const QUEUE_MAX: usize = 4_096;
 
 /// Sends the job's result to the caller. The argument is the result of the commit.
@@ -48,12 +48,12 @@ impl Writer {
                 (keep, Box::new(reply) as Reply)
             })
         });
-        self.0.send(boxed).await.map_err(|_| gone())?;
-        receiver.await.map_err(|_| gone())?
+        self.0.send(boxed).await.map_err(|_| writer_stopped_error())?;
+        receiver.await.map_err(|_| writer_stopped_error())?
     }
 }
 
-fn gone() -> Error {
+fn writer_stopped_error() -> Error {
     Error::Commit("the writer has stopped".to_owned())
 }
 

@@ -1,4 +1,4 @@
-//! Tests the importers with the files in tests/golden/imports, and their routes.
+//! Tests the importers and their routes, using the files in tests/golden/imports.
 
 use brigade_backend::import::{Import, ImportError, Intent, Mapping, export_status, import_order};
 use brigade_backend::order::State;
@@ -15,7 +15,7 @@ fn read_file(name: &str) -> Value {
     serde_json::from_slice(&std::fs::read(format!("{GOLDEN}/{name}.json")).unwrap()).unwrap()
 }
 
-/// Imports a platform's example, after replacing the value at `pointer`.
+/// Replaces the value at `pointer` in a platform's example payload, and imports the payload.
 fn import_with(platform: &str, pointer: &str, value: Value) -> Result<Import, ImportError> {
     let mut payload = read_file(platform);
     *payload.pointer_mut(pointer).unwrap() = value;
@@ -45,6 +45,9 @@ fn cancelled_unpaid_and_finished_orders_are_not_placed() {
     for (platform, pointer, value, intent) in [
         ("deliverect", "/status", json!(100), Intent::Cancel),
         ("deliverect", "/status", json!(90), Intent::Ignore),
+        ("deliverect", "/status", json!(120), Intent::Ignore),
+        ("square", "/order/fulfillments", json!([]), Intent::Ignore),
+        ("square", "/order/net_amount_due_money/amount", json!(4_300), Intent::Ignore),
         ("square", "/order/state", json!("DRAFT"), Intent::Ignore),
         ("square", "/order/fulfillments/0/state", json!("CANCELED"), Intent::Cancel),
         ("square", "/order/fulfillments/0/state", json!("COMPLETED"), Intent::Ignore),
@@ -67,7 +70,16 @@ fn invalid_payloads_are_refused() {
         ("square", "/order/line_items/0/quantity", json!("NaN")),
         ("square", "/order/line_items/0/modifiers/0/quantity", json!("99")),
         ("square", "/order/line_items/0/name", json!("Crème brûlée")),
-        ("square", "/order/fulfillments", json!([])),
+        (
+            "square",
+            "/order/fulfillments",
+            json!([{ "uid": "a", "state": "PROPOSED" }, { "uid": "b", "state": "PROPOSED" }]),
+        ),
+        (
+            "tastyigniter",
+            "/data/attributes/order_menus/0",
+            json!({ "name": "Funghi", "quantity": 1, "option_values": "a:1:{…}" }),
+        ),
         ("tastyigniter", "/data/attributes/order_time", json!("25:00")),
         ("tastyigniter", "", read_file("square")),
     ] {
@@ -76,7 +88,7 @@ fn invalid_payloads_are_refused() {
 }
 
 #[test]
-fn combo_without_sub_items_counts_as_product() {
+fn combo_without_sub_items_is_treated_as_product() {
     let import = |is_combo: bool| {
         let item = json!({ "plu": "PZ-02", "quantity": 1, "isCombo": is_combo });
         import_with("deliverect", "/items/0", item).unwrap().intent
@@ -99,6 +111,57 @@ fn size_with_quantity_zero_is_not_selected() {
         import_with("deliverect", "/items/0", item).unwrap().intent
     };
     assert_eq!(import(json!([{ "plu": "SZ-L", "quantity": 0 }])), import(json!([])));
+}
+
+/// Replaces the value at `pointer` in a platform's example payload, imports the payload, and returns the resulting order.
+fn place_with(platform: &str, pointer: &str, value: Value) -> Value {
+    let Intent::Place(order) = import_with(platform, pointer, value).unwrap().intent else { panic!("{pointer}") };
+    json!(order)
+}
+
+#[test]
+fn square_free_text_modifier_is_appended_to_item_note() {
+    let item =
+        json!({ "name": "Funghi", "quantity": "1", "note": "crisp", "modifiers": [{ "name": "Allergies: nuts" }] });
+    let order = place_with("square", "/order/line_items", json!([item]));
+    assert_eq!(order["items"], json!([{ "recipe": "funghi", "note": "crisp; Allergies: nuts" }]));
+}
+
+#[test]
+fn square_order_is_placed_if_cancelled_fulfillment_was_replaced() {
+    let details = json!({ "recipient": { "display_name": "Ann" }, "shipping_note": "back door" });
+    let fulfillments =
+        json!([{ "uid": "a", "state": "CANCELED" }, { "uid": "b", "state": "PROPOSED", "shipment_details": details }]);
+    let order = place_with("square", "/order/fulfillments", fulfillments);
+    assert_eq!((&order["guest_name"], &order["note"]), (&json!("Ann"), &json!("back door")));
+}
+
+#[test]
+fn pizza_nested_in_ignored_product_is_imported_and_inherits_its_remark() {
+    let item = json!({ "plu": "DR-01", "quantity": 2, "remark": "nut allergy", "subItems": [{ "plu": "PZ-02", "quantity": 1 }] });
+    let pizza = json!({ "recipe": "funghi", "note": "nut allergy" });
+    assert_eq!(place_with("deliverect", "/items", json!([item]))["items"], json!([pizza, pizza]));
+}
+
+#[test]
+fn modifiers_are_dropped_for_ignored_product_but_kept_for_ignored_group() {
+    let import = |product_type: u32| {
+        let size = json!({ "plu": "SZ-L", "quantity": 1 });
+        let ignored = json!({ "plu": "DR-01", "quantity": 1, "productType": product_type, "subItems": [size] });
+        place_with("deliverect", "/items", json!([{ "plu": "PZ-02", "quantity": 1, "subItems": [ignored] }]))["items"]
+            [0]
+        .take()
+    };
+    assert_eq!((import(1), import(3)), (json!("funghi"), json!({ "recipe": "funghi", "size": "large" })));
+}
+
+#[test]
+fn item_in_older_tastyigniter_format_is_imported() {
+    let item = json!({ "name": "Funghi", "quantity": "2", "option_values": "a:0:{}" });
+    assert_eq!(
+        place_with("tastyigniter", "/data/attributes/order_menus", json!([item]))["items"],
+        json!(["funghi", "funghi"])
+    );
 }
 
 both! {

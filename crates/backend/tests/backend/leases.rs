@@ -1,6 +1,6 @@
 //! Tests leases: an order is reassigned only when its kitchen is guaranteed not to start it.
 //!
-//! The tests advance the instance's monotonic clock, so they need not wait for a lease to expire.
+//! The tests advance the backend instance's monotonic clock instead of waiting for leases to expire.
 
 use std::sync::atomic::Ordering;
 
@@ -45,7 +45,7 @@ both! {
         assert_eq!(site.first.get("/v1/kitchens/k1").await["status"], "UNREACHABLE");
         assert_eq!(site.first.get("/v1/kitchens/k2").await["status"], "NORMAL");
         site.advance(270_000, &mut two).await;
-        // 296 s: within the lease. 306 s: within the margin.
+        // At 296 s, the lease is still valid. At 306 s, it has expired, but the safety margin has not.
         assert_eq!(site.kitchen_of("o1").await, "k1");
         site.advance(10_000, &mut two).await;
         assert_eq!(site.kitchen_of("o1").await, "k1");
@@ -82,14 +82,14 @@ both! {
         for _ in 0..3 {
             site.advance(1_000_000, &mut two).await;
         }
-        // o1 may have been started in k1, but o2 has not.
+        // k1 may already have started o1, so o1 stays there. o2 has not been started, so it is reassigned to k2.
         assert_eq!((site.kitchen_of("o1").await, site.kitchen_of("o2").await), ("k1".into(), "k2".into()));
         let (status, body) = site.first.post("/v1/orders/o2/decision", &json!({ "decision": "fail" })).await;
         assert_eq!((status.as_u16(), &body["type"]), (409, &json!("urn:brigade:problem:order-state")));
         let said = json!({ "decision": "fail", "actor": "ann", "reason": "the building is on fire" });
         let (status, body) = site.first.post("/v1/orders/o1/decision", &said).await;
         assert_eq!((status, body["status"].as_str()), (StatusCode::OK, Some("FAILED")));
-        // The kitchen was only disconnected. Its late reports change nothing.
+        // Kitchen k1 was still running, but disconnected. It now reconnects, and its late reports change nothing.
         one.turn(0).await;
         let answer = one.turn(0).await;
         assert_eq!(answer.acknowledged, one.kitchen.next - 1);
@@ -106,7 +106,8 @@ both! {
         assert_eq!(site.first.status("o1").await, "STARTING");
         site.advance(20_000, &mut two).await;
         assert_eq!(site.first.status("o1").await, "FAILED");
-        // The kitchen was only disconnected. It has started the order, although the order is no longer assigned to it.
+        // The kitchen was still running while it was disconnected, and has started the order. The order is no longer assigned to that
+        // kitchen, so the backend revokes it.
         one.turn(0).await;
         assert_eq!(one.turn(0).await.revoked, [Held { order: id("o1"), assignment: 1 }]);
     }
@@ -114,7 +115,7 @@ both! {
     async fn new_instance_waits_for_whole_lease_before_moving_order(site: Site) {
         let (_one, mut two) = two_kitchens(&site).await;
         let fresh = site.another().await;
-        // The new instance does not know how long the kitchen has been silent, so it must wait for a whole lease.
+        // The new instance does not know how long the kitchen has been silent, so it must wait for a full lease period.
         two.url.clone_from(&fresh.url);
         fresh.ahead_ms.fetch_add(305_000, Ordering::Relaxed);
         two.turn(0).await;
@@ -147,15 +148,15 @@ both! {
         assert_eq!(site.kitchen_of("o1").await, "k1");
         one.turn(0).await;
         assert_eq!(one.turn(0).await.revoked, []);
-        // The first kitchen falls silent again. Now another kitchen is registered, so the order can move.
+        // The first kitchen goes silent again. This time a second kitchen is registered, so the order can be reassigned.
         site.first.ahead_ms.fetch_add(400_000, Ordering::Relaxed);
         let _two = site.first.register("k2").await;
         wait_for("the move", || async { site.kitchen_of("o1").await == "k2" }).await;
     }
 }
 
-/// Runs two transactions concurrently: one that moves an order, and an exchange with the order's kitchen. The later one must see the changes
-/// made by the earlier one.
+/// Races two transactions: one reassigns an order, and the other is an exchange with the order's kitchen. Whichever runs second must see
+/// the changes made by the first.
 mod passing {
     use brigade_backend::store::{self, Store};
 
@@ -177,14 +178,14 @@ mod passing {
                 let raised = store.write(|c| Box::pin(store::increment_beat(c, &K1, 300_000, 0)));
                 let (held, raised) = tokio::join!(held, raised);
                 let (held, raised) = (held.unwrap(), raised.unwrap().unwrap());
-                // The second transaction sees the changes made by the first. If the move locked the row first, the exchange incremented the
-                // counter afterwards.
+                // The exchange must always increment the kitchen's `beat` counter, even if the transaction that reassigns the order locked
+                // the row first. Whichever transaction runs second sees the changes made by the first.
                 assert_eq!(raised.beat, beat + 1);
                 moved += usize::from(held);
                 let again = store.write(move |c| Box::pin(async move { store::lock_at_beat(c, &id("k1"), beat).await }));
                 assert!(!again.await.unwrap(), "an outdated exchange counter must not lock the row");
             }
-            assert!(moved > 0, "the move never came first, so this case was not tested");
+            assert!(moved > 0, "the reassignment never won the race, so this case was not tested");
         }
     }
 

@@ -31,12 +31,12 @@ both! {
             site.first.put("/v1/configuration", &document).await
         });
         assert_eq!((put.0, put.1["version"].as_u64()), (StatusCode::OK, Some(1)));
-        let configuration = answer.configuration.expect("the kitchen's configuration is older");
+        let configuration = answer.configuration.expect("the backend sends the newer configuration");
         assert_eq!((configuration.version, configuration.recipes.len()), (1, 1));
         assert!(line.turn(0).await.configuration.is_none());
         let own = json!({ "settings": { "n_minus_1": "OFF" } });
         site.first.put("/v1/kitchens/k1/configuration", &own).await;
-        let configuration = line.turn(0).await.configuration.expect("the kitchen's configuration is older");
+        let configuration = line.turn(0).await.configuration.expect("the backend sends the newer configuration");
         assert_eq!((configuration.version, configuration.recipes.len(), configuration.settings.len()), (2, 1, 1));
         let mut request = line.kitchen.request();
         request.configuration_refused = Some("n_minus_1: no such policy".to_owned());

@@ -1,4 +1,4 @@
-//! Tests placing, showing, quoting and following orders.
+//! Tests placing, showing and quoting orders, and watching them for changes.
 
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::Progress;
@@ -33,7 +33,8 @@ both! {
         let mut line = site.first.register("k1").await;
         let began = std::time::Instant::now();
         let (answer, placed) = tokio::join!(line.turn(20_000), async {
-            // Once the backend has recorded the contact, the kitchen is certainly waiting.
+            // Wait until the backend has recorded contact with the kitchen. At that point, the kitchen's long poll is guaranteed to be in
+            // progress.
             wait_for("the kitchen's contact", || async { site.first.get("/v1/kitchens/k1").await["last_contact_at"].is_string() }).await;
             site.first.place("o1").await
         });
@@ -147,6 +148,25 @@ both! {
         assert_eq!((status, seen["stage"].as_str()), (StatusCode::OK, Some("accepted")), "{seen}");
         for forged in [format!("o2?key={key}"), format!("o1?key={key}0"), "o1?key=%00~0".to_owned()] {
             assert_eq!(site.first.call("", Method::GET, &format!("/guest/{forged}"), None).await.0, StatusCode::NOT_FOUND);
+        }
+    }
+
+    async fn order_and_guest_follow_forecast_of_kitchen(site: Site) {
+        let (api, mut line) = (&site.first, site.first.register("k1").await);
+        let placed = api.place("o1").await.1;
+        assert!(placed["ready_at_p50"].is_string() && placed["ready_at_p50"].as_str() <= placed["ready_at_p95"].as_str(), "{placed}");
+        let link = api.read(&api.client, "/v1/orders/o1/guest-link").await.1;
+        let guest = format!("/guest/o1?key={}", link["key"].as_str().unwrap());
+        line.turn(0).await;
+        // In the second case, the forecast has no completion time. This happens when an order is waiting for a person.
+        for (wall, expected) in [(Some(4_102_444_800_000), json!("2100-01-01T00:00:00.000Z")), (None, json!(null))] {
+            let mut request = line.kitchen.request();
+            let forecast = brigade_protocol::exchange::OrderForecast { step: None, p50_wall: wall, p95_wall: wall };
+            request.report.as_mut().unwrap().forecasts.insert("o1".parse().unwrap(), forecast);
+            line.send(&request, 0).await;
+            assert_eq!(api.get("/v1/orders/o1").await["ready_at_p50"], expected);
+            assert_eq!(api.read("", &guest).await.1["expected_at"], expected);
+            assert!(!api.get("/v1/kitchens").await.to_string().contains("o1"));
         }
     }
 

@@ -1,4 +1,4 @@
-//! Tests the OpenAPI description: every route that it lists exists, and requires a token unless it is marked as open.
+//! Tests the OpenAPI description: every route that it lists exists, and requires a token unless it is marked as public.
 
 #[path = "../../../../tests/support/described.rs"]
 pub mod described;
@@ -65,7 +65,7 @@ async fn routes_in_openapi_document_exist_and_require_token() {
             .expect("the client can be built")
             .request(method.clone(), format!("{}{path}", site.first.url));
         let response = request.header("content-type", "application/json").body("{}").send().await.unwrap();
-        // A guest needs a key instead of a token.
+        // Guest routes need a key instead of a token. This request has no key, so they return 400.
         let without_token = if path.starts_with("/guest/") { StatusCode::BAD_REQUEST } else { StatusCode::OK };
         let expected = if open { without_token } else { StatusCode::UNAUTHORIZED };
         assert_eq!(response.status(), expected, "{method} {path}");
@@ -94,7 +94,7 @@ fn documentation_lists_every_problem() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn client_and_kitchen_tokens_are_forbidden_on_all_other_routes() {
+async fn client_and_kitchen_tokens_can_access_only_their_own_routes() {
     let site = Site::open(Kind::Sqlite).await.unwrap();
     let line = site.first.register("k1").await;
     let body = serde_json::to_value(line.kitchen.request()).unwrap();

@@ -1,5 +1,5 @@
-//! Tests the state machine of an order: every input in every state, compared with a golden file. `UPDATE_GOLDEN=1` rewrites the file.
-//! "k1, 3" means kitchen k1 with assignment number 3.
+//! Tests the order state machine by applying every input in every state and comparing the results with a golden file. `UPDATE_GOLDEN=1`
+//! rewrites the file. In the file, "k1, 3" means kitchen k1 with assignment number 3.
 
 use std::fmt::Write;
 
@@ -82,7 +82,7 @@ fn order_transitions_match_golden_file() {
 }
 
 #[test]
-fn closed_order_changes_only_between_ready_and_collected() {
+fn closed_order_can_only_switch_between_ready_and_collected() {
     for standing in standings().into_iter().filter(|s| !s.state.is_open()) {
         for (name, input) in inputs() {
             if let Verdict::Change(after) = standing.decide(&input) {

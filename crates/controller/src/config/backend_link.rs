@@ -35,8 +35,8 @@ pub struct BackendConfig {
     /// File that contains the token. Use either this or `token`.
     #[serde(default)]
     pub token_file: Option<PathBuf>,
-    /// CA certificate (PEM) for verifying the backend's certificate, if its URLs begin with `https://`. None: the
-    /// system's trust store is used.
+    /// CA certificate (PEM) for verifying the backend's certificate, if its URLs begin with `https://`. If None, the system trust store is
+    /// used.
     #[serde(default)]
     pub ca: Option<PathBuf>,
     /// Long-poll timeout when requesting orders from the backend, in milliseconds: 100 to 30,000.
@@ -46,8 +46,8 @@ pub struct BackendConfig {
     /// backend orders.
     #[serde(default = "lease_margin_ms")]
     pub lease_margin_ms: Millis,
-    /// Whether the backend may change recipes and settings. Defaults to true in pull mode, where the configuration names the
-    /// backend. Defaults to false in poll mode, where any client with a `backend` token can act as the backend.
+    /// Whether the backend may change recipes and settings. Defaults to true in pull mode, where the kitchen connects only to the
+    /// configured backend. Defaults to false in poll mode, where any client with a `backend` token can act as the backend.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub accept_configuration: Option<bool>,
 }
@@ -106,7 +106,7 @@ impl BackendConfig {
     }
 
     fn dialer(&self) -> Result<Dialer, tls::Error> {
-        Dialer::towards(self.urls.iter().map(String::as_str), self.ca.as_deref())
+        Dialer::for_urls(self.urls.iter().map(String::as_str), self.ca.as_deref())
     }
 
     fn read_token(&self) -> Result<String, String> {

@@ -1,5 +1,5 @@
-//! Checks a configuration for errors, and for valid settings that should be reviewed. Opens neither ports nor the data
-//! directory.
+//! Checks a configuration for errors, and for valid settings that should be reviewed. This module does not open any ports or access the
+//! data directory.
 
 use std::net::SocketAddr;
 
@@ -49,8 +49,8 @@ fn nodes(config: &Config, faults: &mut Vec<Error>) {
     faults.extend(plain_peers(config));
 }
 
-/// Rejects a peer port without TLS on a non-loopback address. Without TLS, peers are not authenticated, so anyone could
-/// send log entries that add an administrator.
+/// Rejects a peer port that listens on a non-loopback address without TLS. Peers on such a port are not authenticated, so anyone could send
+/// log entries that add an administrator.
 fn plain_peers(config: &Config) -> Option<Error> {
     let (peer, _) = config.listen_addresses().ok()?;
     let is_open = config.tls.is_none() && !config.peers_trust_network && !peer.ip().is_loopback();
@@ -61,7 +61,7 @@ fn plain_peers(config: &Config) -> Option<Error> {
     })
 }
 
-/// Rejects an address that is used twice, because each address can have only one listener.
+/// Rejects a configuration that uses the same address twice, because each address can have only one listener.
 fn shared_address(config: &Config) -> Option<Error> {
     let of = |n: &NodeConfig| {
         [(format!("peer of node {}", n.id), n.peer.clone()), (format!("api of node {}", n.id), n.api.clone())]
@@ -112,7 +112,7 @@ fn timing(config: &Config, faults: &mut Vec<Error>) {
     let raft = &config.raft;
     let twice = raft.heartbeat_ms.saturating_mul(2);
     if raft.heartbeat_ms == 0 || twice > raft.election_min_ms || raft.election_min_ms >= raft.election_max_ms {
-        let rule = "raft: 0 < 2 × heartbeat_ms ≤ election_min_ms < election_max_ms must hold. Remove all three to use the defaults (50, 150 and 300)";
+        let rule = "raft: the timings must satisfy 0 < 2 × heartbeat_ms ≤ election_min_ms < election_max_ms. Remove all three to use the defaults (50, 150 and 300)";
         faults.push(Error::Value(rule.to_owned()));
     }
     if raft.snapshot_every == 0 {
@@ -174,7 +174,8 @@ fn menu(config: &Config, faults: &mut Vec<Error>) {
     let refused = |refusal: Refusal| Error::Value(refusal.to_string());
     faults.extend(recipes.iter().filter_map(|recipe| Recipe::check(recipe).err()).map(refused));
     let fault = |recipe: &Recipe| recipe.check_texts().err().map(|why| format!("menu.recipes: {}: {why}", recipe.id));
-    // Earlier releases accepted control characters in this file.
+    // Validate text fields only in recipes that use the newer menu features. Earlier releases accepted control characters in the
+    // configuration file, and those files must still load.
     faults.extend(
         recipes.iter().filter(|r| r.since() >= brigade_kitchen::Rules::MENU).filter_map(fault).map(Error::Value),
     );
@@ -217,7 +218,7 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
     let plain_broker = config.brokers.iter().find(|url| url.starts_with("mqtt://") && !is_local(url));
     let notes = [
         config.tls.as_ref().filter(|tls| tls.cluster_secret_file.is_none() || tls.cluster_secret_optional).map(|_| {
-            "UNSAFE: replicas need no cluster secret: the thief of one node's certificate can take over the kitchen. Set tls.cluster_secret_file, without tls.cluster_secret_optional".to_owned()
+            "UNSAFE: no cluster secret is required between replicas: anyone who steals a node's certificate can take over the kitchen. Set tls.cluster_secret_file and leave tls.cluster_secret_optional unset".to_owned()
         }),
         (is_plain && beyond_loopback(peer)).then(|| {
             "UNSAFE: no TLS between replicas (peers_trust_network): anyone who can reach the peer port can take over the kitchen".to_owned()
@@ -226,7 +227,7 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
         (config.access.mode == crate::http::access::Mode::Open && !config.access.names.is_empty())
             .then(|| "UNSAFE: access.mode is open: anyone who can reach the proxy in access.names has full access".to_owned()),
         plain_broker.filter(|_| config.broker_user.is_some()).map(|url| {
-            format!("UNSAFE: no TLS to broker {url}: passwords can be read, and device reports can be changed, in transit")
+            format!("UNSAFE: no TLS to broker {url}: anyone on the network path can read passwords and alter device reports")
         }),
     ];
     notes.into_iter().flatten().chain(super::signing::unsafe_notes(config)).collect()
@@ -242,22 +243,22 @@ pub(super) fn notes(config: &Config) -> Vec<String> {
              which may be a witness, to survive the loss of one"
                 .to_owned(),
         ),
-        4.. if nodes.is_multiple_of(2) => Some(format!("{nodes} nodes survive only as many losses as {} nodes", nodes - 1)),
+        4.. if nodes.is_multiple_of(2) => Some(format!("{nodes} nodes tolerate no more failures than {} nodes do", nodes - 1)),
         _ => None,
     });
     if nodes > 1 && config.nodes.iter().filter(|n| !n.witness).count() == 1 {
-        notes.push("only 1 node is not a witness: if it fails, no other node can take charge".to_owned());
+        notes.push("only one node is not a witness: if it fails, no other node can take charge".to_owned());
     }
     notes.extend(unsafe_notes(config));
     if config.tls.is_none() && config.embedded_broker.is_some_and(|address| !address.ip().is_loopback()) {
-        notes.push(
-            "embedded_broker has no TLS: devices send it their keys unencrypted. Set tls.dir to encrypt them"
-                .to_owned(),
-        );
+        notes
+            .push("embedded_broker has no TLS: device keys are sent unencrypted. Set tls.dir to enable TLS".to_owned());
     }
     let local = config.brokers.iter().find(|url| url.contains("//127.") || url.contains("//localhost"));
     if let Some(url) = local.filter(|_| config.nodes.iter().any(|n| !n.peer.starts_with("127."))) {
-        notes.push(format!("devices also receive the broker address {url}: use an address that they can reach"));
+        notes.push(format!(
+            "the local broker address {url} is also sent to devices: use an address that they can reach"
+        ));
     }
     if !config.data_dir.is_absolute() {
         notes.push(

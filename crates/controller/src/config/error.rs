@@ -8,7 +8,8 @@ use figment::error::Kind;
 
 use brigade_kitchen::NodeId;
 
-/// Tables that contain a secret. A file may mistakenly assign the secret directly to the table's name.
+/// Names of the configuration tables that contain a secret. A user may mistakenly write `table = "secret"` instead of setting a key inside
+/// the table. Errors must therefore never show a value that is assigned directly to one of these names.
 const TABLES_WITH_SECRETS: [&str; 3] = ["access", "backend", "broker_user"];
 
 /// A configuration error.
@@ -76,9 +77,12 @@ pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     let line = before.matches('\n').count() + 1;
     let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
     let why = error.message().lines().collect::<Vec<_>>().join(" ");
-    // The parser's error message includes an out-of-range number, which may be a secret that was written without quotes.
-    let why =
-        if why.contains("integer `") { "the number is too large: put text in double quotes".to_owned() } else { why };
+    // If a number is out of range, the parser includes it in the error message. Hide it, because it may be an unquoted secret.
+    let why = if why.contains("integer `") {
+        "the number is too large: if it is meant as a string, put it in double quotes".to_owned()
+    } else {
+        why
+    };
     Error::Syntax { path: path.to_owned(), line, column, why }
 }
 
@@ -95,13 +99,13 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
             format!("the key {:?} is unknown: correct or remove it. Known keys: {}", within(name), known.join(", "))
         }
         Kind::MissingField(name) => {
-            format!("the key {:?} is missing: add it; docs/reference/configuration.md explains it", within(name))
+            format!("the key {:?} is missing: add it (see docs/reference/configuration.md)", within(name))
         }
         Kind::UnknownVariant(name, known) => {
             format!("{:?} is {name:?}: use one of {}", keys.join("."), known.join(", "))
         }
-        // The value may be a secret, so the error must not show it. An environment variable that consists of digits is
-        // parsed as a number.
+        // The value may be a secret, so the error must not show it. This case occurs when an environment variable contains only digits and
+        // is parsed as a number.
         Kind::InvalidType(..) if keys.last().is_some_and(|key| is_secret(key)) => {
             format!("{:?} is not a string: put it in double quotes", keys.join("."))
         }

@@ -19,7 +19,7 @@ impl Config {
     }
 }
 
-/// Returns warnings instead of errors, so that a site with an older configuration still starts.
+/// Reports insecure settings as warnings rather than errors, so that a site with an older configuration still starts.
 pub(super) fn unsafe_notes(config: &Config) -> impl Iterator<Item = String> {
     let notes = [
         (
@@ -28,7 +28,7 @@ pub(super) fn unsafe_notes(config: &Config) -> impl Iterator<Item = String> {
         ),
         (
             config.allow_unsigned_devices && config.signing_key_file.is_some(),
-            "UNSAFE: allow_unsigned_devices: any broker can move the devices that don't verify signatures",
+            "UNSAFE: allow_unsigned_devices: any broker can control devices that don't verify signatures",
         ),
         (
             config.shared_broker_user().is_some(),

@@ -8,12 +8,15 @@ use brigade_kitchen::{Act, AuditContext, NodeId};
 use brigade_replica::Peer;
 
 use super::answer::Answer;
-use super::cluster::{self, ADDRESS_LENGTH_MAX};
+use super::cluster;
 use super::extract::{Json, check_text};
 use super::problems::{Kind, Problem};
 use super::requester::Requester;
 use super::views::cluster::ClusterView;
 use super::{Api, health};
+
+/// Maximum length of `host:port`, in characters. DNS limits a host name to 253.
+const ADDRESS_LENGTH_MAX: usize = 259;
 
 /// New addresses of a member.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
@@ -23,7 +26,7 @@ pub struct AddressBody {
     /// Node ID of the replica.
     #[schema(value_type = u64)]
     node: NodeId,
-    /// Address at which other replicas reach the replica: `host:port`.
+    /// Address that peers use to connect to the replica: `host:port`.
     peer: String,
     /// Address at which API clients reach the replica: `host:port`.
     api: String,
@@ -36,8 +39,8 @@ pub async fn is_handled_here(api: &Api, path: &str) -> bool {
 
 /// `POST /v1/cluster/address`: changes the addresses of a running replica.
 ///
-/// The replica must respond at the new peer address, and no longer at its configured one. The request also works without a quorum. In
-/// that case, the next leader updates the membership, and there is no audit record.
+/// The replica must already be reachable at its new peer address, and no longer at its old one. The request also works without a quorum. In
+/// that case, the next leader updates the membership, and no audit record is written.
 #[utoipa::path(
     post,
     path = "/v1/cluster/address",
@@ -60,14 +63,16 @@ pub async fn set(
         tracing::warn!("{} set the address of node {node} to {new}, without a majority", asked.actor);
         return Ok(cluster::show(State(api)).await);
     }
-    // Record this as a join, so that replicas of any version can decode it. The `change` field marks it as a move.
+    // Record the address change as a join in the audit log, so that replicas of any version can decode the record. The record's `change`
+    // field shows that it is really an address change.
     let act = Act::Join { node, peer: new.peer.clone() };
     api.note(&asked, act.clone(), None).await?;
     let moved = api.node().set_addresses(node, new).await;
     cluster::changed(api, &asked, act, moved).await
 }
 
-fn check_address(field: &'static str, address: String) -> Result<String, Problem> {
+/// Returns the address if it has the form `host:port`.
+pub(super) fn check_address(field: &'static str, address: String) -> Result<String, Problem> {
     let address = check_text(field, address, ADDRESS_LENGTH_MAX)?;
     match crate::config::is_host_and_port(&address) {
         true => Ok(address),

@@ -24,7 +24,8 @@ use brigade_web::timestamp::Moment;
 const PAGE_MAX: usize = 500;
 /// Maximum number of records scanned per request, whether they match or not.
 const SCANNED_MAX: usize = 10_000;
-/// Allowance for clock skew between replicas when searching by time, in milliseconds. Records are sorted by log index, not by time.
+/// Allowance for clock skew between replicas when searching by time, in milliseconds. Records are sorted by log index, so their timestamps
+/// can be slightly out of order.
 const CLOCK_SKEW_MS_MAX: u64 = 600_000;
 
 /// Query parameters, such as `?actor=ann&object=devices/oven1&from=2026-07-01&limit=50`.
@@ -45,11 +46,11 @@ pub struct AuditQuery {
     #[serde(default)]
     #[param(value_type = Option<AuditOutcomeWord>, inline)]
     outcome: Option<AuditOutcome>,
-    /// Return only requests made at or after this time. A date stands for the start of that business day.
+    /// Return only requests made at or after this time. A date is interpreted as the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Return only requests made before this time. A date stands for the start of that business day.
+    /// Return only requests made before this time. A date is interpreted as the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
@@ -84,7 +85,7 @@ impl Wanted {
             && (self.from..self.to).contains(&record.wall)
     }
 
-    /// Returns true if no earlier record can match.
+    /// Returns true if the backward scan can stop at `record`, because no earlier record can match.
     fn ends_at(&self, record: &AuditRecord) -> bool {
         record.wall.saturating_add(CLOCK_SKEW_MS_MAX) < self.from
     }

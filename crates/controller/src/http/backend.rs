@@ -1,5 +1,6 @@
-//! Serves the backend exchange in poll mode. The main backend reads the kitchen's report with GET and sends its response with PUT. The leader handles
-//! both requests, and other replicas forward them to it. The documents and their processing are the same as in pull mode.
+//! Serves the backend exchange in poll mode. The main backend reads the kitchen's report with GET and sends its response with PUT. The
+//! leader handles both requests; any other replica forwards them to the leader. The messages are the same as in pull mode, and are
+//! processed in the same way.
 
 use std::time::Duration;
 
@@ -20,7 +21,7 @@ use super::extract::{Json, Query};
 use super::problems::{Kind, Problem};
 use super::requester::Requester;
 
-/// Path of the exchange. Unlike other reads, its GET requests are forwarded to the leader.
+/// Path of the exchange endpoint. Unlike other reads, GET requests to this path are forwarded to the leader.
 pub const PATH: &str = "/v1/backend/exchange";
 
 /// Maximum long-poll duration, in milliseconds. It must be shorter than the timeout for forwarded requests.
@@ -48,7 +49,7 @@ fn change_limits(api: &Api) -> Result<ChangeLimits, Problem> {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct Wait {
-    /// Long-poll timeout if no outcomes are pending, in milliseconds. Capped at 6000.
+    /// Maximum time to wait if the kitchen has no outcomes to report, in milliseconds. Capped at 6000.
     #[serde(default)]
     wait_ms: u64,
 }
@@ -57,7 +58,7 @@ pub struct Wait {
 #[utoipa::path(
     get,
     path = "/v1/backend/exchange",
-    operation_id = "tell_backend",
+    operation_id = "read_exchange_request",
     tag = "backend",
     params(Wait),
     responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. See docs/orders/backend.md.")),
@@ -86,7 +87,7 @@ pub async fn ask(
     let now = api.node().now();
     let logs = lines(api.node()).await;
     let asked = api.node().with_kitchen(|kitchen| {
-        let report = Some(request::report(kitchen));
+        let report = Some(request::report_with_forecasts(kitchen, now, &api.0.forecasts));
         ExchangeRequest { report, logs, ..request::of(kitchen, now, RequestContent::Outcomes) }
     });
     Ok(axum::Json(asked))
@@ -96,7 +97,7 @@ pub async fn ask(
 #[utoipa::path(
     put,
     path = "/v1/backend/exchange",
-    operation_id = "heed_backend",
+    operation_id = "put_exchange_answer",
     tag = "backend",
     request_body = ExchangeAnswer,
     responses((status = 204, description = "The kitchen has processed the answer.")),

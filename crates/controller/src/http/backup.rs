@@ -24,8 +24,9 @@ pub const BACKUPS_MAX: usize = 1;
 
 /// `GET /v1/cluster/backup`: returns a backup of the whole kitchen, as a file.
 ///
-/// The backup contains the state that this replica has applied. Check the file with `brigade ctl verify`. This request also works without a quorum.
-/// Each replica can create only one backup at a time. While the kitchen has webhooks, a root token is required, because the backup contains their secrets.
+/// The backup contains the state that this replica has applied. Check the file with `brigade ctl verify`. This request also works without a
+/// quorum. Each replica can create only one backup at a time. If the kitchen has any webhooks, a root token is required, because the backup
+/// contains their secrets.
 #[utoipa::path(
     get,
     path = "/v1/cluster/backup",
@@ -42,7 +43,7 @@ pub const BACKUPS_MAX: usize = 1;
 )]
 pub async fn back_up(State(api): State<Api>, caller: Caller) -> Result<Response, Problem> {
     if !may_read(&api, &caller) {
-        return Err(Problem::new(Kind::Forbidden, "the backup contains the secrets of webhooks: use a root token"));
+        return Err(Problem::new(Kind::Forbidden, "the backup contains webhook secrets: use a root token"));
     }
     let permit = Arc::clone(&api.0.backups).try_acquire_owned().map_err(|_| {
         Problem::new(Kind::TooManyRequests, "this replica is already creating a backup: wait, or use another replica")
@@ -57,7 +58,8 @@ pub async fn back_up(State(api): State<Api>, caller: Caller) -> Result<Response,
     });
     let body = Body::from_stream(
         futures::stream::unfold(pieces, |mut pieces| async { pieces.recv().await.map(|piece| (piece, pieces)) })
-            // A webhook may have been added just before the snapshot was taken.
+            // Check the caller's permission again. A webhook may have been added just before the snapshot was taken, and only a root token
+            // may read webhook secrets.
             .take_while(move |_| std::future::ready(may_read(&api, &caller)))
             .boxed(),
     );
@@ -75,7 +77,7 @@ type Piece = io::Result<Bytes>;
 fn write(node: &RaftNode, to: &mpsc::Sender<Piece>) {
     if let Err(error) = node.back_up(Pieces(to)) {
         tracing::warn!(%error, "Failed to finish a backup of the kitchen: {error}");
-        // The client may have disconnected.
+        // Ignore a failure to send the error, because the client may have disconnected.
         let _ = to.blocking_send(Err(error));
     }
 }

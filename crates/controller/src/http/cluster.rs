@@ -14,8 +14,9 @@ use brigade_kitchen::{Act, AuditContext, Command, Kitchen, NodeId};
 use brigade_replica::{MemberError, Peer, Role, Status, TransferError};
 
 use super::Api;
+use super::address::check_address;
 use super::answer::Answer;
-use super::extract::{Json, MaybeJson, check_text};
+use super::extract::{Json, MaybeJson};
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::cluster::{BrokerView, ClusterView, LogView, MemberView, TenureView, TransferView};
@@ -139,9 +140,9 @@ pub async fn transfer(
         return Ok(api.read_now(|_, _| TransferView { leader: api.node().node_id() }));
     }
     api.note(&asked, Act::Transfer { to: body.to }, None).await?;
-    // The leader task transfers leadership, because it must stop granting start leases before another node can be elected.
+    // Delegate the transfer to the leader task, which must stop granting start leases before another node can be elected.
     let (answer, answered) = oneshot::channel();
-    let sent = api.sources().wish.send(HandOverRequest { to: body.to, answer }).await;
+    let sent = api.sources().handovers.send(HandOverRequest { to: body.to, answer }).await;
     let leader = match (sent, answered.await) {
         (Ok(()), Ok(Ok(leader))) => leader,
         (Ok(()), Ok(Err(error))) => return Err(api.note_refusal(&asked, Act::Transfer { to: body.to }, error).await),
@@ -150,14 +151,11 @@ pub async fn transfer(
     Ok(api.read_now(|_, _| TransferView { leader }))
 }
 
-/// Maximum length of `host:port`, in characters. DNS limits a host name to 253.
-pub(super) const ADDRESS_LENGTH_MAX: usize = 259;
-
 /// Maximum length of an error message in the audit log, in characters.
 const REFUSAL_LENGTH_MAX: usize = 500;
 
-/// Maximum time that one request waits for a new replica to catch up. The client then retries. Must be shorter than a follower's timeout for
-/// forwarded requests.
+/// Maximum time that one request waits for a new replica to catch up. After that, the client must retry. This time must be shorter than the
+/// timeout that a follower applies to forwarded requests.
 const JOIN_WAIT: Duration = Duration::from_secs(5);
 
 /// A replica to add to the cluster.
@@ -176,7 +174,7 @@ pub struct JoinBody {
 
 /// `POST /v1/cluster/join`: adds a new replica.
 ///
-/// The replica first copies the log as a learner and then becomes a voter. Retry until it returns 200.
+/// The replica first copies the log as a learner and then becomes a voter. Retry until the request returns 200.
 #[utoipa::path(
     post,
     path = "/v1/cluster/join",
@@ -192,10 +190,9 @@ pub async fn join(
     Json(body): Json<JoinBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
     let JoinBody { node, peer, api: address } = body;
-    let (peer, address) =
-        (check_text("peer", peer, ADDRESS_LENGTH_MAX)?, check_text("api", address, ADDRESS_LENGTH_MAX)?);
+    let (peer, address) = (check_address("peer", peer)?, check_address("api", address)?);
     let (asked, act) = (requester.context_from_headers()?, Act::Join { node, peer: peer.clone() });
-    // The client retries until the replica has caught up. One audit record is enough.
+    // The client retries until the replica has caught up, so record only the first request in the audit log.
     if !api.node().is_member(node) {
         api.note(&asked, act.clone(), None).await?;
     }
@@ -204,7 +201,8 @@ pub async fn join(
     changed(api, &asked, act, joined).await
 }
 
-/// Returns the state of the cluster after a membership change. If the change failed, records the error in the audit log and returns it.
+/// Returns the cluster's state after a membership change. If the change failed, records the error in the audit log and returns the error
+/// instead.
 pub(super) async fn changed(
     api: Api,
     asked: &AuditContext,
@@ -269,7 +267,8 @@ pub struct ReplaceBody {
 
 /// `POST /v1/cluster/replace`: replaces a replica with a new one.
 ///
-/// The new replica first copies the log as a learner. Then a single change makes it a voter and removes the old one. Retry until it returns 200.
+/// The new replica first copies the log as a learner. A single membership change then promotes it to voter and removes the old replica.
+/// Retry until the request returns 200.
 #[utoipa::path(
     post,
     path = "/v1/cluster/replace",
@@ -285,8 +284,7 @@ pub async fn replace(
     Json(body): Json<ReplaceBody>,
 ) -> Result<Answer<ClusterView>, Problem> {
     let ReplaceBody { node, with, peer, api: address } = body;
-    let (peer, address) =
-        (check_text("peer", peer, ADDRESS_LENGTH_MAX)?, check_text("api", address, ADDRESS_LENGTH_MAX)?);
+    let (peer, address) = (check_address("peer", peer)?, check_address("api", address)?);
     let (asked, act) = (requester.context_from_headers()?, Act::Leave { node });
     if !api.node().is_member(with) {
         api.note(&asked, Act::Join { node: with, peer: peer.clone() }, None).await?;
@@ -317,10 +315,10 @@ pub struct MaintenanceBody {
     reason: Option<String>,
 }
 
-/// `POST /v1/cluster/maintenance`: starts or ends maintenance of a replica.
+/// `POST /v1/cluster/maintenance`: puts a replica into maintenance mode, or takes it out again.
 ///
-/// A replica in maintenance hands over leadership and can't be in charge of the devices. It still votes and stores the log. A restart does not end
-/// maintenance. The request is idempotent.
+/// A replica in maintenance mode hands over leadership and can't be in charge of the devices. It still votes and stores the log.
+/// Maintenance mode persists across restarts. The request is idempotent.
 #[utoipa::path(
     post,
     path = "/v1/cluster/maintenance",
@@ -337,7 +335,8 @@ pub async fn maintenance(
 ) -> Result<Answer<ClusterView>, Problem> {
     let MaintenanceBody { node, on, actor, reason } = body;
     let said = Word { actor, reason };
-    // Record this as a leadership transfer, so that replicas of any version can decode it. The `change` field marks it as maintenance.
+    // Record the request in the audit log as a leadership transfer, so that replicas of any version can decode the record. The `change`
+    // field shows that it was a maintenance request.
     let change = format!("maintenance of node {node} {}", if on { "begins" } else { "ends" });
     let (asked, act) = (AuditContext { change, ..requester.audit_context(&said)? }, Act::Transfer { to: None });
     api.note(&asked, act.clone(), None).await?;
@@ -355,12 +354,12 @@ fn catching_up(node: NodeId, peer: &str) -> Problem {
 }
 
 impl Api {
-    /// Records a cluster change in the audit log before it is made. If recording fails, the change must not be made.
+    /// Records a cluster change in the audit log. Call this before making the change, and don't make the change if this call fails.
     pub(super) async fn note(&self, asked: &AuditContext, act: Act, refused: Option<String>) -> Result<(), Problem> {
         self.write(asked.clone(), Command::NoteAct { act, refused }).await.map(drop)
     }
 
-    /// Records a failed cluster change in the audit log (best effort), and converts the error into a problem.
+    /// Records a failed cluster change in the audit log (best effort), and converts the error into a `Problem` response.
     async fn note_refusal<E: ToString + Into<Problem>>(&self, asked: &AuditContext, act: Act, error: E) -> Problem {
         let refused = Some(error.to_string().chars().take(REFUSAL_LENGTH_MAX).collect());
         if let Err(problem) = self.note(asked, act, refused).await {

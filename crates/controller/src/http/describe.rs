@@ -1,7 +1,7 @@
 //! Builds the OpenAPI description of the API, `/openapi.json`, from the handlers. The routes and the description come from the same list
 //! (`super::routes`), so they always match. Changes show up in tests/golden/openapi.json.
 //!
-//! This module adds the parts that many routes share: headers, and problems that depend on the kind of route.
+//! This module adds the parts that are common to many routes: headers, and the generic error responses for each kind of route.
 
 use axum::body::Bytes;
 use axum::extract::State;
@@ -25,10 +25,10 @@ use super::requester::{ACTOR_HEADER, ACTOR_LENGTH_MAX, REASON_HEADER, REASON_LEN
             replica. Reads include all changes that were acknowledged before the request. Errors are RFC 9457 problems with stable types. Requests to \
             other paths return `unknown-route`. Other methods on these paths return `method-not-allowed` with the header `allow`. See docs/orders/api.md."
     ),
-    servers((url = "/", description = "The replica that serves this description.")),
+    servers((url = "/", description = "The replica that serves this OpenAPI document.")),
     tags(
         (name = "orders", description = "Place and track orders and their pizzas."),
-        (name = "devices", description = "Robots, ovens and cameras, and operators' instructions for them."),
+        (name = "devices", description = "Robots, ovens and cameras, and operator actions on them."),
         (name = "kitchen", description = "The kitchen as a whole."),
         (name = "menu", description = "Recipes and the kitchen's settings. A write replaces the whole recipe or all settings."),
         (name = "people", description = "Questions and problems that require a person's attention."),
@@ -38,7 +38,7 @@ use super::requester::{ACTOR_HEADER, ACTOR_LENGTH_MAX, REASON_HEADER, REASON_LEN
         (name = "cluster", description = "The controller cluster and its replicas."),
         (name = "backend", description = "The exchange with the main backend in poll mode."),
         (name = "monitoring", description = "Health checks and metrics."),
-        (name = "page", description = "The web page, and this description.")
+        (name = "page", description = "The web page and this OpenAPI document.")
     ),
     security(("token" = []))
 )]
@@ -48,7 +48,7 @@ pub struct Description;
 #[utoipa::path(
     get,
     path = "/openapi.json",
-    operation_id = "describe",
+    operation_id = "show_openapi",
     tag = "page",
     security(()),
     responses((status = 200, body = Object)),
@@ -57,7 +57,7 @@ pub async fn openapi(State(api): State<Api>) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], api.description())
 }
 
-/// Completes the description with the shared parts, and returns it as JSON text.
+/// Adds the common headers and error responses to the OpenAPI description, and returns it as JSON.
 pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
     let components = description.components.get_or_insert_default();
     components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
@@ -66,7 +66,7 @@ pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
     text.into()
 }
 
-/// Returns the problems that are common to all routes of this shape.
+/// Returns the generic error responses for a route. They depend on the route's properties, such as whether it needs a token or has a body.
 fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = Vec::new();
     if !shape.is_open {
@@ -85,12 +85,12 @@ fn problems(shape: &Shape) -> Vec<Kind> {
         kinds.extend([Kind::NoQuorum, Kind::Stopping]);
     }
     if shape.is_read {
-        // Without tokens, reads are subject to the host name check.
+        // Even a read can fail with `ForeignOrigin`. When tokens are not required, the API checks the `Host` header of every request.
         kinds.push(Kind::ForeignOrigin);
-        // Streams and polls have their own timeouts.
+        // The events endpoint is exempt from the request timeout, because streams and polls have their own timeouts.
         kinds.extend((shape.path != super::events::PATH).then_some(Kind::TimeLimit));
     } else {
-        // Every write creates an audit record, whose text fields have length limits.
+        // Any write can fail with `Invalid`, because the text in its audit record is subject to length limits.
         kinds.push(Kind::Invalid);
         // Every write is subject to the body size limit and the origin check, and may end with an unknown outcome.
         kinds.extend([Kind::MalformedJson, Kind::TooLarge, Kind::ForeignOrigin]);
@@ -99,8 +99,8 @@ fn problems(shape: &Shape) -> Vec<Kind> {
     kinds
 }
 
-/// Returns the optional headers for the caller's name and reason, which go into the audit log. Reads and quotes have none, because they
-/// change nothing.
+/// Returns the optional headers in which callers give their name and a reason for the audit log. Reads and quote requests change nothing,
+/// so they don't use these headers.
 fn parameters(shape: &Shape) -> Vec<Value> {
     if shape.is_read || shape.path == super::quotes::PATH {
         return Vec::new();

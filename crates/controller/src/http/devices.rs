@@ -56,7 +56,7 @@ pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<
     Ok(read.await?.map(|items| Items { items }))
 }
 
-/// `GET /v1/devices/{id}`: returns one device with its lanes, failures and quarantine.
+/// `GET /v1/devices/{id}`: returns one device with its lanes, failures and quarantine status.
 #[utoipa::path(
     get,
     path = "/v1/devices/{id}",
@@ -107,17 +107,18 @@ directives! {
     drain = "/v1/devices/{id}/drain" "drain_device" Drain Word;
     /// `POST /v1/devices/{id}/hold`: pauses a device until it is resumed.
     ///
-    /// The caller owns the hold. A hold is not lock-out/tag-out. The emergency stop is hard-wired.
+    /// The caller is recorded as the owner of the hold. A hold does not replace lock-out/tag-out or the hard-wired emergency stop.
     hold = "/v1/devices/{id}/hold" "hold_device" Hold Word;
     /// `POST /v1/devices/{id}/resume`: returns a device to service after a hold, drain or maintenance.
     ///
-    /// Without `override`, only the caller's own hold ends. The device stays out of service until `holds` is empty.
+    /// Without `override`, only the caller's own hold is released. The device stays out of service until `holds` is empty.
     resume = "/v1/devices/{id}/resume" "resume_device" Resume OverrideBody HeldByOther;
     /// `POST /v1/devices/{id}/maintenance`: takes a device out of service for maintenance.
     ///
-    /// The caller owns the maintenance. It is not lock-out/tag-out. The emergency stop is hard-wired.
+    /// As with a hold, the caller is recorded as the owner. Maintenance mode does not replace lock-out/tag-out or the hard-wired emergency
+    /// stop.
     maintenance = "/v1/devices/{id}/maintenance" "maintain_device" Maintain Word;
-    /// `POST /v1/devices/{id}/release`: ends a device's quarantine.
+    /// `POST /v1/devices/{id}/release`: releases a device from quarantine.
     ///
     /// The device returns to service after a self-test and a trial task.
     release = "/v1/devices/{id}/release" "release_device" Release Word;

@@ -1,9 +1,11 @@
-//! Delivers the kitchen's events as server-sent events or by long polling. Clients can start at any log index that is still stored, on any
-//! replica.
+//! Delivers the kitchen's events as server-sent events or by long polling. Clients can connect to any replica, and start at any log index
+//! that is still stored.
 //!
-//! Events are always read from the ring buffer in the database. Callers that are nearly up to date share one read (`recent`). Callers that are
-//! further behind read the buffer directly. The applied index is only a wake-up signal. This way, no event is lost or repeated when a caller catches
-//! up, and a replica that has been restored from a snapshot notices the gap.
+//! Events always come from the ring buffer in the database. Clients that are nearly up to date share a cached copy (`recent`). Clients that
+//! are further behind read the buffer directly. The applied index is used only to wake up waiting readers.
+//!
+//! Because there is a single source, no event is lost or repeated when a client catches up. Reading from the buffer also lets a replica
+//! detect missing events after it has been restored from a snapshot.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -34,16 +36,17 @@ use super::views::event::{EventMessage, EventPage};
 use super::{Api, STREAMS_MAX};
 use brigade_web::shares::Place;
 
-/// Path of the events endpoint. Streams and polls have their own timeouts.
+/// Path of the events endpoint. This endpoint is exempt from the usual request timeout, because streams and polls have their own timeouts.
 pub const PATH: &str = "/v1/events";
 
-/// Number of entries per page of a stream, and the default limit for a poll. `POLL_MAX` is the maximum limit for a poll.
+/// Page size for streams, in entries. It is also the default limit for polls, which may request up to `POLL_MAX`.
 const PAGE: usize = 256;
 const POLL_MAX: usize = 1_000;
 /// Maximum duration of a poll, in seconds.
 const WAIT_S_MAX: u64 = 60;
-/// Maximum number of deliveries per second, across all streams. The more streams are open, the less often each one receives events. For example, each
-/// of 1,000 streams receives events five times a second. This prevents streams from slowing down orders.
+/// Maximum number of event deliveries per second, across all streams. The limit prevents streams from slowing down order processing. As
+/// more streams are opened, each one receives events less often. For example, with 1,000 open streams, each one receives events five times
+/// a second.
 const DELIVERIES_PER_S: u32 = 5_000;
 
 /// Query parameters: `?after=INDEX` for streams, and also `&wait=SECONDS&limit=N` for polls.
@@ -65,7 +68,7 @@ pub struct EventsQuery {
     /// Return only these kinds of event, separated by commas, such as `order_changed,order_accepted`.
     #[serde(default)]
     event: Option<String>,
-    /// Return only events of this order.
+    /// Return only events for this order.
     #[serde(default)]
     #[param(value_type = Option<brigade_protocol::Id>)]
     order: Option<OrderId>,
@@ -78,11 +81,12 @@ pub struct EventsQuery {
 
 /// `GET /v1/events`: returns the kitchen's events as a stream, or by long polling if `wait` is given.
 ///
-/// The stream uses server-sent events. Each message has the events of one log entry as its `data` and the log index as its `id`. To resume after a
-/// disconnection, send the last `id` as `Last-Event-ID` or `after`. This works with every replica, even after a failover.
+/// The stream uses server-sent events. In each message, `data` contains the events of one log entry and `id` is the entry's log index. To
+/// resume after a disconnect, send the last `id` as `Last-Event-ID` or `after`. This works on any replica, even after a failover.
 ///
-/// `event: position` reports only the current log index. It starts the stream, and keeps an idle stream open. `event: gone` ends the stream if the replica no longer has the next events. `event:
-/// cut-off` ends the stream if the replica has lost contact with the other replicas.
+/// `event: position` reports only the current log index. It is sent first, and also serves as a keep-alive. If the replica no longer stores
+/// the next events, it sends `event: gone` and closes the stream. If it has lost contact with the other replicas, it sends `event: cut-off`
+/// and closes the stream.
 #[utoipa::path(
     get,
     path = "/v1/events",
@@ -127,7 +131,7 @@ pub async fn events(
 
 async fn poll(mut tail: Tail, wait_s: u64, limit: usize) -> Result<Response, Problem> {
     if wait_s > WAIT_S_MAX || !(1..=POLL_MAX).contains(&limit) {
-        let detail = format!("wait must be at most {WAIT_S_MAX} seconds, and limit must be 1 to {POLL_MAX}");
+        let detail = format!("wait must be at most {WAIT_S_MAX} seconds, and limit must be between 1 and {POLL_MAX}");
         return Err(Problem::new(Kind::BadQuery, detail));
     }
     let until = Instant::now() + Duration::from_secs(wait_s);
@@ -145,7 +149,8 @@ async fn stream(api: &Api, caller: Caller, mut tail: Tail) -> Result<Response, P
     let permit = api.0.streams.clone().try_acquire_owned();
     let permit =
         permit.map_err(|_| Problem::new(Kind::TooManyStreams, "use another replica, or poll with wait=SECONDS"))?;
-    // Read the first page before the response headers are sent. Missing events then cause status 410 instead of a broken stream.
+    // Read the first page before sending the response headers. If the events are no longer stored, the client then gets a 410 instead of a
+    // broken stream.
     let start = position(tail.after).retry(Duration::from_secs(1));
     let first = tail.page(PAGE).await?;
     let messages = messages(api.clone(), caller, tail, first, permit);
@@ -193,12 +198,13 @@ fn message(line: &Line) -> Message {
     Message::default().id(line.index.to_string()).data(&line.text)
 }
 
-/// Returns a message without events. It has data, because some clients pass on comments and bare IDs as empty messages.
+/// Returns a message that carries only the current position. An SSE comment or a bare ID would not work, because some client libraries pass
+/// those to the application as empty messages.
 fn position(index: u64) -> Message {
     Message::default().event("position").id(index.to_string()).data(format!(r#"{{"index":{index},"events":[]}}"#))
 }
 
-/// A reader's position in the event log, with the signals that wake the reader.
+/// A reader's position in the event log, and the signals that wake the reader.
 struct Tail {
     api: Api,
     after: u64,
@@ -215,8 +221,8 @@ impl Tail {
         Self { api: api.clone(), after, filter, applied: api.node().applied_watch(), stop, consistency, _share: share }
     }
 
-    /// Returns an error if this replica is cut off, because it might then miss events without noticing. Waits up to `LEADER_WAIT` for an
-    /// election to end.
+    /// Returns an error if this replica is cut off from the cluster, because the replica could then miss events without noticing. Waits up
+    /// to `LEADER_WAIT` for an election to finish.
     async fn check(&self) -> Result<(), Problem> {
         if self.consistency != Consistency::Linearizable {
             return Ok(());
@@ -233,7 +239,8 @@ impl Tail {
         Ok(())
     }
 
-    /// Throttles deliveries. The more streams are open, the longer the pause. Returns early if the process is stopping.
+    /// Pauses between deliveries to limit their rate. The pause grows with the number of open streams. Returns early if the process is
+    /// stopping.
     async fn pause(&self) {
         let followers = STREAMS_MAX - self.api.0.streams.available_permits();
         let pause = Duration::from_secs(1) * followers as u32 / DELIVERIES_PER_S;
@@ -241,14 +248,14 @@ impl Tail {
         let _ = self.stop.run_until_cancelled(sleep(pause)).await;
     }
 
-    /// Waits for the next entries that have events. Returns an empty list on timeout or shutdown.
+    /// Waits for the next log entries that contain events. Returns an empty list on timeout or shutdown.
     async fn next_until(&mut self, until: Instant, limit: usize) -> Result<Vec<Line>, EventsError> {
         loop {
             let entries = self.page(limit).await?;
             if !entries.is_empty() {
                 return Ok(entries);
             }
-            // The filter may have removed a whole page, although more entries are available.
+            // The filter may have discarded the whole page, but there may be more entries to read.
             if self.after < *self.applied.borrow() && Instant::now() < until && !self.stop.is_cancelled() {
                 tokio::task::yield_now().await;
                 continue;

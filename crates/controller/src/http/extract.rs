@@ -15,8 +15,8 @@ use super::problems::{Kind, Problem};
 
 brigade_web::extractors!();
 
-/// The ID of an object to revoke, cancel or direct. Earlier releases accepted `.` and `..` as IDs. HTTP clients remove these from
-/// paths, so such objects are addressed as `~.` and `~..`.
+/// The ID of an existing object, such as a token to revoke or an order to cancel. Earlier releases accepted `.` and `..` as IDs. HTTP
+/// clients strip `.` and `..` from URL paths, so these two IDs must be written as `~.` and `~..`.
 pub struct Existing<T>(pub T);
 
 impl<T: FromStr<Err = BadId> + TryFrom<String, Error = BadId>> FromStr for Existing<T> {
@@ -30,7 +30,7 @@ impl<T: FromStr<Err = BadId> + TryFrom<String, Error = BadId>> FromStr for Exist
     }
 }
 
-/// The path parameter for a pizza, for the OpenAPI description.
+/// The pizza ID path parameter, as documented in the OpenAPI description.
 #[derive(IntoParams)]
 #[into_params(parameter_in = Path)]
 #[expect(dead_code, reason = "only used in the OpenAPI description")]
@@ -44,14 +44,14 @@ pub struct PizzaPath {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Consistency {
-    /// The response reflects every write acknowledged by any replica before the request.
+    /// The response reflects every write that any replica had acknowledged before the request was made.
     #[default]
     Linearizable,
     /// The replica responds immediately from its local state, which may be out of date.
     Stale,
 }
 
-/// Query parameters for reads that accept only `consistency`.
+/// Query parameters for read requests whose only parameter is `consistency`.
 #[derive(Clone, Copy, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -63,7 +63,7 @@ pub struct Plain {
     pub consistency: Consistency,
 }
 
-/// Returns the ID from the `Idempotency-Key` header. `what` is the kind of object that is being created, for the error message.
+/// Returns the ID from the `Idempotency-Key` header. `what` names the kind of object being created, and is used in the error message.
 pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &str) -> Result<T, Problem> {
     let key = headers.get("idempotency-key").and_then(|v| v.to_str().ok()).map(|v| v.trim().trim_matches('"'));
     let key = key.ok_or_else(|| {
@@ -73,7 +73,7 @@ pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &st
     key.parse().map_err(|e: T::Err| Problem::new(Kind::BadId, e))
 }
 
-/// Checks that the text fits the audit log's length limit and has no control characters, and returns it unchanged.
+/// Validates text for the audit log and returns it unchanged. The text must fit the length limit and must not contain control characters.
 pub fn check_text(name: &str, text: String, characters_max: usize) -> Result<String, Problem> {
     refuse_controls(name, &text).map_err(|why| Problem::new(Kind::Invalid, why))?;
     if text.chars().count() <= characters_max {

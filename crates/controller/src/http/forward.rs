@@ -26,8 +26,8 @@ use super::problems::{Kind, NOT_APPLIED_HEADER, Problem};
 /// Maximum size of a request body, in bytes.
 pub const BODY_BYTES_MAX: usize = 1 << 20;
 
-/// Bodies up to this size, in bytes, are read without a permit. At most `LARGE_BODIES_MAX` larger bodies are held in memory at the same time, and
-/// further ones have to wait. Without this limit, a thousand clients that never finish sending their bodies could take up a gigabyte of memory.
+/// Maximum size of a body that can be read without a permit, in bytes. Larger bodies must wait for one of `LARGE_BODIES_MAX` permits.
+/// Without this limit, a thousand clients that never finish sending their bodies could take up a gigabyte of memory.
 const SMALL_BODY_BYTES: usize = 64 << 10;
 /// Maximum number of bodies above `SMALL_BODY_BYTES` that are held in memory at the same time.
 pub const LARGE_BODIES_MAX: usize = 32;
@@ -35,7 +35,8 @@ pub const LARGE_BODIES_MAX: usize = 32;
 /// Maximum time that a large body waits for a permit.
 const LARGE_BODY_WAIT: Duration = Duration::from_secs(5);
 
-/// Size and time limits for draining an oversized body. If the server stopped reading immediately, the client might not see the response.
+/// When a body is too large, the server reads and discards the rest of it, up to these size and time limits. If the server stopped reading
+/// immediately, the client might not see the response.
 const DRAIN_BYTES_MAX: usize = 32 << 20;
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -45,15 +46,15 @@ const FORWARDED_HEADER: HeaderName = HeaderName::from_static("brigade-forwarded-
 /// Timeout for a forwarded request. Must exceed the proposal timeout.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// Builds the HTTP client for forwarding. It closes idle connections before the other replica does.
+/// Builds the HTTP client for forwarding. The client closes idle connections before the remote replica would.
 pub fn client(dialer: &Dialer) -> reqwest::Client {
     let builder = dialer.http().redirect(reqwest::redirect::Policy::none());
     let builder = builder.connect_timeout(Duration::from_millis(500)).timeout(FORWARD_TIMEOUT);
     builder.pool_idle_timeout(Duration::from_secs(5)).build().expect("the options of the HTTP client are valid")
 }
 
-/// Handles reads on this replica and writes on the leader. Reads of the backend exchange also go to the leader, because the backend's response
-/// depends on what it has read.
+/// Serves reads locally and routes writes to the leader. The backend's polling requests always go to the leader, even if they are
+/// read-only, because the backend uses the responses to decide what to send to the kitchen.
 pub async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
     let for_leader = request.uri().path() == super::backend::PATH;
     if request.method().is_safe() && !for_leader {
@@ -102,13 +103,13 @@ async fn forward(api: &Api, leader: &LeaderInfo, parts: &Parts, body: &Bytes) ->
     for hop in ["host", "connection", "content-length", "transfer-encoding", "expect", "keep-alive", "upgrade", "te"] {
         headers.remove(hop);
     }
-    // This replica has already checked the origin. The leader might not recognize the page's address.
+    // This replica has already checked the `Origin` header. Remove it, because the leader might not recognize the origin.
     headers.remove("origin");
     headers.insert(FORWARDED_HEADER, HeaderValue::from(api.node().node_id()));
     let request = api.0.client.request(parts.method.clone(), url_at(api, leader, path));
     match request.headers(headers).body(body.clone()).send().await {
         Ok(response) if response.headers().contains_key(NOT_APPLIED_HEADER) => Err(Problem::no_leader()),
-        Ok(response) => pass_back(response).await,
+        Ok(response) => relay_response(response).await,
         Err(error) if error.is_connect() || error.is_builder() => Err(Problem::no_leader()),
         Err(error) => {
             tracing::debug!(leader = leader.node, %error, "No response from the leader, node {}: {error}", leader.node);
@@ -122,7 +123,7 @@ pub fn url_at(api: &Api, leader: &LeaderInfo, path: &str) -> String {
     format!("{}{path}", api.sources().dialer.url(&leader.api))
 }
 
-async fn pass_back(answer: reqwest::Response) -> Result<Response, Problem> {
+async fn relay_response(answer: reqwest::Response) -> Result<Response, Problem> {
     let (status, headers) = (answer.status(), answer.headers().clone());
     let body = answer.bytes().await.map_err(|_| Problem::outcome_unknown())?;
     let mut response = (status, body).into_response();
@@ -168,9 +169,8 @@ async fn read_body(
 /// written.
 async fn acquire_large_body_permit(api: &Api) -> Result<OwnedSemaphorePermit, Problem> {
     let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_owned()).await;
-    let full = || {
-        Problem::new(Kind::TimeLimit, "too many large request bodies are in progress: try again, or send a smaller one")
-    };
+    let full =
+        || Problem::new(Kind::TimeLimit, "too many large requests are in progress: try again, or send a smaller one");
     Ok(permit.map_err(|_| full().not_applied())?.expect("the semaphore is never closed"))
 }
 

@@ -1,27 +1,30 @@
-//! Issues links for guests, and shows a guest the progress of their order. `brigade_web::guest` defines the links.
+//! Issues guest links, and shows guests the progress of their orders. The links are defined in `brigade_web::guest`.
 
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 
-use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus, PizzaState};
+use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
+use brigade_protocol::exchange::Step;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Signer, Stage, Subject};
+
+use crate::forecasts::find_step;
 
 use super::access::{Caller, Mode};
 use super::answer::Answer;
 use super::extract::{Consistency, Id, Query};
 use super::orders::unknown;
 use super::problems::{Kind, Problem};
-use super::views::question::name_recipe;
-use super::views::time::{rfc3339, wall_ms_of};
+use super::views::time::rfc3339;
 use super::{Api, health, origin};
+use crate::headline::question::name_recipe;
 
-/// `GET /v1/orders/{id}/guest-link`: returns a link that shows the guest this order's progress.
+/// `GET /v1/orders/{id}/guest-link`: returns a link that lets the guest track this order.
 ///
-/// The link gives no other access. It works at every replica, for as long as your token is valid.
+/// The link grants no other access. It works on any replica for as long as your token is valid.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/guest-link",
@@ -79,7 +82,7 @@ pub async fn show(
     let closed = |ArchivedOrder { order, .. }: &ArchivedOrder| {
         is_signed(order).then(|| api.node().with_kitchen(|kitchen| view(order, kitchen)))
     };
-    let view = api.find_here(&id, open, closed).await?.or(|| unknown(&id))?.body;
+    let view = api.find_order_on_replica(&id, open, closed).await?.or(|| unknown(&id))?.body;
     let cluster = &api.sources().cluster;
     let kitchen = cluster.site.title.as_ref().unwrap_or(&cluster.kitchen).clone();
     Ok((
@@ -88,7 +91,8 @@ pub async fn show(
     ))
 }
 
-/// Returns the unexpired token with this ID. If the API is open, anyone can read every order, so the key needs no secret.
+/// Returns a signer for guest links, based on the token with this ID. Returns None if the token is unknown or has expired. When tokens are
+/// not required, links are signed without a secret, because anyone can read any order anyway.
 fn find_signer(api: &Api, id: &str) -> Option<Signer> {
     let access = &api.sources().access;
     let hash = match (access.mode, id) {
@@ -102,7 +106,8 @@ fn find_signer(api: &Api, id: &str) -> Option<Signer> {
     Some(Signer { id: id.to_owned(), hash: hash.into() })
 }
 
-/// Returns the members' addresses only to a guest who already uses one of them. Behind a proxy, they stay private.
+/// Returns the addresses of the cluster's members, but only if the guest connected directly to a member. The addresses are not revealed to
+/// guests who connect through a proxy.
 fn list_replicas(api: &Api, headers: &HeaderMap) -> Vec<String> {
     let addresses = origin::addresses(api);
     let is_direct = headers.get(header::HOST).is_some_and(|host| addresses.iter().any(|address| host == address));
@@ -110,7 +115,7 @@ fn list_replicas(api: &Api, headers: &HeaderMap) -> Vec<String> {
 }
 
 fn expect(api: &Api, order: &Order, kitchen: &Kitchen, now: Millis) -> Option<String> {
-    let forecast = api.0.forecasts.get(order, kitchen, now).map(|times| wall_ms_of(times.p50_at.max(now), kitchen));
+    let forecast = api.0.forecasts.get(order, kitchen, now).map(|times| times.to_wall(kitchen, now).0);
     forecast.max(order.ready_wall).map(rfc3339)
 }
 
@@ -126,17 +131,16 @@ fn view(order: &Order, kitchen: &Kitchen) -> GuestView {
 }
 
 fn find_stage(order: &Order, kitchen: &Kitchen) -> Stage {
-    let states = || order.pizzas.iter().filter_map(|id| kitchen.pizza(*id)).map(|pizza| pizza.state);
-    let is_in_oven = |state| matches!(state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
-    let is_raw = |state| matches!(state, PizzaState::Queued | PizzaState::Prepping | PizzaState::Prepped);
     match order.status {
         OrderStatus::Accepted => Stage::Accepted,
-        OrderStatus::InProgress if states().any(is_in_oven) => Stage::Baking,
-        OrderStatus::InProgress if states().any(is_raw) => Stage::Preparing,
-        OrderStatus::InProgress => Stage::Packing,
+        OrderStatus::InProgress => match find_step(order, kitchen) {
+            Some(Step::Baking) => Stage::Baking,
+            Some(Step::Packing) => Stage::Packing,
+            Some(Step::Preparing) | None => Stage::Preparing,
+        },
         OrderStatus::Ready => Stage::Ready,
         OrderStatus::Collected => Stage::Collected,
-        // Another kitchen may make a returned order.
+        // An order that was returned to the backend may still be made by another kitchen, so show it to the guest as accepted.
         OrderStatus::Returned => Stage::Accepted,
         OrderStatus::Cancelled | OrderStatus::Failed => Stage::Cancelled,
     }

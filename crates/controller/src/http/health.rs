@@ -2,16 +2,16 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{Method, StatusCode};
 
 use brigade_replica::Sideline;
 
-use super::access::Mode;
+use super::access::{Caller, who};
 use super::problems::{Kind, Problem};
 use super::views::cluster::ReadyView;
 use super::{Api, headline};
 
-/// Maximum apply lag, in committed entries, for a replica to count as ready.
+/// Maximum number of committed entries that a replica may have left to apply and still be considered ready.
 const BEHIND_MAX: u64 = 1_000;
 
 /// Grace period on top of the election timeout, in milliseconds, so that followers stay ready during a normal failover.
@@ -23,7 +23,7 @@ const SILENCE_MS: u64 = 1_000;
 #[utoipa::path(
     get,
     path = "/livez",
-    operation_id = "ask_if_live",
+    operation_id = "check_liveness",
     tag = "monitoring",
     security(()),
     responses((status = 200, body = String, content_type = "text/plain")),
@@ -42,7 +42,7 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
 #[utoipa::path(
     get,
     path = "/readyz",
-    operation_id = "ask_if_ready",
+    operation_id = "check_readiness",
     tag = "monitoring",
     security(()),
     responses(
@@ -50,12 +50,13 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
         (status = 503, body = ReadyView, description = "The replica is not ready."),
     ),
 )]
-pub async fn readyz(State(api): State<Api>) -> (StatusCode, Json<ReadyView>) {
+pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, Json<ReadyView>) {
     let cut_off = cut_off(&api).await;
-    // This route needs no token, so it names devices and people only if the whole API is open.
-    let headline = match api.sources().access.mode {
-        Mode::Open => Some(headline::read(&api, cut_off.is_some()).body),
-        Mode::Tokens => cut_off.is_some().then(headline::without_controller),
+    // This route requires no token, but the full headline can contain device and staff names. Show the full headline only to callers that
+    // have access to `/v1/headline`.
+    let headline = match caller.is_permitted_by(who(&Method::GET, "/v1/headline")) {
+        true => Some(headline::read(&api, cut_off.is_some()).body),
+        false => cut_off.is_some().then(crate::headline::without_controller),
     };
     let reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off).collect();
     let headline = headline.map(|headline| headline.text);
@@ -85,19 +86,20 @@ fn reasons(api: &Api) -> Vec<String> {
     reasons
 }
 
-/// Checks whether this replica's state may be stale because it has no leader or no quorum. If so, returns the reason.
+/// Returns the reason why this replica's state may be stale: it has no leader or no quorum. Returns None if it has both.
 pub(super) async fn cut_off(api: &Api) -> Option<String> {
     let (node, status) = (api.node(), api.node().status());
     if status.leader.is_none() {
         return Some("no leader is known: check that a majority of the replicas is running and connected".to_owned());
     }
     let lease_ms = 2 * node.options().election_max_ms;
-    // After a leader has failed, followers still report it as the leader until a majority elects another one.
+    // Check how long the leader has been silent. Followers keep reporting a failed leader as the current one until a majority elects
+    // another.
     let silence_ms = node.silence().await.map_or(0, |silence| silence.as_millis() as u64);
     if !node.is_leading() && status.leader.is_some() && silence_ms > lease_ms + SILENCE_MS {
         return Some(format!("the last known leader has been silent for {silence_ms} ms"));
     }
-    // A partitioned leader still considers itself the leader.
+    // A partitioned leader still believes that it is the leader, so check when a majority last responded to it.
     let is_deposed = node.is_leading() && node.quorum_age_ms().is_none_or(|age| age > lease_ms);
     is_deposed.then(|| "this replica was the leader, but can no longer reach a majority of the replicas".to_owned())
 }

@@ -28,7 +28,7 @@ pub struct ListQuery {
     consistency: Consistency,
 }
 
-/// `GET /v1/incidents`: lists incidents, which need an operator's decision.
+/// `GET /v1/incidents`: lists incidents (problems that need an operator's decision).
 #[utoipa::path(
     get,
     path = "/v1/incidents",

@@ -18,14 +18,14 @@ use super::views::menu::IngredientView;
 
 type StockAnswer = Result<Answer<Items<IngredientView>>, Problem>;
 
-/// The result of counting an ingredient.
+/// A request to set an ingredient's stock level after a stock count.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CountBody {
-    /// Amount in the whole kitchen, including the hoppers.
+    /// Total amount in the kitchen, including the contents of the hoppers.
     #[schema(maximum = 1_000_000_000)]
     level: u64,
-    /// Warning level. Default: the previous one, or five portions.
+    /// Low-stock warning threshold. Default: the previous threshold, or five portions if none was set.
     #[schema(maximum = 1_000_000_000)]
     low: Option<u64>,
     /// Your name.
@@ -40,7 +40,8 @@ pub struct CountBody {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeliveryBody {
-    /// ID of your choice, such as the delivery note number. Retrying any of the ingredient's last 32 deliveries has no effect.
+    /// A delivery ID of your choice, such as the number on the delivery note. The request is ignored if one of the ingredient's last 32
+    /// deliveries has the same ID.
     id: DeliveryId,
     /// Amount to add.
     #[schema(minimum = 1, maximum = 1_000_000_000)]
@@ -66,9 +67,9 @@ pub async fn list(State(api): State<Api>, Query(query): Query<Plain>) -> StockAn
     api.read(query.consistency, |kitchen, _| list_stock(kitchen)).await
 }
 
-/// `POST /v1/ingredients/{id}/count`: sets the stock of an ingredient.
+/// `POST /v1/ingredients/{id}/count`: sets the stock level of an ingredient.
 ///
-/// After a count, the stock is reduced whenever a pizza is prepared with the ingredient.
+/// From then on, the level is reduced whenever a pizza is prepared with the ingredient.
 #[utoipa::path(
     post,
     path = "/v1/ingredients/{id}/count",
@@ -89,7 +90,7 @@ pub async fn count(
     change_stock(&api, asked, MenuChange::CountStock { ingredient, level: body.level, low: body.low }).await
 }
 
-/// `DELETE /v1/ingredients/{id}/count`: stops counting an ingredient.
+/// `DELETE /v1/ingredients/{id}/count`: stops tracking an ingredient's stock.
 #[utoipa::path(
     delete,
     path = "/v1/ingredients/{id}/count",

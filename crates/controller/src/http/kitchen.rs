@@ -42,12 +42,13 @@ fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
     (KitchenView::of(&api.sources().cluster, kitchen, now), Backlog::of(kitchen, now))
 }
 
-/// Fills in `limit` and `rate`. They are computed after the lock on the kitchen is released, because the computation sorts all queued pizzas.
+/// Fills in `limit` and `rate`. This requires sorting all queued pizzas, so the function is called after the kitchen's lock has been
+/// released.
 fn with_limit((view, backlog): (KitchenView, Backlog)) -> KitchenView {
     KitchenView { limit: backlog.limit(), rate: backlog.rate(), ..view }
 }
 
-fn show_here(api: &Api) -> Answer<KitchenView> {
+fn local_kitchen_view(api: &Api) -> Answer<KitchenView> {
     api.read_now(|kitchen, now| view(api, kitchen, now)).map(with_limit)
 }
 
@@ -70,7 +71,7 @@ pub async fn drain(
     set_draining(&api, &requester, &said, true).await
 }
 
-/// `POST /v1/kitchen/undrain`: accepts new orders again.
+/// `POST /v1/kitchen/undrain`: starts accepting new orders again.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/undrain",
@@ -94,7 +95,7 @@ async fn set_draining(
     draining: bool,
 ) -> Result<Answer<KitchenView>, Problem> {
     api.write(requester.audit_context(said)?, Command::Drain { draining }).await?;
-    Ok(show_here(api))
+    Ok(local_kitchen_view(api))
 }
 
 /// A zone to hold or resume.
@@ -114,7 +115,8 @@ pub struct ZoneBody {
     #[serde(default)]
     #[schema(max_length = 200)]
     reason: Option<String>,
-    /// Other people whose holds should be ended, named exactly as in `holds`. Requires a reason, and applies only when resuming.
+    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason, and applies only when
+    /// resuming.
     #[serde(default, rename = "override")]
     #[schema(max_items = 8)]
     overrides: Vec<String>,
@@ -122,7 +124,7 @@ pub struct ZoneBody {
 
 /// `POST /v1/kitchen/hold`: stops all devices in a zone, or in the whole kitchen.
 ///
-/// The caller owns the hold. A hold is not lock-out/tag-out. The emergency stop is hard-wired.
+/// The caller is recorded as the owner of the hold. A hold does not replace lock-out/tag-out or the hard-wired emergency stop.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/hold",
@@ -141,7 +143,7 @@ pub async fn hold(
 
 /// `POST /v1/kitchen/resume`: releases the hold on a zone, or on the whole kitchen.
 ///
-/// Without `override`, only the caller's own hold ends. Resuming the kitchen does not end holds on zones or devices.
+/// Without `override`, only the caller's own hold is released. Resuming the kitchen does not release holds on individual zones or devices.
 #[utoipa::path(
     post,
     path = "/v1/kitchen/resume",
@@ -170,7 +172,7 @@ async fn set_held(
         return Err(Problem::new(Kind::Invalid, "override is only for resuming: remove it to add your own hold"));
     }
     let asked = OverrideBody { actor, reason, overrides }.into_context(api, requester)?;
-    // An earlier release may have held a zone whose name is now invalid.
+    // Skip name validation when releasing an existing hold. An earlier version may have accepted a zone name that is now invalid.
     let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.meta().held_zones.contains(&zone));
     let zone = if ends_hold { zone } else { check_text("zone", zone, 48)? };
     if held {
@@ -178,17 +180,18 @@ async fn set_held(
     }
     let actor = asked.signature();
     api.write(asked, Command::HoldZone { zone, held, actor }).await?;
-    Ok(show_here(api))
+    Ok(local_kitchen_view(api))
 }
 
-/// Refuses a zone without devices, because a hold on a misspelt zone would stop nothing. A kitchen without devices accepts any zone.
+/// Rejects a zone that has no devices, because a hold on a misspelt zone would have no effect. Any zone is accepted if the kitchen has no
+/// devices at all.
 fn check_zone(kitchen: &brigade_kitchen::Kitchen, zone: &str) -> Result<(), Problem> {
     let is_known = kitchen.devices().any(|device| device.facts.zone == zone);
     if zone.is_empty() || is_known || kitchen.devices().next().is_none() {
         return Ok(());
     }
     let detail = format!(
-        "nothing was stopped, because no device is in zone {zone}: correct it, or omit it to hold the whole kitchen"
+        "nothing was stopped, because no device is in zone {zone}: correct the zone, or omit it to hold the whole kitchen"
     );
     Err(Problem::new(Kind::Invalid, detail))
 }
@@ -197,7 +200,7 @@ fn check_zone(kitchen: &brigade_kitchen::Kitchen, zone: &str) -> Result<(), Prob
 #[utoipa::path(
     get,
     path = "/v1/statistics",
-    operation_id = "count",
+    operation_id = "show_statistics",
     tag = "kitchen",
     params(Plain),
     responses((status = 200, body = StatisticsView)),

@@ -1,4 +1,4 @@
-//! Returns the label for a pizza's box. The `label` crate draws it.
+//! Serves pizza box labels, which are rendered by the `label` crate.
 
 use axum::extract::State;
 use axum::http::header;
@@ -16,7 +16,7 @@ use super::extract::{Consistency, Id, PizzaPath, Query};
 use super::pizzas::{find_closed_order, find_open_order, unknown};
 use super::problems::{Kind, Problem};
 
-/// Labels are drawn one at a time, so that a flood of requests can't starve the leader of CPU time.
+/// Labels are rendered one at a time, so that a flood of requests can't starve the leader of CPU time.
 static DRAWING: Semaphore = Semaphore::const_new(1);
 
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -26,7 +26,7 @@ pub struct LabelQuery {
     /// File format. Default: `png`.
     #[param(inline)]
     format: LabelFormat,
-    /// `stale` also works without a quorum. Default: `linearizable`.
+    /// Consistency level for the read. Use `stale` to get a label even without a quorum. Default: `linearizable`.
     #[param(inline)]
     consistency: Consistency,
 }
@@ -41,8 +41,8 @@ enum LabelFormat {
 
 /// `GET /v1/pizzas/{id}/label`: returns the label for a pizza's box.
 ///
-/// The label measures 100 x 75 mm at 203 dpi. It is longer only if its text does not fit in the smallest type. The QR code contains the order ID,
-/// a slash and the pizza ID. A discarded pizza has no label.
+/// The label measures 100 x 75 mm at 203 dpi. It is made longer only if the text does not fit at the smallest font size. The QR code
+/// contains the order ID and the pizza ID, separated by a slash. Discarded pizzas have no label.
 #[utoipa::path(
     get,
     path = "/v1/pizzas/{id}/label",

@@ -21,7 +21,8 @@ use super::views::words::StatusFilterWord;
 
 /// Maximum number of orders per page.
 const PAGE_MAX: usize = 500;
-/// Maximum number of archived orders scanned per request, whether they match or not. A page may therefore be short even if more pages follow.
+/// Maximum number of archived orders scanned per request, including those that don't match the filter. A page may therefore be short even
+/// if more pages follow.
 const SCANNED_MAX: usize = 2_000;
 
 /// Query parameters, such as `?status=open&limit=50&cursor=…&order=newest`.
@@ -70,7 +71,8 @@ struct Page {
     direction: Direction,
 }
 
-/// Matching orders, keyed by number. `scanned_upto` is the last order number scanned, or None if the scan reached the end of the archive.
+/// The orders that match the filter, keyed by number. `scanned_upto` is the last order number scanned, or None if the scan reached the end
+/// of the archive.
 struct Found {
     orders: BTreeMap<u64, OrderView>,
     scanned_upto: Option<u64>,
@@ -97,7 +99,7 @@ pub async fn list(
     let filter = filter.map_err(|e| Problem::new(Kind::BadQuery, e))?;
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
     let page = Page { filter, limit, cursor: query.cursor, direction: query.order };
-    // Read the open orders first. An order that is closed in the meantime is then found twice instead of being missed.
+    // Read the open orders before the archive. That way, an order that is closed between the two reads is found twice rather than missed.
     let open = api.read(query.consistency, |kitchen, now| page.open(&api, &caller, kitchen, now)).await?;
     if filter.is_open_only() {
         return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })));
@@ -185,13 +187,13 @@ impl Page {
         if self.direction == Direction::Newest {
             items.reverse();
         }
-        // Open orders beyond the scanned part of the archive belong on a later page.
+        // If the archive scan has not yet reached an open order's number, leave that order for a later page.
         let next_page = Self { cursor: found.scanned_upto, ..*self };
         items.retain(|order| found.scanned_upto.is_none() || !next_page.is_after_cursor(order.number));
         let more = items.len() > self.limit;
         items.truncate(self.limit);
         let last = items.last().map(|o| o.number);
-        // The cursor must not go beyond the part of the archive that has been read, or orders would be skipped.
+        // The cursor must not advance beyond the last archived order that was scanned, or the next page would skip orders.
         let next = if more { last } else { found.scanned_upto };
         OrderPage { items, next: next.map(|number| number.to_string()) }
     }
@@ -202,7 +204,8 @@ impl Found {
         let id = std::str::from_utf8(id).ok().and_then(|id| OrderId::try_from(id.to_owned()).ok());
         let id =
             id.ok_or_else(|| Problem::storage(format!("the archive has an invalid order ID for number {number}")))?;
-        // An order that was returned to the backend and assigned again has a new number. Its old number is skipped here.
+        // If an order was returned to the backend and then assigned to this kitchen again, it has a new number. Skip the entry for its old
+        // number.
         let is_it =
             |a: &ArchivedOrder| a.order.number == number && filter.matches(&a.order) && caller.may_see(&a.order);
         if let Some(archived) = api.archived(&id)?.filter(is_it) {

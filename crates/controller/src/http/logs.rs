@@ -1,7 +1,7 @@
-//! Searches the kitchen's event log. The main backend collects the same lines from all its kitchens.
+//! Searches the kitchen's event log. The main backend collects the same log lines from all its kitchens.
 //!
-//! The lines come from the ring buffer of events in the database, which covers the last 50,000 log indexes of this replica. Reading them also works
-//! without a quorum.
+//! The lines come from the ring buffer of events in the database, which covers the last 50,000 log entries on this replica. They can be
+//! read even without a quorum.
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -22,7 +22,8 @@ use super::views::log::{LogPage, LogView};
 
 /// Maximum number of lines per page. This is a soft limit, because a log entry is never split across pages.
 const PAGE_MAX: usize = 1_000;
-/// Maximum number of log entries scanned per request, whether they match or not. A page may therefore be short even if more pages follow.
+/// Maximum number of log entries scanned per request, including those that don't match the filter. A page may therefore be short even if
+/// more pages follow.
 const SCANNED_MAX: usize = 10_000;
 
 /// Query parameters, such as `?order=web-8f3a61c2&device=robot1&event=device_changed&after=INDEX&limit=100`.
@@ -39,7 +40,7 @@ pub struct LogQuery {
     /// Return only this kind of event, such as `order_accepted` or `device_changed`.
     #[serde(default)]
     event: Option<String>,
-    /// Value of `next` from the previous page. Default: start with the oldest line that is still stored.
+    /// The value of the `next` field from the previous page. Default: start with the oldest line that is still stored.
     #[serde(default)]
     after: Option<u64>,
     /// Maximum number of lines to return. Default: 100. A page may slightly exceed the limit, because a log entry is never split across
@@ -62,8 +63,8 @@ impl LogQuery {
 
 /// `GET /v1/logs`: searches the event log by order, device and kind of event, oldest lines first.
 ///
-/// Each replica stores the lines of the last 50,000 log indexes. A page can be short or empty even if more lines follow. Continue until `next` is
-/// null.
+/// Each replica stores the events from the last 50,000 log entries. A page can be short or empty even if more lines follow. Continue until
+/// `next` is null.
 #[utoipa::path(
     get,
     path = "/v1/logs",

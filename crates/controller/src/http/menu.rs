@@ -1,4 +1,4 @@
-//! Handlers for the menu as shops see it, for sold-out marks, and for removing recipes.
+//! Handlers that serve the menu to shops, mark recipes, options and ingredients as sold out, and remove recipes.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -17,7 +17,7 @@ use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::menu::MenuView;
 
-/// Kind of article. Sizes count as options.
+/// Whether an ID refers to a recipe, an option or an ingredient. Sizes are treated as options.
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ArticleKind {
@@ -26,17 +26,17 @@ pub enum ArticleKind {
     Ingredient,
 }
 
-/// An article that is sold out.
+/// A request to mark a recipe, option or ingredient as sold out.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "kind": "recipe", "id": "funghi" })))]
 pub struct SoldOutBody {
-    /// Kind of article.
+    /// Whether `id` refers to a recipe, an option (including sizes) or an ingredient.
     kind: ArticleKind,
     /// ID of the recipe, option, size or ingredient.
     id: IdText,
-    /// Time when the article becomes available again, at most a year ahead. By default, it stays sold out until it is marked as
-    /// available.
+    /// Time when the recipe, option or ingredient becomes available again, at most a year ahead. By default, it stays sold out until it is
+    /// marked as available.
     #[schema(value_type = Option<Moment>)]
     until: Option<String>,
     /// Your name.
@@ -47,11 +47,11 @@ pub struct SoldOutBody {
     reason: Option<String>,
 }
 
-/// An article that is available again.
+/// A request to mark a recipe, option or ingredient as available again.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AvailableBody {
-    /// Kind of article.
+    /// Whether `id` refers to a recipe, an option (including sizes) or an ingredient.
     kind: ArticleKind,
     /// ID of the recipe, option, size or ingredient.
     id: IdText,
@@ -76,9 +76,10 @@ pub async fn show(State(api): State<Api>, Query(query): Query<Plain>) -> Result<
     api.read(query.consistency, |kitchen, _| MenuView::of(kitchen)).await
 }
 
-/// `POST /v1/menu/sold-out`: pauses a recipe, an option or an ingredient.
+/// `POST /v1/menu/sold-out`: marks a recipe, option or ingredient as sold out.
 ///
-/// New orders that need the article are refused, and the main backend sends them to other kitchens. Accepted orders are still made.
+/// New orders that need it are refused, and the main backend sends them to other kitchens. Orders that have already been accepted are still
+/// made.
 #[utoipa::path(
     post,
     path = "/v1/menu/sold-out",
@@ -101,9 +102,9 @@ pub async fn mark_sold_out(
     change_menu(&api, asked, MenuChange::MarkSoldOut { article, mark: Mark { until_wall } }).await
 }
 
-/// `POST /v1/menu/available`: removes a sold-out mark.
+/// `POST /v1/menu/available`: marks a sold-out recipe, option or ingredient as available again.
 ///
-/// An ingredient that has run out needs a delivery, a count or a refill instead.
+/// This does not help if the ingredient is out of stock. In that case, refill it, or record a delivery or a stock count.
 #[utoipa::path(
     post,
     path = "/v1/menu/available",

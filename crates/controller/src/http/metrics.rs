@@ -11,14 +11,14 @@ use axum::response::IntoResponse;
 use brigade_kitchen::Kitchen;
 
 use super::Api;
-use super::headline::{Headline, Level};
 use super::views::cluster::ClusterView;
+use crate::headline::{Headline, Level};
 
 /// `GET /metrics`: returns metrics in Prometheus' text format.
 #[utoipa::path(
     get,
     path = "/metrics",
-    operation_id = "measure",
+    operation_id = "show_metrics",
     tag = "monitoring",
     responses((status = 200, body = String, content_type = "text/plain")),
 )]
@@ -40,7 +40,7 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
 struct Page(String);
 
 impl Page {
-    /// Adds a metric with its samples, which are pairs of labels and a value.
+    /// Adds a metric and its samples. Each sample consists of a label set and a value.
     fn add(&mut self, name: &str, kind: &str, help: &str, samples: impl IntoIterator<Item = (String, u64)>) {
         // Writing to a String can't fail.
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}");
@@ -57,13 +57,14 @@ impl Page {
         self.add(name, "gauge", help, [(String::new(), value)]);
     }
 
-    /// Adds a duration in seconds, Prometheus' base unit, from a value in milliseconds.
+    /// Adds a duration metric, converting from milliseconds to seconds, Prometheus' base unit.
     fn seconds(&mut self, name: &str, help: &str, ms: u64) {
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} gauge\n{name} {}.{:03}", ms / 1_000, ms % 1_000);
     }
 
     fn add_headline(&mut self, headline: &Headline) {
-        // The text for level 0 contains a time, so it would start a new series every minute.
+        // At level 0 (OK), the headline's text includes a time of day. Using that text as a label would create a new time series every
+        // minute.
         let text = if headline.level == Level::Ok { "" } else { &headline.text };
         let help = "Level of the kitchen's headline: 0 ok, 1 warning, 2 alarm.";
         self.add("brigade_headline_level", "gauge", help, [(labels(&[("text", text)]), headline.level as u64)]);
@@ -76,7 +77,7 @@ impl Page {
         self.add("brigade_orders_total", "counter", "Closed orders, by final status.", ends);
         self.gauge("brigade_orders_open", "Open orders.", kitchen.active_orders().count() as u64);
         self.gauge("brigade_pizzas_open", "Pizzas not yet packed.", meta.open_pizzas.into());
-        self.add("brigade_pizzas", "gauge", "Pizzas of open orders, by state.", by_state(kitchen));
+        self.add("brigade_pizzas", "gauge", "Pizzas in open orders, by state.", by_state(kitchen));
         self.counter("brigade_pizzas_packed_total", "Pizzas packed.", meta.packed);
         self.counter("brigade_pizzas_discarded_total", "Pizzas discarded.", meta.discarded);
         let promises = ["kept", "broken"].into_iter().zip(meta.promises);
@@ -93,7 +94,7 @@ impl Page {
         self.gauge(
             "brigade_pizzas_per_hour",
             "Current production rate, measured over the last few pizzas.",
-            kitchen.present_rate(meta.now) / 1_000,
+            kitchen.current_rate(meta.now) / 1_000,
         );
         self.gauge("brigade_pizzas_per_hour_limit", "Production rate that the line can sustain with this menu.", limit);
         self.add("brigade_devices", "gauge", "Devices, by kind and state.", by_kind(kitchen));
@@ -182,7 +183,7 @@ impl Page {
         );
         self.counter(
             "brigade_leases_answered_total",
-            "Start leases sent in response to heartbeats.",
+            "Number of start leases sent in response to heartbeats.",
             tenure.leases_answered,
         );
         self.counter("brigade_payloads_refused_total", "Invalid or excess MQTT payloads.", tenure.payloads_refused);

@@ -22,7 +22,6 @@ mod event_filter;
 mod events;
 mod extract;
 mod food_safety;
-mod forecasts;
 mod forward;
 mod guest;
 mod headline;
@@ -78,30 +77,30 @@ pub struct ClusterInfo {
     pub version: String,
 }
 
-/// Renders additional metrics in Prometheus' text format, which are appended to those of the API.
+/// Renders additional metrics in the Prometheus text format. They are appended to the API's own metrics.
 pub type MoreMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 
 /// Dependencies of the API handlers.
 #[derive(Clone)]
 pub struct Sources {
     pub node: RaftNode,
-    /// Sends requests for a leadership transfer to the leader task.
-    pub wish: mpsc::Sender<leader::HandOverRequest>,
+    /// Channel to the leader task, used to request a leadership transfer.
+    pub handovers: mpsc::Sender<leader::HandOverRequest>,
     /// Status of the leader task, including its epoch, broker connections and counters.
     pub leader: watch::Receiver<leader::Status>,
     pub cluster: ClusterInfo,
-    /// Connects to the APIs of other replicas.
+    /// The dialer used to connect to the APIs of other replicas.
     pub dialer: Dialer,
     /// Authentication mode and rate limits.
     pub access: access::Options,
-    /// Limits on what the backend may change in poll mode. None if the kitchen is not in poll mode, in which case exchange requests
-    /// are rejected.
+    /// Limits on what the backend may change in poll mode. None if the kitchen is not in poll mode, in which case the backend's polling
+    /// requests are rejected.
     pub polled: Option<ChangeLimits>,
-    /// Addresses that webhooks may reach.
+    /// Addresses that webhooks are allowed to target.
     pub webhooks: brigade_webhook::Options,
-    /// Metrics of this process, from its recorder.
+    /// Process-level metrics from the metrics recorder.
     pub more_metrics: Option<MoreMetrics>,
-    /// Ends event streams when the process is stopping.
+    /// Cancelled at shutdown to close event streams.
     pub stop: CancellationToken,
 }
 
@@ -117,24 +116,24 @@ struct Inner {
     client: reqwest::Client,
     /// Rate limits for callers.
     gate: access::Gate,
-    /// Token uses that this replica has already recorded.
+    /// The time at which each token was last used, rounded down to the hour, as recorded by this replica.
     recorded_uses: access::RecordedUses,
-    /// Permits for request bodies above 64 KiB.
+    /// Semaphore that limits concurrent requests with bodies larger than 64 KiB.
     large_bodies: Arc<Semaphore>,
     /// The latest events, shared by all streams and polls.
     recent: recent::Recent,
     /// Recent forecasts for open orders.
-    forecasts: forecasts::Forecasts,
-    /// Permits for backups.
+    forecasts: crate::forecasts::Forecasts,
+    /// Semaphore that limits the number of concurrent backups.
     backups: Arc<Semaphore>,
-    /// Permits for event streams. A stream can stay open indefinitely.
+    /// Semaphore that limits the number of open event streams. A stream can stay open indefinitely.
     streams: Arc<Semaphore>,
-    /// Open streams and long polls for each token.
+    /// Number of open streams and long polls for each token.
     shares: brigade_web::shares::Shares,
 }
 
-/// Maximum number of open event streams per replica. This is enough for screens and scripts, even if the number of streams doubles because another
-/// replica has failed. A stream uses about 18 KiB of memory (figures in docs/orders/api.md).
+/// Maximum number of open event streams per replica. This is enough for a kitchen's displays and scripts, even if another replica fails and
+/// its clients reconnect here, doubling the number of streams. A stream uses about 18 KiB of memory (figures in docs/orders/api.md).
 const STREAMS_MAX: usize = 2_048;
 
 /// Maximum number of open API connections per replica: twice `STREAMS_MAX`, to leave room for other requests.
@@ -159,7 +158,7 @@ impl Api {
             large_bodies,
             backups,
             recent: recent::Recent::default(),
-            forecasts: forecasts::Forecasts::default(),
+            forecasts: crate::forecasts::Forecasts::default(),
             streams,
             shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),
         }));
@@ -171,7 +170,8 @@ impl Api {
             .with_state(api)
     }
 
-    /// Returns the OpenAPI description. Building it temporarily takes several megabytes of memory, so this is done only on the first request.
+    /// Returns the OpenAPI description. It is built lazily on the first request, because building it briefly uses several megabytes of
+    /// memory.
     fn description(&self) -> Bytes {
         self.0.description.get_or_init(|| describe::text(routes().split_for_parts().1)).clone()
     }

@@ -1,4 +1,4 @@
-//! Handlers for changing an order's items, cancelling one pizza, and undoing a hand-out.
+//! Handlers for changing an order's items, cancelling one pizza, and undoing a collection.
 
 use axum::extract::State;
 use serde::Deserialize;
@@ -39,9 +39,10 @@ pub struct ItemsBody {
     reason: Option<String>,
 }
 
-/// `PUT /v1/orders/{id}/items`: adds, changes or removes items of an open order.
+/// `PUT /v1/orders/{id}/items`: adds, changes or removes items in an open order.
 ///
-/// Unchanged items keep their pizzas. If the list omits an item that has already been started, the order is not changed.
+/// Pizzas for unchanged items are not affected. If the new list omits an item that has already been started, none of the changes are
+/// applied.
 #[utoipa::path(
     put,
     path = "/v1/orders/{id}/items",
@@ -49,7 +50,7 @@ pub struct ItemsBody {
     tag = "orders",
     params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
     request_body = ItemsBody,
-    responses((status = 200, body = OrderView, description = "The order has these items.")),
+    responses((status = 200, body = OrderView, description = "The order's items now match the request.")),
     extensions(("x-problems" = json!([
         Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
@@ -93,7 +94,7 @@ pub async fn cancel_pizza(
     change(&api, asked, id, OrderChange::CancelPizza { pizza }).await
 }
 
-/// `POST /v1/orders/{id}/collection/undo`: makes an order READY again, up to 10 minutes after it was handed out.
+/// `POST /v1/orders/{id}/collection/undo`: changes a collected order back to READY, up to 10 minutes after collection.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/collection/undo",
@@ -122,5 +123,5 @@ async fn change(
     change: OrderChange,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(asked, Command::ChangeOrder { order: id.clone(), change }).await?;
-    api.find_here(&id, OrderView::open, OrderView::archived).await
+    api.find_order_on_replica(&id, OrderView::open, OrderView::archived).await
 }

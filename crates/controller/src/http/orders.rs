@@ -17,10 +17,10 @@ use super::Api;
 use super::access::Caller;
 use super::answer::Answer;
 use super::extract::{Consistency, Existing, Id, Json, MaybeJson, Plain, Query, key_of};
-use super::forecasts::Forecast;
 use super::problems::{Kind, Problem};
 use super::requester::{Requester, Word};
 use super::views::order::OrderView;
+use crate::forecasts::Forecast;
 
 /// A new order. Its ID is in the path or in the `Idempotency-Key` header.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
@@ -42,7 +42,7 @@ pub struct NewOrderBody {
     #[serde(default)]
     #[schema(value_type = Option<u64>, maximum = 86_400_000)]
     pub(super) promise_ms: Option<Millis>,
-    /// Time at which an order for later should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
+    /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
     #[serde(default)]
     pub(super) ready_at: Option<brigade_web::Timestamp>,
     /// Short number that staff call out, such as `7`. It need not be unique.
@@ -53,17 +53,17 @@ pub struct NewOrderBody {
     #[serde(default)]
     #[schema(max_length = 100)]
     guest_name: String,
-    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    /// The shop's own reference for the order, in any format, such as `Shop/0042`.
     #[serde(default)]
     #[schema(max_length = 255)]
     reference: String,
 }
 
 impl NewOrderBody {
-    /// Keeps oversized and contradictory orders out of the log.
+    /// Rejects an order that is too large or has conflicting fields, so that it never reaches the log.
     pub(super) fn check(&self) -> Result<(), Problem> {
         if self.ready_at.is_some() && self.promise_ms.is_some() {
-            return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms exclude each other: send only one"));
+            return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms are mutually exclusive: send only one"));
         }
         self.ticket().check().map_err(|why| Problem::new(Kind::Invalid, why))?;
         check_items(&self.items, &self.note)
@@ -86,7 +86,7 @@ impl NewOrderBody {
 
 pub(super) fn check_items(items: &[Item], note: &str) -> Result<(), Problem> {
     if !(1..=1_000).contains(&items.len()) {
-        return Err(Problem::new(Kind::Invalid, format!("items has {} recipes: use 1 to 1000", items.len())));
+        return Err(Problem::new(Kind::Invalid, format!("items has {} recipes, but must have 1 to 1000", items.len())));
     }
     brigade_kitchen::item::check_order(items, note).map_err(|why| Problem::new(Kind::Invalid, why))
 }
@@ -139,7 +139,7 @@ pub async fn place(
     let open = |order: &Order, kitchen: &Kitchen, now| {
         OrderView::with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now))
     };
-    let mut answer = api.find_here(&id, open, OrderView::archived).await?;
+    let mut answer = api.find_order_on_replica(&id, open, OrderView::archived).await?;
     answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = answer.into_response();
     if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
@@ -148,7 +148,7 @@ pub async fn place(
     Ok(response)
 }
 
-/// `POST /v1/orders`: places an order with its ID in the `Idempotency-Key` header.
+/// `POST /v1/orders`: places an order whose ID is given in the `Idempotency-Key` header.
 ///
 /// Returns 201 if the order is new, and 200 if the same order was placed before. It is therefore safe to retry with the same key.
 #[utoipa::path(
@@ -242,7 +242,8 @@ pub async fn withdraw(
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an open order.
 ///
-/// An unknown ID returns 404, but the cancellation is kept for a day. If the order arrives in that time, it is cancelled immediately.
+/// If the ID is unknown, the response is 404, but the cancellation is remembered for a day. If an order with that ID is placed during this
+/// time, it is cancelled immediately.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/cancellation",
@@ -263,9 +264,9 @@ pub async fn cancel(
     let asked = requester.audit_context(&said)?;
     let reason = if asked.reason.is_empty() { format!("cancelled by {}", asked.actor) } else { asked.reason.clone() };
     api.write(asked, Command::CancelOrder { order: id.clone(), reason }).await?;
-    // If the ID was unknown, another shop may have placed an order with it in the meantime.
+    // Check access again. If the order did not exist at the first check, another shop may have placed one with this ID since then.
     let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| OrderView::archived(archived));
-    api.find_here(&id, |_, _, _| None, closed).await?.or(|| unknown(&id))
+    api.find_order_on_replica(&id, |_, _, _| None, closed).await?.or(|| unknown(&id))
 }
 
 /// `POST /v1/orders/{id}/collection`: marks a ready order as collected by the customer.
@@ -286,7 +287,7 @@ pub async fn collect(
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(requester.audit_context(&said)?, Command::CollectOrder { order: id.clone() }).await?;
-    api.find_here(&id, OrderView::open, OrderView::archived).await
+    api.find_order_on_replica(&id, OrderView::open, OrderView::archived).await
 }
 
 impl Api {
@@ -302,12 +303,12 @@ impl Api {
         let staleness = self.read(consistency, |_, _| ()).await?.staleness;
         let open = |order: &Order, kitchen: &Kitchen, now| caller.may_see(order).then(|| open(order, kitchen, now));
         let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| closed(archived));
-        let found = self.find_here(id, open, closed).await?.or(|| unknown(id))?;
+        let found = self.find_order_on_replica(id, open, closed).await?.or(|| unknown(id))?;
         Ok(Answer { staleness, ..found })
     }
 
     /// Returns an open or archived order from this replica's current state.
-    pub(super) async fn find_here<T>(
+    pub(super) async fn find_order_on_replica<T>(
         &self,
         id: &OrderId,
         open: impl FnOnce(&Order, &Kitchen, Millis) -> T,
@@ -317,16 +318,16 @@ impl Api {
         if seen.body.is_some() {
             return seen.or(|| unknown(id));
         }
-        // The order may have just been closed and not be in the archive yet.
+        // The order may have just been closed. In that case, wait until it has been written to the archive.
         self.wait_until_written(seen.index).await?;
         let archived = self.archived(id)?;
         seen.map(|_| archived.as_ref().map(closed)).or(|| unknown(id))
     }
 
-    /// Rejects new orders while the disk is nearly full. A full disk would stop this replica before it finishes its open orders. Retries of
-    /// previously accepted orders still succeed.
+    /// Rejects new orders while the disk is nearly full. If the disk filled up, this replica would stop before the open orders were
+    /// finished. Retries of previously accepted orders still succeed.
     fn refuse_if_disk_nearly_full(&self, id: &OrderId) -> Result<(), Problem> {
-        let space = self.node().space_for_an_order();
+        let space = self.node().cached_space();
         let is_known = || self.node().with_kitchen(|kitchen| kitchen.order(id).is_some());
         if !space.is_low() || is_known() || self.archived(id)?.is_some() {
             return Ok(());

@@ -1,12 +1,12 @@
-//! Cross-origin (CORS) policy. Only pages served by one of the kitchen's replicas, directly or through a proxy in `access.names`, may
-//! use this API from a browser.
+//! Cross-origin (CORS) policy. A web page may use this API only if it was served by one of the kitchen's replicas, either directly or
+//! through a proxy listed in `access.names`.
 //!
-//! If the replica that served a page fails, the page switches to another replica. For the browser, these replicas have different origins, so the API
-//! addresses of all members are allowed as origins. Pages from these origins can use the whole API. They can't use
-//! cookies, or headers other than `content-type` and `authorization`.
+//! If the replica that served a page fails, the page switches to another replica. Browsers treat each replica as a different origin, so the
+//! API addresses of all members are allowed as origins. Pages from these origins can use the whole API, but can't send cookies or any
+//! headers other than `content-type` and `authorization`.
 //!
-//! Other pages can't read any responses. Their writes are refused, because browsers send forms to other origins without a preflight request.
-//! Non-browser clients send no `Origin` header and are not affected.
+//! Pages from other origins can't read any responses. Their writes are rejected as well, because browsers submit forms across origins
+//! without a preflight request. Non-browser clients send no `Origin` header and are not affected.
 
 use axum::extract::Request;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -17,7 +17,7 @@ use super::Api;
 use super::access;
 use super::problems::{Kind, Problem};
 
-/// CORS allowlists for pages served by another replica: methods, request headers and exposed response headers.
+/// Methods, request headers and exposed response headers that the CORS policy allows for pages served by another replica.
 const METHODS: HeaderValue = HeaderValue::from_static("GET, POST, PUT, DELETE");
 const HEADERS: HeaderValue = HeaderValue::from_static("authorization, content-type");
 const EXPOSED: HeaderValue = HeaderValue::from_static("brigade-index, brigade-node, brigade-leader, date");
@@ -35,7 +35,7 @@ enum Page {
 /// Allows requests from this kitchen's own web page, and rejects writes from other origins.
 pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
     if api.sources().access.mode == access::Mode::Open && has_foreign_host(api, request.headers()) {
-        let detail = "a kitchen without tokens does not accept this host name: use localhost or an IP address, or add it to access.names";
+        let detail = "this host name is not allowed while access.mode is open: use localhost or an IP address, or add the name to access.names";
         return Problem::new(Kind::ForeignOrigin, detail).into_response();
     }
     let Some(origin) = request.headers().get(header::ORIGIN).cloned() else {
@@ -46,7 +46,7 @@ pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
         Page::Foreign if request.method().is_safe() => access::guard(api, request, next).await,
         Page::Foreign => Problem::new(
             Kind::ForeignOrigin,
-            "this kitchen did not serve the web page: open the page at the address of a replica. Behind a proxy, add the \
+            "the request came from a web page that this kitchen did not serve: open the page at the address of a replica. Behind a proxy, add the \
              page's host and port to access.names, or pass the Host header on (nginx: proxy_set_header Host $http_host)",
         )
         .into_response(),
@@ -55,7 +55,7 @@ pub async fn check_origin(api: &Api, request: Request, next: Next) -> Response {
     }
 }
 
-/// Detects DNS rebinding from the `Host` header, which browsers always send. The check is unnecessary if tokens are required, because
+/// Checks the `Host` header, which browsers always send, to detect DNS rebinding. The check is unnecessary if tokens are required, because
 /// an attacker's page has no token.
 fn has_foreign_host(api: &Api, headers: &HeaderMap) -> bool {
     let is_member = |host: &str| addresses(api).iter().any(|address| address.eq_ignore_ascii_case(host));

@@ -1,4 +1,4 @@
-//! Reads requests to end other people's holds. The kitchen decides whether they are granted (`kitchen::holds`).
+//! Parses requests that override holds placed by other people. The kitchen decides whether to grant each request (`kitchen::holds`).
 
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -12,10 +12,10 @@ use super::extract::check_text;
 use super::problems::{Kind, Problem};
 use super::requester::{ACTOR_LENGTH_MAX, Requester, Word};
 
-/// Maximum length of an owner, in characters: a token's name, a colon, a space and a person's name.
+/// Maximum length of a hold owner's name, in characters. The name consists of the token name, a colon, a space and the person's name.
 const OWNER_LENGTH_MAX: usize = NAME_LENGTH_MAX + 2 + ACTOR_LENGTH_MAX;
 
-/// A request that ends a hold or maintenance.
+/// A request to release a hold or to end maintenance.
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "actor": "bob", "reason": "Ann has gone home", "override": ["tablet: ann"] })))]
@@ -28,7 +28,7 @@ pub struct OverrideBody {
     #[serde(default)]
     #[schema(max_length = 200)]
     pub(super) reason: Option<String>,
-    /// Other people whose holds should be ended, named exactly as in `holds`. Requires a reason.
+    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason.
     #[serde(default, rename = "override")]
     #[schema(max_items = 8)]
     pub(super) overrides: Vec<String>,
@@ -41,14 +41,18 @@ impl From<Word> for OverrideBody {
 }
 
 impl OverrideBody {
-    /// Builds the audit context, including the named owners.
+    /// Builds the audit context, including the owners whose holds are being overridden.
     pub(super) fn into_context(self, api: &Api, requester: &Requester) -> Result<AuditContext, Problem> {
         let Self { actor, reason, overrides } = self;
         let mut asked = requester.audit_context(&Word { actor, reason })?;
         if overrides.len() > HOLDS_MAX {
-            return Err(Problem::new(Kind::Invalid, format!("override is too long: name at most {HOLDS_MAX} owners")));
+            return Err(Problem::new(
+                Kind::Invalid,
+                format!("override lists too many owners: the maximum is {HOLDS_MAX}"),
+            ));
         }
-        // During an upgrade, holds have no owners yet, and older replicas would omit the field from their audit records.
+        // Ignore overrides until all replicas have been upgraded. Until then, holds have no owners, and older replicas would omit
+        // `overrides` from their audit records.
         if api.node().with_kitchen(Kitchen::rules) < Rules::OWNED_HOLDS {
             return Ok(asked);
         }

@@ -1,4 +1,4 @@
-//! Serves the kitchen's web pages. They request their data from the API.
+//! Serves the kitchen's web pages, which fetch their data from the API.
 
 use std::collections::BTreeSet;
 
@@ -41,14 +41,14 @@ pub fn is_file(path: &str) -> bool {
     path == INDEX.path || FILES.into_iter().flatten().any(|file| file.path == path)
 }
 
-/// Returns the routes of the static files. They are left out of the OpenAPI description, because no API client needs them.
+/// Returns the routes for the static files. These routes are left out of the OpenAPI description, because no API client needs them.
 pub fn files() -> Router<Api> {
     route_files(&FILES, list_sources)
 }
 
 /// `GET /`: returns the kitchen's web page.
 ///
-/// After signing in, the page can only connect to replicas of this kitchen.
+/// Once the user has signed in, the page can connect only to this kitchen's replicas.
 #[utoipa::path(
     get,
     path = "/",
@@ -65,8 +65,8 @@ pub async fn index(State(api): State<Api>, headers: HeaderMap) -> Response {
     INDEX.serve(&headers, || list_sources(&api))
 }
 
-/// The pages are public, so their Content Security Policy lists ports but no hosts. After sign-in, the kitchen's page restricts the policy
-/// to the cluster's members (assets/page/link.js).
+/// Returns the sources for the Content Security Policy. The pages are public, so the policy lists ports but does not reveal host names.
+/// After sign-in, the kitchen's page tightens the policy to allow connections only to the cluster's members (assets/page/link.js).
 fn list_sources(api: &Api) -> String {
     let allow_port =
         |address: &String| address.rsplit_once(':').map(|(_, port)| format!(" http://*:{port} https://*:{port}"));

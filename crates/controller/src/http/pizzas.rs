@@ -55,7 +55,7 @@ pub struct RemakeBody {
 
 /// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and remakes it.
 ///
-/// Returns the replacement pizza. Each remake has a new pizza ID, so a retry does not make another pizza.
+/// Returns the replacement pizza. The replacement has a new ID, so retrying the request does not make a second one.
 #[utoipa::path(
     post,
     path = "/v1/pizzas/{id}/remake",
@@ -63,7 +63,7 @@ pub struct RemakeBody {
     tag = "people",
     params(PizzaPath),
     request_body = RemakeBody,
-    responses((status = 200, body = PizzaView, description = "The pizza that replaces it.")),
+    responses((status = 200, body = PizzaView, description = "The replacement pizza.")),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub async fn remake(
@@ -85,7 +85,7 @@ pub async fn remake(
     if seen.body.is_some() {
         return seen.or(|| unknown(id));
     }
-    // The order may have just been closed.
+    // The order may have just been closed, so wait until it has been written to the archive.
     api.wait_until_written(seen.index).await?;
     let closed = find_closed_order(&api, id)?.and_then(|ArchivedOrder { order, pizzas }| {
         let now = order.ended_at.unwrap_or(order.placed_at);
@@ -94,7 +94,7 @@ pub async fn remake(
     seen.map(|_| closed).or(|| unknown(id))
 }
 
-/// Returns the current pizza for this item of an open order.
+/// Returns the current pizza for the item that `id` belongs to, if the order is open.
 fn find_current(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
     let order = kitchen.orders().find(|o| o.number == id.order)?;
     let current = order.pizzas.get(order.find_position(id)?)?;
@@ -112,7 +112,7 @@ pub(super) fn find_open_order<'a>(caller: &Caller, id: PizzaId, kitchen: &'a Kit
     of_current.or_else(|| kitchen.orders().find(|o| o.number == id.order)).filter(|order| caller.may_see(order))
 }
 
-/// Returns the ID of the pizza's open or closed order, if the caller may see it.
+/// Returns the ID of the order that the pizza belongs to, if the caller may see that order. Searches both open and closed orders.
 pub(super) async fn find_order_id(api: &Api, caller: &Caller, id: PizzaId) -> Result<OrderId, Problem> {
     let find = |kitchen: &Kitchen, _| find_open_order(caller, id, kitchen).map(|order| order.id.clone());
     let seen = api.read(super::extract::Consistency::Linearizable, find).await?;

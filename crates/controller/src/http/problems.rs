@@ -1,7 +1,7 @@
-//! Errors as RFC 9457 problem documents, with a stable type and a `detail` that says what to do.
+//! API errors as RFC 9457 problem documents. Each has a stable type and a `detail` that tells the caller what to do.
 //!
-//! This module creates all API errors, including those for the kitchen's refusals and for Raft errors. They are meant for the caller, so
-//! only database errors are logged.
+//! This module creates all API errors, including those for requests that the kitchen refuses and for Raft errors. The errors are intended
+//! for the caller, so only database errors are logged.
 
 use std::fmt;
 
@@ -29,7 +29,7 @@ problems! {
     Unauthenticated = 401 "unauthenticated" "Authentication required",
     /// The token's role does not allow this request.
     Forbidden = 403 "forbidden" "Permission denied",
-    /// The backend exchange is not available, because this kitchen is not configured for poll mode.
+    /// The backend can't poll this kitchen, because the kitchen is not configured for poll mode.
     NotPolled = 403 "not-polled" "Kitchen not in poll mode",
     /// The write request comes from a web page that this kitchen did not serve.
     ForeignOrigin = 403 "foreign-origin" "Foreign origin",
@@ -55,7 +55,7 @@ problems! {
     NoSuchRecipe = 404 "no-such-recipe" "No such recipe",
     /// The menu has no such recipe, option or ingredient.
     NotOnMenu = 404 "not-on-menu" "Not on the menu",
-    /// An item needs an article that is sold out. `sold_out` names the article, and `until`, if present, says when it becomes available again.
+    /// A recipe, option or ingredient is sold out. `sold_out` identifies it, and `until`, if present, says when it will be available again.
     SoldOut = 409 "sold-out" "Sold out",
     /// The order can no longer be cancelled. `order_status` contains its status.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
@@ -69,13 +69,13 @@ problems! {
     NothingToRemake = 409 "nothing-to-remake" "Pizza can't be remade",
     /// The device's current state does not allow this operation. `state` contains that state.
     DeviceState = 409 "device-state" "Invalid device state",
-    /// The request would end another person's hold or maintenance. `owners` lists the names to send as `override`, with a reason.
+    /// Someone else started the hold or maintenance. To end it anyway, copy the names from `owners` into `override` and give a reason.
     HeldByOther = 409 "held-by-other" "Held by another person",
-    /// The device was adopted as a different kind of device.
+    /// The device reports a different kind than it did when it was adopted.
     KindChanged = 409 "kind-changed" "Device kind changed",
     /// The request's epoch is stale: another node is in charge.
     StaleEpoch = 409 "stale-epoch" "Stale epoch",
-    /// This is the last admin token that never expires. Add another one before revoking it.
+    /// This is the only remaining admin token with no expiry date. Add another one before revoking it.
     LastAdmin = 409 "last-admin" "Last admin token",
     /// The membership change is not possible, for example because the node is the leader or its ID is in use.
     MembersUnchanged = 409 "members-unchanged" "Membership change refused",
@@ -85,7 +85,7 @@ problems! {
     NobodyElse = 409 "nobody-else" "No replica can take over",
     /// Too few voters are reachable to make this change safely. `missing` lists the unreachable ones.
     QuorumAtRisk = 409 "quorum-at-risk" "Quorum at risk",
-    /// The requested events are no longer stored. `floor` is the log index after which events are available.
+    /// The requested events are no longer stored. Only events after the log index in `floor` are available.
     EventsGone = 410 "events-gone" "Events no longer available",
     /// The request body exceeds the size limit.
     TooLarge = 413 "too-large" "Request body too large",
@@ -93,7 +93,7 @@ problems! {
     UnsupportedMediaType = 415 "unsupported-media-type" "Unsupported media type",
     /// A field is missing, has the wrong type or is out of range.
     Invalid = 422 "invalid" "Invalid request",
-    /// The webhook's URL is invalid, can't be resolved, or leads to an internal address.
+    /// The webhook's URL is invalid, can't be resolved, or points to an internal address.
     WebhookTarget = 422 "webhook-target" "Webhook URL not allowed",
     /// The request body has an unknown field.
     UnknownField = 422 "unknown-field" "Unknown field",
@@ -107,9 +107,9 @@ problems! {
     NoSuchVoter = 422 "no-such-voter" "Node can't become leader",
     /// The kitchen has too many open pizzas, or could not finish the order in time.
     CapacityExceeded = 429 "capacity-exceeded" "Capacity exceeded",
-    /// The rate limit for this token or address is exceeded, or a backup is already running on this replica.
+    /// The rate limit for this token or address has been exceeded, or a backup is already running on this replica.
     TooManyRequests = 429 "too-many-requests" "Too many requests",
-    /// No device is available for one of the stages, so there is no quote.
+    /// The kitchen can't estimate when the order would be ready, because one of the production stages has no available device.
     KitchenOutOfOrder = 503 "kitchen-out-of-order" "Kitchen out of order",
     /// The kitchen is draining and takes no new orders.
     KitchenDraining = 503 "kitchen-draining" "Kitchen is draining",
@@ -119,7 +119,7 @@ problems! {
     NoLeader = 503 "no-leader" "No leader",
     /// No response arrived in time. The change may have been made. Retry with the same ID or key.
     OutcomeUnknown = 503 "outcome-unknown" "Outcome unknown",
-    /// The request took too long, or too many large request bodies were in progress.
+    /// The request took too long, or the replica was handling too many large request bodies.
     TimeLimit = 503 "time-limit" "Request timed out",
     /// No other replica took over leadership in time.
     TransferFailed = 503 "transfer-failed" "Leadership transfer failed",
@@ -170,7 +170,7 @@ impl Problem {
     /// Returns the problem for a database error, and logs the error.
     pub fn storage(error: impl fmt::Display) -> Self {
         tracing::warn!(%error, "Failed to read the database: {error}");
-        Self::new(Kind::Storage, "use another replica; this replica's log contains the details")
+        Self::new(Kind::Storage, "use another replica, and see this replica's log for details")
     }
 }
 

@@ -1,4 +1,5 @@
-//! Read-only handlers that estimate when an order would be ready and explain why a device is idle or a pizza is waiting.
+//! Read-only handlers for quotes and explanations. A quote estimates when an order would be ready. An explanation says why a device is idle
+//! or why a pizza is waiting.
 
 use axum::extract::State;
 
@@ -23,7 +24,7 @@ pub const PATH: &str = "/v1/quotes";
 
 /// `POST /v1/quotes`: estimates when an order would be ready, without placing it.
 ///
-/// If `ready_at` is set, the request also checks that the kitchen has capacity at that time.
+/// If `ready_at` is set, also checks that the kitchen has capacity at that time.
 #[utoipa::path(
     post,
     path = "/v1/quotes",
@@ -101,7 +102,7 @@ pub async fn explain_pizza(
         find_open_order(&caller, id, kitchen).and_then(|_| kitchen.explain_pizza(id))
     });
     let unknown =
-        || Problem::new(Kind::UnknownPizza, format!("no open order has a pizza {id}")).with("pizza", id.to_string());
+        || Problem::new(Kind::UnknownPizza, format!("no open order contains pizza {id}")).with("pizza", id.to_string());
     let answer = read.await?.or(unknown)?;
     Ok(answer.map(|why| Items { items: vec![WhyView::of(why)] }))
 }

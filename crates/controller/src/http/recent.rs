@@ -1,7 +1,7 @@
 //! Caches the latest events in memory, so that they are read and serialized only once for all streams and polls.
 //!
-//! Clients that are nearly up to date are served from memory. Others read the ring buffer in the database. The events in memory are a contiguous part
-//! of that buffer, so both sources return the same events.
+//! Clients that are nearly up to date are served from the cache. All other clients are served from the ring buffer in the database. The
+//! cache holds a contiguous range of that buffer, so both sources return the same events.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,14 +12,15 @@ use brigade_replica::{Observed, RaftNode};
 
 use super::views::event::EntryView;
 
-/// Size of the cache, in log indexes. This is enough for pages that have just loaded, and for clients that have switched from another replica.
+/// Number of log entries that the cache covers. This is enough to serve web pages that have just been loaded, and clients that have just
+/// switched over from another replica.
 const INDEXES_KEPT: u64 = 1_024;
 
 /// The events of one log entry.
 #[derive(Clone)]
 pub struct Line {
     pub index: u64,
-    /// The entry, for polls.
+    /// The log entry and its events, as returned to long polls.
     pub entry: Arc<EntryView>,
     /// `entry` serialized as JSON, for streams.
     pub text: Arc<str>,
@@ -36,7 +37,7 @@ impl Line {
     }
 }
 
-/// The latest log entries with events.
+/// Cache of the most recent log entries that produced events.
 #[derive(Default)]
 pub struct Recent(Mutex<Window>);
 
@@ -49,22 +50,22 @@ struct Window {
 }
 
 impl Recent {
-    /// Reads new entries up to log index `upto`, and returns at most `limit` entries after log index `after`. Returns None if some of those entries
-    /// are no longer in memory.
+    /// Fills the cache up to log index `upto`, then returns at most `limit` entries, starting after log index `after`. Returns None if some
+    /// of the requested entries are no longer in the cache.
     pub async fn entries_after(&self, node: &RaftNode, after: u64, upto: u64, limit: usize) -> Option<Vec<Line>> {
-        // Hold the lock during the database read, because the other callers need the same entries.
+        // Hold the lock during the database read. Concurrent callers need the same entries, so they can wait instead of repeating the read.
         let mut window = self.0.lock().await;
         if window.upto < upto {
-            window.read_on(node, upto).await;
+            window.read_new_events(node, upto).await;
         }
         window.entries_after(after, limit)
     }
 }
 
 impl Window {
-    async fn read_on(&mut self, node: &RaftNode, upto: u64) {
+    async fn read_new_events(&mut self, node: &RaftNode, upto: u64) {
         if upto - self.upto > INDEXES_KEPT {
-            // The cache has been idle and has fallen behind. Skip entries that would be evicted anyway.
+            // The cache has not been used for a while and is far behind the log. Skip entries that would be evicted anyway.
             *self = Self { after: upto - INDEXES_KEPT, upto: upto - INDEXES_KEPT, lines: VecDeque::new() };
         }
         let (node, after) = (node.clone(), self.upto);
@@ -75,7 +76,8 @@ impl Window {
                 self.upto = entries.last().map_or(upto, |last| last.index.max(upto));
                 self.forget();
             }
-            // Events are missing, or the database failed. Callers then read the ring buffer directly and get the error.
+            // Some events are missing, or the database read failed. Reset the cache, so that callers read the ring buffer directly and see
+            // the error themselves.
             Ok(Err(_)) | Err(_) => *self = Self { after: upto, upto, lines: VecDeque::new() },
         }
     }

@@ -49,7 +49,8 @@ pub async fn show(
 
 /// `PUT /v1/recipes/{id}`: creates a recipe, or replaces it completely.
 ///
-/// Steps that are already in progress keep the old version. All later steps use the new version, even for pizzas that have already been started.
+/// Steps that are already in progress continue with the old version of the recipe. All later steps use the new version, even for pizzas
+/// that have already been started.
 #[utoipa::path(
     put,
     path = "/v1/recipes/{id}",

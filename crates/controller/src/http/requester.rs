@@ -25,7 +25,7 @@ pub const ACTOR_LENGTH_MAX: usize = 100;
 /// Maximum length of the reason, in characters.
 pub const REASON_LENGTH_MAX: usize = 200;
 
-/// A person's name and reason for a request, for the audit log.
+/// The requester's name and the reason for the request. Both are recorded in the audit log.
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "actor": "ann", "reason": "cleaning" })))]
@@ -40,7 +40,7 @@ pub struct Word {
     pub reason: Option<String>,
 }
 
-/// The caller of a write request, with the name and reason from the headers.
+/// The caller that sent a write request, together with the name and reason given in the request headers.
 #[derive(Clone, Debug)]
 pub struct Requester {
     caller: Caller,
@@ -54,7 +54,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Requester {
         let caller = Caller::from_request_parts(parts, state).await?;
         let header = |name| text_of(&parts.headers, &name);
         let word = Word { actor: header(ACTOR_HEADER), reason: header(REASON_HEADER) };
-        // Reject headers that are too long before anything is changed.
+        // Check the length of the headers now, before the handler changes anything.
         let requester = Self::new(caller, word);
         requester.audit_context(&Word::default()).map(|_| requester)
     }
@@ -121,7 +121,7 @@ mod tests {
         assert_eq!(
             requester.audit_context(&word(" ", "")).unwrap(),
             of_headers,
-            "blank texts in the body do not replace the headers"
+            "blank fields in the body do not override the headers"
         );
     }
 

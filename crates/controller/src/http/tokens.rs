@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::{Command, Millis, NewToken, Reply, Role, TokenId};
 use brigade_net::clock::wall_ms;
-use brigade_web::access::token::{check_life, check_name};
+use brigade_web::access::token::{check_lifetime, check_name};
 
 use super::Api;
 use super::access::{self, Caller, Mode};
@@ -22,7 +22,7 @@ use super::views::token::{AccessView, AddedView, TokenView};
 use super::views::words::TokenRoleWord;
 use brigade_protocol::Id as IdText;
 
-/// A new API token. Its ID is in the `Idempotency-Key` header.
+/// A request to add an API token. The token's ID is taken from the `Idempotency-Key` header.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewTokenBody {
@@ -67,8 +67,8 @@ pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answ
 
 /// `POST /v1/tokens`: adds an API token and returns its secret.
 ///
-/// The secret is shown only in this response, with status 201. If the request is repeated with the same key, the response has status 200 and contains
-/// no secret. Only a root token can add tokens.
+/// The secret is returned only once, with status 201. If the request is repeated with the same idempotency key, the response has status 200
+/// and omits the secret. Only a root token can add tokens.
 #[utoipa::path(
     post,
     path = "/v1/tokens",
@@ -98,7 +98,7 @@ pub async fn add(
 ) -> Result<Response, Problem> {
     let id: TokenId = key_of(&headers, "token")?;
     let Json(NewTokenBody { name, role, life_ms }) = body?;
-    check_name(&name).and(check_life(life_ms)).map_err(|why| Problem::new(Kind::Invalid, why))?;
+    check_name(&name).and(check_lifetime(life_ms)).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let token = access::draw();
     let new = NewToken { id: id.clone(), name, role, hash: access::hash(&token), life_ms };
     let asked = requester.context_from_headers()?;
@@ -117,7 +117,8 @@ pub async fn add(
 
 /// `DELETE /v1/tokens/{id}`: revokes an API token.
 ///
-/// Each replica refuses the token as soon as it has applied the change. To revoke an old token with the ID `.` or `..`, write `~.` or `~..`.
+/// Each replica rejects the token as soon as it has applied the change. To revoke a legacy token whose ID is `.` or `..`, use `~.` or `~..`
+/// in the path.
 #[utoipa::path(
     delete,
     path = "/v1/tokens/{id}",

@@ -47,7 +47,7 @@ pub async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     request_body = WebhookBody,
     responses(
         (status = 201, body = WebhookView, description = "A secret was generated. Only this response contains it."),
-        (status = 200, body = WebhookView, description = "The webhook keeps its secret."),
+        (status = 200, body = WebhookView, description = "The webhook's secret is unchanged."),
     ),
     extensions(("x-problems" = json!([Kind::WebhookTarget, Kind::UnknownWebhook, Kind::RulesTooOld]))),
 )]
@@ -114,7 +114,7 @@ pub async fn list_deliveries(
     read.await?.transpose()
 }
 
-/// `POST /v1/webhooks/{id}/redelivery`: sends messages again.
+/// `POST /v1/webhooks/{id}/redelivery`: resends webhook messages.
 #[utoipa::path(
     post,
     path = "/v1/webhooks/{id}/redelivery",

@@ -1,7 +1,7 @@
 //! Delays reconnects to a broker. Used by `link`.
 //!
-//! Two nodes with the same client ID disconnect each other. The node whose cluster controls the devices has priority and reconnects
-//! immediately. The other node waits longer after each disconnect.
+//! If two nodes use the same client ID, the broker disconnects one whenever the other connects. The node whose cluster controls the devices
+//! has priority and reconnects immediately. The other node waits longer after each disconnect.
 
 use std::time::{Duration, Instant};
 
@@ -10,10 +10,12 @@ use tokio::time::sleep;
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-/// Maximum reconnect delay for a node without priority when its connections are accepted and then closed.
+/// Maximum reconnect delay when the broker repeatedly accepts and then closes the connection. Applies only if this node's cluster does not
+/// control the devices.
 const ABSENCE_MAX: Duration = Duration::from_secs(300);
 
-/// A connection that lasts this long is considered stable: a node with priority would have displaced it sooner.
+/// A connection that lasts this long is considered stable. If a higher-priority node were using the same client ID, the broker would have
+/// closed the connection by then.
 const STABLE: Duration = Duration::from_secs(2);
 
 #[derive(Default)]
@@ -23,18 +25,19 @@ pub(super) struct Backoff {
 }
 
 impl Backoff {
-    /// Waits until the next attempt. `lasted` is the duration of the last connection, or None if the broker did not accept it.
+    /// Waits until the next connection attempt is due. The `lasted` parameter is the duration of the last connection, or None if the broker
+    /// did not accept that connection.
     pub(super) async fn wait(&mut self, lasted: Option<Duration>, has_priority: impl Fn() -> bool) {
         match lasted {
             Some(lasted) if lasted >= STABLE => *self = Self::default(),
-            Some(_) => self.stay_away(has_priority).await,
+            Some(_) => self.wait_for_priority_or_timeout(has_priority).await,
             None => {}
         }
         self.pause = (2 * self.pause).clamp(PAUSE_MIN, PAUSE_MAX);
         sleep(self.pause).await;
     }
 
-    async fn stay_away(&mut self, has_priority: impl Fn() -> bool) {
+    async fn wait_for_priority_or_timeout(&mut self, has_priority: impl Fn() -> bool) {
         self.absence = (4 * self.absence).clamp(PAUSE_MAX, ABSENCE_MAX);
         let began = Instant::now();
         while !has_priority() && began.elapsed() < self.absence {

@@ -1,4 +1,4 @@
-//! Detects devices that send heartbeats but never adopt the tenure's epoch, for example because they trust another key.
+//! Detects devices that send heartbeats but never accept the current epoch, for example because they trust a different signing key.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,8 +11,8 @@ use super::tenure::Shared;
 
 const TICK: Duration = Duration::from_secs(1);
 
-/// How long a device may send heartbeats without adopting the epoch before it counts as deaf. This gives it time to try more than one
-/// broker.
+/// How long a device may keep sending heartbeats without accepting the current epoch. After that, it is considered deaf (unable to hear
+/// this node). The delay gives the device time to try more than one broker.
 const DEAF_MS: Millis = 10_000;
 
 /// Runs for the whole tenure.
@@ -20,7 +20,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
     let mut awaited_since: BTreeMap<DeviceId, Millis> = BTreeMap::new();
     loop {
         tokio::time::sleep(TICK).await;
-        let awaited = find_awaited(&shared);
+        let awaited = find_unreported_devices(&shared);
         awaited_since.retain(|device, _| awaited.contains_key(device));
         for (device, heard_ms) in awaited {
             if heard_ms >= *awaited_since.entry(device.clone()).or_insert_with(boottime_ms) + DEAF_MS {
@@ -30,8 +30,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
     }
 }
 
-/// Returns the devices that this node is asking for their state, with the time of their last heartbeat.
-fn find_awaited(shared: &Shared) -> BTreeMap<DeviceId, Millis> {
+/// Returns the devices that have not yet reported their state to this node, along with the time of each device's last heartbeat.
+fn find_unreported_devices(shared: &Shared) -> BTreeMap<DeviceId, Millis> {
     let is_asking =
         shared.links.presence.is_claiming() && shared.links.subscribed_at().is_some() && shared.quorum.holds();
     let kitchen = shared.node.kitchen();

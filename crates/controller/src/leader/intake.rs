@@ -12,8 +12,8 @@ use super::memory::{Memory, Pulse};
 
 /// How the node in charge must handle a message.
 #[derive(Clone, Debug, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "each value is matched at once, and never stored")]
-pub enum Meaning {
+#[expect(clippy::large_enum_variant, reason = "each value is matched immediately, and never stored")]
+pub enum MessageAction {
     /// A heartbeat. The node in charge responds with a start lease.
     Beat(DeviceId, Heartbeat),
     /// A command that must be recorded in the log.
@@ -34,38 +34,38 @@ pub fn read(
     payload: &[u8],
     retained: bool,
     mono: Millis,
-) -> Result<Meaning, protocol::Error> {
+) -> Result<MessageAction, protocol::Error> {
     let message = Message::decode(topic.leaf(), payload)?;
     let Topic::Device(device, _) = topic else {
         return Ok(match message {
-            Message::Leader(leader) => Meaning::Leader(leader),
-            _ => Meaning::Nothing,
+            Message::Leader(leader) => MessageAction::Leader(leader),
+            _ => MessageAction::Nothing,
         });
     };
     let known = kitchen.device(device).is_some();
     if retained || !(known || memory.has_room_for(device)) {
-        return Ok(Meaning::Nothing);
+        return Ok(MessageAction::Nothing);
     }
     Ok(match message {
         Message::Heartbeat(heartbeat) => {
             memory.note_pulse(device, &heartbeat, link, mono);
-            Meaning::Beat(device.clone(), heartbeat)
+            MessageAction::Beat(device.clone(), heartbeat)
         }
         Message::State(state) => read_state(kitchen, memory, device, &state, mono),
         Message::Facts(facts) => read_facts(kitchen, memory, device, &facts),
         Message::Conn(conn) => read_conn(memory, device, &conn),
-        // The camera also reports the verdict in its state, as the result of the inspection.
-        Message::Observation(_) => Meaning::Nothing,
-        Message::Lease(_) | Message::Cmd(_) | Message::AllCmd(_) | Message::Leader(_) => Meaning::Nothing,
+        // Observations can be ignored, because the camera also reports the verdict in its state, as the result of the inspection task.
+        Message::Observation(_) => MessageAction::Nothing,
+        Message::Lease(_) | Message::Cmd(_) | Message::AllCmd(_) | Message::Leader(_) => MessageAction::Nothing,
     })
 }
 
 /// Records a device's state if it has changed. Changes to progress or telemetry alone are not recorded.
-fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: &State, mono: Millis) -> Meaning {
-    // An unknown device must first report its facts. The controller asks for them when it receives the device's
-    // heartbeats.
+fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: &State, mono: Millis) -> MessageAction {
+    // An unknown device must send its `facts` message first. The controller requests that message when it receives a heartbeat from the
+    // device.
     if kitchen.device(device).is_none() {
-        return Meaning::Nothing;
+        return MessageAction::Nothing;
     }
     let mut report = state.to_report().report;
     if kitchen.rules() < Rules::MENU {
@@ -78,28 +78,28 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     let foreign = state.fence.cluster.filter(|id| Some(*id) != kitchen.meta().cluster.id);
     let known_uncontrolled = kitchen.device(device).is_some_and(|d| d.uncontrolled.is_some());
     if older || (foreign.is_some() && kitchen.rules() < Rules::CLUSTER_ID) {
-        return Meaning::Nothing;
+        return MessageAction::Nothing;
     }
     if same && (known_uncontrolled || (known_alive && foreign.is_none())) {
         if let Some(recorded) = memory.reports.get_mut(device) {
             recorded.rev = report.rev;
         }
-        return Meaning::Nothing;
+        return MessageAction::Nothing;
     }
     memory.reports.insert(device.clone(), report.clone());
     if let Some(cluster) = foreign {
-        return Meaning::Record(Command::RecordForeignReport { device: device.clone(), report, cluster });
+        return MessageAction::Record(Command::RecordForeignReport { device: device.clone(), report, cluster });
     }
     let report = if kitchen.rules() >= Rules::SAFE_FOOD {
         with_ages(report, state, memory.pulses.get(device), mono)
     } else {
         Report { overdue: Vec::new(), ..report }
     };
-    Meaning::Record(Command::RecordReport { device: device.clone(), report })
+    MessageAction::Record(Command::RecordReport { device: device.clone(), report })
 }
 
-/// Annotates each task in a report with how long ago it started and ended. Falls back to an upper bound if the device
-/// does not report these times.
+/// Adds two ages to each task in a report: the time since the task started, and the time since it ended. Falls back to an upper bound if
+/// the device does not report these times.
 fn with_ages(report: Report, state: &State, pulse: Option<&Pulse>, mono: Millis) -> Report {
     let pulse = pulse.filter(|pulse| pulse.boot == report.boot);
     let longest_ms = pulse.and_then(|pulse| pulse.known_ms).map_or(SPAN_MS_MAX, |at| mono.saturating_sub(at));
@@ -107,7 +107,7 @@ fn with_ages(report: Report, state: &State, pulse: Option<&Pulse>, mono: Millis)
     let aged = |task: kitchen::TaskReport| {
         match task.state {
             TaskState::Running | TaskState::Paused | TaskState::Finished | TaskState::Failed => {}
-            // These tasks may never have begun.
+            // A task in one of these states may never have started, so leave it unchanged.
             TaskState::Waiting | TaskState::Cancelled | TaskState::Expired => return task,
         }
         let (name, number) = (task.attempt.task.to_string(), task.attempt.number);
@@ -124,30 +124,31 @@ fn with_ages(report: Report, state: &State, pulse: Option<&Pulse>, mono: Millis)
     Report { tasks: report.tasks.into_iter().map(aged).collect(), ..report }
 }
 
-fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: &protocol::Facts) -> Meaning {
+fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: &protocol::Facts) -> MessageAction {
     if kitchen.device(device).is_some_and(|known| memory.may_retry_facts(known)) {
         memory.refused.remove(device);
     }
-    // Older replicas would drop the belt from these facts. `dispatch` keeps asking for them, so the oven joins after the upgrade.
+    // Ignore a conveyor oven's facts until all replicas have been upgraded, because older replicas would drop the `conveyor` field.
+    // `dispatch` keeps requesting the facts, so the oven will join after the upgrade.
     if facts.conveyor.is_some() && kitchen.rules() < Rules::CONVEYORS {
         if !std::mem::replace(&mut memory.has_deferred_conveyor, true) {
             tracing::warn!("Conveyor oven {device} can't be used until all replicas support rules version 5");
         }
-        return Meaning::Nothing;
+        return MessageAction::Nothing;
     }
     let facts = to_facts(facts);
     let known = kitchen.device(device).is_some_and(|d| d.facts == facts);
     if known || memory.refused.get(device) == Some(&facts) {
-        return Meaning::Nothing;
+        return MessageAction::Nothing;
     }
     let boot = memory.pulses.get(device).map_or(0, |p| p.boot);
-    Meaning::Record(Command::RecordFacts { device: device.clone(), boot, facts })
+    MessageAction::Record(Command::RecordFacts { device: device.clone(), boot, facts })
 }
 
-/// Records whether the device is connected. After an offline message or a will message, the device is suspect until its
-/// next heartbeat. A will message is ignored unless it belongs to the current connection, because the will message of
-/// an older connection can arrive after a newer birth message.
-fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn) -> Meaning {
+/// Records whether the device is connected. After an offline message or an MQTT last-will message, the device is marked as suspect until
+/// its next heartbeat. A last-will message from an older connection is ignored, because it can arrive after the device has already
+/// reconnected and sent its birth message.
+fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn) -> MessageAction {
     let known = memory.connections.get(device).copied();
     let is_gone = match conn.st {
         ConnState::Online => false,
@@ -160,17 +161,17 @@ fn read_conn(memory: &mut Memory, device: &DeviceId, conn: &protocol::Conn) -> M
     if let Some(pulse) = memory.pulses.get_mut(device).filter(|_| is_gone) {
         pulse.will_arrived = true;
     }
-    Meaning::Nothing
+    MessageAction::Nothing
 }
 
-/// Returns true if a leader message is stale: it is from before `epoch`, or says that `epoch` has ended. The node in
-/// charge must then replace it with its own.
+/// Returns true if a leader message is stale: it either predates `epoch` or announces the end of `epoch`. The node in charge must then
+/// publish its own leader message to replace the stale one.
 pub fn is_outdated_leader_message(said: &protocol::Leader, epoch: kitchen::Epoch) -> bool {
     let ours = said.epoch == epoch && said.st == protocol::LeaderState::Up;
     said.epoch <= epoch && !ours
 }
 
-/// Converts facts to the kitchen's format. Actions that this release does not know are omitted.
+/// Converts a device's `facts` message to the kitchen's format. Actions that this release does not recognize are omitted.
 pub fn to_facts(facts: &protocol::Facts) -> kitchen::Facts {
     let action = |a: &protocol::ActionFacts| {
         Some(kitchen::ActionFact { action: a.name.known()?, typ_ms: a.typ_ms, max_ms: a.max_ms })

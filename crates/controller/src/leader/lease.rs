@@ -1,10 +1,9 @@
-//! Implements the quorum lease and start leases. The quorum lease proves that a majority responded recently, so no
-//! other node can be in charge. A start lease is the response to a device's heartbeat, and lists the instructions that
-//! the device may start now.
+//! Implements the quorum lease and start leases. The quorum lease proves that a majority responded recently, so no other node can be in
+//! charge. A start lease is the response to a device's heartbeat, and lists the instructions that the device may start now.
 //!
-//! A start lease is granted only while the quorum lease is valid. Before it is sent, the current time is recorded for
-//! each instruction that it lists. The kitchen uses these timestamps to bound how long a lost device's attempts may
-//! keep running.
+//! A start lease is granted only while the quorum lease is valid. Before a start lease is sent, the current time is recorded for each
+//! instruction in it. If the device is later lost, the kitchen uses these timestamps to work out when the device's attempts must have
+//! ended.
 
 use brigade_kitchen::{DeviceId, Epoch, Instruction, Kitchen, Millis, Op};
 use brigade_protocol::{Heartbeat, Lease};
@@ -25,17 +24,16 @@ impl QuorumLease {
         Self { node, age_ms_max }
     }
 
-    /// Returns true while no other node can have been elected.
+    /// Returns true if the lease is still valid, which guarantees that no other node has been elected.
     pub fn holds(&self) -> bool {
         self.node.is_leading() && self.node.quorum_age_ms().is_some_and(|age| age <= self.age_ms_max)
     }
 }
 
-/// Returns the start lease for a heartbeat, which lists the instructions that the device may start. Returns None if the
-/// device must not get a lease now.
+/// Returns the start lease to send in response to a heartbeat. The lease lists the instructions that the device may start. Returns None if
+/// the device must not get a lease now.
 ///
-/// `now` is the kitchen time. It is recorded in `memory.named` for each listed instruction before the caller can send
-/// the lease.
+/// `now` is the kitchen time. It is recorded in `memory.named` for each listed instruction before the caller can send the lease.
 pub fn answer(
     kitchen: &Kitchen,
     memory: &mut Memory,
@@ -58,12 +56,22 @@ pub fn answer(
         memory.named.insert(*id, now);
     }
     let l_ms = kitchen.settings().lease_ms;
-    Some(Lease { boot: heartbeat.boot, seq: heartbeat.seq, epoch, l_ms, held: kitchen.is_held(device), open })
+    Some(Lease {
+        boot: heartbeat.boot,
+        seq: heartbeat.seq,
+        epoch,
+        l_ms,
+        held: kitchen.is_held(device),
+        open,
+        headline: None,
+    })
 }
 
-/// Returns true if one of the device's attempts is overdue. The device must then get no more instructions. An entry
-/// that declares the device stuck may already have been proposed. The kitchen uses that entry's timestamp to bound how
-/// long the device's attempts may keep running. An instruction in a later lease could run past that bound.
+/// Returns true if one of the device's attempts is overdue, in which case the device must not receive any more instructions.
+///
+/// A log entry that declares the device stuck may already have been proposed. The kitchen uses that entry's timestamp to work out when all
+/// of the device's attempts must have ended. If a later lease let the device start an instruction, the instruction could still be running
+/// after that time.
 fn is_overdue(kitchen: &Kitchen, device: &DeviceId, now: Millis) -> bool {
     kitchen.attempts().any(|a| a.device == *device && a.due_at.is_some_and(|at| at <= now))
 }

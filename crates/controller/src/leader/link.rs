@@ -1,9 +1,9 @@
 //! Connections to the brokers. Each broker has its own connection and queue.
 //!
-//! Every replica keeps these connections open, so that it can publish immediately when it takes charge. A replica that
-//! is not in charge only listens. When a tenure ends, its connections are closed. When a connection is lost, its client
-//! and queue are dropped, and the messages for the next connection come from the outbox. This ensures that no queued
-//! message from a former leader is sent later.
+//! Every replica keeps these connections open, so that it can publish immediately when it takes charge. A replica that is not in charge
+//! only listens. When a tenure ends, its connections are closed. When a connection is lost, its MQTT client and queue are dropped. After
+//! reconnecting, the node rebuilds the pending messages from the outbox. This ensures that no queued message from a former leader is sent
+//! later.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -30,7 +30,7 @@ pub struct Inbound {
     /// Index of the broker, in configuration order.
     pub link: usize,
     pub message: Message,
-    /// Publisher of the connection that delivered the message.
+    /// Handle for publishing on the connection that delivered the message.
     pub publisher: Publisher,
     is_acknowledged: bool,
 }
@@ -47,7 +47,7 @@ impl Inbound {
         }
     }
 
-    /// Acknowledges a deferred message, so that the broker does not hold back the messages of other devices. If the
+    /// Acknowledges a throttled message before it has been recorded. Otherwise, the broker would hold back other devices' messages. If the
     /// tenure ends before the message is recorded, the next node in charge asks the device for its state.
     pub fn acknowledge_early(self) -> Self {
         self.acknowledge();
@@ -68,7 +68,7 @@ impl Link {
         Self { url: url.to_owned(), publisher: Mutex::new(None), subscribed_at: AtomicU64::new(0) }
     }
 
-    /// Returns when the current connection received its SUBACK, or None if disconnected.
+    /// Returns the time at which the current connection received its SUBACK, or None if disconnected.
     pub fn subscribed_at(&self) -> Option<u64> {
         Some(self.subscribed_at.load(Ordering::Acquire)).filter(|at| *at > 0)
     }
@@ -94,7 +94,7 @@ pub struct Links {
     options: Arc<Options>,
     pub(super) signing: Signing,
     pub(super) presence: Presence,
-    /// The leader message of this tenure. It is also published on each new connection.
+    /// The leader message for this tenure. It is republished on each new connection.
     announcement: Mutex<Option<Publication>>,
 }
 
@@ -119,8 +119,9 @@ impl Links {
         self.links.iter().filter_map(Link::subscribed_at).max()
     }
 
-    /// Publishes to the broker with the index `link`, or to all brokers if `link` is None or not connected. Returns
-    /// false if the message could not be sent to any broker, or if this cluster does not claim the devices.
+    /// Publishes a message to the broker at index `link`. If `link` is None or that broker is not connected, publishes to all brokers
+    /// instead. Returns false if the message could not be sent to any broker, or if this cluster is not currently claiming control of the
+    /// devices.
     pub fn publish(&self, link: Option<usize>, publication: &Publication) -> bool {
         self.presence.is_claiming() && self.send(link, publication)
     }
@@ -155,7 +156,8 @@ impl Links {
         }
     }
 
-    /// Publishes a leader message with epoch 0. It has no effect on devices, but a running leader of any release replaces it.
+    /// Publishes a probe, which is a leader message with epoch 0. Devices ignore probes. If another leader is running, that leader replaces
+    /// the probe with its own leader message, whichever software version it runs.
     pub(super) fn send_probe(&self) {
         self.send_announcement(Epoch(0), LeaderState::Down, Vec::new());
     }
@@ -174,8 +176,8 @@ impl Links {
 
     fn mqtt_options(&self, link: usize) -> MqttOptions {
         let mut client_id = format!("brigade-{}-{}", self.options.kitchen, self.options.node);
-        // A random suffix prevents this node and a copy of it from disconnecting each other. Brokers with authentication tie the client
-        // ID to the user, so in that case we rely on `Backoff`.
+        // Add a random suffix to the client ID, so that this node and a clone of it don't disconnect each other. Brokers with
+        // authentication tie the client ID to the user, so no suffix can be added there. In that case, we rely on `Backoff` instead.
         if self.options.credentials.is_none() {
             client_id += &format!("-{:08x}", rand::random::<u32>());
         }
@@ -254,7 +256,7 @@ async fn serve_connection(links: &Links, number: usize, mut client: Client, inbo
                 let inbound =
                     Inbound { link: number, message, publisher: client.publisher.clone(), is_acknowledged: false };
                 let is_trusted = !links.signing.is_foreign_announcement(&inbound.message);
-                links.presence.overhear(number, &inbound.message, is_trusted);
+                links.presence.record_announcement(number, &inbound.message, is_trusted);
                 if !is_trusted {
                     inbound.acknowledge();
                 } else if inbox.send(inbound).await.is_err() {

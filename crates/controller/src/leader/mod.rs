@@ -1,10 +1,9 @@
-//! Runs the leadership loop. Only the node in charge may instruct devices. Each node waits until its replica is the
-//! leader, takes charge through the log, serves until the tenure ends, hands over leadership, and waits again.
+//! Runs the leadership loop. Only the node in charge may instruct devices. Each node waits until its replica is the leader, and then takes
+//! charge by committing a log entry. It serves until the tenure ends, hands over leadership, and waits again.
 //!
-//! This code never assumes that this node is still the leader. The log determines which node is in charge
-//! (`take_charge`). The quorum lease is checked before each message is published. Every entry of a tenure carries the
-//! tenure's epoch. Decisions are made in pure functions that the simulation also calls: `dispatch::due`,
-//! `lease::answer`, `monitor::judge`, `intake::read`.
+//! This code never assumes that this node is still the leader. The log determines which node is in charge (`take_charge`). The quorum lease
+//! is checked before each message is published. Every entry written during a tenure carries that tenure's epoch. Decisions are made in pure
+//! functions that the simulation also calls: `dispatch::due`, `lease::answer`, `monitor::judge`, `intake::read`.
 
 pub mod backend_sync;
 mod backoff;
@@ -54,8 +53,8 @@ pub struct Options {
     /// Name of the kitchen, which is part of every topic.
     pub kitchen: protocol::Id,
     pub node: NodeId,
-    /// Upper bits of every epoch. Operators increase this number after a restore, or when a new cluster takes over
-    /// existing devices, because devices refuse lower epochs.
+    /// Incarnation number, which forms the upper bits of every epoch. Devices refuse lower epochs, so operators increase this number after
+    /// a restore, or when a new cluster takes over existing devices.
     pub incarnation: u32,
     /// URLs of all brokers that devices may use, such as `mqtt://host:port`.
     pub brokers: Vec<String>,
@@ -81,14 +80,16 @@ pub struct Options {
     pub settings: Settings,
     /// Maximum baking time while this node is in charge, in milliseconds.
     pub bake_ms_max: Millis,
+    /// Site configuration. Its time zone is used for the headline shown on tablets.
+    pub site: crate::config::SiteConfig,
 }
 
 /// An operator's request for this node to hand over leadership.
 #[derive(Debug)]
 pub struct HandOverRequest {
-    /// The node that should take charge next. None: the replica with the most complete log.
+    /// The node that should take charge next. If None, the replica with the most up-to-date log is chosen.
     pub to: Option<NodeId>,
-    /// Receives the new leader, or the reason why the transfer failed.
+    /// Channel for the result: either the new leader's node ID, or the reason why the transfer failed.
     pub answer: oneshot::Sender<Result<NodeId, TransferError>>,
 }
 
@@ -145,8 +146,8 @@ pub async fn run(
 /// Interval at which a sidelined node checks whether it is the leader.
 const SIDELINE_CHECK: Duration = Duration::from_millis(50);
 
-/// Waits until this node's sidelined status changes. If the node is elected while sidelined, tries to hand leadership
-/// back and returns.
+/// Waits until this node becomes sidelined or stops being sidelined. If the node is elected leader while sidelined, this function instead
+/// tries to hand leadership to another node, and then returns.
 async fn handle_sideline(node: &RaftNode) {
     let mut own = node.watch_sideline();
     let before = node.sideline();
@@ -159,13 +160,13 @@ async fn handle_sideline(node: &RaftNode) {
         tokio::time::sleep(SIDELINE_CHECK).await;
     }
     if node.is_leading() {
-        node.hand_back().await;
+        node.hand_back_leadership().await;
         tokio::time::sleep(SIDELINE_CHECK).await;
     }
 }
 
-/// Runs a witness, which has no broker connections and never takes charge. If it is elected as a last resort, it hands
-/// leadership back.
+/// Runs a witness, which has no broker connections and never takes charge. A witness may be elected leader as a last resort, but it then
+/// hands leadership to another node.
 async fn run_witness(node: &RaftNode, requests: &mut mpsc::Receiver<HandOverRequest>, stop: &CancellationToken) {
     info!("Node {} is a witness: it votes and stores the log, but never takes charge", node.node_id());
     loop {

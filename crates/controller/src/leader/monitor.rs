@@ -1,8 +1,8 @@
-//! Decides whether devices are alive, based on the heartbeats that this node and the other replicas receive. A device
-//! that another replica still hears from is not lost. In that case, the fault lies with this node.
+//! Decides whether devices are alive, based on the heartbeats that this node and the other replicas receive. A device is not marked lost
+//! while another replica still hears from it, because the problem must then be on this node's side.
 //!
-//! Silence is measured from the last heartbeat, the time when this node took charge, or the broker's SUBACK, whichever
-//! is latest. A node without a broker connection marks silent devices as suspect, but never as lost.
+//! A device's silence is measured from the latest of three times: its last heartbeat, the start of this node's tenure, and the broker's
+//! SUBACK. A node without a broker connection marks silent devices as suspect, but never as lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,25 +11,26 @@ use brigade_kitchen::{Device, DeviceId, InstructionId, Kitchen, Life, Millis, St
 use super::heartbeats::HeartbeatReport;
 use super::memory::Memory;
 
-/// Minimum heartbeat timeout before a device is marked lost, in milliseconds. A heartbeat received by any replica
-/// through any broker resets it.
+/// Minimum heartbeat timeout before a device is marked lost, in milliseconds. The timeout restarts whenever any replica receives a
+/// heartbeat from the device, through any broker.
 pub const LOST_MS: Millis = 5_000;
 
-/// Time allowed for a device to fail over to another broker after four unanswered heartbeats (rule 8 of the device
-/// protocol): a random wait of up to a second, and a connection attempt.
+/// Time allowed for a device to switch to another broker after four of its heartbeats have gone unanswered (rule 8 of the device protocol).
+/// This covers a random delay of up to a second, plus one connection attempt.
 const SWITCH_BROKER_MS: Millis = 2_000;
 
-/// Devices are considered to have fallen silent together if their last heartbeats are within one heartbeat interval
-/// plus this margin.
+/// Tolerance for deciding that devices went silent at the same time. Their last heartbeats may be up to one heartbeat interval apart, plus
+/// this tolerance.
 const SAME_TIME_MS: Millis = 1_000;
 
-/// If all devices fall silent together, assume a broker outage for at most this long, in milliseconds.
+/// Maximum duration of a suspected broker outage, in milliseconds. An outage is suspected when all devices fall silent at the same time.
 const BROKERS_SILENT_MS: Millis = 60_000;
 
-/// The node in charge hands over after this long without a broker connection, in milliseconds.
+/// How long the node in charge may go without a broker connection before it hands over leadership, in milliseconds.
 pub const NO_BROKER_MS: Millis = 2_000;
 
-/// How long the node in charge may hear from fewer devices than another replica before it hands over, in milliseconds.
+/// Handover timeout, in milliseconds. The node in charge hands over leadership if, for this length of time, another replica has been
+/// hearing from more devices than the node in charge has.
 pub const DEAF_MS: Millis = 5_000;
 
 /// Input to the device liveness check. All times are in milliseconds (this machine's CLOCK_BOOTTIME).
@@ -48,17 +49,19 @@ pub struct MonitorInput {
 /// Returns the new `Life` of each device whose liveness has changed.
 pub fn judge(kitchen: &Kitchen, memory: &Memory, hearing: &MonitorInput) -> Vec<(DeviceId, Life)> {
     let listening_since = hearing.subscribed_at.unwrap_or(0).max(hearing.in_charge_since);
-    let (lost_since, patience_ms) = match hearing.subscribed_at {
-        None => (0, Millis::MAX),
-        Some(_) if fell_silent_at_same_time(kitchen, memory, hearing) => (0, longest_window_ms(kitchen)),
-        // After a broker outage, devices reconnect one by one. Each gets the full timeout.
-        Some(_) => (memory.all_silent_at, 0),
+    // `is_lost` scans all devices, so it is only called for a device whose heartbeat timeout has already expired.
+    let is_lost = |d: &Device| match hearing.subscribed_at {
+        None => false,
+        Some(_) if fell_silent_at_same_time(kitchen, memory, hearing) => {
+            measure_silence(d, memory, hearing, listening_since) >= longest_window_ms(kitchen)
+        }
+        // After a broker outage, devices reconnect one by one, so give each of them the full timeout.
+        Some(_) => life_of(d, memory, hearing, memory.all_silent_at) == Life::Lost,
     };
     let belongs = |d: &&Device| !matches!(d.standing, Standing::Retired);
     let verdict = |d: &Device| {
-        let life_since = |since| life_of(d, memory, hearing, since, patience_ms);
-        let life = match life_since(listening_since) {
-            Life::Lost if life_since(lost_since) != Life::Lost => Life::Suspect,
+        let life = match life_of(d, memory, hearing, listening_since) {
+            Life::Lost if !is_lost(d) => Life::Suspect,
             life => life,
         };
         let news = match (d.life, life) {
@@ -77,8 +80,8 @@ fn last_heard_at(device: &DeviceId, memory: &Memory, hearing: &MonitorInput) -> 
     memory.pulses.get(device).map(|p| p.heard_ms).max(hearing.others.get(device).copied())
 }
 
-/// Returns true if all live devices fell silent at the same time and no will message has arrived. The fault then lies
-/// with the brokers, because a working broker publishes the will message of a device that loses its network or power.
+/// Returns true if all live devices fell silent at the same time and no will message has arrived. This points to a broker outage, because a
+/// working broker publishes a device's will message when the device loses its network or power.
 fn fell_silent_at_same_time(kitchen: &Kitchen, memory: &Memory, hearing: &MonitorInput) -> bool {
     let alive: Vec<&Device> = kitchen.devices().filter(|d| matches!(d.life, Life::Live | Life::Suspect)).collect();
     let heard: Option<Vec<Millis>> = alive.iter().map(|d| last_heard_at(&d.id, memory, hearing)).collect();
@@ -90,18 +93,22 @@ fn fell_silent_at_same_time(kitchen: &Kitchen, memory: &Memory, hearing: &Monito
     alive.len() > 1 && last - first <= beat_ms + SAME_TIME_MS && !alive.iter().any(has_will)
 }
 
-/// Returns the longest `window_ms` on the menu, capped at `BROKERS_SILENT_MS`. Pizzas may survive a shorter outage
-/// without burning.
+/// Returns the longest `window_ms` of any recipe, capped at `BROKERS_SILENT_MS`. A baked pizza may stay in its oven for this long. If a
+/// broker outage ends within this time, the pizza can still be saved.
 fn longest_window_ms(kitchen: &Kitchen) -> Millis {
     kitchen.known_recipes().map(|recipe| recipe.window_ms).max().unwrap_or(0).min(BROKERS_SILENT_MS)
 }
 
-fn life_of(device: &Device, memory: &Memory, hearing: &MonitorInput, since: Millis, patience_ms: Millis) -> Life {
+/// Returns how long a device has been silent, ignoring any time before `since`.
+fn measure_silence(device: &Device, memory: &Memory, hearing: &MonitorInput, since: Millis) -> Millis {
+    hearing.mono.saturating_sub(last_heard_at(&device.id, memory, hearing).unwrap_or(0).max(since))
+}
+
+fn life_of(device: &Device, memory: &Memory, hearing: &MonitorInput, since: Millis) -> Life {
     let pulse = memory.pulses.get(&device.id);
-    let heard_ms = last_heard_at(&device.id, memory, hearing).unwrap_or(0).max(since);
-    let silence = hearing.mono.saturating_sub(heard_ms);
+    let silence = measure_silence(device, memory, hearing, since);
     let beat_ms = device.facts.heartbeat_ms.max(1);
-    if silence >= LOST_MS.max(4 * beat_ms + SWITCH_BROKER_MS).max(patience_ms) {
+    if silence >= LOST_MS.max(4 * beat_ms + SWITCH_BROKER_MS) {
         Life::Lost
     } else if silence >= 3 * beat_ms || pulse.is_some_and(|p| p.will_arrived) {
         Life::Suspect
@@ -110,8 +117,8 @@ fn life_of(device: &Device, memory: &Memory, hearing: &MonitorInput, since: Mill
     }
 }
 
-/// Returns the devices that need a liveness update: those whose recorded `Life` is out of date, and those whose loss
-/// may not have been recorded yet.
+/// Returns the devices that need a liveness update. A device needs one if its recorded `Life` is out of date, or if it is lost and the
+/// kitchen may not have recorded that yet.
 pub fn devices_to_judge(kitchen: &Kitchen, memory: &mut Memory, hearing: &MonitorInput) -> BTreeSet<DeviceId> {
     if kitchen.are_devices_silent() && fell_silent_at_same_time(kitchen, memory, hearing) {
         memory.all_silent_at = hearing.mono;
@@ -122,13 +129,13 @@ pub fn devices_to_judge(kitchen: &Kitchen, memory: &mut Memory, hearing: &Monito
     judge(kitchen, memory, hearing).into_iter().map(|(device, _)| device).chain(unsettled).collect()
 }
 
-/// Determines one device's liveness. A lost device gets no more leases, and the returned map records when each of its
-/// instructions was last included in a lease. The kitchen uses these timestamps to bound how long the device's attempts
-/// may keep running.
+/// Determines one device's liveness. A lost device gets no more leases. If the device is lost, this function also returns the time at which
+/// each of the device's instructions was last included in a lease. The kitchen uses these timestamps to work out when the device's attempts
+/// must have ended.
 ///
-/// The proposal that marks a device lost is retried until it is known to have been applied. Until then, the device gets
-/// no leases, because a lease would contradict the proposal.
-pub fn judge_one(
+/// Marking a device as lost requires a proposal, which is retried until it is known to have been applied. The device must not get a lease
+/// in the meantime, because that would invalidate the timestamps in the proposal.
+pub fn judge_liveness(
     kitchen: &Kitchen,
     memory: &mut Memory,
     hearing: &MonitorInput,
@@ -150,11 +157,11 @@ pub fn judge_one(
 pub enum Impaired {
     /// This node has had no broker connection for `NO_BROKER_MS`, and another node has one.
     NoBroker,
-    /// This node has been hearing from fewer devices than another replica for `DEAF_MS`.
+    /// For at least `DEAF_MS`, another replica has been receiving heartbeats from more devices than this node has.
     Deaf,
 }
 
-/// Measures how long this node has had no broker connection, or has heard from fewer devices than another replica.
+/// Tracks how long this node has been impaired: either it has no broker connection, or it hears from fewer devices than another replica.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ImpairmentDetector {
     alone_since: Option<Millis>,
@@ -162,8 +169,8 @@ pub struct ImpairmentDetector {
 }
 
 impl ImpairmentDetector {
-    /// Compares this node's broker connections and received heartbeats with those of the other replicas. Returns a
-    /// reason to hand over leadership if this node has been worse off for too long.
+    /// Compares this node's broker connections and received heartbeats with those of the other replicas. Returns a reason to hand over
+    /// leadership if this node's connectivity has been worse than another replica's for too long.
     pub fn judge(
         &mut self,
         kitchen: &Kitchen,
@@ -189,7 +196,8 @@ impl ImpairmentDetector {
 
 fn hears_fewer_devices(kitchen: &Kitchen, memory: &Memory, mono: Millis, others: &[HeartbeatReport]) -> bool {
     let own = count_recently_heard(kitchen, |id| memory.pulses.get(id).map(|p| mono.saturating_sub(p.heard_ms)));
-    others.iter().any(|t| count_recently_heard(kitchen, |id| t.ages_ms.get(id).copied()) > own)
+    own < kitchen.devices().count()
+        && others.iter().any(|t| count_recently_heard(kitchen, |id| t.ages_ms.get(id).copied()) > own)
 }
 
 /// Counts the kitchen's devices whose last heartbeat is less than three heartbeat intervals old.

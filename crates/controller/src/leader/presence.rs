@@ -1,4 +1,5 @@
-//! State that `link` shares with `rivals`: whether this cluster claims the devices, and the leader messages that have arrived.
+//! State shared by the `link` and `rivals` modules. It records whether this cluster claims control of the devices, and which leader
+//! announcements have been received.
 
 use std::collections::VecDeque;
 use std::sync::OnceLock;
@@ -9,7 +10,7 @@ use tokio::sync::watch;
 use brigade_mqtt::Message;
 use brigade_protocol::{ClusterId, Leader, cluster, decode};
 
-/// Maximum number of leader messages to keep. A limit is needed because a follower never reads them.
+/// Maximum number of leader announcements to keep. A follower never consumes them, so they would otherwise accumulate.
 const ANNOUNCEMENTS_MAX: usize = 64;
 
 #[derive(Default)]
@@ -19,14 +20,14 @@ pub(super) struct Presence {
     announcements: Mutex<VecDeque<Announcement>>,
 }
 
-/// A received leader message.
+/// A received leader announcement.
 pub(super) struct Announcement {
     /// Index of the broker, in configuration order.
     pub link: usize,
     pub leader: Leader,
     pub sender: Option<ClusterId>,
     pub is_retained: bool,
-    /// True if the message is signed the same way as this node's own messages.
+    /// True if the message is signed with this node's key, or if it is unsigned and this node has no key.
     pub is_trusted: bool,
 }
 
@@ -35,7 +36,7 @@ impl Presence {
         self.cluster_id.get().copied()
     }
 
-    /// Returns true if the ID was not known before.
+    /// Stores the cluster ID. Returns true if it was not known before.
     pub(super) fn learn_cluster_id(&self, id: Option<ClusterId>) -> bool {
         id.is_some_and(|id| self.cluster_id.set(id).is_ok())
     }
@@ -53,8 +54,8 @@ impl Presence {
         let _ = self.is_claiming.subscribe().wait_for(|is_claiming| *is_claiming == wanted).await;
     }
 
-    /// Keeps the message if it is a leader message.
-    pub(super) fn overhear(&self, link: usize, message: &Message, is_trusted: bool) {
+    /// Records the message if it is a leader announcement.
+    pub(super) fn record_announcement(&self, link: usize, message: &Message, is_trusted: bool) {
         let is_announcement = message.topic().ends_with("/ctl/leader");
         let Some(Ok(leader)) = is_announcement.then(|| decode(message.payload())) else { return };
         let (sender, is_retained) = (cluster::read_sender(message.payload()), message.is_retained());

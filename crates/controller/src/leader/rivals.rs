@@ -1,7 +1,8 @@
-//! Detects other clusters with the same kitchen name. `brigade_kitchen::cluster` decides which one keeps the devices.
+//! Detects other clusters with the same kitchen name. `brigade_kitchen::cluster` decides which cluster controls the devices.
 //!
-//! A cluster that has no devices yet listens before it claims any. It publishes a probe, which a running leader answers. This protects
-//! devices that don't compare cluster IDs, and devices that have just rebooted. An established cluster never waits.
+//! A cluster that has no devices yet checks for rivals before it claims any devices. It publishes a probe and waits to see whether another
+//! cluster's leader answers. Without this check, the new cluster could take over devices that don't compare cluster IDs or that have just
+//! rebooted. An established cluster skips the check.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,32 +19,36 @@ use brigade_protocol::LeaderState;
 use super::presence::Announcement;
 use super::tenure::Shared;
 
-/// Interval between checks while a new cluster is listening for rivals.
+/// Interval between checks while a new cluster is listening for other clusters with the same kitchen name.
 const LISTENING_TICK: Duration = Duration::from_millis(10);
-/// Interval between checks after the listening phase. It limits how often two clusters answer each other.
+/// Interval between checks for rival clusters after the initial listening phase. The delay prevents two clusters from responding to each
+/// other's messages in a tight loop.
 const TICK: Duration = Duration::from_millis(500);
-/// Interval between probes after this cluster has yielded. Probes are repeated because the other cluster may miss one.
+/// Interval between probes once this cluster has yielded control of the devices to another cluster. Probes are repeated because the other
+/// cluster may miss one.
 const REMINDER_MS: Millis = 5_000;
 /// Time allowed for a running leader to answer a probe. It is long enough to cover a failover.
 const ANSWER_MS: Millis = 3_000;
-/// How long a new cluster waits for a broker that it can't reach, if it can reach another.
+/// How long a new cluster waits for an unreachable broker, provided that it is connected to at least one other broker.
 const UNREACHABLE_MS: Millis = 2_000;
-/// Like `UNREACHABLE_MS`, for a broker that another cluster has used. That cluster may have taken this node's client ID.
+/// Like `UNREACHABLE_MS`, but for a broker that another cluster has used. The wait is longer because the broker may actually be up. The
+/// other cluster may simply have displaced this node by connecting with the same client ID.
 const DISPLACED_MS: Millis = 60_000;
 
-/// Watches the leader messages during one tenure.
+/// Detects other clusters with the same kitchen name by watching leader messages during one tenure.
 pub(super) struct RivalWatch {
     shared: Arc<Shared>,
     /// Brokers on which another cluster has published. That cluster may no longer exist.
     used: BTreeSet<usize>,
-    /// Brokers that have delivered another cluster's claim in this tenure.
+    /// Brokers on which another cluster has claimed the devices during this tenure.
     contested: BTreeSet<usize>,
-    /// Brokers that have echoed this cluster's probe, and so must already have delivered any retained message.
+    /// Brokers that have echoed this cluster's probe. A broker sends its retained messages before the echo, so this node has already
+    /// received all retained messages from these brokers.
     echoed: BTreeSet<usize>,
 }
 
 impl RivalWatch {
-    /// Claims the devices if this cluster is established, and sends a probe otherwise.
+    /// Starts watching for rival clusters. An established cluster claims the devices immediately, whereas a new one sends a probe first.
     pub(super) fn start(shared: Arc<Shared>) -> Self {
         let mut watch = Self { shared, used: BTreeSet::new(), contested: BTreeSet::new(), echoed: BTreeSet::new() };
         let presence = &watch.shared.links.presence;
@@ -54,7 +59,7 @@ impl RivalWatch {
         watch
     }
 
-    /// Returns when the cluster needs a new tenure.
+    /// Watches for rivals, and returns when the cluster needs a new tenure.
     pub(super) async fn run(mut self) {
         if !self.is_claiming() && !self.read_cluster().has_yielded {
             match self.listen().await {
@@ -73,15 +78,15 @@ impl RivalWatch {
                 return;
             }
             if self.is_claiming() && self.read_cluster().has_yielded {
-                warn!("This cluster has yielded its devices to another. See `brigade ctl incidents list`");
+                warn!("This cluster has yielded its devices to another cluster. See `brigade ctl incidents list`");
                 self.set_claiming(false);
             }
             sleep(TICK).await;
         }
     }
 
-    /// Returns the cluster that claims the devices, or None if they are unclaimed. Signatures are ignored, because a copy of this
-    /// cluster may use a different key.
+    /// Listens for another cluster that claims the devices. Returns that cluster, or None if the devices are unclaimed. Signatures are not
+    /// checked, because a clone of this cluster may use a different key.
     async fn listen(&mut self) -> Option<Rival> {
         loop {
             self.learn_cluster_id();
@@ -109,10 +114,11 @@ impl RivalWatch {
         })
     }
 
-    /// Records the rival. Older rules versions can't record it, so this cluster then stays silent for the whole tenure.
+    /// Yields the devices to a rival cluster and records this in the log. If the rules version is too old to record rivals, this cluster
+    /// sends no instructions to devices for the rest of the tenure.
     async fn yield_to(&self, rival: Rival) {
         warn!(
-            "Another cluster ({rival}) runs kitchen {}, so this one instructs no devices",
+            "Another cluster ({rival}) is running kitchen {}, so this cluster is not sending instructions to devices",
             self.shared.options.kitchen
         );
         while self.read_cluster().id.is_none() || self.shared.propose(Command::NoteRival(rival)).await.is_none() {
@@ -120,8 +126,9 @@ impl RivalWatch {
         }
     }
 
-    /// Records rivals and replaces their retained messages. Returns true if a new rival has the same epoch as this tenure, because
-    /// devices that don't compare cluster IDs would obey both.
+    /// Records rival clusters, and overwrites their retained leader messages with this node's message. Returns true if a new rival has the
+    /// same epoch as this tenure. In that case, a new tenure is needed, because devices that don't compare cluster IDs would obey both
+    /// clusters.
     async fn answer_rivals(&mut self) -> bool {
         let mut foreign = self.shared.links.presence.take_announcements();
         foreign.retain(|heard| self.is_foreign(heard));
@@ -130,7 +137,7 @@ impl RivalWatch {
         }
         for heard in foreign.iter().filter(|heard| heard.is_trusted) {
             let Some(rival) = self.find_rival(heard) else { continue };
-            if self.shared.node.with_kitchen(|k| k.is_rival_news(rival))
+            if self.shared.node.with_kitchen(|k| k.is_rival_unrecorded(rival))
                 && self.shared.propose(Command::NoteRival(rival)).await == Some(Reply::Done)
             {
                 warn!("Another cluster ({rival}) uses this kitchen's name. See `brigade ctl incidents list`");
@@ -140,15 +147,15 @@ impl RivalWatch {
         false
     }
 
-    /// Returns the sender of a message, if it is another cluster that is running.
+    /// Returns a `Rival` if the message was sent by another cluster that is still running.
     fn find_rival(&mut self, heard: &Announcement) -> Option<Rival> {
         if !self.is_foreign(heard) {
             return None;
         }
         let claim = (heard.leader.st == LeaderState::Up).then(|| heard.leader.epoch.incarnation());
         let is_running = match claim {
-            // This node replaces the retained message whenever it connects, so only the first claim received from a broker can be
-            // stale.
+            // The first claim received through a broker may be a stale retained message. Later claims can't be stale, because this node
+            // overwrites the retained message whenever it connects.
             Some(_) => !self.contested.insert(heard.link) || !heard.is_retained,
             None => heard.leader.epoch == Epoch(0),
         };
@@ -159,7 +166,7 @@ impl RivalWatch {
         let (Shared { epoch, options, .. }, leader) = (&*self.shared, &heard.leader);
         match heard.sender {
             Some(_) => heard.sender != self.read_cluster().id,
-            // A message without an ID may be one that this cluster sent before it had an ID.
+            // This cluster may have sent the message itself, before it was assigned a cluster ID.
             None if self.is_claiming() => {
                 leader.epoch > *epoch || (leader.epoch == *epoch && leader.node != options.node)
             }
@@ -168,7 +175,7 @@ impl RivalWatch {
     }
 
     fn note_broker_use(&mut self, heard: &Announcement) {
-        // A retained probe may have overwritten another cluster's message, so treat the broker as used.
+        // A retained probe may have overwritten another cluster's leader message, so assume that another cluster has used this broker.
         let is_probe = heard.leader.epoch == Epoch(0);
         if self.is_foreign(heard) || (is_probe && heard.is_retained) {
             self.used.insert(heard.link);

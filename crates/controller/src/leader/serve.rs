@@ -1,5 +1,5 @@
-//! The tasks of a tenure: intake, dispatch and monitor. Each task acts on the current state, so a missed wake-up only
-//! causes a delay.
+//! The tasks that run during a tenure: intake, dispatch and monitor. Each task acts on the current state, so a missed wake-up only causes a
+//! delay.
 
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, LazyLock};
@@ -9,45 +9,51 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
-use brigade_kitchen::{Command, DeviceId, Millis, Reply};
+use brigade_kitchen::{Command, Device, DeviceId, DeviceKind, Millis, Reply};
 use brigade_mqtt::{Publication, Qos};
 use brigade_net::clock::boottime_ms;
 use brigade_protocol::{AllCmd, Cmd, Heartbeat, Leader, Leaf, Lease, Payload, Topic, encode};
 use brigade_web::access::{Bucket, Limiter};
 
+use crate::headline::{Headline, ReplicaFacts};
+
 use super::heartbeats::{HeartbeatReport, ask_others, merged};
-use super::intake::{Meaning, is_outdated_leader_message, read};
+use super::intake::{MessageAction, is_outdated_leader_message, read};
 use super::link::Inbound;
-use super::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_one};
+use super::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_liveness};
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
 use super::throttle::Throttle;
 use super::{dispatch as deciding, lease, room};
 
-/// Interval at which dispatch and monitor run if nothing wakes them.
+/// Interval at which the dispatch and monitor tasks run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);
 
-/// Maximum number of report proposals in flight. At the limit, intake stops reading, which applies backpressure to the
-/// brokers.
+/// If a tablet's lease lists more instructions than this, the kitchen's headline is left out, because it would not fit in the message.
+const TABLET_TASKS_MAX: usize = 16;
+
+/// Maximum number of device reports that have been proposed but not yet committed. At the limit, the intake task stops reading, which
+/// applies backpressure to the brokers.
 const REPORTS_MAX: usize = 1_024;
 
-/// Interval at which intake checks whether deferred messages are due.
+/// Interval at which the intake task checks whether any deferred messages are due.
 const RELEASE_TICK: Duration = Duration::from_millis(10);
 
-/// Time to live for zone hold and resume messages.
+/// Time to live for the messages that hold or resume a zone.
 const ZONE_TTL: Duration = Duration::from_secs(5);
 
-/// Polling interval for the other replicas' heartbeat reports, in milliseconds.
+/// Interval at which this node asks the other replicas which heartbeats they have received, in milliseconds.
 const ASK_OTHERS_MS: Millis = 1_000;
 
-/// Limits warnings about invalid messages to a burst of 100, followed by one per second. `Throttle` does not cover invalid topics.
+/// Limits warnings about invalid messages to a burst of 100, followed by one per second. A separate limit is needed because messages with
+/// invalid topics bypass `Throttle`.
 static WARNINGS: LazyLock<Limiter<()>> = LazyLock::new(|| Limiter::new(Bucket { per_s_milli: 1_000, burst: 100 }));
 
 /// Processes messages from devices until the connections are closed or a report can't be recorded.
 ///
-/// A message is acknowledged only after it is recorded, and a broker sends only a few messages (mosquitto: 20) before
-/// it waits for acknowledgements. If reports could not be recorded, this node would soon receive nothing but
-/// heartbeats. The tenure therefore ends, and the next node in charge asks every device for its state.
+/// A message is acknowledged only after it is recorded, and brokers allow only a few unacknowledged messages (20 in mosquitto). If this
+/// node carried on after failing to record reports, it would soon reach that limit and receive nothing but heartbeats. The tenure ends
+/// instead, and the next node in charge asks every device for its state.
 pub(super) async fn intake(shared: &Arc<Shared>, inbox: &mut mpsc::Receiver<Inbound>) {
     let mut records: JoinSet<bool> = JoinSet::new();
     let mut throttle = Throttle::new(shared.options.speed);
@@ -75,7 +81,8 @@ fn receive_or_defer(
     throttle: &mut Throttle<Inbound>,
     records: &mut JoinSet<bool>,
 ) {
-    // A retained message may be old, so it must not replace a deferred one. Brokers send it only once per connection.
+    // Retained messages bypass the throttle. They may be old, so they must not replace a deferred message. They also don't need throttling,
+    // because brokers send them only once per connection.
     if !inbound.message.is_retained()
         && let Ok((_, topic @ Topic::Device(..))) = Topic::parse(inbound.message.topic())
         && !throttle.admit(&topic, boottime_ms())
@@ -88,7 +95,7 @@ fn receive_or_defer(
 }
 
 fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) {
-    let meaning = match meaning_of(shared, &inbound) {
+    let meaning = match interpret_inbound(shared, &inbound) {
         Ok(meaning) => meaning,
         Err(error) => {
             shared.refused.fetch_add(1, Relaxed);
@@ -99,13 +106,13 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
         }
     };
     match meaning {
-        Meaning::Beat(device, heartbeat) => {
+        MessageAction::Beat(device, heartbeat) => {
             shared.recorder.record_heartbeat(&device, &heartbeat, inbound.link);
             answer_beat(shared, inbound.link, &device, &heartbeat);
         }
-        Meaning::Nothing => {}
-        Meaning::Leader(leader) => replace_leader_message(shared, &leader),
-        Meaning::Record(command) => {
+        MessageAction::Nothing => {}
+        MessageAction::Leader(leader) => replace_leader_message(shared, &leader),
+        MessageAction::Record(command) => {
             records.spawn(record(shared.clone(), command, inbound));
             return;
         }
@@ -113,16 +120,17 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
     inbound.acknowledge();
 }
 
-fn meaning_of(shared: &Shared, inbound: &Inbound) -> Result<Meaning, brigade_protocol::Error> {
+fn interpret_inbound(shared: &Shared, inbound: &Inbound) -> Result<MessageAction, brigade_protocol::Error> {
     let (kitchen_name, topic) = Topic::parse(inbound.message.topic())?;
-    // If this cluster has not claimed the devices yet, a state report with a matching epoch must be meant for another cluster.
+    // Ignore state reports until this cluster has claimed the devices. Any report before then is meant for another cluster, even if its
+    // epoch matches this tenure's.
     let is_premature = topic.leaf() == Leaf::State && !shared.links.presence.is_claiming();
     if kitchen_name != shared.options.kitchen || is_premature {
-        return Ok(Meaning::Nothing);
+        return Ok(MessageAction::Nothing);
     }
     let kitchen = shared.node.kitchen();
     if !shared.links.signing.admits_message(&kitchen, &topic, &inbound.message) {
-        return Ok(Meaning::Nothing);
+        return Ok(MessageAction::Nothing);
     }
     let mut memory = shared.memory();
     let (payload, retained) = (inbound.message.payload(), inbound.message.is_retained());
@@ -150,16 +158,35 @@ fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Hear
     if !shared.quorum.holds() {
         return;
     }
-    let answer = {
+    let (answer, is_tablet) = {
         let kitchen = shared.node.kitchen();
-        lease::answer(&kitchen, &mut shared.memory(), shared.epoch, device, heartbeat, shared.node.now())
+        let answer = lease::answer(&kitchen, &mut shared.memory(), shared.epoch, device, heartbeat, shared.node.now());
+        (answer, kitchen.device(device).is_some_and(is_tablet))
     };
-    let Some(answer) = answer else { return };
+    let Some(mut answer) = answer else { return };
+    if is_tablet && answer.open.len() <= TABLET_TASKS_MAX {
+        answer.headline.clone_from(&shared.headline.lock());
+    }
     let topic = Topic::Device(device.clone(), Leaf::Lease).name(&shared.options.kitchen);
     let publication = Publication::new(topic, encode(&answer), Qos::from(Lease::LEAF.qos()));
     if shared.links.publish(Some(link), &publication) {
         shared.leases.fetch_add(1, Relaxed);
     }
+}
+
+fn is_tablet(device: &Device) -> bool {
+    device.facts.kind == DeviceKind::Human
+}
+
+/// Computes the headline if the kitchen has any tablets. The heartbeat handler only copies the result. If that handler computed the
+/// headline's forecasts itself, it would delay the leases for other devices.
+fn refresh_headline(shared: &Shared) {
+    if !shared.node.kitchen().devices().any(is_tablet) {
+        return;
+    }
+    let (replica, now) = (ReplicaFacts::of(&shared.node, false), shared.node.now());
+    let headline = Headline::of(&shared.node.kitchen(), now, replica, &shared.forecasts, &shared.options.site);
+    *shared.headline.lock() = Some(headline.shorten_for_tablet());
 }
 
 /// Replaces an outdated leader message on the brokers with this node's own.
@@ -169,7 +196,7 @@ fn replace_leader_message(shared: &Shared, leader: &Leader) {
     }
 }
 
-/// Sends due messages after every state change, and at least once per `TICK`.
+/// Sends the messages that are due. Runs after every state change, and at least once per `TICK`.
 pub(super) async fn dispatch(shared: Arc<Shared>) {
     let mut applied = shared.node.applied_watch();
     loop {
@@ -204,8 +231,8 @@ fn send_due(shared: &Shared) {
     }
 }
 
-/// Publishes new zone holds and resumes to all devices on every broker. If a message is lost, the device learns of the
-/// change from its next lease.
+/// Publishes any new messages that hold or resume a zone. They are sent to all devices, through every broker. If a message is lost, the
+/// device learns of the change from its next lease.
 fn publish_zones(shared: &Shared) {
     let changed = deciding::zones_due(&shared.node.kitchen(), &mut shared.memory(), shared.epoch);
     for cmd in changed.iter().filter(|_| shared.quorum.holds()) {
@@ -234,7 +261,7 @@ fn publish(shared: &Shared, link: Option<usize>, device: &DeviceId, cmd: &Cmd) -
     sent
 }
 
-/// Watches the devices' heartbeats and this node's own connections until another node should take charge. Returns the
+/// Monitors the devices' heartbeats and this node's own connections. Runs until another node should take charge, and then returns the
 /// reason.
 pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let http = brigade_net::tls::PeerHttp::new(&shared.options.peer_dialer);
@@ -248,6 +275,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
         let mono = boottime_ms();
         if reports.0 + ASK_OTHERS_MS <= mono {
             reports = (mono, ask_others(&http, &heartbeat_urls(&shared)).await);
+            refresh_headline(&shared);
         }
         let hearing = MonitorInput {
             mono: boottime_ms(),
@@ -255,7 +283,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
             subscribed_at: shared.links.subscribed_at(),
             others: merged(&reports.1, reports.0),
         };
-        // Sidelined nodes can hear from devices too, but can't take charge.
+        // Exclude sidelined nodes. They may receive heartbeats, but they can't take charge.
         let eligible = reports.1.iter().filter(|t| shared.node.sideline_of(t.node).is_none()).cloned();
         let eligible: Vec<HeartbeatReport> = eligible.collect();
         report_status(&shared, &reports.1);
@@ -273,7 +301,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     }
 }
 
-/// Returns the URLs of the other members' heartbeat reports.
+/// Returns one URL for each of the other members. At that URL, the member lists the device heartbeats that it has received.
 fn heartbeat_urls(shared: &Shared) -> Vec<String> {
     let others = shared.node.peers().into_iter().filter(|(id, _)| *id != shared.options.node);
     others.map(|(_, peer)| format!("{}/witness", shared.options.peer_dialer.url(&peer.peer))).collect()
@@ -282,9 +310,9 @@ fn heartbeat_urls(shared: &Shared) -> Vec<String> {
 async fn judge_devices(shared: &Shared, hearing: &MonitorInput) {
     let devices = devices_to_judge(&shared.node.kitchen(), &mut shared.memory(), hearing);
     for device in devices {
-        // Each proposal takes time, so use the current time and the latest heartbeats for each device.
+        // Each proposal takes time, so read the clock and the latest heartbeats again for each device.
         let now = MonitorInput { mono: boottime_ms(), ..hearing.clone() };
-        let verdict = judge_one(&shared.node.kitchen(), &mut shared.memory(), &now, &device);
+        let verdict = judge_liveness(&shared.node.kitchen(), &mut shared.memory(), &now, &device);
         let Some((life, named)) = verdict else { continue };
         info!(device = %device, "Device {device} is {life:?}");
         let known = shared.propose(Command::JudgeDevice { device: device.clone(), life, named }).await.is_some();

@@ -19,6 +19,8 @@ use brigade_net::clock::boottime_ms;
 use brigade_protocol::LeaderState;
 use brigade_replica::{ProposeError, RaftNode};
 
+use crate::forecasts::Forecasts;
+
 use super::heartbeats::HeartbeatRecorder;
 use super::lease::QuorumLease;
 use super::link::{Connections, Links};
@@ -37,13 +39,13 @@ pub enum EndOfTenure {
     Replaced,
     /// This node can't reach any broker, but another replica can.
     NoBroker,
-    /// Another replica hears from more devices.
+    /// Another replica receives heartbeats from more devices than this node does.
     Deaf,
     /// This node's disk is nearly full, and the given node's disk is not.
     StorageLow(NodeId),
     /// This node is in maintenance.
     Maintenance,
-    /// This cluster needs a new epoch to claim the devices.
+    /// This cluster is reclaiming the devices, which requires a new epoch.
     Renewed,
     /// One of the tenure's tasks exited because its proposals are no longer being committed.
     Broken,
@@ -59,8 +61,8 @@ impl fmt::Display for EndOfTenure {
             Self::Deaf => "another replica hears from more devices",
             Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
             Self::Maintenance => "it is in maintenance",
-            Self::Renewed => "it claims the devices again, with a new epoch",
-            Self::Broken => "its entries are no longer committed",
+            Self::Renewed => "it is reclaiming the devices with a new epoch",
+            Self::Broken => "its entries are no longer being committed",
         })
     }
 }
@@ -75,7 +77,7 @@ pub struct Shared {
     pub since_ms: u64,
     /// Connections to the brokers.
     pub links: Arc<Links>,
-    /// The quorum lease, which shows whether a majority still responds.
+    /// The quorum lease, which shows whether a majority of nodes is still responding to this leader.
     pub quorum: QuorumLease,
     /// Heartbeats that this replica has received.
     pub recorder: Arc<HeartbeatRecorder>,
@@ -87,38 +89,42 @@ pub struct Shared {
     pub leases: AtomicU64,
     /// Payloads rejected since `status` was last updated.
     pub refused: AtomicU64,
+    /// Forecasts for tablets and for the main backend.
+    pub forecasts: Forecasts,
+    /// A summary of the kitchen's state, sent to tablets along with their leases.
+    pub headline: Mutex<Option<brigade_protocol::Headline>>,
     memory: Mutex<Memory>,
 }
 
 impl Shared {
-    /// Locks and returns the tenure's memory. The lock must never be held across an await.
+    /// Locks and returns the in-memory state of this tenure. The lock must never be held across an await.
     pub fn memory(&self) -> MutexGuard<'_, Memory> {
         self.memory.lock()
     }
 
-    /// Proposes a command under this tenure's epoch. Returns None if it was not confirmed. In that case, either the
-    /// tenure is about to end, or the outcome is unknown and the command will be proposed again if it is still needed.
+    /// Proposes a command under this tenure's epoch. Returns None if the command was not confirmed. This means that the tenure is about to
+    /// end, or that the outcome is unknown. In the latter case, the command is proposed again later if it is still needed.
     pub async fn propose(&self, command: Command) -> Option<Reply> {
         match self.node.propose(command, Some(self.epoch)).await {
             Ok(proposed) => Some(proposed.reply),
             Err(error) => {
-                debug!(%error, "An entry of this tenure was not confirmed");
+                debug!(%error, "A log entry proposed in this tenure was not confirmed");
                 None
             }
         }
     }
 }
 
-/// One node's time in charge.
+/// A period during which one node is in charge of the devices.
 pub struct Tenure {
     shared: Arc<Shared>,
     connections: Connections,
 }
 
 impl Tenure {
-    /// Puts this node in charge through a log entry, whose index becomes part of the epoch. Returns after this replica
-    /// has applied the entry. The tenure takes ownership of the connections. On failure, they are returned with the
-    /// error.
+    /// Puts this node in charge by committing a log entry. The entry's index becomes part of the epoch. This function waits until this
+    /// replica has applied the entry. The new tenure takes ownership of the broker connections. On failure, the connections are returned
+    /// with the error.
     pub async fn take_charge(
         options: Arc<Options>,
         node: RaftNode,
@@ -145,6 +151,8 @@ impl Tenure {
             published: AtomicU64::new(0),
             leases: AtomicU64::new(0),
             refused: AtomicU64::new(0),
+            forecasts: Forecasts::default(),
+            headline: Mutex::default(),
             memory: Mutex::new(memory),
         });
         shared.status.send_modify(|s| {
@@ -190,8 +198,8 @@ impl Tenure {
         end
     }
 
-    /// Ends the tenure, and transfers leadership if this node is still the leader. Nothing has been sent to devices
-    /// since `serve` returned, so it is safe if another node is elected immediately.
+    /// Ends the tenure, and transfers leadership if this node is still the leader. This node stopped sending to devices when `serve`
+    /// returned, so it is safe to elect another node immediately.
     pub async fn hand_over(self, end: EndOfTenure) {
         let shared = &self.shared;
         shared.status.send_modify(|s| {

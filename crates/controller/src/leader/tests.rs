@@ -13,7 +13,7 @@ use brigade_protocol::{
 };
 
 use super::dispatch::{self, Outgoing};
-use super::intake::{self, Meaning};
+use super::intake::{self, MessageAction};
 use super::memory::{DEVICES_MAX, Memory, Pulse};
 use super::monitor::{self, MonitorInput};
 use super::{lease, memory};
@@ -56,8 +56,8 @@ fn facts(kind: DeviceKind) -> Facts {
 }
 
 impl Scene {
-    /// Creates a kitchen whose devices have all reported their state in this tenure. One order is open, and robot1 has
-    /// been instructed to begin it.
+    /// Creates a kitchen whose devices have all reported their state in this tenure. One order is open, and robot1 has been instructed to
+    /// start it.
     fn new() -> Self {
         let mut scene = Self { kitchen: Kitchen::default(), memory: Memory::default(), index: 0, now: 1_000 };
         scene.apply(None, Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
@@ -131,7 +131,7 @@ impl Scene {
         lease::answer(&self.kitchen, &mut self.memory, epoch, &robot(), &heartbeat, self.now)
     }
 
-    fn read<P: Payload>(&mut self, device: &str, leaf: Leaf, payload: &P, retained: bool) -> Meaning {
+    fn read<P: Payload>(&mut self, device: &str, leaf: Leaf, payload: &P, retained: bool) -> MessageAction {
         let topic = Topic::Device(device.parse().expect("a valid ID"), leaf);
         intake::read(&self.kitchen, &mut self.memory, 0, &topic, &encode(payload), retained, 2_000)
             .expect("the payload is valid")
@@ -181,7 +181,7 @@ fn instruction_is_resent_until_device_confirms_it() {
     assert_eq!(starts(&first), 1);
     assert_eq!(starts(&scene.due(1_999)), 0);
     let again = scene.due(2_000);
-    assert_eq!(again[0].cmd.id, first[0].cmd.id, "the same ID, so that the device does not act twice");
+    assert_eq!(again[0].cmd.id, first[0].cmd.id, "the ID is reused, so the device does not act twice");
     let Op::TaskStart(task) = &first[0].cmd.op else { panic!("expected a start instruction") };
     let line = protocol::TaskLine {
         attempt: task.attempt.clone(),
@@ -217,8 +217,8 @@ fn new_leader_requests_device_state_before_sending_instructions() {
     scene.memory = Memory::default();
     let asked = scene.due(1_000);
     assert_eq!(starts(&asked), 0);
-    assert_eq!(questions(&asked).len(), 3, "every device is asked: {asked:?}");
-    assert!(scene.due(1_399).is_empty(), "and not again within 400 ms");
+    assert_eq!(questions(&asked).len(), 3, "every device is queried: {asked:?}");
+    assert!(scene.due(1_399).is_empty(), "no device is queried again within 400 ms");
     assert_eq!(questions(&scene.due(1_400)).len(), 3);
 }
 
@@ -238,20 +238,20 @@ fn newer_revision_in_heartbeat_triggers_state_request() {
 }
 
 #[test]
-fn rejected_device_facts_are_not_requested_again() {
+fn device_facts_are_not_requested_again_after_kitchen_rejects_them() {
     let mut scene = Scene::new();
     let stranger: DeviceId = "robot9".parse().expect("a valid ID");
     scene.hear(&stranger, 1_000);
     assert_eq!(questions(&scene.due(1_000)), ["robot9 facts.get"]);
     let facts = facts(DeviceKind::Oven);
-    let Meaning::Record(command) = scene.read("robot9", Leaf::Facts, &facts, false) else {
+    let MessageAction::Record(command) = scene.read("robot9", Leaf::Facts, &facts, false) else {
         panic!("expected new facts to be recorded")
     };
     scene.memory.refuse(command);
     assert!(questions(&scene.due(2_000)).is_empty());
     assert_eq!(
         scene.read("robot9", Leaf::Facts, &facts, false),
-        Meaning::Nothing,
+        MessageAction::Nothing,
         "refused facts are not proposed again"
     );
 }
@@ -268,11 +268,11 @@ fn lease_lists_open_instructions_and_records_grant_time() {
 }
 
 #[test]
-fn lease_is_denied_after_reboot_loss_or_takeover() {
+fn lease_is_denied_if_device_rebooted_or_is_lost_or_leader_changed() {
     let mut scene = Scene::new();
     assert_eq!(scene.answer(BOOT + 1), None, "a different boot ID");
     scene.memory.withheld.insert(robot());
-    assert_eq!(scene.answer(BOOT), None, "the device was judged lost");
+    assert_eq!(scene.answer(BOOT), None, "the device was marked lost");
     scene.memory.withheld.clear();
     let former = scene.epoch();
     scene.apply(None, Command::TakeCharge { node: 2, incarnation: 1, gap_measured: true, kitchen: String::new() });
@@ -297,13 +297,13 @@ fn cancelled_instruction_is_dropped_from_lease_but_still_tracked() {
 }
 
 #[test]
-fn lease_omits_instruction_for_overdue_attempt() {
+fn lease_omits_instruction_if_attempt_is_overdue() {
     let mut scene = Scene::new();
     let due_at = scene.kitchen.attempts().next().and_then(|a| a.due_at).expect("a planned attempt has a due time");
     scene.now = due_at - 1;
     assert_eq!(scene.answer(BOOT).expect("a lease").open.len(), 1);
-    // The entry that judges the attempt is proposed at `due_at` but applied much later. The kitchen uses the entry's
-    // timestamp to bound how long the attempt may keep running.
+    // Simulate a delay: the entry that declares the attempt overdue is proposed at `due_at`, but is applied much later. The kitchen uses
+    // the entry's timestamp to work out when the attempt must have ended.
     scene.now = due_at + 700;
     assert!(scene.answer(BOOT).expect("the device still gets a lease").open.is_empty());
     assert!(scene.memory.named.values().all(|at| *at < due_at));
@@ -312,12 +312,12 @@ fn lease_omits_instruction_for_overdue_attempt() {
     scene.index += 1;
     scene.kitchen.apply(scene.index, &proposed, &InMemory::new());
     assert_eq!(scene.kitchen.attempts().next().map(|a| a.state), Some(AttemptState::Planned), "it is being cancelled");
-    assert!(scene.answer(BOOT).expect("a lease").open.is_empty(), "and no lease lists it again");
+    assert!(scene.answer(BOOT).expect("a lease").open.is_empty(), "later leases omit the attempt");
 }
 
 // monitor
 
-/// Returns the liveness check input at time `mono`. This node has been listening since 500 ms.
+/// Returns the input for a liveness check at time `mono`, for a node that started listening at 500 ms.
 fn at(mono: Millis) -> MonitorInput {
     MonitorInput { mono, in_charge_since: 500, subscribed_at: Some(500), ..MonitorInput::default() }
 }
@@ -355,7 +355,7 @@ fn suspected_broker_outage_extends_liveness_timeout() {
     assert!(window_ms > 10_000, "the window must exceed the normal limit");
     assert_eq!(lost(&scene, 1_000 + window_ms - 1), 0);
     assert_eq!(lost(&scene, 1_000 + window_ms), 3);
-    // A working broker publishes the will messages of lost devices.
+    // A will message shows that the broker is still working, which rules out an outage.
     scene.memory.pulses.get_mut(&robot()).expect("robot1 has sent a heartbeat").will_arrived = true;
     assert_eq!(lost(&scene, 7_000), 3);
 }
@@ -379,7 +379,7 @@ fn device_heard_by_another_replica_is_not_lost() {
 }
 
 #[test]
-fn device_is_suspect_after_will_message_until_next_heartbeat() {
+fn will_message_makes_device_suspect_until_next_heartbeat() {
     let mut scene = Scene::new();
     scene.memory.pulses.get_mut(&robot()).expect("robot1 has sent a heartbeat").will_arrived = true;
     let hearing =
@@ -395,17 +395,17 @@ fn device_is_suspect_after_will_message_until_next_heartbeat() {
 fn retained_state_is_ignored() {
     let mut scene = Scene::new();
     let state = State { estop: true, ..scene.state(9) };
-    assert_eq!(scene.read("robot1", Leaf::State, &state, true), Meaning::Nothing);
-    assert!(matches!(scene.read("robot1", Leaf::State, &state, false), Meaning::Record(_)));
+    assert_eq!(scene.read("robot1", Leaf::State, &state, true), MessageAction::Nothing);
+    assert!(matches!(scene.read("robot1", Leaf::State, &state, false), MessageAction::Record(_)));
 }
 
 #[test]
 fn state_with_lower_revision_is_ignored() {
     let mut scene = Scene::new();
     let newer = State { estop: true, ..scene.state(5) };
-    assert!(matches!(scene.read("robot1", Leaf::State, &newer, false), Meaning::Record(_)));
+    assert!(matches!(scene.read("robot1", Leaf::State, &newer, false), MessageAction::Record(_)));
     let older = scene.state(4);
-    assert_eq!(scene.read("robot1", Leaf::State, &older, false), Meaning::Nothing);
+    assert_eq!(scene.read("robot1", Leaf::State, &older, false), MessageAction::Nothing);
     assert_eq!(scene.memory.reports[&robot()].rev, 5);
 }
 
@@ -413,7 +413,7 @@ fn state_with_lower_revision_is_ignored() {
 fn unchanged_state_only_updates_revision() {
     let mut scene = Scene::new();
     let same = scene.state(8);
-    assert_eq!(scene.read("robot1", Leaf::State, &same, false), Meaning::Nothing);
+    assert_eq!(scene.read("robot1", Leaf::State, &same, false), MessageAction::Nothing);
     assert_eq!(scene.memory.reports[&robot()].rev, 8);
 }
 
@@ -421,7 +421,7 @@ fn unchanged_state_only_updates_revision() {
 fn state_of_unknown_device_is_not_recorded() {
     let mut scene = Scene::new();
     let state = scene.state(1);
-    assert_eq!(scene.read("robot9", Leaf::State, &state, false), Meaning::Nothing);
+    assert_eq!(scene.read("robot9", Leaf::State, &state, false), MessageAction::Nothing);
     assert!(!scene.memory.reports.contains_key(&"robot9".parse::<DeviceId>().expect("a valid ID")));
 }
 
@@ -430,7 +430,7 @@ fn will_message_from_older_connection_is_ignored() {
     let mut scene = Scene::new();
     let conn = |n, st| Conn { boot: BOOT, n, st };
     for (n, st, is_gone) in [(2, ConnState::Online, false), (1, ConnState::Lost, false), (2, ConnState::Lost, true)] {
-        assert_eq!(scene.read("robot1", Leaf::Conn, &conn(n, st), false), Meaning::Nothing);
+        assert_eq!(scene.read("robot1", Leaf::Conn, &conn(n, st), false), MessageAction::Nothing);
         assert_eq!(scene.memory.pulses[&robot()].will_arrived, is_gone, "{st:?} of connection {n}");
     }
 }
@@ -448,13 +448,13 @@ fn tracking_of_unknown_devices_is_bounded() {
     assert!(pulses.len() <= DEVICES_MAX && connections.len() <= DEVICES_MAX);
     let own = Heartbeat { boot: BOOT, ..heartbeat };
     assert!(
-        matches!(scene.read("robot1", Leaf::Hb, &own, false), Meaning::Beat(..)),
+        matches!(scene.read("robot1", Leaf::Hb, &own, false), MessageAction::Beat(..)),
         "heartbeats from known devices are still processed"
     );
 }
 
-/// Returns the `Ages` computed for a finished task under rules version `SAFE_FOOD`. `up_ms` is the device's uptime at
-/// the start and end of the task, if reported.
+/// Returns the `Ages` computed for a finished task under rules version `SAFE_FOOD`. `up_ms` is the device's uptime when the task started
+/// and when it ended, or None if the device did not report these times.
 fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
     let mut scene = Scene::new();
     scene.apply_in_tenure(Command::RaiseRules { to: Rules::SAFE_FOOD });
@@ -477,17 +477,17 @@ fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
     };
     let state = State { tasks: vec![line], ..scene.state(2) };
     match scene.read("robot1", Leaf::State, &state, false) {
-        Meaning::Record(Command::RecordReport { report, .. }) => report.tasks[0].ages,
+        MessageAction::Record(Command::RecordReport { report, .. }) => report.tasks[0].ages,
         other => panic!("{other:?}"),
     }
 }
 
 #[test]
-fn unmeasured_task_ages_fall_back_to_upper_bound() {
+fn task_ages_fall_back_to_upper_bound_if_not_reported() {
     let measured = Ages { began_ms: Some(11_000), ended_ms: Some(4_000), is_measured: true };
     assert_eq!(ages_of(Some((80_000, 87_000))), Some(measured), "measured by the device's own clock");
     let at_most = Ages { began_ms: Some(1_000), ended_ms: Some(1_000), is_measured: false };
-    assert_eq!(ages_of(None), Some(at_most), "since the last heartbeat before the task was reported");
+    assert_eq!(ages_of(None), Some(at_most), "ages are measured from the last heartbeat before the report");
 }
 
 #[test]

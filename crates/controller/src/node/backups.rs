@@ -1,8 +1,8 @@
-//! Takes scheduled backups of the kitchen and keeps the most recent ones. The backup directory should be on a different
-//! disk. Each backup is verified before it gets its final name.
+//! Takes scheduled backups of the kitchen and keeps the most recent ones. The backup directory should be on a different disk. Each backup
+//! is verified before it is renamed to its final name.
 //!
-//! Every replica with `[backup]` in its configuration takes its own backups. The time of the next backup is derived
-//! from the files on disk, so that a restart causes neither a missed backup nor an extra one.
+//! Every replica with `[backup]` in its configuration takes its own backups. The time of the next backup is derived from the files on disk,
+//! so a restart never causes a backup to be skipped or repeated.
 
 use std::fs;
 use std::io;
@@ -28,7 +28,7 @@ pub struct Options {
     #[serde(default = "day")]
     pub every_h: u64,
     /// Number of backups to keep.
-    #[serde(default = "fortnight")]
+    #[serde(default = "default_keep")]
     pub keep: usize,
 }
 
@@ -36,7 +36,7 @@ fn day() -> u64 {
     24
 }
 
-fn fortnight() -> usize {
+fn default_keep() -> usize {
     14
 }
 

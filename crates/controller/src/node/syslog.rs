@@ -1,7 +1,7 @@
 //! Sends the audit log to the server in `access.audit_syslog`, as RFC 5424 messages over TCP with octet counting (RFC 6587).
 //!
-//! The leader reads the records from its archive, so the kitchen never waits for the server. The position is replicated, and
-//! advances only after a delivery. After a failure, records may therefore be repeated, but are not skipped.
+//! The leader reads the records from its archive, so the kitchen never waits for the server. The read position is replicated, and advances
+//! only after a successful delivery. After a failure, records may therefore be sent twice, but are never skipped.
 
 use std::io;
 use std::time::Duration;
@@ -18,13 +18,14 @@ use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{AuditRecord, Command};
 use brigade_replica::RaftNode;
 
-/// Maximum number of records per connection. Even with `REJECTION_WAIT` per batch, throughput exceeds the rate limit of a single token.
+/// Maximum number of records sent per connection. Each batch incurs a delay of `REJECTION_WAIT`, so batches must be large. This size is
+/// enough to keep up with an API client that writes as fast as its rate limit allows.
 const BATCH_MAX: u64 = 5_000;
 /// Interval between checks for new records, and between retries.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Timeout for delivering one batch.
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long to wait in case the server or a proxy rejects the connection by closing it.
+/// How long to wait before closing the connection. If the server or a proxy closes it first, the connection is considered rejected.
 const REJECTION_WAIT: Duration = Duration::from_millis(500);
 /// Facility 13 (log audit) with severity 5 (notice).
 const PRIORITY: u8 = 13 * 8 + 5;
@@ -36,7 +37,7 @@ struct Sender {
     sent: u64,
 }
 
-/// Sends new records to `address` whenever this replica leads. Runs until `stop` is cancelled.
+/// Sends new records to `address` while this replica is the leader. Runs until `stop` is cancelled.
 pub async fn follow(node: RaftNode, address: String, stop: CancellationToken) {
     stop.run_until_cancelled(Sender { node, address, sent: 0 }.run()).await;
 }
@@ -51,7 +52,7 @@ impl Sender {
                     warn!("Failed to send the audit log to {}, will retry: {error}", self.address)
                 }
                 Ok(()) if was_failing && self.node.is_leading() => {
-                    info!("The audit log at {} is up to date again", self.address)
+                    info!("Resumed sending the audit log to {}", self.address)
                 }
                 Ok(()) | Err(_) => {}
             }
@@ -65,13 +66,13 @@ impl Sender {
             let Some((upto, messages)) = self.read_batch().await? else { break };
             timeout(DELIVERY_TIMEOUT, deliver(&self.address, &messages)).await??;
             self.sent = upto;
-            // If this fails, for example during an upgrade, the next leader repeats the batch.
+            // If this fails, for example during an upgrade, the next leader resends the batch.
             let _ = self.node.propose(Command::NoteAuditSent { upto }, None).await;
         }
         Ok(())
     }
 
-    /// Returns the number of the last record in the next batch, and the batch's messages.
+    /// Reads the next batch of records. Returns the number of the last record, and the batch formatted as syslog messages.
     async fn read_batch(&self) -> io::Result<Option<(u64, String)>> {
         let (sent, last, index) =
             self.node.with_kitchen(|k| (k.meta().audit_sent.max(self.sent), k.meta().audited, k.meta().index));
@@ -90,7 +91,8 @@ impl Sender {
     }
 }
 
-/// Formats a record as in the API. The header has the kitchen as its host name, and the node as its process ID.
+/// Formats a record as a syslog message, using the same representation as the API. In the header, the host name is the kitchen's name and
+/// the process ID is the node ID.
 fn format_message(node: &RaftNode, number: u64, record: AuditRecord) -> String {
     let view = AuditView::of(number, record);
     let json = escape_controls(&serde_json::to_string(&view).expect("the view has only string keys"));
@@ -99,8 +101,9 @@ fn format_message(node: &RaftNode, number: u64, record: AuditRecord) -> String {
     format!("{} {message}", message.len())
 }
 
-/// Delivers a batch over a new connection. Syslog has no acknowledgements, so an orderly close serves as one: the server must keep
-/// the connection open until this side closes it. If the server dies with unread data, its system resets the connection instead.
+/// Delivers a batch over a new connection. Syslog has no acknowledgements, so the batch is considered delivered if the connection closes
+/// cleanly. The server must therefore wait for this node to close the connection first. If the server dies before reading all the data, its
+/// operating system resets the connection, so the failure is detected.
 async fn deliver(address: &str, messages: &str) -> io::Result<()> {
     let mut stream = TcpStream::connect(address).await?;
     stream.write_all(messages.as_bytes()).await?;

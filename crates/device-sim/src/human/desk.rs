@@ -1,7 +1,8 @@
-//! State shared by the tablet's page and the session: the current task, the person's responses, and whether the person is present.
+//! State that is shared between the tablet's page and the session: the current task, the person's responses, and whether the person is
+//! present.
 //!
-//! The person counts as present while the page is polling, and receives tasks only then. This module sends no messages and reads no clock.
-//! The session decides when tasks may start and when they end.
+//! The person is considered present only while the page is polling, and receives no tasks at other times. This module does not send
+//! messages or read the clock. The session decides when tasks may start and when they end.
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
@@ -10,10 +11,11 @@ use super::station::{Reason, holds_after, reasons};
 use brigade_device::session::OpenTask;
 use brigade_device::{DeviceEvent, End};
 use brigade_protocol::{Action, Attempt, Id, Millis, TaskStart, TaskState, Verdict};
+use brigade_web::Message;
 
 /// If the page does not poll for this long, the person is considered away: the page was closed or the tablet is off.
 pub const AWAY_MS: Millis = 8_000;
-/// The person is marked unresponsive after this many tasks in a row expire, even if the page is still polling.
+/// Number of consecutive tasks that must expire before the person is marked unresponsive. This applies even if the page is still polling.
 const UNANSWERED_MAX: u32 = 3;
 
 /// The person's response to a task.
@@ -36,14 +38,14 @@ pub enum Refused {
     #[error("The task has changed. Check the tablet.")]
     NotNow,
     /// The failure code is not valid for this action.
-    #[error("This reason does not fit the task. Choose another one.")]
+    #[error("This reason does not apply to this task. Choose another one.")]
     NoReason,
     /// An inspection needs a verdict, and other tasks must not have one.
-    #[error("An inspection needs the verdict PASS, FAIL or UNSURE. Other tasks have no verdict.")]
+    #[error("An inspection needs a verdict: PASS, FAIL or UNSURE. Other tasks have no verdict.")]
     NoVerdict,
 }
 
-/// The person's availability, based on whether they accept work and whether the page is polling.
+/// The person's availability. It depends on whether they are accepting work and whether the page is polling.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Presence {
     /// The person is not accepting work.
@@ -83,16 +85,18 @@ pub struct Desk {
     pub presence: Presence,
     /// Connection status.
     pub light: Light,
+    /// The kitchen's headline. None while no controller is responding.
+    pub headline: Option<brigade_protocol::Headline>,
     /// True while the device is on hold.
     pub is_held: bool,
-    /// Task that is waiting for the person or in progress.
+    /// The current task, which is either in progress or waiting for the person to start it.
     pub task: Option<OpenTask>,
     /// True if the person has been told to stop the task.
     pub stops: bool,
     /// Pizza in the person's hands.
     pub hands: Option<Id>,
     /// Result of the last task, as shown on the tablet.
-    pub last: Option<String>,
+    pub last: Option<Message>,
     begins: Vec<Attempt>,
     events: Vec<DeviceEvent>,
     expired: u32,
@@ -108,12 +112,12 @@ pub struct Shared {
 
 impl Shared {
     /// Returns the current revision and a copy of the tablet's state.
-    pub fn look(&self) -> (u64, Desk) {
+    pub fn snapshot(&self) -> (u64, Desk) {
         let desk = self.lock();
         (*self.changes.borrow(), desk.clone())
     }
 
-    /// Applies `change` to the tablet's state. Wakes waiting pages if there is something new to show.
+    /// Applies `change` to the tablet's state. If there is something new to show, wakes any pending long polls.
     pub fn change<T>(&self, change: impl FnOnce(&mut Desk) -> T) -> T {
         let mut desk = self.lock();
         let before = desk.clone();
@@ -171,7 +175,7 @@ impl Desk {
                 let reason = reasons(action).iter().find(|r| r.code == code).ok_or(Refused::NoReason)?;
                 self.failed(&order, reason, detail);
             }
-            PersonAnswer::Stopped if self.stops => self.end(&order, End::Cancelled, "Stopped"),
+            PersonAnswer::Stopped if self.stops => self.end(&order, End::Cancelled, "stopped"),
             PersonAnswer::Start | PersonAnswer::Done(_) | PersonAnswer::Failed(..) | PersonAnswer::Stopped => {
                 return Err(Refused::NotNow);
             }
@@ -199,7 +203,7 @@ impl Desk {
             Some(Verdict::Unsure) => "UNSURE",
             None => "",
         };
-        self.end(order, End::Finished { code: code.to_owned(), temp_dc: None }, "Done");
+        self.end(order, End::Finished { code: code.to_owned(), temp_dc: None }, "done");
         Ok(())
     }
 
@@ -208,12 +212,12 @@ impl Desk {
             self.hands = None;
         }
         let detail = if detail.is_empty() { reason.text.to_owned() } else { detail };
-        self.end(order, End::Failed { code: reason.code.to_owned(), detail }, "Failed");
+        self.end(order, End::Failed { code: reason.code.to_owned(), detail }, "failed");
     }
 
     fn end(&mut self, order: &TaskStart, end: End, how: &str) {
         self.events.push(DeviceEvent::Ended { attempt: order.attempt.clone(), end });
-        self.last = Some(format!("{how}: {} {}", order.act.as_str(), order.pizza));
+        self.last = Some(describe_result(how, order));
         (self.task, self.stops) = (None, false);
         self.begins.clear();
     }
@@ -223,7 +227,7 @@ impl Desk {
     }
 }
 
-/// Methods called on behalf of the session.
+/// Methods called on behalf of the device's MQTT session.
 impl Desk {
     /// Advances time, and marks the person as away if the page has stopped polling.
     pub fn pass_time(&mut self, now: Millis) {
@@ -243,7 +247,8 @@ impl Desk {
         std::mem::take(&mut self.events)
     }
 
-    /// Records that the session has started the task. During a prep, the pizza is in the person's hands from the start.
+    /// Records that the session has started the task. For a prep task, the person is considered to be holding the pizza as soon as the task
+    /// starts.
     pub fn started(&mut self, order: &TaskStart) {
         if order.act.known() == Some(Action::Prep) {
             self.hands = Some(order.pizza.clone());
@@ -257,7 +262,7 @@ impl Desk {
 
     /// Updates the displayed task. A task that disappears without a response from the person has either timed out or been cancelled.
     pub fn show_task(&mut self, open: Option<OpenTask>) {
-        // Returns true if the person has just ended this task, but the session has not processed the event yet.
+        // This closure returns true if the person has just ended the task, but the session has not processed that event yet.
         let ended = |task: &OpenTask| {
             self.events
                 .iter()
@@ -267,15 +272,15 @@ impl Desk {
         let is_same = |now: &OpenTask, before: &OpenTask| now.order.attempt == before.order.attempt;
         let before = self.task.take();
         if let Some(before) = before.filter(|before| !open.as_ref().is_some_and(|now| is_same(now, before))) {
-            let why = if before.state == TaskState::Waiting { "Not started" } else { "Too late" };
-            self.last = Some(format!("{why}: {} {}", before.order.act.as_str(), before.order.pizza));
+            let why = if before.state == TaskState::Waiting { "not_started" } else { "too_late" };
+            self.last = Some(describe_result(why, &before.order));
             self.stops = false;
             self.begins.clear();
         }
         self.task = open;
     }
 
-    /// Counts a task that expired unanswered. After several in a row, the person is marked unresponsive.
+    /// Records that a task expired without a response. After several such tasks in a row, the person is marked unresponsive.
     pub fn expired(&mut self, attempt: &Attempt) {
         if self.begins.contains(attempt) {
             return;
@@ -285,4 +290,8 @@ impl Desk {
             self.presence = Presence::Unresponsive;
         }
     }
+}
+
+fn describe_result(result: &str, task: &TaskStart) -> Message {
+    Message::new(&format!("desk.last.{result}")).with("task", task.act.as_str()).with("pizza", &task.pizza)
 }

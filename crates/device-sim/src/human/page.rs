@@ -38,7 +38,7 @@ problems! {
     UnknownRoute = 404 "unknown-route" "Unknown route",
     /// The response is not valid in the task's current state.
     NotNow = 409 "not-now" "Answer not expected",
-    /// The page was opened under a host name that is not allowed.
+    /// The page was accessed through a host name that is not allowed.
     ForeignName = 421 "foreign-name" "Unknown host name",
     /// The JSON does not have the expected structure.
     Invalid = 422 "invalid" "Invalid request",
@@ -76,7 +76,7 @@ pub struct Tablet {
 
 pub fn router(tablet: Tablet) -> Router {
     let desk = Router::new()
-        .route("/desk", get(look))
+        .route("/desk", get(poll_desk))
         .route("/desk/presence", post(presence))
         .route("/desk/word", post(word))
         .route("/desk/hands", post(hands))
@@ -96,8 +96,9 @@ struct DeskQuery {
     after: Option<u64>,
 }
 
-/// Long-polls for the tablet's state, returning on the next change or on timeout. Each request also counts as a presence signal.
-async fn look(State(tablet): State<Tablet>, Query(query): Query<DeskQuery>) -> Response {
+/// Handles a long poll for the tablet's state. Responds when the state next changes or the poll times out. Each request also signals that
+/// the person is present.
+async fn poll_desk(State(tablet): State<Tablet>, Query(query): Query<DeskQuery>) -> Response {
     let mut changes = tablet.desk.changes();
     tablet.desk.change(|desk| desk.record_poll(clock::boottime_ms()));
     if let Some(seen) = query.after {
@@ -112,7 +113,7 @@ struct PresenceBody {
     works: bool,
 }
 
-/// Sets whether the person accepts work.
+/// Sets whether the person is available for work.
 async fn presence(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) -> Response {
     match parse_json::<PresenceBody>(&headers, &body) {
         Ok(said) => {
@@ -147,7 +148,7 @@ struct WordBody {
     detail: String,
 }
 
-/// Handles the person's response to a task. A duplicate is rejected, because the task's state has already changed.
+/// Handles the person's response to a task. A duplicate response is rejected, because the first one has already changed the task's state.
 async fn word(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) -> Response {
     let said = match parse_json::<WordBody>(&headers, &body) {
         Ok(said) => said,
@@ -178,7 +179,7 @@ async fn hands(State(tablet): State<Tablet>, headers: HeaderMap, body: Bytes) ->
 
 impl Tablet {
     fn show(&self) -> Response {
-        let (change, desk) = self.desk.look();
+        let (change, desk) = self.desk.snapshot();
         let view = View::of(change, desk, self.identity.clone(), clock::boottime_ms());
         ([(header::CACHE_CONTROL, "no-store")], Json(view)).into_response()
     }
@@ -209,7 +210,7 @@ fn admit(headers: &HeaderMap, is_safe: bool, names: &[String]) -> Result<(), Pro
     let text = |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();
     if !brigade_web::is_allowed_host(host, names) {
-        let detail = "this host name is not allowed: open the page by IP address, or start `brigade human` with --name and this name";
+        let detail = "this host name is not allowed: open the page by IP address, or pass the name to `brigade human` with --name";
         return Err(Problem::new(Kind::ForeignName, detail));
     }
     let origin = text(header::ORIGIN).map(|origin| origin.split_once("://").map_or("", |(_, host)| host));

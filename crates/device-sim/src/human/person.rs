@@ -1,4 +1,4 @@
-//! Implements `Device` for a person. A task starts or ends when the person reports it on the tablet.
+//! Implements `Device` for a person. The person uses a tablet to report the start and end of each task.
 
 use std::sync::Arc;
 
@@ -17,9 +17,10 @@ pub struct Person {
     pub station: Station,
     /// Zone of the kitchen in which the person works.
     pub zone: Option<Id>,
-    /// State shared with the page.
+    /// State shared with the web page on the person's tablet.
     pub desk: Arc<Shared>,
-    /// The person's hands in the simulated world, and the task in progress. None in a real kitchen.
+    /// A pair of values: a handle that applies the person's actions to the simulated world, and the person's current task, if any. The
+    /// whole field is None in a real kitchen.
     pub hands: Option<(Hands, Option<TaskStart>)>,
 }
 
@@ -84,7 +85,7 @@ impl Device for Person {
 
     fn on_step(&mut self, now: Millis, session: &Session) {
         let mut open: Vec<_> = session.open_tasks().collect();
-        // Show a task in progress before waiting tasks.
+        // If a task is in progress, show it instead of a waiting task.
         open.sort_by_key(|task| task.state == TaskState::Waiting);
         let patience_ms = MISSED_HEARTBEATS_MAX * session.heartbeat_ms();
         let answered = session.answered_at().is_some_and(|at| now < at.saturating_add(patience_ms));
@@ -96,6 +97,7 @@ impl Device for Person {
         self.desk.change(|desk| {
             desk.show_task(open.into_iter().next());
             (desk.light, desk.is_held) = (light, session.is_held());
+            desk.headline = session.headline().filter(|_| light == Light::Kitchen).cloned();
         });
     }
 }

@@ -1,7 +1,7 @@
 //! Defines the stations where a person can stand in for a device, including each station's actions and failure reasons. Also specifies
 //! whether an action leaves the pizza in the person's hands.
 //!
-//! A person works at only one station. Otherwise they might be holding dough when a pizza is due out of the oven, and the pizza would
+//! A person works at only one station. Otherwise, they might be holding dough when a pizza has to come out of the oven, and the pizza would
 //! burn.
 
 use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, HEARTBEAT_MS, Id, Millis, ORPHAN_MS};
@@ -33,7 +33,7 @@ pub struct Reason {
 const DROPPED: Reason = Reason { code: "DROPPED", text: "I dropped it", empties: true };
 /// The pizza is still there, but can't be used.
 const SPOILT: Reason = Reason { code: "SPOILT", text: "It is ruined", empties: false };
-/// A required item is missing, so no pizza was made.
+/// The pizza was not made, because something needed to make it is missing.
 const MISSING: Reason = Reason { code: "MISSING", text: "Something is missing", empties: true };
 /// The destination is occupied.
 const BLOCKED: Reason = Reason { code: "BLOCKED", text: "The way is blocked", empties: false };
@@ -50,7 +50,7 @@ impl Station {
         }
     }
 
-    /// Returns the facts that the device publishes.
+    /// Returns the `Facts` message, which describes this station to the kitchen.
     pub fn facts(self, zone: Option<Id>) -> Facts {
         Facts {
             kind: DeviceKind::Human,
@@ -69,7 +69,8 @@ impl Station {
     }
 }
 
-/// Returns estimates for an action, used until real durations are known. Only a prep or an inspection can be stopped after it has started.
+/// Returns the description of an action for the `Facts` message. The durations are estimates, which are used until the actual durations are
+/// known. Only prep and inspection tasks can be cancelled once they have started.
 fn facts_of(action: Action) -> ActionFacts {
     let (typ_ms, cancel): (Millis, _) = match action {
         Action::Prep => (90_000, CancelClass::Always),
@@ -94,7 +95,7 @@ pub fn reasons(action: Action) -> &'static [Reason] {
     }
 }
 
-/// Returns whether the person holds the pizza after a successful action, or None if the action does not affect it.
+/// Returns whether the person is holding the pizza after a successful action, or None if the action does not change what they hold.
 pub fn holds_after(action: Action) -> Option<bool> {
     match action {
         Action::Prep | Action::Unload => Some(true),

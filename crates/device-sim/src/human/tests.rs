@@ -1,4 +1,4 @@
-//! Tests a person at a tablet, with a real session but without a real clock or a broker.
+//! Tests the `human` device against a real session, with a simulated clock and no broker.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use brigade_protocol::{
 
 const BOOT: u64 = 7;
 
-/// Test fixture: a person's session and a fake controller that grants a lease for every instruction it sends.
+/// Test fixture with a person's session and a fake controller. The controller grants a lease for every instruction that it sends.
 struct Bench {
     person: Person,
     session: Session,
@@ -43,7 +43,7 @@ impl Bench {
         bench
     }
 
-    /// Creates a test bench. The person has opened the page and accepts work.
+    /// Creates a test bench in which the person has opened the page and is accepting work.
     fn at_work(station: Station) -> Self {
         let mut bench = Self::at(station);
         bench.person.desk.change(|desk| desk.set_accepts_work(0, true));
@@ -86,6 +86,7 @@ impl Bench {
                 l_ms: 3_000,
                 held: false,
                 open: self.sent.clone(),
+                headline: None,
             };
             self.receive(lease);
             self.person.on_step(self.now, &self.session);
@@ -149,7 +150,7 @@ impl Bench {
 }
 
 #[test]
-fn person_starts_and_ends_task() {
+fn person_starts_and_completes_task() {
     let mut bench = Bench::at_work(Station::AfterOven);
     bench.instruct("t1", Action::Unload);
     bench.advance_with_page(2_000);
@@ -172,7 +173,7 @@ fn person_starts_and_ends_task() {
 }
 
 #[test]
-fn pending_start_does_not_carry_over_after_cancellation() {
+fn start_request_for_cancelled_task_does_not_carry_over_to_next_task() {
     let mut bench = Bench::at_work(Station::AfterOven);
     bench.instruct("t1", Action::Unload);
     bench.sent.clear();
@@ -230,7 +231,7 @@ fn person_is_marked_unresponsive_after_three_unanswered_tasks() {
         assert_eq!(bench.state_of(name), Some(TaskState::Expired));
     }
     assert_eq!(bench.mode(), Mode::Manual);
-    assert_eq!(bench.person.desk.look().1.presence, Presence::Unresponsive);
+    assert_eq!(bench.person.desk.snapshot().1.presence, Presence::Unresponsive);
     bench.person.desk.change(|desk| desk.set_accepts_work(bench.now, true));
     bench.advance_with_page(100);
     assert_eq!(bench.mode(), Mode::Automatic);
@@ -268,7 +269,7 @@ fn cancelled_task_ends_when_person_confirms_stop() {
     bench.answer("t1", PersonAnswer::Start).unwrap();
     assert_eq!(bench.answer("t1", PersonAnswer::Stopped), Err(Refused::NotNow));
     bench.cmd(Op::TaskCancel(attempt("t1")));
-    assert!(bench.person.desk.look().1.stops);
+    assert!(bench.person.desk.snapshot().1.stops);
     assert_eq!(
         bench.state_of("t1"),
         Some(TaskState::Running),
@@ -286,8 +287,8 @@ fn watchdog_ends_unfinished_task() {
     bench.answer("t1", PersonAnswer::Start).unwrap();
     bench.advance_with_page(21_000);
     assert_eq!(bench.state_of("t1"), Some(TaskState::Failed));
-    let desk = bench.person.desk.look().1;
-    assert_eq!((desk.task, desk.last.as_deref()), (None, Some("Too late: unload p1")));
+    let desk = bench.person.desk.snapshot().1;
+    assert_eq!((desk.task, desk.last.unwrap().to_english().as_str()), (None, "Too late: unload"));
     assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Err(Refused::NotNow));
 }
 
@@ -304,12 +305,12 @@ fn person_can_report_empty_hands_only_between_tasks() {
 }
 
 #[test]
-fn polls_and_pending_starts_leave_published_state_unchanged() {
+fn page_polls_and_start_requests_do_not_change_published_state() {
     let mut bench = Bench::at_work(Station::AfterOven);
     bench.instruct("t1", Action::Unload);
-    let (rev, change) = (bench.session.state().rev, bench.person.desk.look().0);
+    let (rev, change) = (bench.session.state().rev, bench.person.desk.snapshot().0);
     bench.advance_with_page(1_000);
-    assert_eq!((bench.session.state().rev, bench.person.desk.look().0), (rev, change));
+    assert_eq!((bench.session.state().rev, bench.person.desk.snapshot().0), (rev, change));
     bench.sent.clear();
     bench.advance_with_page(100);
     bench.answer("t1", PersonAnswer::Start).unwrap();

@@ -5,6 +5,7 @@ use serde::Serialize;
 use super::desk::{Desk, Light, Presence};
 use super::station::{Reason, Station, reasons};
 use brigade_protocol::{Action, Millis, TaskStart, TaskState};
+use brigade_web::Message;
 
 /// The device's identity and station.
 #[derive(Clone, Debug, Serialize)]
@@ -27,16 +28,18 @@ pub struct View {
     unanswered: bool,
     /// Connection status.
     light: Light,
+    /// The kitchen's headline. Null while no controller is responding.
+    headline: Option<brigade_protocol::Headline>,
     /// True while the device is on hold.
     held: bool,
     /// Pizza in the person's hands.
     hands: Option<String>,
     /// Result of the last task.
-    last: Option<String>,
+    last: Option<Message>,
     task: Option<TaskView>,
 }
 
-/// Task that is waiting for the person or in progress.
+/// The current task, which is either in progress or waiting for the person to start it.
 #[derive(Debug, Serialize)]
 struct TaskView {
     task: String,
@@ -48,10 +51,10 @@ struct TaskView {
     extras: String,
     /// The guest's notes for the pizza and for the order.
     notes: Vec<String>,
-    from: String,
-    to: String,
+    from: Option<Message>,
+    to: Option<Message>,
     state: TaskState,
-    /// Time until the task expires or its watchdog ends it, in milliseconds.
+    /// Time until the task expires or is aborted by the watchdog, in milliseconds.
     ends_in_ms: Option<Millis>,
     /// Expected duration of the task, in milliseconds.
     takes_ms: Option<Millis>,
@@ -74,6 +77,7 @@ impl View {
             works: desk.presence.accepts_work(),
             unanswered: desk.presence == Presence::Unresponsive,
             light: desk.light,
+            headline: desk.headline,
             held: desk.is_held,
             hands: desk.hands.map(|pizza| pizza.to_string()),
             last: desk.last,
@@ -106,26 +110,28 @@ impl TaskView {
 }
 
 /// Returns the pizza's source and destination. For an inspection, returns the station and the stage to inspect.
-fn endpoints(order: &TaskStart, action: Option<Action>) -> (String, String) {
+fn endpoints(order: &TaskStart, action: Option<Action>) -> (Option<Message>, Option<Message>) {
     let params = &order.params;
-    let slot = params.slot.map_or(String::new(), |slot| format!(", slot {slot}"));
-    let oven = params.oven.as_ref().map(|oven| format!("{oven}{slot}"));
-    let hands = || "your hands".to_owned();
+    let fixed = |place: &str| Some(Message::new(&format!("desk.place.{place}")));
+    let named = |name: String| match params.slot {
+        Some(slot) => Message::new("desk.place.slot").with("name", name).with("slot", slot),
+        None => Message::new("desk.place.named").with("name", name),
+    };
+    let oven = params.oven.as_ref().map(|oven| named(oven.to_string()));
     match action {
-        Some(Action::Prep) => ("dough".to_owned(), hands()),
-        Some(Action::Load) => (hands(), oven.unwrap_or_default()),
-        Some(Action::Unload) => (oven.unwrap_or_default(), hands()),
-        Some(Action::Finish) => (hands(), "the counter".to_owned()),
+        Some(Action::Prep) => (fixed("dough"), fixed("hands")),
+        Some(Action::Load) => (fixed("hands"), oven),
+        Some(Action::Unload) => (oven, fixed("hands")),
+        Some(Action::Finish) => (fixed("hands"), fixed("counter")),
         Some(Action::Shelve) => {
-            let shelf = params.shelf.as_ref().map_or("the shelf".to_owned(), ToString::to_string);
-            (hands(), format!("{shelf}{slot}"))
+            (fixed("hands"), params.shelf.as_ref().map(|shelf| named(shelf.to_string())).or(fixed("shelf")))
         }
-        Some(Action::Discard) => (oven.unwrap_or_else(hands), "the bin".to_owned()),
+        Some(Action::Discard) => (oven.or(fixed("hands")), fixed("bin")),
         Some(Action::Inspect) => {
-            let station = params.station.as_ref().map_or(String::new(), ToString::to_string);
-            (station, params.stage.as_ref().map_or(String::new(), |stage| format!("check the {stage}")))
+            let stage = params.stage.as_ref().map(|stage| Message::new("desk.place.check").with("stage", stage));
+            (params.station.as_ref().map(|station| named(station.to_string())), stage)
         }
-        Some(Action::Bake) | None => (String::new(), String::new()),
+        Some(Action::Bake) | None => (None, None),
     }
 }
 

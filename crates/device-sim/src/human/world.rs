@@ -1,24 +1,23 @@
-//! Publishes a person's actions to the world of the simulated devices, on `brigade-sim/v1/{kitchen}/world`. Used for trials without
-//! hardware.
+//! Publishes a person's actions to the simulated world, on `brigade-sim/v1/{kitchen}/world`. Used for trials without hardware.
 //!
-//! This topic stands in for the physical world and is not part of the device protocol. In a real kitchen, this code is not used.
+//! This topic stands in for the physical world and is not part of the device protocol. This code is not used in a real kitchen.
 
 use std::time::Duration;
 
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use crate::sim::{Deed, ForeignFact};
+use crate::sim::{ForeignAction, ForeignFact};
 use brigade_device::runtime::Options;
 use brigade_mqtt::{self as mqtt, Client, Publication, Qos};
 use brigade_net::tls::Dialer;
 use brigade_protocol::{Action, Id, TaskStart};
 
-/// Maximum number of queued actions. This is more than a person can perform while the connection is being established.
+/// Maximum number of queued actions. A person can't perform this many actions in the time it takes to connect to the broker.
 const WAITING_MAX: usize = 64;
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The person's hands in the simulated world.
+/// A handle that applies the person's actions to the simulated world.
 pub struct Hands {
     device: Id,
     deeds: mpsc::Sender<ForeignFact>,
@@ -35,22 +34,22 @@ impl Hands {
 
     /// Reports that the person has started a task.
     pub fn begin(&self, order: &TaskStart) {
-        self.record_action(Deed::Started, order);
+        self.record_action(ForeignAction::Started, order);
     }
 
     /// Reports that the person has completed a task.
     pub fn complete(&self, order: &TaskStart) {
         let deed = match order.act.known() {
-            Some(Action::Load) => Deed::Placed,
-            Some(Action::Unload) => Deed::Picked,
-            Some(Action::Finish) => Deed::Packed,
-            Some(Action::Discard) => Deed::Discarded,
-            Some(Action::Prep | Action::Shelve | Action::Inspect | Action::Bake) | None => Deed::Finished,
+            Some(Action::Load) => ForeignAction::Placed,
+            Some(Action::Unload) => ForeignAction::Picked,
+            Some(Action::Finish) => ForeignAction::Packed,
+            Some(Action::Discard) => ForeignAction::Discarded,
+            Some(Action::Prep | Action::Shelve | Action::Inspect | Action::Bake) | None => ForeignAction::Finished,
         };
         self.record_action(deed, order);
     }
 
-    fn record_action(&self, ev: Deed, order: &TaskStart) {
+    fn record_action(&self, ev: ForeignAction, order: &TaskStart) {
         let fact = ForeignFact {
             ev,
             device: self.device.clone(),

@@ -1,4 +1,4 @@
-//! Parses the line file (TOML), which configures a line of simulated devices. Also defines the demo's built-in line.
+//! Parses the TOML file that configures a production line of simulated devices (the line file). Also defines the demo's built-in line.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -24,16 +24,17 @@ pub struct Line {
     /// Public keys of the kitchen's controllers. If empty, the devices obey unsigned messages.
     #[serde(default)]
     pub controller_keys: Vec<PublicKey>,
-    /// Speed of the devices, as a percentage of real time. Durations specified in instructions are not scaled.
+    /// Simulation speed in percent: 100 is real time. Durations specified in instructions are not scaled.
     #[serde(default = "speed_pct_default")]
     pub speed_pct: u32,
-    /// File for the record of physical events (JSON lines). If None, the events are kept in memory.
+    /// File in which physical events are recorded (JSON lines). If None, the events are kept in memory.
     #[serde(default)]
     pub record: Option<PathBuf>,
     /// Heartbeat interval, in milliseconds.
     #[serde(default = "hb_ms_default")]
     pub hb_ms: Millis,
-    /// Grace period for starting a task accepted with `after` once its last lease has expired, in milliseconds. Default: 10,000.
+    /// Grace period after the last lease expires, in milliseconds. During this period, the device may still start an accepted task that has
+    /// an `after` condition. Default: 10,000.
     #[serde(default)]
     pub orphan_ms: Option<Millis>,
     /// Seed for the devices' random behaviour, such as wrong verdicts.
@@ -56,7 +57,7 @@ pub struct DeviceLine {
     /// Stages that the device inspects. Only for cameras.
     #[serde(default)]
     pub stages: Vec<Id>,
-    /// Belt of a conveyor oven. Its times are scaled by `speed_pct`.
+    /// Belt of a conveyor oven. Its timings are scaled by `speed_pct`.
     #[serde(default)]
     pub conveyor: Option<Conveyor>,
     /// Kitchen zone where the device is located.
@@ -83,9 +84,9 @@ fn lanes_default() -> Vec<Lane> {
 }
 
 /// Maximum length of an error message, in characters.
-const WHY_MAX: usize = 1_000;
+const ERROR_CHARS_MAX: usize = 1_000;
 
-/// Error loading or starting a line.
+/// An error that occurs while loading or starting a line.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// The file can't be read.
@@ -95,7 +96,7 @@ pub enum Error {
     #[error("the line file has an unknown key {key:?}: {why}")]
     UnknownKey {
         key: String,
-        /// Position of the key, and the allowed keys.
+        /// Position of the unknown key in the file, and a list of the allowed keys.
         why: String,
     },
     /// The file is invalid.
@@ -104,8 +105,8 @@ pub enum Error {
         /// Description and position of the error.
         why: String,
     },
-    /// The record can't be written.
-    #[error("the record {} can't be written: {why}", path.display())]
+    /// The event log (`record`) can't be written.
+    #[error("the record file {} can't be written: {why}", path.display())]
     Record { path: PathBuf, why: String },
 }
 
@@ -115,7 +116,7 @@ impl Line {
         let read = std::fs::read_to_string(path);
         let text = read.map_err(|error| Error::Read { path: path.to_owned(), why: error.to_string() })?;
         let line = Self::parse(&text)?;
-        // The path is relative to the file, so that the directory can be moved.
+        // Resolve the path relative to the line file, so that the whole directory can be moved.
         let ca = line.ca.map(|ca| path.parent().unwrap_or(Path::new("")).join(ca));
         Ok(Self { ca, ..line })
     }
@@ -187,7 +188,7 @@ impl Line {
 impl DeviceLine {
     fn check_conveyor(&self) -> Result<(), Error> {
         let checked = match self.conveyor {
-            Some(_) if self.kind != DeviceKind::Oven => Err("has a conveyor: only an oven can have one".to_owned()),
+            Some(_) if self.kind != DeviceKind::Oven => Err("has a conveyor, but only ovens can have one".to_owned()),
             Some(belt) => belt.check(),
             None => Ok(()),
         };
@@ -196,8 +197,8 @@ impl DeviceLine {
 }
 
 fn parse_error(text: &str, error: &toml::de::Error) -> Error {
-    // The message quotes the invalid part of the file, which can be very long.
-    let mut why: String = error.to_string().trim().chars().take(WHY_MAX).collect();
+    // Truncate the message, because it quotes the invalid part of the file, which can be very long.
+    let mut why: String = error.to_string().trim().chars().take(ERROR_CHARS_MAX).collect();
     let line = text.bytes().take(error.span().map_or(0, |span| span.start)).filter(|byte| *byte == b'\n').count();
     if text.lines().nth(line).is_some_and(|line| line.replace([' ', '\t'], "").contains("key=")) {
         why = format!("line {} is not shown, because it contains a key. Keys must be in double quotes", line + 1);

@@ -54,7 +54,8 @@ pub fn start(line: Line, stop: CancellationToken) -> Result<LineHandle, Error> {
         let (world, kitchen) = (world.clone(), line.kitchen.clone());
         tokio::spawn(sim::follow(world, kitchen, broker.clone(), dialer.clone(), stop.clone()))
     };
-    // `follow` receives reports from third-party robots. It connects without a password, so skip it if the brokers require one.
+    // `follow` subscribes to the actions that third-party robots report. It connects without a password, so skip it if the brokers require
+    // passwords.
     let is_open = line.devices.iter().all(|device| device.key.is_none());
     let followers = line.brokers.iter().filter(|_| is_open).map(follow).collect();
     let handle = LineHandle { line, dialer, world, stop, knobs, running: Mutex::default(), followers };
@@ -65,7 +66,7 @@ pub fn start(line: Line, stop: CancellationToken) -> Result<LineHandle, Error> {
 }
 
 impl LineHandle {
-    /// Returns the simulated world. It also contains the record of events.
+    /// Returns the simulated world, which includes the event log.
     pub fn world(&self) -> &Arc<World> {
         &self.world
     }
@@ -83,8 +84,8 @@ impl LineHandle {
         knobs.is_some()
     }
 
-    /// Cuts a device's power. The device loses its connection and its memory; its pizzas stay where they are. Returns false if the power was
-    /// already off.
+    /// Cuts a device's power. The device loses its connection and its in-memory state, but its pizzas stay where they are. Returns false if
+    /// the power was already off.
     pub fn kill(&self, device: &DeviceId) -> bool {
         let running = self.running().remove(device);
         if let Some(task) = &running {
@@ -93,7 +94,7 @@ impl LineHandle {
             self.world.drive_belt(&device.clone().into(), false);
             // Cutting the power also switches off the heat.
             let lanes = self.line.devices.iter().filter(|line| line.id == *device).flat_map(|line| &line.lanes);
-            lanes.for_each(|lane| self.world.cool(&Place::new(device.clone(), *lane)));
+            lanes.for_each(|lane| self.world.switch_off_heat(&Place::new(device.clone(), *lane)));
         }
         running.is_some()
     }
@@ -119,7 +120,7 @@ impl LineHandle {
         Some(pizza)
     }
 
-    /// Waits until all devices have stopped. They stop when the line's token is cancelled.
+    /// Waits until all devices have stopped, which happens when the line's cancellation token is cancelled.
     pub async fn join(mut self) {
         let running = std::mem::take(&mut *self.running());
         for task in running.into_values().chain(self.followers.drain(..)) {
@@ -148,7 +149,8 @@ impl LineHandle {
         self.running().insert(device.id.clone(), task);
     }
 
-    /// Returns the broker list, rotated per device so that losing one broker affects only some devices.
+    /// Returns the brokers in the order in which this device should try them. The list is rotated, so that different devices try different
+    /// brokers first. If one broker fails, only some devices are affected.
     fn brokers_of(&self, device: &DeviceLine) -> Vec<String> {
         let mut brokers = self.line.brokers.clone();
         let position = self.line.devices.iter().position(|d| d.id == device.id).unwrap_or(0);

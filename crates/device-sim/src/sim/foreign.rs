@@ -1,7 +1,8 @@
-//! Lets third-party robots take part in a simulated kitchen. They update the simulated world by publishing to the MQTT
-//! topic `brigade-sim/v1/{kitchen}/world`. Third-party ovens publish to `…/look`, and receive all occupied lanes on `…/places`.
+//! Lets third-party robots take part in a simulated kitchen. They update the simulated world by publishing to the MQTT topic
+//! `brigade-sim/v1/{kitchen}/world`. Third-party ovens can request a list of all occupied lanes by publishing to `…/look`. The response
+//! arrives on `…/places`.
 //!
-//! These topics stand in for the physical world and are not part of the device protocol: a real robot moves real pizzas.
+//! These topics stand in for the physical world and are not part of the device protocol. Real devices don't need them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,8 +23,8 @@ const BACK_OFF: Duration = Duration::from_millis(500);
 /// Action of a third-party robot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Deed {
-    /// The robot started a task. For a `prep`, the dough is now in its gripper.
+pub enum ForeignAction {
+    /// The robot started a task. If it is a `prep` task, the dough is now in the robot's gripper.
     Started,
     /// The robot completed a task successfully.
     Finished,
@@ -41,13 +42,13 @@ pub enum Deed {
     Rejected,
 }
 
-/// A message on the world's topic.
+/// A message published to the `world` topic.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ForeignFact {
-    pub ev: Deed,
+    pub ev: ForeignAction,
     /// Robot that performed the action.
     pub device: Id,
-    /// Lane of the robot.
+    /// The robot's lane (gripper).
     #[serde(default)]
     pub lane: Lane,
     #[serde(default)]
@@ -69,31 +70,32 @@ pub struct ForeignFact {
 }
 
 impl ForeignFact {
-    /// Applies this fact to the world and records it. If the move is impossible, records `failed`.
-    pub fn happen(&self, world: &World) {
+    /// Applies this action to the simulated world and records it. If the action is physically impossible, records a `failed` event.
+    pub fn apply_to(&self, world: &World) {
         let gripper = Place::new(self.device.clone(), self.lane);
         let slot = self.oven.clone().map(|oven| Place::new(oven, self.slot.unwrap_or(0)));
         let mut gone = None;
         let event = match (self.ev, slot) {
-            (Deed::Started, _) => {
+            (ForeignAction::Started, _) => {
                 if let Some(pizza) = self.pizza.clone().filter(|_| self.is_prep()) {
                     let _ = world.make(gripper, pizza);
                 }
                 "started"
             }
-            (Deed::Finished, _) => "finished",
-            (Deed::Rejected, _) => "rejected",
-            (Deed::Placed, Some(slot)) => self.place(world, &gripper, slot),
-            (Deed::Picked, Some(slot)) => world.carry(&slot, gripper).map_or("failed", |_| "picked"),
-            (Deed::Packed, _) => world.take_away(&gripper).map_or("failed", |_| "packed"),
-            (Deed::Discarded, slot) => {
+            (ForeignAction::Finished, _) => "finished",
+            (ForeignAction::Rejected, _) => "rejected",
+            (ForeignAction::Placed, Some(slot)) => self.place(world, &gripper, slot),
+            (ForeignAction::Picked, Some(slot)) => world.carry(&slot, gripper).map_or("failed", |_| "picked"),
+            (ForeignAction::Packed, _) => world.take_away(&gripper).map_or("failed", |_| "packed"),
+            (ForeignAction::Discarded, slot) => {
                 gone = world.take_within_reach(&slot.unwrap_or(gripper)).map(|pizza| pizza.to_string());
                 "discarded"
             }
-            (Deed::Failed, _) | (Deed::Placed | Deed::Picked, None) => "failed",
+            (ForeignAction::Failed, _) | (ForeignAction::Placed | ForeignAction::Picked, None) => "failed",
         };
         let fact = self.fact(event);
-        // A robot that clears a place may not know which pizza was there.
+        // A robot that empties a slot or gripper may not know which pizza was in it. Use the pizza ID from the simulated world if there is
+        // one.
         let pizza = gone.or_else(|| fact.pizza.clone());
         world.record().write(DeviceFact { pizza, ..fact });
     }
@@ -126,7 +128,7 @@ impl ForeignFact {
     }
 }
 
-/// Applies the world updates published on one broker until `stop` is cancelled. Reconnects if the connection is lost.
+/// Subscribes to world updates on one broker and applies them until `stop` is cancelled. Reconnects if the connection is lost.
 pub async fn follow(world: Arc<World>, kitchen: Id, broker: String, dialer: Dialer, stop: CancellationToken) {
     while !stop.is_cancelled() {
         let mut options = Options::new(broker.clone(), format!("{kitchen}.world.{:08x}", rand::random::<u32>()));
@@ -158,7 +160,7 @@ async fn listen(world: &World, mut client: Client) {
     while let Some(event) = client.events.next().await {
         let Event::Message(message) = event else { continue };
         if let Some(prefix) = message.topic().strip_suffix("/look") {
-            // If the answer is lost, the oven asks again.
+            // If the response is lost, the oven repeats its request.
             let _ = client.publisher.publish(Publication::new(
                 format!("{prefix}/places"),
                 list_places(world),
@@ -167,7 +169,7 @@ async fn listen(world: &World, mut client: Client) {
             continue;
         }
         match serde_json::from_slice::<ForeignFact>(message.payload()) {
-            Ok(fact) => fact.happen(world),
+            Ok(fact) => fact.apply_to(world),
             Err(error) => tracing::warn!(%error, "Ignored an invalid message from a foreign robot"),
         }
     }

@@ -1,4 +1,5 @@
-//! A simulated robot, oven or camera. It moves pizzas in the simulated world, with the delays and failures specified by its fault settings.
+//! A simulated robot, oven or camera. The machine moves pizzas in the simulated world, and its fault injection settings determine which
+//! delays and failures occur.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -44,7 +45,7 @@ pub struct Machine {
     events: Vec<DeviceEvent>,
     is_held: bool,
     polled_at: Millis,
-    /// Epoch of the instruction for each attempt, included in recorded events.
+    /// For each attempt, the epoch of the instruction that requested it. The epoch is included in recorded events.
     epochs: BTreeMap<Attempt, u64>,
 }
 
@@ -56,12 +57,12 @@ struct Motion {
     total_us: u64,
     /// Time already spent on the task, in microseconds.
     done_us: u64,
-    /// Load and unload: true once the pizza has been handed over, halfway through the task.
+    /// For load and unload tasks: true once the pizza has moved between the gripper and the slot, which happens halfway through the task.
     is_handed_over: bool,
 }
 
 impl Machine {
-    /// Creates a machine that has just been powered up. Pizzas that it held before are still there.
+    /// Creates a machine that has just been powered up. Any pizzas that it held before losing power are still in its lanes.
     pub fn new(options: MachineOptions, world: Arc<World>) -> Self {
         let name = Id::from(options.id.clone());
         if let Some(conveyor) = options.facts.conveyor {
@@ -92,8 +93,8 @@ impl Machine {
         self.world.record().write(entry);
     }
 
-    /// Advances all motions to `now`. Bakes continue even if the machine is held or its emergency stop is pressed. A stuck or frozen machine
-    /// makes no progress at all.
+    /// Advances all motions to `now`. Bakes continue even if the machine is on hold or its emergency stop is pressed. A stuck or frozen
+    /// machine makes no progress at all.
     fn advance(&mut self, now: Millis, faults: &Faults) {
         let passed_us = now.saturating_sub(self.polled_at) * 1_000;
         self.polled_at = now;
@@ -106,7 +107,8 @@ impl Machine {
         }
     }
 
-    /// Applies a motion's effects to the world, halfway through and at the end. Returns the result once the motion has ended.
+    /// Applies a motion's effects to the simulated world. Effects occur at the motion's midpoint and at its end. Returns the result once
+    /// the motion has ended.
     fn act(&mut self, motion: &mut Motion, faults: &Faults) -> Option<End> {
         if self.options.facts.conveyor.is_some() {
             return self.follow_belt(motion, faults);
@@ -149,7 +151,8 @@ impl Machine {
         let pizza = self.world.carry(&from, to)?;
         match action {
             Action::Load => drop(self.known.remove(&order.lane)),
-            // At a conveyor, the robot does not notice if it has taken a different pizza.
+            // A conveyor may deliver a different pizza from the one requested. The robot can't tell the difference, so it assumes that it
+            // is holding the requested pizza.
             _ if self.world.has_belt(&slot.device) => drop(self.known.insert(order.lane, order.pizza.clone())),
             _ => drop(self.known.insert(order.lane, pizza.clone())),
         }
@@ -221,7 +224,8 @@ impl Machine {
         self.events.push(DeviceEvent::Ended { attempt: motion.order.attempt.clone(), end });
     }
 
-    /// Returns the milliseconds until the next motion reaches its midpoint or end, assuming the fault settings don't change.
+    /// Returns the number of milliseconds until any motion next reaches its midpoint or its end. Assumes that the fault settings don't
+    /// change.
     pub fn next_change_ms(&self) -> Option<Millis> {
         let faults = self.options.knobs.get();
         let left_us = |motion: &Motion| {
@@ -296,10 +300,10 @@ impl Device for Machine {
     }
 
     fn on_overdue(&mut self, now: Millis, lane: Lane) {
-        // The pizza is burnt, but without heat it won't catch fire.
+        // The pizza is burnt by now, but it won't catch fire once the heat is off.
         self.world.pass_time(now);
         if !self.options.knobs.get().heat_stays_on {
-            self.world.cool(&self.place(lane));
+            self.world.switch_off_heat(&self.place(lane));
         }
     }
 
@@ -386,8 +390,8 @@ fn verdict_text(verdict: Verdict) -> &'static str {
     }
 }
 
-/// Returns the mean chamber temperature of a bake, in tenths of a degree Celsius: 317.0 to 322.9 °C, as in a stone oven. It is derived from
-/// the attempt, so that the same seed gives the same results.
+/// Returns the simulated mean temperature of the oven chamber during a bake, in tenths of a degree Celsius. The range is 317.0 to 322.9 °C,
+/// as in a stone oven. The value is derived from the attempt ID, so that runs with the same seed give the same results.
 fn chamber_dc(order: &TaskStart) -> i32 {
     let spread: u32 = order.attempt.id.as_str().bytes().map(u32::from).sum::<u32>() + order.attempt.att;
     3_170 + i32::try_from(spread % 60).unwrap_or(0)

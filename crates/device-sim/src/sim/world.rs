@@ -17,7 +17,7 @@ use brigade_protocol::{Conveyor, Id, Lane, Millis};
 pub struct Place {
     /// The device or shelf.
     pub device: Id,
-    /// Lane of the device, or place on the shelf.
+    /// Lane of the device, or slot on the shelf.
     pub lane: Lane,
 }
 
@@ -53,7 +53,7 @@ struct PizzaState {
     is_burnt: bool,
 }
 
-/// A slot whose heat is on.
+/// An oven slot that is being heated.
 #[derive(Clone, Copy, Debug)]
 struct Heat {
     burns_at: Millis,
@@ -67,7 +67,8 @@ struct Contents {
 }
 
 impl Contents {
-    /// Returns the place that a robot reaches when it is sent to `named`. At a conveyor, that is the pizza at the exit, if any.
+    /// Returns the place from which a robot actually takes a pizza when the robot is sent to `named`. On a conveyor, the robot always takes
+    /// the pizza at the exit, so the result is that pizza's lane, or None if the exit is empty.
     fn reach(&self, named: &Place) -> Option<Place> {
         let lane = self.belts.get(&named.device).map_or(Some(named.lane), Belt::find_at_exit)?;
         Some(Place::new(named.device.clone(), lane))
@@ -107,7 +108,7 @@ impl World {
         &self.record
     }
 
-    /// Returns the pizza in this place.
+    /// Returns the pizza at this location, if any.
     pub fn pizza_at(&self, place: &Place) -> Option<Id> {
         self.contents().pizzas.get(place).map(|found| found.pizza.clone())
     }
@@ -120,7 +121,7 @@ impl World {
         places.take_while(|place| place.device == *device).map(|place| place.lane).collect()
     }
 
-    /// Replaces `places` with all occupied places. Returns false if they were already up to date.
+    /// Overwrites `places` with the places that are currently occupied. Returns false if the list was already up to date.
     pub fn refresh_occupied(&self, places: &mut Vec<Place>) -> bool {
         let contents = self.contents();
         let has_changed = !contents.pizzas.keys().eq(places.iter());
@@ -144,7 +145,7 @@ impl World {
         contents.remove(&from).ok_or(ImpossibleMove::NothingThere)
     }
 
-    /// Puts a pizza into a place, for a robot whose grippers are not part of this world.
+    /// Adds a pizza at the given location. Used for robots whose grippers are not simulated in this world.
     pub fn put(&self, at: Place, pizza: Id) -> Result<(), ImpossibleMove> {
         self.make(at, pizza)
     }
@@ -154,14 +155,14 @@ impl World {
         self.contents().remove(from)
     }
 
-    /// Like `take_away`, but for a robot, which can reach only the exit of a conveyor.
+    /// Like `take_away`, but limited to a robot's reach: on a conveyor, only the pizza at the exit can be removed.
     pub fn take_within_reach(&self, from: &Place) -> Option<Id> {
         let mut contents = self.contents();
         let from = contents.reach(from)?;
         contents.remove(&from)
     }
 
-    /// Gives an oven a belt, unless it already has one.
+    /// Installs a belt in an oven, unless it already has one.
     pub fn install_belt(&self, oven: Id, conveyor: Conveyor) {
         self.contents().belts.entry(oven).or_insert_with(|| Belt::new(conveyor));
     }
@@ -188,7 +189,7 @@ impl World {
     }
 
     /// Switches off the heat in a slot.
-    pub fn cool(&self, slot: &Place) {
+    pub fn switch_off_heat(&self, slot: &Place) {
         self.contents().heat.remove(slot);
     }
 
@@ -201,19 +202,19 @@ impl World {
         for (oven, belt) in belts {
             let slot = |lane| Place::new(oven.clone(), lane);
             for (slot, fallen) in belt.advance(now).into_iter().filter_map(|lane| pizzas.remove_entry(&slot(lane))) {
-                self.record_mishap(&slot, &fallen.pizza, "dropped");
+                self.record_pizza_loss(&slot, &fallen.pizza, "dropped");
             }
             burning.extend(belt.find_burnt().map(slot));
         }
         for slot in burning {
             if let Some(found) = pizzas.get_mut(&slot).filter(|found| !found.is_burnt) {
                 found.is_burnt = true;
-                self.record_mishap(&slot, &found.pizza, "burnt");
+                self.record_pizza_loss(&slot, &found.pizza, "burnt");
             }
         }
     }
 
-    fn record_mishap(&self, slot: &Place, pizza: &Id, event: &str) {
+    fn record_pizza_loss(&self, slot: &Place, pizza: &Id, event: &str) {
         let fact = DeviceFact::new(&slot.device, event);
         self.record.write(DeviceFact { pizza: Some(pizza.to_string()), slot: Some(slot.lane), ..fact });
     }

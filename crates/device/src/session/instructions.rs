@@ -1,4 +1,4 @@
-//! Handles `cmd`: checks each instruction, then carries out its operation (rules 2, 3, 5, 7, 10).
+//! Handles `cmd` messages: checks each instruction, then carries out its operation (rules 2, 3, 5, 7, 10).
 
 use super::task::fits;
 use super::tasks::Found;
@@ -10,7 +10,7 @@ use brigade_protocol::{
 
 /// Range of `hb_ms` in `config.set`, in milliseconds.
 const HEARTBEAT_MS: std::ops::RangeInclusive<Millis> = 50..=10_000;
-/// Largest `orphan_ms` in `config.set`, in milliseconds.
+/// Maximum value of `orphan_ms` in `config.set`, in milliseconds.
 const ORPHAN_MS_MAX: Millis = 600_000;
 
 impl Session {
@@ -19,7 +19,7 @@ impl Session {
         let op = cmd.op.name().to_owned();
         let notice = Notice::Instructed { id: cmd.id, epoch: cmd.epoch, op, attempt: attempt.clone() };
         self.out.push(Output::Notice(notice));
-        self.see_epoch(now, cmd.epoch);
+        self.handle_epoch(now, cmd.epoch);
         if cmd.boot != self.boot {
             return self.record_result(now, cmd.id, attempt, CommandResult::StaleBoot);
         }
@@ -30,13 +30,13 @@ impl Session {
             // The controller resent the instruction because it missed the result. Just republish the state.
             return self.publish_state_again();
         }
-        match self.carry_out(now, &cmd) {
+        match self.execute_op(now, &cmd) {
             Some(result) => self.record_result(now, cmd.id, attempt, result),
             None => self.publish_state_again(),
         }
     }
 
-    /// Publishes the state again. If the state has just changed, `finish` publishes it anyway, with the next `rev`.
+    /// Republishes the state. Does nothing if the state has just changed, because `finish` will then publish it with the next `rev`.
     fn publish_state_again(&mut self) {
         if !self.is_changed {
             self.send(self.state());
@@ -44,7 +44,7 @@ impl Session {
     }
 
     /// Executes the operation and returns its result. Returns None for `state.get` and `facts.get`, which only publish messages.
-    fn carry_out(&mut self, now: Millis, cmd: &Cmd) -> Option<CommandResult> {
+    fn execute_op(&mut self, now: Millis, cmd: &Cmd) -> Option<CommandResult> {
         match &cmd.op {
             Op::TaskStart(task) => Some(self.accept(now, cmd, task)),
             Op::TaskCancel(attempt) => Some(self.cancel(now, cmd.id, attempt)),
@@ -75,7 +75,8 @@ impl Session {
         self.is_changed |= self.memory.record(id, result);
         match result {
             CommandResult::Done => self.memory.remember(now, id),
-            // The same instruction may be sent again with the correct boot ID or epoch, and must then be carried out.
+            // Don't remember this instruction's ID. The controller may resend the instruction with the correct boot ID or epoch, and the
+            // retry must not be mistaken for a duplicate.
             CommandResult::StaleBoot | CommandResult::StaleEpoch => {}
             CommandResult::Duplicate
             | CommandResult::RejectedMode
@@ -95,7 +96,8 @@ impl Session {
             return CommandResult::Duplicate;
         }
         if let Some(refusal) = self.refusal(task) {
-            // The controller treats the refusal as proof that this attempt will never run.
+            // Remember the attempt, so that it can't start later. The controller treats the refusal as proof that the attempt will never
+            // run.
             self.memory.remember_attempt(now, task.attempt.clone());
             return refusal;
         }
@@ -108,7 +110,7 @@ impl Session {
         CommandResult::Done
     }
 
-    /// Returns why this task is refused, or None if it is acceptable (rule 5).
+    /// Returns the reason for refusing this task, or None if it is acceptable (rule 5).
     fn refusal(&self, task: &TaskStart) -> Option<CommandResult> {
         let Some(action) = task.act.known().filter(|action| self.facts.action(*action).is_some()) else {
             return Some(CommandResult::RejectedUnsupported);
@@ -128,7 +130,7 @@ impl Session {
         self.refusal_for_content(task, action, is_delayed)
     }
 
-    /// Returns true if the controller assumes the wrong oven type (conveyor or deck) or the wrong belt speed.
+    /// Returns true if the task was planned for the wrong oven type (conveyor or deck) or the wrong belt speed.
     fn assumes_other_belt(&self, task: &TaskStart) -> bool {
         task.act.known() == Some(Action::Bake)
             && task.params.travel_ms != self.facts.conveyor.map(|belt| belt.travel_ms)
@@ -140,8 +142,8 @@ impl Session {
         declared.is_some_and(|bake| bake.max_ms > 0 && task.params.ms.is_some_and(|ms| ms > bake.max_ms))
     }
 
-    /// Returns true if the device supports the task's start condition. Every device can wait for a delay, but only ovens can wait for an
-    /// event, and only in the task's own slot.
+    /// Returns true if the device supports the task's start condition. Every device supports a delayed start. Only an oven can wait for an
+    /// event, and that event must occur in the slot that the task uses.
     fn can_wait_for(&self, task: &TaskStart) -> bool {
         match task.after {
             Some(After::Event { lane, .. }) => self.facts.kind == DeviceKind::Oven && lane == task.lane,
@@ -232,7 +234,8 @@ impl Session {
         CommandResult::Done
     }
 
-    /// Rejects a late instruction, because the lane may contain another pizza by now.
+    /// Handles an instruction to mark a lane as cleared. Rejects the instruction if a newer task has already been accepted for the lane,
+    /// because the lane may now contain another pizza.
     fn clear_lane(&mut self, cmd: &Cmd, lane: Lane) -> CommandResult {
         if !self.facts.lanes.contains(&lane) {
             return CommandResult::RejectedInvalid;
@@ -254,7 +257,7 @@ impl Session {
             self.is_changed = true;
             return CommandResult::Done;
         }
-        // Treat an unknown attempt as already acknowledged. An open attempt can't be acknowledged until it ends.
+        // Treat an unknown attempt as already acknowledged. An attempt that is still open can't be acknowledged yet.
         if self.tasks.is_open(attempt) { CommandResult::RejectedBusy } else { CommandResult::Done }
     }
 }

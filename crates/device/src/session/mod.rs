@@ -1,8 +1,9 @@
-//! The session between a device and its controller. It implements the rules of the device protocol, except for signatures (`Verifier`).
+//! The session between a device and its controller. It implements the rules of the device protocol, except for signature checks, which are
+//! in `Verifier`.
 //!
 //! The caller passes in messages, the device's status and the time, and gets outputs back. The session reads no clock, uses no randomness,
-//! does no I/O, and never panics on a message. `runtime` and the simulation call it. Rule numbers refer to docs/devices/protocol.md; each
-//! file names the rules that it implements.
+//! does no I/O, and never panics on a message. It is used by `runtime` and by the simulation. Rule numbers refer to
+//! docs/devices/protocol.md; each file names the rules that it implements.
 
 mod cluster;
 mod holding;
@@ -48,7 +49,8 @@ pub struct Session {
     status: Status,
     pulse: Pulse,
     tasks: Tasks,
-    /// The incarnation and the `idx` of the latest task that each lane has accepted.
+    /// For each lane, the incarnation and `idx` of the latest accepted task. A `lane.clear` instruction is rejected if it is older than
+    /// that task.
     latest_starts: BTreeMap<protocol::Lane, (u32, u64)>,
     memory: Memory,
     holding: Holding,
@@ -56,12 +58,14 @@ pub struct Session {
     has_watchdog: bool,
     pauses_on_hold: bool,
     malformed: u64,
+    headline: Option<protocol::Headline>,
     is_changed: bool,
     out: Vec<Output>,
 }
 
 impl Session {
-    /// Creates a session at power-up. `boot` is random. If an oven's slot is occupied, the next call reports it as overdue (rule 9).
+    /// Creates a session at power-up. `boot` must be a random number. If an oven slot is already occupied, the session reports it as
+    /// overdue when it handles its first input (rule 9).
     pub fn new(now: Millis, boot: u64, facts: Facts, status: Status) -> Self {
         let is_oven = facts.kind == DeviceKind::Oven;
         let pulse = Pulse::new(facts.hb_ms);
@@ -86,6 +90,7 @@ impl Session {
             has_watchdog: true,
             pauses_on_hold: true,
             malformed: 0,
+            headline: None,
             is_changed: false,
             out: Vec::new(),
         }
@@ -122,8 +127,8 @@ impl Session {
     /// Handles a raw message. Malformed messages are counted. If a malformed instruction has a readable ID, it is also refused.
     pub fn receive_bytes(&mut self, now: Millis, leaf: Leaf, is_retained: bool, bytes: &[u8]) -> Vec<Output> {
         match Message::decode(leaf, bytes) {
-            // Retained messages may be stale, so they are ignored. The leader announcement is an exception: epochs never decrease, so a
-            // stale one is harmless.
+            // Ignore retained messages, because they may be stale. The leader announcement is an exception: the device never goes back to a
+            // lower epoch, so a stale announcement is harmless.
             Ok(message) if !is_retained || leaf == Leaf::Leader => {
                 self.receive_from(now, protocol::cluster::read_sender(bytes), message)
             }
@@ -163,7 +168,7 @@ impl Session {
         self.finish(now)
     }
 
-    /// Handles the device's current status, and the events since the last call.
+    /// Handles the device's current status, and any events that have occurred since the last call.
     pub fn observe(&mut self, now: Millis, status: Status, events: Vec<DeviceEvent>) -> Vec<Output> {
         for event in events {
             match event {
@@ -172,7 +177,8 @@ impl Session {
                 DeviceEvent::Seen(observation) => self.send(observation),
             }
         }
-        // `begins` is not part of the published state, so a change that affects only `begins` must not publish a new state.
+        // The `begins` field is not part of the published state. Copy it before comparing the old and new status, so that a change to this
+        // field alone does not trigger a state update.
         self.status.begins.clone_from(&status.begins);
         if status != self.status {
             self.tasks.lanes_changed(&status.holds);
@@ -183,7 +189,7 @@ impl Session {
         self.finish(now)
     }
 
-    /// Advances the session to this time: sends heartbeats, starts and expires tasks, and checks for tasks and pizzas that are overdue.
+    /// Advances the session to `now`: sends heartbeats, starts and expires tasks, and checks for overdue tasks and pizzas.
     pub fn tick(&mut self, now: Millis) -> Vec<Output> {
         if self.is_connected && self.pulse.is_due(now) {
             if self.pulse.is_unanswered() {
@@ -232,13 +238,13 @@ impl Session {
         self.malformed
     }
 
-    /// Switches the watchdog of rule 9 on or off, to simulate broken firmware.
+    /// Enables or disables the watchdog (rule 9). Used to simulate broken firmware.
     #[doc(hidden)]
     pub fn set_watchdog(&mut self, is_on: bool) {
         self.has_watchdog = is_on;
     }
 
-    /// Sets whether running tasks are reported as PAUSED during a hold, which is the default.
+    /// Sets whether running tasks are reported as PAUSED during a hold. Defaults to true.
     pub fn set_pausing(&mut self, pauses: bool) {
         if std::mem::replace(&mut self.pauses_on_hold, pauses) != pauses && self.holding.is_held() {
             self.tasks.pause(pauses);
@@ -260,11 +266,12 @@ impl Session {
     }
 
     fn apply_lease(&mut self, now: Millis, lease: &Lease) {
-        self.see_epoch(now, lease.epoch);
+        self.handle_epoch(now, lease.epoch);
         if lease.boot != self.boot || lease.epoch < self.fence {
             return;
         }
         if let Some(sent_at) = self.pulse.answered(now, lease) {
+            self.headline.clone_from(&lease.headline);
             let left_out = self.tasks.apply_lease(lease, sent_at);
             if left_out || !lease.open.is_empty() {
                 let (until, open) = (sent_at.saturating_add(lease.l_ms), lease.open.clone());
@@ -276,7 +283,7 @@ impl Session {
     }
 
     fn execute_zone_instruction(&mut self, now: Millis, cmd: &AllCmd) {
-        self.see_epoch(now, cmd.epoch);
+        self.handle_epoch(now, cmd.epoch);
         let is_ours = cmd.zone.is_none() || cmd.zone == self.facts.zone;
         if cmd.epoch == self.fence && is_ours {
             let change = self.holding.apply_zone_instruction(cmd.op, cmd.idx, now);
@@ -285,14 +292,14 @@ impl Session {
     }
 
     fn apply_leader_announcement(&mut self, now: Millis, leader: Leader) {
-        self.see_epoch(now, leader.epoch);
+        self.handle_epoch(now, leader.epoch);
         if leader.st == LeaderState::Up && leader.epoch == self.fence && !leader.brokers.is_empty() {
             self.out.push(Output::Brokers(leader.brokers));
         }
     }
 
     /// Rules 2 and 4: a higher epoch invalidates all leases from earlier epochs, and the device immediately requests a new lease.
-    fn see_epoch(&mut self, now: Millis, epoch: Epoch) {
+    fn handle_epoch(&mut self, now: Millis, epoch: Epoch) {
         if epoch > self.fence {
             self.fence = epoch;
             self.out.push(Output::Notice(Notice::Fenced { epoch }));
@@ -312,7 +319,7 @@ impl Session {
     fn end(&mut self, now: Millis, attempt: &protocol::Attempt, end: End) {
         let Some(ended) = self.tasks.end(now, attempt, end) else { return };
         self.is_changed = true;
-        // A conveyor carries its pizzas out of the heat, so they never become overdue.
+        // A conveyor oven moves pizzas out of the heat by itself, so they never become overdue.
         if self.facts.conveyor.is_none() && self.status.holds.iter().any(|hold| hold.lane == ended.lane) {
             self.overdue.baked(now, &ended);
         }
@@ -339,7 +346,8 @@ impl Session {
             self.out.push(Output::Overdue(lane));
         }
         self.start_ready_tasks(now);
-        // Reporting the old content of a cleared lane would raise its incident again.
+        // After a lane is cleared, don't publish the state until the device has reported its new status. Otherwise, the controller would
+        // see the lane's old contents and again ask a person to clear the lane.
         let awaits_status = self.out.iter().any(|output| matches!(output, Output::LaneCleared(_)));
         if !awaits_status && std::mem::take(&mut self.is_changed) {
             self.rev += 1;

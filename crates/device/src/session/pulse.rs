@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use brigade_protocol::{Heartbeat, Lease, Millis};
 
-/// Number of heartbeat send times to keep. A device never sends more heartbeats than this within one lease period.
+/// Number of recent heartbeats whose send times are kept. A device never sends more heartbeats than this within one lease period.
 const REMEMBERED_MAX: usize = 64;
 /// The device switches to the next broker after this many consecutive unanswered heartbeats.
 const UNANSWERED_MAX: u32 = 3;
@@ -16,7 +16,7 @@ pub(super) struct Pulse {
     seq: u64,
     sent: VecDeque<(u64, Millis)>,
     next_at: Millis,
-    /// Number of consecutive periodic heartbeats without a response. On-demand heartbeats don't count: several can be sent within a
+    /// Number of consecutive periodic heartbeats without a response. On-demand heartbeats don't count, because several may be sent within a
     /// millisecond, before the controller has had time to respond.
     unanswered: u32,
     /// Sequence number of the latest answered heartbeat. Leases for earlier heartbeats are stale.

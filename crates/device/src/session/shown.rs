@@ -9,7 +9,7 @@ pub struct OpenTask {
     pub order: TaskStart,
     /// WAITING, RUNNING or PAUSED.
     pub state: TaskState,
-    /// Time at which the task expires or the watchdog stops it, measured by the caller's clock.
+    /// Time at which the task will expire or be stopped by the watchdog. The time is measured on the caller's clock.
     pub ends_at: Option<Millis>,
 }
 
@@ -37,5 +37,10 @@ impl Session {
     /// Returns the time at which a controller last answered a heartbeat.
     pub fn answered_at(&self) -> Option<Millis> {
         self.pulse.answered_at()
+    }
+
+    /// Returns the kitchen's headline from the latest lease. Only devices of kind `human` receive one.
+    pub fn headline(&self) -> Option<&brigade_protocol::Headline> {
+        self.headline.as_ref()
     }
 }

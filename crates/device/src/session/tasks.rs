@@ -9,7 +9,8 @@ use brigade_protocol::{
     Action, After, Attempt, Facts, Hold, Id, InstructionId, Lane, Lease, Millis, TaskLine, TaskStart, TaskState,
 };
 
-/// Maximum number of ended but unacknowledged tasks per lane (rule 7). Also caps open tasks per lane and instruction IDs per task.
+/// Maximum number of ended but unacknowledged tasks per lane (rule 7). The same limit applies to the number of open tasks per lane, and to
+/// the number of instruction IDs per task.
 pub(super) const UNACKNOWLEDGED_MAX: usize = 8;
 /// Maximum number of tasks a device remembers. This limits the size of `state`.
 pub(super) const TASKS_MAX: usize = 64;
@@ -43,7 +44,7 @@ pub(super) enum Found {
 pub(super) struct Tasks {
     tasks: Vec<Task>,
     is_oven: bool,
-    /// The pizza in each oven slot. The oven's sensor can't identify it, so its ID comes from the bake task.
+    /// ID of the pizza in each oven slot. The ID comes from the bake task, because the oven's sensor can't identify pizzas.
     names: BTreeMap<Lane, Id>,
     occupied: Vec<Lane>,
 }
@@ -74,12 +75,12 @@ impl Tasks {
         self.tasks.push(Task { is_loaded, ..task });
     }
 
-    /// Remembers an attempt that was cancelled before its task arrived, so that it never starts.
+    /// Records an attempt as cancelled, so that it never starts. Used when the cancellation arrives before the start instruction.
     pub(super) fn accept_cancelled(&mut self, now: Millis, id: InstructionId, attempt: Attempt) {
         self.tasks.push(Task::named(now, id, attempt, TaskState::Cancelled));
     }
 
-    /// Returns true if this attempt is known. If so, also associates instruction `id` with its task.
+    /// Returns true if this attempt is known. If so, also associates instruction `id` with the attempt's task.
     pub(super) fn is_known(&mut self, id: InstructionId, attempt: &Attempt) -> bool {
         let Some(task) = self.tasks.iter_mut().find(|task| task.attempt == *attempt) else { return false };
         if !task.ids.contains(&id) && task.ids.len() < UNACKNOWLEDGED_MAX {
@@ -88,7 +89,7 @@ impl Tasks {
         true
     }
 
-    /// Returns true if this instruction requested one of the tasks.
+    /// Returns true if any known task was requested by this instruction.
     pub(super) fn knows(&self, id: InstructionId) -> bool {
         self.tasks.iter().any(|task| task.ids.contains(&id))
     }
@@ -140,8 +141,8 @@ impl Tasks {
         self.tasks.len() >= TASKS_MAX
     }
 
-    /// Applies a lease: only the waiting tasks it lists may start, and only until it expires. Returns true if the lease omits a waiting
-    /// task.
+    /// Applies a lease. A waiting task may start only if the lease lists it, and only until the lease expires. Returns true if any waiting
+    /// task is not listed.
     pub(super) fn apply_lease(&mut self, lease: &Lease, sent_at: Millis) -> bool {
         let mut left_out = false;
         for task in self.tasks.iter_mut().filter(|task| task.state == TaskState::Waiting) {
@@ -174,7 +175,8 @@ impl Tasks {
 
     fn may_start(&self, task: &Task, now: Millis, facts: &Facts, holds: &[Hold]) -> bool {
         let Some(order) = task.order.as_ref().filter(|_| task.state == TaskState::Waiting) else { return false };
-        // Rule 8: tasks accepted with `after` may still start up to `orphan_ms` after their lease expires. Other tasks may not.
+        // Rule 8: a task with an `after` condition has a grace period of `orphan_ms` in which it may still start after its lease expires.
+        // Other tasks have no grace period.
         let grace_ms = if order.after.is_some() { facts.orphan_ms } else { 0 };
         let is_named = task.named_until.is_some_and(|until| now < until.saturating_add(grace_ms));
         let lane_moves = |other: &Task| {
@@ -194,7 +196,7 @@ impl Tasks {
         self.tasks.iter_mut().filter(is_late).map(expire).collect()
     }
 
-    /// Marks tasks that have run longer than allowed as failed, and returns them (rule 9). Bakes are exempt.
+    /// Fails the tasks that have exceeded their time limit, and returns them (rule 9). Bakes are exempt.
     pub(super) fn watch(&mut self, now: Millis) -> Vec<Attempt> {
         let is_late = |task: &&mut Task| task.watchdog_at().is_some_and(|at| now >= at);
         let fail = |task: &mut Task| {
@@ -214,12 +216,13 @@ impl Tasks {
     /// Returns the time at which the next waiting task expires or becomes due.
     pub(super) fn next_due(&self, now: Millis) -> Option<Millis> {
         let waiting = self.tasks.iter().filter(|task| task.state == TaskState::Waiting);
-        // A task that is already due needs no start timer: it is waiting for a message or for its lane.
+        // Skip start times that have already passed. If such a task has not started, it is waiting for a message or for its lane, so a
+        // timer would not help.
         let due_at = |task: &Task| task.delayed_until().filter(|at| *at > now);
         waiting.flat_map(|task| [Some(task.expires_at), due_at(task)]).flatten().min()
     }
 
-    /// Records progress. Returns true if it has reached the next step and must be published.
+    /// Records a task's progress. Returns true if the progress has reached the next reporting step and must be published.
     pub(super) fn progress(&mut self, attempt: &Attempt, pct: u8) -> bool {
         let running = self.tasks.iter_mut().find(|task| task.attempt == *attempt && !task.state.is_over());
         let Some(task) = running else { return false };
@@ -260,8 +263,8 @@ impl Tasks {
         }
     }
 
-    /// Handles changes in lane occupancy. Marks waiting bakes as ready once their slot is loaded, and clears the pizza IDs of emptied
-    /// lanes.
+    /// Handles changes in lane occupancy. When a slot is loaded, marks its waiting bake tasks as ready. When a lane is emptied, forgets its
+    /// pizza ID.
     pub(super) fn lanes_changed(&mut self, holds: &[Hold]) {
         for hold in holds.iter().filter(|hold| !self.occupied.contains(&hold.lane)) {
             for task in self.tasks.iter_mut().filter(|task| task.waits_for_loading(hold)) {

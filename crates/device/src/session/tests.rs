@@ -118,7 +118,7 @@ impl Bench {
 
     fn lease_for(&mut self, seq: u64, open: &[InstructionId], held: bool) {
         let (epoch, open) = (self.epoch, open.to_vec());
-        self.hear(Lease { boot: BOOT, seq, epoch, l_ms: 3_000, held, open });
+        self.hear(Lease { boot: BOOT, seq, epoch, l_ms: 3_000, held, open, headline: None });
     }
 
     /// Advances time in steps of 10 ms.
@@ -229,7 +229,7 @@ fn fence_tracks_highest_epoch_from_any_message() {
     assert_eq!(bench.session.fence(), Epoch(200));
     let id = InstructionId { index: 1, n: 0 };
     bench.hear(AllCmd { id, epoch: Epoch(300), idx: 1, op: ZoneOp::Resume, zone: None });
-    bench.hear(Lease { boot: BOOT, seq: 1, epoch: Epoch(400), l_ms: 1, held: false, open: vec![] });
+    bench.hear(Lease { boot: BOOT, seq: 1, epoch: Epoch(400), l_ms: 1, held: false, open: vec![], headline: None });
     assert_eq!(bench.session.state().fence, Fence { epoch: Epoch(400), cluster: None });
 }
 
@@ -336,7 +336,15 @@ fn lease_with_wrong_epoch_boot_or_heartbeat_is_ignored() {
     let mut bench = Bench::new(BeforeOven);
     let id = bench.start(task("t", Action::Prep));
     let seq = bench.last_beat;
-    let lease = |boot, seq, epoch| Lease { boot, seq, epoch: Epoch(epoch), l_ms: 3_000, held: false, open: vec![id] };
+    let lease = |boot, seq, epoch| Lease {
+        boot,
+        seq,
+        epoch: Epoch(epoch),
+        l_ms: 3_000,
+        held: false,
+        open: vec![id],
+        headline: None,
+    };
     for wrong in [lease(BOOT, seq, 99), lease(BOOT + 1, seq, 100), lease(BOOT, seq + 1, 100)] {
         bench.hear(wrong);
     }
@@ -373,7 +381,7 @@ fn task_expires_if_no_lease_lists_it_in_time() {
 }
 
 #[test]
-fn delayed_task_omitted_from_next_lease_never_starts() {
+fn delayed_task_never_starts_if_omitted_from_next_lease() {
     let mut bench = Bench::new(AfterOven);
     let mut later = task("t", Action::Unload);
     later.after = Some(After::Delay { ms: 2_000 });
@@ -480,7 +488,7 @@ fn hold_pauses_tasks_but_not_bakes() {
 }
 
 #[test]
-fn next_lease_clears_zone_hold_after_lost_resume() {
+fn next_lease_clears_zone_hold_if_resume_was_lost() {
     let mut bench = Bench::new(BeforeOven);
     bench.pass(1_000);
     let before = bench.last_beat;
@@ -634,7 +642,7 @@ fn baking() -> Bench {
 }
 
 #[test]
-fn disconnected_oven_starts_bake_when_it_is_loaded() {
+fn disconnected_oven_starts_bake_when_slot_is_loaded() {
     let mut oven = Bench::new(Oven);
     let mut bake = task("b", Action::Bake);
     bake.after = Some(After::loaded(0));
@@ -713,18 +721,19 @@ fn emergency_stop_is_reported_and_blocks_task_starts() {
     assert!(bench.session.state().estop);
 }
 
-/// Generates the parameters of an arbitrary message from a malicious or faulty controller.
+/// Generates arbitrary message parameters, such as a malicious or faulty controller might send.
 fn anything() -> impl Strategy<Value = (u8, u64, u64, u8, u64)> {
     (0..9u8, 0..4u64, 98..103u64, 0..4u8, 0..2_000u64)
 }
 
 proptest! {
-    /// Invariant 5 and rule 3 hold for any sequence of messages.
+    /// Checks that invariant 5 and protocol rule 3 hold for any sequence of messages.
     #[test]
     fn task_starts_at_most_once_and_requires_lease(words in proptest::collection::vec(anything(), 0..80)) {
         let mut bench = Bench::new(Camera);
         let mut starts = std::collections::BTreeSet::new();
-        // Heartbeat sequence number and expiry time of the latest lease in the current epoch.
+        // The latest lease in the current epoch: the sequence number of the heartbeat that it answers, and the time at which the lease
+        // expires.
         let (mut named, mut beats): (Option<(u64, Millis)>, Vec<Millis>) = (None, vec![0; 400]);
         for (word, n, epoch, att, ms) in words {
             let fence = bench.session.fence();
@@ -739,7 +748,7 @@ proptest! {
                 4..=6 => {
                     let open = (0..4).map(|att| InstructionId { index: n, n: att }).collect();
                     let seq = bench.last_beat.saturating_sub(u64::from(att));
-                    Lease { boot: BOOT, seq, epoch: Epoch(epoch), l_ms: 1_000, held: false, open }.into()
+                    Lease { boot: BOOT, seq, epoch: Epoch(epoch), l_ms: 1_000, held: false, open, headline: None }.into()
                 }
                 7 => Leader { epoch: Epoch(epoch), node: 1, st: LeaderState::Up, brokers: vec![] }.into(),
                 _ => {

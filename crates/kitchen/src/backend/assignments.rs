@@ -14,13 +14,13 @@ use crate::command::{NewOrder, Reply};
 use crate::feed::News;
 use crate::ids::OrderId;
 use crate::order::{Order, OrderStatus};
-use crate::pizza::Spoiled;
+use crate::pizza::DiscardReason;
 use crate::placing::archived_order;
 use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, PizzaId};
 
-/// Number of pizzas to announce in advance, per before-oven robot.
+/// Number of upcoming pizzas to announce for each before-oven robot.
 const AHEAD_PER_ROBOT: usize = 2;
 
 impl Kitchen {
@@ -32,7 +32,8 @@ impl Kitchen {
         if let Some(followed) = answer.configuration.as_ref().filter(|f| f.version >= standing.configuration.version) {
             standing.configuration = followed.clone();
         }
-        // Revoke orders first: the acknowledgement must not clear an order that now belongs to another kitchen.
+        // Process revocations before acknowledgements. Otherwise, an acknowledgement could allow an order to start even though it now
+        // belongs to another kitchen.
         for (order, assignment) in &answer.revoked {
             self.revoke(order, *assignment);
         }
@@ -45,8 +46,7 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Removes the outcomes that the backend has stored. If one of them announced the start of an order, that order can now be
-    /// started.
+    /// Removes the outcomes that the backend has acknowledged. Once a start announcement is acknowledged, its order may be started.
     fn acknowledge_upto(&mut self, upto: u64) {
         for outcome in self.feed.acknowledge_upto(upto) {
             if let News::Starting { order, assignment } = outcome.news {
@@ -72,7 +72,7 @@ impl Kitchen {
     /// Closes an order that will not be made here.
     pub(crate) fn abandon_order(&mut self, id: &OrderId, end: OrderStatus, why: &str) {
         for pizza in self.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
-            self.discard(pizza, Spoiled::Cancelled, false);
+            self.discard(pizza, DiscardReason::Cancelled, false);
         }
         self.end_order(id, end, Some(why.to_owned()));
     }
@@ -113,8 +113,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns the status to report if the kitchen already has an order with this ID. If the ID collides with a local order, the
-    /// assigned order is returned to the backend.
+    /// If the kitchen already has an order with this ID, returns the status to report to the backend. If the existing order is a local one,
+    /// the status is RETURNED, which hands the assigned order back to the backend.
     fn known_assignment(&mut self, assigned: &AssignedOrder, archive: &dyn Archive) -> Option<(OrderStatus, String)> {
         let local = || (OrderStatus::Returned, "this kitchen has a local order of that id".to_owned());
         if let Some(order) = self.orders.get(&assigned.id) {
@@ -122,7 +122,7 @@ impl Kitchen {
             if present.number >= assigned.assignment {
                 return None;
             }
-            // The backend reassigned the order elsewhere and then back again while it was still open here.
+            // While the order was still open here, the backend reassigned it to another kitchen and then back to this one.
             let status = order.status;
             self.assign(&assigned.id, Assignment::new(assigned.assignment));
             return Some((status, String::new()));
@@ -146,14 +146,14 @@ impl Kitchen {
         }
     }
 
-    /// Announces the next few backend orders, so that they have been cleared by the time they are due to start.
+    /// Announces the next few backend orders, so that the backend has acknowledged them by the time they are due to start.
     pub(crate) fn announce_starts(&mut self) {
         if self.pizzas.unannounced().is_empty() || self.lease_is_over() {
             return;
         }
         let ahead_max = AHEAD_PER_ROBOT * self.meta.status.prep.up as usize;
         let mut ahead: usize = self.announced_ahead();
-        // An order for later is queued at the last moment, so announce it regardless of how many pizzas are ahead of it.
+        // A scheduled order enters the queue only when it is due to start, so announce it regardless of how many pizzas are ahead of it.
         while let Some(order) = self.next_to_announce().filter(|order| ahead < ahead_max || order.ready_wall.is_some())
         {
             ahead += order.pizzas.len();
@@ -164,8 +164,9 @@ impl Kitchen {
         }
     }
 
-    /// Returns the number of pizzas whose orders have been announced or cleared, but not started. Pizzas that lack an
-    /// ingredient do not count, because they would hold up all other backend orders.
+    /// Returns the number of pizzas in orders that have been announced but not started. The count includes announcements that the backend
+    /// has not acknowledged yet. Pizzas with a missing ingredient are excluded, because they would otherwise hold up all other backend
+    /// orders.
     fn announced_ahead(&self) -> usize {
         let cleared = self
             .pizzas
@@ -189,8 +190,8 @@ impl Kitchen {
         self.meta.now >= self.meta.backend.lease_until
     }
 
-    /// Returns true if the assignment lease allows this pizza to be started. Local orders and orders that have already been
-    /// started need no lease.
+    /// Returns true if the assignment lease allows this pizza to be started. No lease is needed for a local order, or for an order that has
+    /// already been started.
     pub(crate) fn lease_allows(&self, pizza: PizzaId) -> bool {
         !self.lease_is_over() || !self.order_of(pizza).is_some_and(Order::is_returnable)
     }

@@ -1,24 +1,25 @@
 //! Tracks the pizzas on conveyor ovens. Since rules version 5.
 //!
-//! On a conveyor, lanes identify pizzas rather than positions. All lanes share one entry and one exit, where a robot takes whichever
-//! pizza is within reach. To avoid mixing up pizzas, the kitchen assumes that each reaches the exit as late as possible and falls off
-//! as early as possible. `schedule::conveyor` decides when the entry and the exit may be used.
+//! On a conveyor, a lane is not a fixed position: it identifies one pizza as it moves along the belt. All lanes share one entry and one
+//! exit. At the exit, a robot takes whichever pizza is within reach. To avoid mixing up pizzas, the kitchen assumes that each pizza reaches
+//! the exit as late as possible and falls off as early as possible. `schedule::conveyor` decides when the entry and the exit may be used.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Attempt, Conveyor, DeviceId, Job, Kitchen, Millis, Outcome, Pizza, Place, Question};
 
-/// One pizza's trip through a conveyor, from the load instruction until it leaves the belt. Discarding the pizza does not end the trip.
+/// One pizza's trip through a conveyor oven. The trip begins with the load instruction and ends when the pizza leaves the belt. Discarding
+/// the pizza does not end the trip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ride {
-    /// Earliest kitchen time at which the pizza can fall. Also gives the order of the pizzas on the belt.
+    /// Earliest kitchen time at which the pizza can fall off the belt. Sorting by this time gives the order of the pizzas on the belt.
     pub falls_at: Millis,
     /// True if the bake did not succeed, so the pizza may be anywhere on the belt.
     pub is_interrupted: bool,
 }
 
 impl Kitchen {
-    /// Returns None unless the device is a conveyor oven.
+    /// Returns the device's belt, or None if the device is not a conveyor oven.
     pub(crate) fn conveyor(&self, oven: &DeviceId) -> Option<Conveyor> {
         self.devices.get(oven)?.facts.conveyor
     }
@@ -27,12 +28,12 @@ impl Kitchen {
         self.devices.values().any(|device| device.facts.conveyor.is_some())
     }
 
-    /// Returns None unless the pizza is on a belt, or a robot has been told to put it there.
+    /// Returns the pizza's `Ride` if it is on a belt or a robot has been told to put it there.
     pub(crate) fn ride_of(&self, pizza: &Pizza) -> Option<Ride> {
         self.lane(pizza.oven.as_ref()?)?.ride
     }
 
-    /// Records that a robot is being told to load this slot.
+    /// Records the start of a pizza's trip along the belt. Called when a robot is told to load this slot.
     pub(crate) fn begin_ride(&mut self, slot: &Place) {
         if let Some(belt) = self.conveyor(&slot.device) {
             let falls_at = self.meta.now + belt.travel_ms + belt.exit_ms;
@@ -40,18 +41,18 @@ impl Kitchen {
         }
     }
 
-    /// Records that a pizza may have entered this oven just now.
+    /// Restarts the timer that enforces the spacing between pizzas on a conveyor, because a pizza may have just been put on the belt.
     pub(crate) fn restart_spacing(&mut self, oven: &DeviceId) {
         if let Some(belt) = self.conveyor(oven) {
             self.devices.get_mut(oven).expect("it was looked up above").entry_free_at = self.meta.now + belt.spacing_ms;
         }
     }
 
-    /// Updates a conveyor when an attempt that involved it ends.
+    /// Updates a conveyor's state when an attempt that involved the conveyor ends.
     pub(crate) fn update_belt(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let Some(slot) = attempt.touches.last().filter(|slot| self.conveyor(&slot.device).is_some()) else { return };
         let is_done = matches!(outcome, Outcome::Succeeded(_));
-        // If the attempt has vanished, the robot's last report may be out of date.
+        // If the attempt ended with an unknown result (`Vanished`), don't rely on the robot's last report, because it may be out of date.
         let is_held = !matches!(outcome, Outcome::Vanished(_)) && self.holds(attempt.lane(), attempt.id.task.pizza);
         match attempt.id.task.job {
             Job::Load if is_held && !is_done => self.set_ride(slot, None),
@@ -65,13 +66,13 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if a robot found the exit of a conveyor empty, which is not the robot's fault.
+    /// Returns true if the attempt failed because there was no pizza at the conveyor's exit. This is not the robot's fault.
     pub(crate) fn found_exit_empty(&self, attempt: &Attempt, code: &str) -> bool {
         let is_belt = attempt.touches.get(1).is_some_and(|slot| self.conveyor(&slot.device).is_some());
         is_belt && attempt.id.task.job != Job::Load && code == "NOTHING_THERE"
     }
 
-    /// Raises an incident if a pizza has left a belt although no robot took it.
+    /// Raises an incident if a pizza has left a belt without being picked up by a robot.
     pub(crate) fn report_fallen_pizzas(&mut self) {
         let mut emptied = Vec::new();
         for oven in self.devices.values().filter(|device| device.facts.conveyor.is_some()) {
@@ -84,14 +85,15 @@ impl Kitchen {
         }
     }
 
-    /// Discards the pizzas in an oven that declares a different belt, because their times are no longer valid.
+    /// Discards the pizzas in a conveyor oven if its declared belt parameters have changed, because the timings computed for those pizzas
+    /// are no longer valid.
     pub(super) fn handle_belt_change(&mut self, oven: &DeviceId, declared: Option<Conveyor>) {
         if self.conveyor(oven) == declared {
             return;
         }
         let inside = self.active_pizzas().filter(|pizza| pizza.oven.as_ref().is_some_and(|slot| slot.device == *oven));
         for pizza in inside.map(|pizza| pizza.id).collect::<Vec<_>>() {
-            self.discard(pizza, crate::Spoiled::BakeFailed, true);
+            self.discard(pizza, crate::DiscardReason::BakeFailed, true);
         }
         if let Some(oven) = self.devices.get_mut(oven) {
             oven.lanes.values_mut().for_each(|lane| lane.ride = None);

@@ -1,8 +1,8 @@
-//! Enforces two limits on bake time: each oven's declared maximum, and a kitchen-wide ceiling. The ceiling can be changed only in
-//! the nodes' configuration files.
+//! Enforces two limits on bake time: each oven's declared maximum, and a kitchen-wide ceiling. The ceiling can be changed only in the
+//! nodes' configuration files.
 //!
-//! The node that takes charge writes the ceiling into the replicated state, so that all replicas make the same decisions. Both
-//! limits apply since rules version 3.
+//! The node that takes charge writes the ceiling into the replicated state, so that all replicas make the same decisions. Both limits were
+//! introduced in rules version 3.
 
 use crate::device::Device;
 use crate::ids::Millis;
@@ -35,20 +35,20 @@ impl Kitchen {
         let bake_ms = belt.map_or(recipe.bake_ms, |belt| belt.travel_ms);
         let fits_oven = oven.longest_bake_ms().is_none_or(|limit| bake_ms <= limit)
             && belt.is_none_or(|belt| belt.suits(recipe.bake_ms, recipe.transfer_ms));
-        !self.errs_on_the_safe_side() || (fits_oven && self.above_ceiling(recipe).is_none())
+        !self.has_safe_food_rules() || (fits_oven && self.above_ceiling(recipe).is_none())
     }
 
-    /// Returns the name and value of the first recipe field that exceeds the ceiling. The ceiling also applies to `window_ms`,
-    /// because the oven stays hot during the window.
+    /// Returns the name and value of the first recipe field that exceeds the bake time ceiling. The ceiling also applies to `window_ms`,
+    /// because the oven stays hot while a baked pizza waits to be unloaded.
     fn above_ceiling(&self, recipe: &Recipe) -> Option<(&'static str, Millis)> {
         let ceiling = self.meta.bake_ms_max?;
         [("bake_ms", recipe.bake_ms), ("window_ms", recipe.window_ms)].into_iter().find(|(_, ms)| *ms > ceiling)
     }
 
-    /// Rejects a recipe that exceeds the ceiling or the limit of every oven. Until the first oven has announced itself, only the
-    /// ceiling applies.
+    /// Rejects a recipe if it exceeds the kitchen-wide ceiling on bake time, or if no oven supports such a long bake. Until the first oven
+    /// has announced itself, only the ceiling applies.
     pub(crate) fn check_bake(&self, recipe: &Recipe) -> Result<(), Refusal> {
-        if !self.errs_on_the_safe_side() {
+        if !self.has_safe_food_rules() {
             return Ok(());
         }
         let (id, bake_ms) = (&recipe.id, recipe.bake_ms);

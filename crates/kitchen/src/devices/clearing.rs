@@ -1,14 +1,14 @@
-//! Clears lanes that contain unexpected objects, detects missing pizzas, and tests devices before they return to work.
+//! Clears lanes that contain unexpected objects, and detects missing pizzas. Also runs self-tests on devices before they return to service.
 
 use crate::device::{LaneState, Recovery, Standing};
 use crate::ids::{DeviceId, InstructionId, Lane};
 use crate::outbox::{Op, Params};
-use crate::pizza::{Custody, Pizza, PizzaState, Place, Spoiled};
+use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{AttemptId, Content, Job};
 use crate::{Action, Condition, Device, DeviceKind, Kitchen, Life, Mode};
 
 impl Kitchen {
-    /// Remakes any pizza that is no longer reported by the device that should be holding it.
+    /// Remakes a pizza if its device no longer reports holding it.
     pub(crate) fn remake_missing_pizzas(&mut self) {
         use PizzaState as S;
         for id in self.ids_in(&[S::Prepped, S::Loading, S::Baked, S::Unloaded]) {
@@ -17,13 +17,14 @@ impl Kitchen {
             let speaks = device.life == Life::Live && device.fence == self.epoch();
             let missing = |l: &LaneState| l.busy.is_empty() && l.content != Some(Content::Pizza(id));
             if speaks && device.lanes.get(&place.lane).is_some_and(missing) {
-                self.discard(id, Spoiled::Lost, true);
+                self.discard(id, DiscardReason::Lost, true);
             }
         }
     }
 
-    /// Throws away pizzas that are no longer tracked, and raises an incident for each unknown object. Reports from an earlier
-    /// tenure are ignored, because a robot may have picked up the object since then.
+    /// Clears lanes that have unexpected contents. Pizzas that the kitchen no longer tracks are thrown away, and an incident is raised for
+    /// each unknown object. A report from an earlier tenure is ignored, because a robot may have picked up the object since the report was
+    /// sent.
     pub(crate) fn clear_lanes(&mut self) {
         let mut finds: Vec<(Place, Content, bool)> = Vec::new();
         let is_ours = |d: &&Device| matches!(d.standing, Standing::Adopted | Standing::Draining);
@@ -49,11 +50,11 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if no attempt is using the lane. Since rules version 3, the bake of a discarded pizza does not count, so that
-    /// a robot can take the pizza out while the bake is still running.
+    /// Returns true if no attempt is using the lane. Since rules version 3, the bake of a discarded pizza is ignored here, so that a robot
+    /// can take that pizza out before the bake has finished.
     fn is_unused(&self, lane: &LaneState, content: Content) -> bool {
         let is_its_bake = |a: &AttemptId| a.task.job == Job::Bake && content == Content::Pizza(a.task.pizza);
-        lane.busy.is_empty() || (self.errs_on_the_safe_side() && lane.busy.iter().all(is_its_bake))
+        lane.busy.is_empty() || (self.has_safe_food_rules() && lane.busy.iter().all(is_its_bake))
     }
 
     fn is_foreign(&self, content: Content, device: &DeviceId, lane: Lane) -> bool {
@@ -74,7 +75,7 @@ impl Kitchen {
             Content::Pizza(id) if !self.pizzas.contains(&id) => id,
             Content::Pizza(_) | Content::Unknown => return self.ask_to_clear(place),
         };
-        // If two devices report the same pizza, one report is stale. Clear one lane at a time.
+        // If two devices report the same pizza, one report is stale. Don't start a second discard attempt until the first one has ended.
         if self.attempts.ids_of(gone).iter().any(|attempt| attempt.task.job == Job::Discard) {
             return;
         }
@@ -110,7 +111,7 @@ impl Kitchen {
         }
     }
 
-    /// Starts a self-test on each device that is returning to work and whose lanes are all clear.
+    /// Starts a self-test on each device that is returning to service, once all its lanes are clear.
     pub(crate) fn test_returned_devices(&mut self) {
         let epoch = self.epoch();
         let cleared = |d: &&Device| {
@@ -134,7 +135,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns a device to service after a successful self-test, starting with a single trial task.
+    /// Returns a device to service after a successful self-test. At first, the device is given only a single trial task.
     pub(crate) fn self_test_passed(&mut self, id: &DeviceId, instruction: InstructionId) {
         let Some(device) = self.devices.get_mut(id) else { return };
         if device.recovery == Recovery::SelfTest(instruction) {

@@ -1,6 +1,8 @@
-//! Handles devices that send heartbeats, but ignore this cluster. They count as lost, and share one incident. Since rules version 5.
+//! Handles devices that send heartbeats but ignore this cluster. These devices are treated as lost and reported in a single incident. Since
+//! rules version 5.
 //!
-//! Tasks reported by uncontrolled devices must never be merged, because another cluster uses the same IDs for different pizzas.
+//! Tasks reported by uncontrolled devices must never be merged into the state. They may belong to another cluster, which uses the same IDs
+//! for different pizzas.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,11 +11,11 @@ use crate::{ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, 
 /// Maximum number of devices listed in the incident text.
 const NAMED_MAX: usize = 12;
 
-/// Reason why a device can't be instructed.
+/// Reason why the kitchen can't control a device.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Uncontrolled {
-    /// The device obeys another cluster or a higher epoch.
+    /// The device obeys another cluster, or has seen a higher epoch.
     Foreign { cluster: Option<ClusterId>, incarnation: u32 },
     /// The device does not receive or does not trust this cluster's messages.
     Deaf,
@@ -35,7 +37,7 @@ impl Uncontrolled {
         let fact = format!("This cluster can't instruct {names}{more}: {}", self.describe());
         match self {
             Self::Foreign { .. } => format!(
-                "Which cluster is meant to run this kitchen? {fact}. If this one is a copy, stop it. Otherwise, stop the other one, then decide: take_over (resolved only checks again)"
+                "Which cluster is meant to run this kitchen? {fact}. If this one is a copy, stop it. Otherwise, stop the other one, then choose `take_over`. Choosing `resolved` only repeats the check"
             ),
             Self::Deaf => {
                 format!("{fact}. Check controller_keys and the brokers' access rules. This incident then closes itself")
@@ -45,15 +47,15 @@ impl Uncontrolled {
 }
 
 impl Device {
-    /// Returns true if the device obeys another cluster, and would ignore instructions with this epoch.
+    /// Returns true if the device obeys another cluster, and would ignore instructions that carry `epoch`.
     pub fn is_foreign_to(&self, epoch: Epoch) -> bool {
         matches!(self.uncontrolled, Some(Uncontrolled::Foreign { incarnation, .. }) if incarnation >= epoch.incarnation())
     }
 }
 
 impl Kitchen {
-    /// Records whether the reporting device obeys this cluster. `cluster` is set if the report names another cluster. Returns true if
-    /// the device is uncontrolled, in which case only the report's emergency stop is used.
+    /// Records whether the device that sent `report` obeys this cluster. `cluster` is set if the report names another cluster. Returns true
+    /// if the device is uncontrolled. In that case, the kitchen acts only on the report's emergency stop flag.
     pub(super) fn record_control(&mut self, id: &DeviceId, report: &Report, cluster: Option<ClusterId>) -> bool {
         if self.rules() < Rules::CLUSTER_ID {
             return false;
@@ -88,16 +90,16 @@ impl Kitchen {
         }
         self.devices.get_mut(id).expect("it was looked up above").uncontrolled = cause;
         if let Some(cause) = cause {
-            self.give_up_device(id, &cause.describe());
+            self.treat_device_as_lost(id, &cause.describe());
         }
         self.update_control_incident();
     }
 
     /// Treats a device as lost, without counting a failure against it.
-    fn give_up_device(&mut self, id: &DeviceId, why: &str) {
+    fn treat_device_as_lost(&mut self, id: &DeviceId, why: &str) {
         let Some(device) = self.devices.get_mut(id) else { return };
         if std::mem::replace(&mut device.life, Life::Lost) != Life::Lost {
-            self.doubt_attempts(id, None);
+            self.mark_attempts_unknown(id, None);
             self.remake_held_pizzas(id);
         }
         self.device_changed(id, why);
@@ -106,12 +108,13 @@ impl Kitchen {
     pub(crate) fn give_up_devices(&mut self) {
         for id in self.find_devices(|_| true) {
             self.devices.get_mut(&id).expect("it was just listed").fence = Epoch(0);
-            self.give_up_device(&id, "this cluster has yielded to another");
+            self.treat_device_as_lost(&id, "this cluster has yielded to another");
         }
         self.update_control_incident();
     }
 
-    /// Resets uncontrolled devices to ordinary lost devices, so that the node in charge queries them again.
+    /// Clears the uncontrolled flag on all devices. They are then treated as ordinary lost devices, so the node in charge queries them
+    /// again.
     pub(crate) fn forget_uncontrolled(&mut self) {
         for id in self.find_devices(|d| d.uncontrolled.is_some()) {
             self.devices.get_mut(&id).expect("it was just listed").uncontrolled = None;
@@ -123,7 +126,8 @@ impl Kitchen {
         self.devices.values().filter(|d| is_wanted(d)).map(|d| d.id.clone()).collect()
     }
 
-    /// Returns why a device needs an operator. A device that obeys a lower incarnation switches to this cluster by itself.
+    /// Returns the reason why a device is uncontrolled, or None if no operator needs to intervene. A device that obeys a cluster with a
+    /// lower incarnation needs no intervention, because it switches to this cluster automatically.
     fn find_lasting_cause(&self, device: &Device) -> Option<Uncontrolled> {
         device.uncontrolled.filter(|_| device.standing != Standing::Retired).filter(|cause| match cause {
             Uncontrolled::Foreign { incarnation, .. } => *incarnation >= self.incarnation(),
@@ -155,7 +159,8 @@ impl Kitchen {
         }
     }
 
-    /// Replaces the incidents that earlier rules versions raised for each device.
+    /// Replaces the per-device incidents that were raised under earlier rules versions. A single incident then covers all uncontrolled
+    /// devices.
     pub(crate) fn merge_old_control_incidents(&mut self) {
         let old = self.incidents.open().filter(|i| matches!(i.question, Question::ObeysAnotherController { .. }));
         for incident in old.map(|incident| incident.id).collect::<Vec<_>>() {

@@ -20,10 +20,10 @@ const PACE_MAX: u32 = 4_000;
 const RECIPES_MAX: usize = 32;
 /// Minimum number of samples before a per-recipe pace is used.
 const SAMPLES_MIN: u32 = 5;
-/// Smoothing window of the moving average. Once the window is full, each new sample has a weight of one eighth.
+/// Size of the moving average's window, in samples. Once the window is full, each new sample has a weight of one eighth.
 const WINDOW: u32 = 8;
 
-/// Pace of a device, in thousandths of the planned time, and its variation.
+/// A device's pace, in thousandths of the planned time, and how much that pace varies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pace {
     /// Number of samples, capped at 1,000.
@@ -32,7 +32,7 @@ pub struct Pace {
     pub mean: u32,
     /// Mean absolute deviation.
     pub deviation: u32,
-    /// Since rules version 6.
+    /// Long-term statistics. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub variation: Variation,
 }
@@ -61,8 +61,8 @@ impl Pace {
         self.mean_ms(ms) + self.spread_ms(ms)
     }
 
-    /// Returns the difference between the 90th percentile and the mean. For uniformly or normally distributed times, it is 1.6
-    /// times the mean deviation.
+    /// Returns the difference between the 90th percentile and the mean. For uniformly or normally distributed durations, this difference is
+    /// 1.6 times the mean absolute deviation.
     pub fn spread_ms(&self, ms: Millis) -> Millis {
         ms * u64::from(self.deviation) * 16 / 10_000
     }
@@ -74,7 +74,7 @@ fn towards(from: u32, to: u32, parts: u32) -> u32 {
     if to > from { from + step } else { from - step }
 }
 
-/// Learned paces for one action, either for a single device or across all devices.
+/// Timing statistics learned for one action, either for a single device or across all devices.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Learned {
     /// Pace across all recipes.
@@ -117,7 +117,7 @@ impl Kitchen {
         let recipe = self.pizzas.get(&attempt.id.task.pizza).map(|p| p.recipe.clone());
         let action = attempt.id.task.job.action();
         self.learn_reliability(&attempt.device, took_ms, 0);
-        // A new device is expected to be as fast as the others.
+        // Initially, assume that a new device is as fast as the others.
         let others = self.learned.get(&(None, action)).map_or(Pace::default(), |l| l.overall);
         for device in [Some(attempt.device.clone()), None] {
             let key = (device, action);
@@ -137,27 +137,28 @@ impl Kitchen {
         }
     }
 
-    /// Returns a device's learned paces for an action. Falls back to the paces across all devices until its first success.
+    /// Returns a device's learned timing statistics for an action. Falls back to the statistics for all devices if this device has not
+    /// completed the action yet.
     pub fn learned(&self, device: &DeviceId, action: Action) -> Option<&Learned> {
         self.learned.get(&(Some(device.clone()), action)).or_else(|| self.learned.get(&(None, action)))
     }
 
-    /// Returns the expected pace of a device for an action with a recipe.
+    /// Returns a device's expected pace for the given action and recipe.
     pub fn pace(&self, device: &DeviceId, action: Action, recipe: &RecipeId) -> Pace {
         self.learned(device, action).map_or(Pace::default(), |l| l.pace(recipe))
     }
 
-    /// Returns how long a device is expected to take for an action, whatever the recipe. Since rules version 3, a device that has
-    /// never completed the action is expected to take at least the time that it declares.
+    /// Returns the expected duration of an action on this device, averaged over all recipes. If the device has never completed the action,
+    /// its declared duration is used as a lower bound (since rules version 3).
     pub(crate) fn expected_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
         let usual = self.learned(device, action).map_or(ms, |l| l.overall.mean_ms(ms));
         usual.max(self.provisional_ms(device, action))
     }
 
-    /// Returns the time that a device declares for an action, or 0 once the device has completed that action.
+    /// Returns the duration that a device declares for an action, or 0 once the device has completed that action.
     pub(crate) fn provisional_ms(&self, device: &DeviceId, action: Action) -> Millis {
         let is_new = !self.learned.contains(&(Some(device.clone()), action));
-        if is_new && self.errs_on_the_safe_side() { self.declared_ms(device, action).0 } else { 0 }
+        if is_new && self.has_safe_food_rules() { self.declared_ms(device, action).0 } else { 0 }
     }
 }
 
@@ -185,7 +186,7 @@ mod tests {
 
     #[test]
     fn p90_is_accurate_for_uniform_distribution() {
-        // Evenly distributed from 900 to 1,100: nine in ten are below 1,080.
+        // The samples are evenly distributed from 900 to 1,100, so 90% are below 1,080.
         let pace = after((0..400u32).map(|n| 900 + n * 67 % 201));
         assert!((1_050..=1_110).contains(&pace.p90_ms(1_000)), "{pace:?}");
         assert!((960..=1_040).contains(&pace.mean), "{pace:?}");

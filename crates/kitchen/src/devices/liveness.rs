@@ -10,7 +10,7 @@ use crate::command::{Life, Reply};
 use crate::device::Recovery;
 use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
 use crate::incident::Question;
-use crate::pizza::{Custody, Input, PizzaState, Spoiled};
+use crate::pizza::{Custody, DiscardReason, Input, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
 use crate::{Device, Kitchen, Standing};
@@ -53,21 +53,21 @@ impl Kitchen {
         device.life = Life::Lost;
         let was_working = device.lanes.values().any(|l| !l.busy.is_empty());
         self.device_changed(id, "no heartbeats on any broker");
-        self.doubt_attempts(id, Some(named));
+        self.mark_attempts_unknown(id, Some(named));
         self.remake_held_pizzas(id);
         if was_working {
             self.device_failed(id, "lost in the middle of a task", None);
         }
     }
 
-    /// Handles a device that sends heartbeats but makes no progress. Its work is cancelled, and it gets no more until it has
-    /// passed a self-test.
+    /// Handles a device that sends heartbeats but makes no progress. Its work is cancelled, and it receives no new work until it has passed
+    /// a self-test.
     ///
-    /// For `named`, see `doubt_attempts`.
+    /// See `mark_attempts_unknown` for the meaning of the `named` parameter.
     pub(crate) fn device_stuck(&mut self, id: &DeviceId, named: Option<&BTreeMap<InstructionId, Millis>>) {
         let Some(device) = self.devices.get_mut(id) else { return };
         device.life = Life::Stuck;
-        self.doubt_attempts(id, named);
+        self.mark_attempts_unknown(id, named);
         self.remake_held_pizzas(id);
         self.device_failed(id, "stuck", None);
         if self.devices.get(id).is_some_and(|d| d.quarantine.is_none()) {
@@ -79,8 +79,8 @@ impl Kitchen {
         }
     }
 
-    /// Marks a pizza's location as unknown if its robot got stuck while loading it and no oven expects it any more. Otherwise,
-    /// the kitchen would wait forever for a device to report the pizza.
+    /// Handles a robot that got stuck while loading this pizza. Marks the pizza's location as unknown, so that the kitchen does not wait
+    /// forever for a device to report the pizza. Does nothing if an oven has an open bake attempt for the pizza.
     pub(crate) fn mark_hung_load_unknown(&mut self, id: PizzaId) {
         let loading = self.pizzas.get(&id).is_some_and(|p| p.state == PizzaState::Loading);
         let hangs = |a: &Attempt| self.devices.get(&a.device).is_some_and(|d| d.quarantine.is_some());
@@ -90,13 +90,14 @@ impl Kitchen {
         }
     }
 
-    /// Remakes the pizzas that a robot was making or holding when it was lost, got stuck or rebooted. If the robot was loading a
-    /// pizza, the oven's report is authoritative. For pizzas in an oven, the kitchen relies on its own clock.
+    /// Remakes the pizzas that a robot was making or holding when it was lost, got stuck or rebooted. If the robot was loading a pizza, the
+    /// oven's report determines whether the pizza arrived. Pizzas that are already baking are normally not remade: the kitchen times their
+    /// bakes with its own clock.
     pub(super) fn remake_held_pizzas(&mut self, id: &DeviceId) {
         let touched: Vec<PizzaId> =
             self.pizzas.active().keys().copied().filter(|p| self.is_lost_with(*p, id)).collect();
         for pizza in touched {
-            self.discard(pizza, Spoiled::Lost, true);
+            self.discard(pizza, DiscardReason::Lost, true);
         }
     }
 
@@ -108,7 +109,8 @@ impl Kitchen {
         match pizza.state {
             PizzaState::Prepping | PizzaState::Prepped | PizzaState::Unloaded | PizzaState::Finishing => true,
             PizzaState::Loading => self.attempts.latest(id, Job::Load).is_none(),
-            // The bake's start time is unknown, and the oven will not report its end.
+            // The oven will no longer report the end of the bake, so the kitchen must time the bake itself. If the elapsed baking time is
+            // unknown, the pizza must be remade.
             PizzaState::Baking => pizza.unmeasured,
             PizzaState::Queued
             | PizzaState::Baked
@@ -120,19 +122,19 @@ impl Kitchen {
         }
     }
 
-    /// Handles a reboot after which the device reports STARTUP: its machine may still be executing tasks from the previous boot.
-    /// These tasks stay in doubt until the device is ready. Their pizzas are remade.
+    /// Handles a reboot after which the device reports STARTUP, meaning that its hardware may still be executing tasks from the previous
+    /// boot. These tasks stay in doubt until the device is ready. Their pizzas are remade.
     pub(super) fn device_starts_up(&mut self, id: &DeviceId) {
         if let Some(device) = self.devices.get_mut(id) {
             device.starts_up = true;
             device.recovery = Recovery::Clearing;
         }
-        self.doubt_attempts(id, None);
+        self.mark_attempts_unknown(id, None);
         self.remake_held_pizzas(id);
         self.discard_baking_pizzas(id);
         for pizza in self.attempts.ids_on(id).into_iter().map(|attempt| attempt.task.pizza) {
             if self.pizzas.get(&pizza).is_some_and(|p| matches!(p.state, PizzaState::Loading | PizzaState::Unloading)) {
-                self.discard(pizza, Spoiled::Lost, true);
+                self.discard(pizza, DiscardReason::Lost, true);
             }
         }
         self.device_changed(id, "it rebooted, and its machine may still move");
@@ -165,7 +167,7 @@ impl Kitchen {
         };
         let spoiled: Vec<PizzaId> = self.active_pizzas().filter(|p| inside(p)).map(|p| p.id).collect();
         for pizza in spoiled {
-            self.discard(pizza, Spoiled::BakeFailed, true);
+            self.discard(pizza, DiscardReason::BakeFailed, true);
         }
     }
 
@@ -178,16 +180,16 @@ impl Kitchen {
         let burnt: Vec<PizzaId> = self.active_pizzas().filter(|p| overdue(p)).map(|p| p.id).collect();
         for pizza in burnt {
             if self.pizzas.get(&pizza).and_then(|p| p.burn_at).is_some_and(|at| at <= self.meta.now + 1_000) {
-                self.discard(pizza, Spoiled::Burnt, true);
+                self.discard(pizza, DiscardReason::Burnt, true);
             }
         }
     }
 
-    /// Returns true if a device is alive but has not yet reported to the current node in charge. Its reports to the previous one
-    /// may be stale. Since rules version 3.
+    /// Returns true if a device is alive but has not yet reported to the node that is now in charge. Its reports to the previous node may
+    /// be stale. Since rules version 3.
     pub fn has_yet_to_report(&self, id: &DeviceId) -> bool {
         let is_awaited = |d: &Device| d.fence < self.epoch() && matches!(d.life, Life::Live | Life::Suspect);
-        self.errs_on_the_safe_side() && self.devices.get(id).is_some_and(is_awaited)
+        self.has_safe_food_rules() && self.devices.get(id).is_some_and(is_awaited)
     }
 
     fn slot_is_quiet(&self, place: &crate::Place) -> bool {
@@ -196,7 +198,7 @@ impl Kitchen {
 
     /// Marks a pizza's location as unknown and raises an incident. If the incident times out, the pizza is remade.
     pub(crate) fn mark_location_unknown(&mut self, id: PizzaId) {
-        if !self.feed_pizza(id, Input::CustodyLost) {
+        if !self.apply_pizza_input(id, Input::CustodyLost) {
             return;
         }
         let patience_ms = self.settings().uncertain_ms;
@@ -209,7 +211,7 @@ impl Kitchen {
         }
     }
 
-    /// Ends all work of a device that an operator has retired.
+    /// Terminates all work on a device that an operator has retired.
     pub(super) fn end_work_of_retired_device(&mut self, id: &DeviceId) {
         for attempt in self.attempts.ids_on(id) {
             self.end_attempt(attempt, &Outcome::Vanished("OPERATOR".to_owned()));

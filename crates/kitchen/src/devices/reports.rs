@@ -46,9 +46,11 @@ impl Kitchen {
                 let standing = if adopted { Standing::Adopted } else { Standing::Pending };
                 let standing = if stays_retired { Standing::Retired } else { standing };
                 let mut device = Device::new(id.clone(), facts.clone(), standing);
-                // The machine may still be on hold. If so, a resume is sent when it is adopted.
+                // The retired device may still be on hold. Keep `held` set, so that the kitchen sends `resume` when the device is adopted
+                // again.
                 device.held = stays_retired && self.devices.get(id).is_some_and(|d| d.held);
-                // Robots may still be reaching into the retired device's lanes, so keep those lanes busy.
+                // This record may replace the record of a retired device. Robots may still be reaching into that device's lanes, so any
+                // busy lanes must stay marked as busy.
                 for (lane, state) in self.devices.get(id).map(|d| d.lanes.clone()).unwrap_or_default() {
                     device.lanes.entry(lane).or_default().busy = state.busy;
                 }
@@ -73,7 +75,8 @@ impl Kitchen {
         let known_boot = device.boot;
         if known_boot == Some(report.boot) {
             let newer = report.rev > device.rev || (report.rev == device.rev && report.fence > device.fence);
-            // After a period of silence, a device may report the same revision again. That report must still be processed.
+            // A device that has been silent for a while may come back with an unchanged revision number. Its report must still be
+            // processed.
             if !newer && device.life == Life::Live {
                 return Ok(Reply::Unchanged);
             }
@@ -82,7 +85,7 @@ impl Kitchen {
             }
         } else if device.former_boots.contains(&report.boot) {
             report.tasks.iter().for_each(|task| self.accept_late_rejection(task));
-            return Ok(self.record_flip(id));
+            return Ok(self.handle_earlier_boot_report(id));
         }
         if self.record_control(id, report, foreign) {
             return Ok(Reply::Done);
@@ -90,7 +93,7 @@ impl Kitchen {
         let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
         self.record_condition(id, report);
         let started_up = self.devices.get(id).is_some_and(|d| d.starts_up);
-        if (rebooted || started_up) && report.mode == Mode::Startup && self.errs_on_the_safe_side() {
+        if (rebooted || started_up) && report.mode == Mode::Startup && self.has_safe_food_rules() {
             if rebooted {
                 self.device_starts_up(id);
             }
@@ -110,9 +113,9 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Handles a report with an earlier boot ID. A single such report can be a late message, but two within a minute mean that
-    /// two devices have the same ID.
-    fn record_flip(&mut self, id: &DeviceId) -> Reply {
+    /// Handles a report that carries an earlier boot ID. A single report of this kind may simply have been delayed. Two within a minute
+    /// indicate that two devices are using the same device ID.
+    fn handle_earlier_boot_report(&mut self, id: &DeviceId) -> Reply {
         let now = self.meta.now;
         let Some(device) = self.devices.get_mut(id) else { return Reply::Unchanged };
         device.flips.retain(|at| at + 60_000 > now);
@@ -171,8 +174,8 @@ impl Kitchen {
         }
     }
 
-    /// Resumes work on a missing pizza that a device has reported. If the device is an oven, nothing happens until it reports the
-    /// bake.
+    /// Resumes work on a missing pizza after a device has reported holding it. Does nothing if the device is an oven: in that case, work
+    /// resumes when the oven reports the bake.
     pub(crate) fn resume_found_pizza(&mut self, id: PizzaId, place: Place) {
         use crate::vocabulary::Action;
         let Some(device) = self.devices.get(&place.device) else { return };
@@ -194,7 +197,7 @@ impl Kitchen {
             pizza.exit = None;
         }
         self.set_custody(id, Custody::On(place));
-        self.feed_pizza(id, input);
+        self.apply_pizza_input(id, input);
     }
 
     pub(super) fn check_emergency_stop(&mut self, id: &DeviceId, report: &Report) {
@@ -214,7 +217,7 @@ impl Kitchen {
         self.check_emergency_stop(id, report);
         let overdue = report.errors.iter().any(|e| e == "OVERDUE");
         match overdue {
-            true if self.errs_on_the_safe_side() => self.discard_reported_overdue(id, &report.overdue),
+            true if self.has_safe_food_rules() => self.discard_reported_overdue(id, &report.overdue),
             true => self.discard_overdue(id),
             false => {}
         }

@@ -1,7 +1,8 @@
-//! Manages the menu's options, allergens, sold-out marks and ingredients.
+//! Manages the menu: options, allergens, ingredients and what is marked as sold out.
 //!
-//! An order is accepted only if its ingredients can be reserved (`admission`), and a pizza is started only if its robot has them
-//! (`supply`). A shortage therefore stops new orders first. It can delay or return an accepted order, but never fails one.
+//! An order is accepted only if its ingredients can be reserved (`admission`). A pizza is started only if the robot has the ingredients for
+//! it (`supply`). The first effect of a shortage is therefore that new orders are refused. An accepted order may be delayed or returned to
+//! the backend, but never fails because of a shortage.
 
 mod admission;
 mod contents;
@@ -20,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{DeliveryId, IngredientId, OptionId};
 use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply};
 
-pub use admission::Lack;
+pub use admission::SoldOutCause;
 pub use contents::Details;
 pub(crate) use demand::Demand;
 pub(crate) use invariants::{demand_matches_pizzas, pizzas_match_items, shortages_are_reported};
@@ -30,11 +31,11 @@ pub(crate) use refills::Warning;
 pub use refills::{Refill, Urgency};
 pub(crate) use stock::Stock;
 
-/// A person's change to the menu or the stock.
+/// A manual change to the menu or the stock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MenuChange {
-    /// Stops new orders that need the article. Accepted orders are still made.
+    /// Marks a recipe, option or ingredient as sold out. New orders that need it are refused, but accepted orders are still made.
     MarkSoldOut {
         article: Article,
         mark: Mark,
@@ -46,7 +47,7 @@ pub enum MenuChange {
     RemoveRecipe {
         recipe: RecipeId,
     },
-    /// Sets the amount in the whole kitchen. If `low` is None, the warning level stays the same.
+    /// Sets the kitchen's total stock of an ingredient. If `low` is None, the low-stock threshold is unchanged.
     CountStock {
         ingredient: IngredientId,
         level: u64,
@@ -62,7 +63,7 @@ pub enum MenuChange {
     },
 }
 
-/// Anything that can be sold out.
+/// Anything that can be sold out: a recipe, an option or an ingredient.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Article {
@@ -148,7 +149,8 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Refusing unknown articles catches typing errors, and limits the number of rows.
+    /// Returns true if this recipe, option or ingredient is known. Unknown IDs are rejected in order to catch typos and to limit the number
+    /// of stored rows.
     fn knows_article(&self, article: &Article) -> bool {
         let is_counted = matches!(article, Article::Ingredient(id) if self.stock.contains(id));
         is_counted || self.marks.contains(article) || self.recipes.values().any(|recipe| article.is_part_of(recipe))

@@ -1,4 +1,4 @@
-//! Forecasts when the accepted orders use up each ingredient. `apply` does not depend on this.
+//! Forecasts when the accepted orders will use up each ingredient. `apply` does not depend on this module.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use crate::ids::IngredientId;
 use crate::schedule::queue_key;
 use crate::{DeviceId, Kitchen, Millis, Pizza, Recipe};
 
-/// The stock of an ingredient, and its forecast.
+/// Current and forecast stock of an ingredient.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outlook {
     pub id: IngredientId,
@@ -16,14 +16,15 @@ pub struct Outlook {
     pub hoppers: BTreeMap<DeviceId, u64>,
     pub reserved: u64,
     pub low: u64,
-    /// Time until less than one portion is left. None if the accepted orders will not use that much, or if the line is stopped.
+    /// Time until less than one portion is left. None if at least one portion will remain after all accepted orders are made, or if the
+    /// line is stopped.
     pub runs_out_in_ms: Option<Millis>,
     /// Like `runs_out_in_ms`, but for the total amount in the hoppers.
     pub hoppers_empty_in_ms: Option<Millis>,
 }
 
 impl Kitchen {
-    /// Returns all ingredients that are used, counted or reported.
+    /// Returns a forecast for every ingredient that is used in a recipe, has a stock count, or is reported by a device.
     pub fn forecast_stock(&self) -> Vec<Outlook> {
         let mut ids = self.list_tracked();
         ids.extend(self.recipes().flat_map(Recipe::list_portions).flat_map(BTreeMap::keys));
@@ -46,10 +47,10 @@ impl Kitchen {
         ids.into_iter().map(forecast).collect()
     }
 
-    /// Returns the time until each preparation starts, at the line's highest steady rate.
+    /// Estimates the time until each pizza's preparation starts, assuming that the line runs at its maximum steady-state rate.
     fn estimate_starts(&self) -> Vec<(Millis, &Pizza)> {
         let mut starts: Vec<_> = self.list_preparations().map(|pizza| (0, pizza)).collect();
-        let Some(rate) = self.present_limit() else { return starts };
+        let Some(rate) = self.current_limit() else { return starts };
         let mut queued: Vec<_> = self.pizzas.values().filter(|pizza| pizza.is_in_queue()).collect();
         queued.sort_by_key(|pizza| queue_key(pizza));
         starts.extend((1..).map(|n| n * 3_600_000_000 / rate.milli_per_hour).zip(queued));

@@ -1,6 +1,7 @@
-//! Asks people to refill ingredients, and returns the backend orders that can't be made.
+//! Asks staff to refill ingredients, and hands back any backend orders that can't be made.
 //!
-//! An incident closes by itself after the refill. If a person closes it earlier, it is raised again only when its urgency changes.
+//! A refill incident closes automatically once the ingredient is refilled. If a person closes the incident before then, it is raised again
+//! only when its urgency changes.
 
 use std::collections::BTreeSet;
 
@@ -12,14 +13,14 @@ use crate::ids::IngredientId;
 use crate::schedule::LOOK_AHEAD;
 use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe};
 
-/// Default warning level, in portions. This amount lasts a robot about five minutes.
+/// Default warning level, in portions. A robot uses this many portions in about five minutes.
 const LOW_PORTIONS: u64 = 5;
 
 /// A request to refill an ingredient.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Refill {
     pub ingredient: IngredientId,
-    /// Device whose hopper must be refilled. None for the stock of the whole kitchen.
+    /// Device whose hopper must be refilled. None if the request is for the kitchen's overall stock.
     pub device: Option<DeviceId>,
     pub urgency: Urgency,
 }
@@ -29,13 +30,13 @@ pub struct Refill {
 pub enum Urgency {
     /// The amount is below the warning level.
     Low,
-    /// The amount is too small for another pizza.
+    /// There is not enough for another pizza.
     Out,
-    /// The amount is too small for the accepted orders.
+    /// There is not enough for the accepted orders.
     Short,
 }
 
-/// Record of a request that has been made.
+/// A refill request that has already been raised.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Warning {
     incident: u64,
@@ -53,7 +54,7 @@ impl Refill {
             (None, Urgency::Short) => format!("The kitchen lacks {id} for accepted orders"),
         };
         let remedy = if self.device.is_some() { "Refill its hopper" } else { "Refill it, or enter a delivery" };
-        format!("{problem}. {remedy}. To dismiss this message, decide: resolved")
+        format!("{problem}. {remedy}. To dismiss this message, choose `resolved`")
     }
 }
 
@@ -76,12 +77,12 @@ impl Kitchen {
         }
     }
 
-    /// Returns the ingredients that have a count or a hopper.
+    /// Returns the ingredients that have a stock count or a hopper.
     pub(super) fn list_tracked(&self) -> BTreeSet<&IngredientId> {
         self.stock.keys().chain(self.list_prep_devices().flat_map(|device| device.hoppers.keys())).collect()
     }
 
-    /// Returns the largest amount that a recipe or an option on the menu uses.
+    /// Returns an ingredient's portion size: the largest amount used by any recipe or option on the menu.
     pub(super) fn find_portion(&self, id: &IngredientId) -> u64 {
         self.recipes().flat_map(Recipe::list_portions).map(|uses| amount_of(uses, id)).max().unwrap_or(0)
     }
@@ -98,8 +99,9 @@ impl Kitchen {
         let (queued, reserved) = (self.sum_queued(), self.sum_reserved());
         for id in tracked {
             let (level, portion) = (self.find_level(id).unwrap_or(0), self.find_portion(id));
-            // Running preparations are ignored here, because a hopper's level may already reflect them.
-            if level < amount_of(&queued, id) || self.is_spread_thin(id) {
+            // Compare the level only with the amount that queued pizzas need. Pizzas that are being prepared are left out, because their
+            // ingredients may already have been deducted from the hopper levels.
+            if level < amount_of(&queued, id) || self.is_split_across_hoppers(id) {
                 due.push(Refill { ingredient: id.clone(), device: None, urgency: Urgency::Short });
             } else {
                 let free = level.saturating_sub(amount_of(&reserved, id));
@@ -121,7 +123,8 @@ impl Kitchen {
         due
     }
 
-    /// A warning clears only once the level is half a portion above the threshold, so that sensor noise does not raise it repeatedly.
+    /// Returns a refill request if the level is too low. A warning clears only once the level is half a portion above the threshold, so
+    /// that sensor noise can't make the warning flap.
     fn judge_level(
         &self,
         id: &IngredientId,
@@ -137,8 +140,8 @@ impl Kitchen {
         })
     }
 
-    /// Returns each ingredient that is short for accepted orders, and the time at which the kitchen starts returning those orders to
-    /// the backend.
+    /// Returns each ingredient whose stock does not cover the accepted orders. Each is paired with the time at which the kitchen will start
+    /// returning the affected orders to the backend.
     pub(super) fn list_shortages(&self) -> impl Iterator<Item = (&IngredientId, Millis)> {
         let shortages = self.refills.iter().filter(|(refill, _)| refill.urgency == Urgency::Short);
         shortages.map(|(refill, warning)| (&refill.ingredient, warning.since + self.settings().return_after_ms))
@@ -154,7 +157,7 @@ impl Kitchen {
         }
     }
 
-    /// While an ingredient is short, returns the least urgent backend order that needs it and has not been started.
+    /// Chooses an order to hand back when this ingredient is in short supply: the least urgent unstarted backend order that needs it.
     fn find_order_to_return(&self, id: &IngredientId) -> Option<OrderId> {
         let is_short = self.find_level(id)? < amount_of(&self.sum_queued(), id);
         let pizzas = self.pizzas.demand().list().rev();

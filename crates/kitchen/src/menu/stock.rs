@@ -1,5 +1,6 @@
-//! Tracks the level of each ingredient. People count the whole kitchen's stock, and each preparation reduces that count. Devices
-//! report their hoppers. An ingredient with neither a count nor a hopper is unlimited.
+//! Tracks the level of each ingredient. Staff count the kitchen's total stock, and each prepared pizza reduces that count by the amount
+//! that it uses. Devices report their hopper levels. An ingredient that has no stock count and is not in any hopper is treated as
+//! unlimited.
 
 use std::collections::VecDeque;
 
@@ -10,7 +11,7 @@ use crate::dish::{AMOUNT_MAX, Amounts, RESERVE_AHEAD_MS};
 use crate::ids::{DeliveryId, IngredientId};
 use crate::{Action, Device, Kitchen, Life, Pizza, PizzaId, PizzaState, Refusal, Standing};
 
-/// Number of deliveries per ingredient that are remembered to detect retries.
+/// Number of recent deliveries to remember for each ingredient, so that retries can be detected.
 const DELIVERIES_MAX: usize = 32;
 
 /// The counted stock of an ingredient.
@@ -24,7 +25,7 @@ pub(crate) struct Stock {
 }
 
 impl Kitchen {
-    /// Returns true if the count is new or different.
+    /// Records a stock count. Returns true if the count is new or has changed.
     pub(super) fn count_stock(&mut self, id: &IngredientId, level: u64, low: Option<u64>) -> Result<bool, Refusal> {
         if level.max(low.unwrap_or(0)) > AMOUNT_MAX {
             return Err(Refusal::Invalid { what: format!("level or low is too high: use at most {AMOUNT_MAX}") });
@@ -36,7 +37,7 @@ impl Kitchen {
         Ok(is_changed)
     }
 
-    /// Returns false if the delivery has already been added.
+    /// Adds a delivery to the stock. Returns false if it has already been added.
     pub(super) fn add_delivery(
         &mut self,
         id: &IngredientId,
@@ -62,7 +63,7 @@ impl Kitchen {
         Ok(true)
     }
 
-    /// Deducts a pizza's ingredients from the stock when its preparation ends, whether or not it succeeded.
+    /// Deducts a pizza's ingredients from the stock. Called when the preparation ends, whether it succeeded or failed.
     pub(crate) fn consume_ingredients(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id).filter(|pizza| pizza.state == PizzaState::Prepping) else { return };
         for (ingredient, amount) in &pizza.uses {
@@ -72,7 +73,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the devices whose hoppers are included in ingredient levels.
+    /// Returns the devices whose hoppers count towards the ingredient levels.
     pub(super) fn list_prep_devices(&self) -> impl Iterator<Item = &Device> {
         self.devices
             .values()
@@ -83,13 +84,14 @@ impl Kitchen {
         self.list_prep_devices().filter_map(move |device| Some((device, AMOUNT_MAX.min(*device.hoppers.get(id)?))))
     }
 
-    /// Returns the amount in the kitchen, or None if it is unknown. If the hoppers hold more than the counted stock, their total is
-    /// used.
+    /// Returns the total amount of an ingredient in the kitchen, or None if it is unknown. This is the counted stock or the sum of the
+    /// hopper levels, whichever is greater.
     pub(crate) fn find_level(&self, id: &IngredientId) -> Option<u64> {
         self.find_usable_level(id, 0)
     }
 
-    /// Returns the level without the hoppers that hold less than `portion`, because a pizza is prepared by a single robot.
+    /// Returns the usable level of an ingredient. Hoppers that hold less than `portion` are excluded, because a pizza is prepared by a
+    /// single robot and can't draw on several hoppers.
     pub(super) fn find_usable_level(&self, id: &IngredientId, portion: u64) -> Option<u64> {
         let count = |(_, level): (&Device, u64)| if level < portion { 0 } else { level };
         // Ignore the hoppers of robots that are out of service. If all robots are out of service, count their hoppers anyway, so that
@@ -100,13 +102,13 @@ impl Kitchen {
         self.stock.get(id).map(|stock| stock.level).max(in_hoppers)
     }
 
-    /// Returns true if neither the counted stock nor any single hopper has this amount.
+    /// Returns true if neither the counted stock nor any single hopper can supply `portion`.
     pub(super) fn lacks_portion(&self, id: &IngredientId, portion: u64) -> bool {
         self.find_usable_level(id, portion).is_some_and(|level| level < portion)
     }
 
-    /// Returns true if an ingredient is spread over several hoppers so thinly that a queued pizza can't be made.
-    pub(super) fn is_spread_thin(&self, id: &IngredientId) -> bool {
+    /// Returns true if a queued pizza can't be made because the ingredient is split between several hoppers, none of which holds enough.
+    pub(super) fn is_split_across_hoppers(&self, id: &IngredientId) -> bool {
         let due = self.pizzas.demand().list().take_while(|(at, ..)| *at <= self.meta.now + RESERVE_AHEAD_MS);
         self.list_hoppers(id).count() > 1
             && due.map(|(.., uses)| amount_of(uses, id)).max().is_some_and(|portion| self.lacks_portion(id, portion))
@@ -121,7 +123,7 @@ impl Kitchen {
         self.pizzas.demand().sum_until(self.meta.now + RESERVE_AHEAD_MS)
     }
 
-    /// Returns the ingredients that are reserved for queued pizzas and for running preparations.
+    /// Returns the ingredients that are reserved for pizzas that are queued or being prepared.
     pub fn sum_reserved(&self) -> Amounts {
         let mut sum = self.sum_queued();
         self.list_preparations().for_each(|pizza| add_amounts(&mut sum, &pizza.uses));

@@ -1,6 +1,7 @@
-//! Changes an accepted order by replacing its items, cancelling one pizza or undoing a hand-out. Since rules version 6.
+//! Handles changes to an accepted order: replacing its items, cancelling one pizza, or reverting it from COLLECTED to READY. Since rules
+//! version 6.
 //!
-//! An item keeps its number for the life of the order, and numbers are never reused. A pizza ID therefore always means the same dish.
+//! An item keeps its number for the life of the order, and numbers are never reused. A pizza ID therefore always refers to the same dish.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +13,14 @@ use crate::placing::archived_order;
 use crate::rows::encode;
 use crate::ticket::are_same_items;
 use crate::{
-    Archive, Custody, Event, Item, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId, PizzaState, Question,
-    Recipe, Refusal, Reply, Row, Spoiled,
+    Archive, Custody, DiscardReason, Event, Item, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId,
+    PizzaState, Question, Recipe, Refusal, Reply, Row,
 };
 
-/// Time limit for undoing a hand-out.
+/// Time limit for reverting a COLLECTED order to READY.
 pub const UNDO_MS: Millis = 10 * 60_000;
-/// Once this many items have been removed from an order, no more can be added. Removed items stay in the order's row.
+/// Once this many items have been removed from an order, no new items can be added to it. The limit is needed because removed items are
+/// still stored in the order's row.
 const REMOVED_MAX: usize = 200;
 const STALE: &str = "its items differ from previous_items, so read the order again";
 
@@ -28,33 +30,33 @@ const STALE: &str = "its items differ from previous_items, so read the order aga
 pub enum OrderChange {
     /// Replaces the list of items. If `previous` is given, the order must currently have those items.
     Items { items: Vec<Item>, previous: Option<Vec<Item>> },
-    /// Replaces the list of items for the main backend, and reports the result. `number` increases with each request.
-    /// If `revision` is given, it must equal the result of `Order::count_edits`.
+    /// Replaces the list of items at the main backend's request, and reports the result. `number` increases with each request. If
+    /// `revision` is given, it must equal the result of `Order::count_edits`.
     BackendItems { assignment: u64, number: u64, items: Vec<Item>, revision: Option<u64> },
     /// Removes one item, even if its pizza has been started or remade.
     CancelPizza { pizza: PizzaId },
-    /// Makes a COLLECTED order READY again.
+    /// Reverts a COLLECTED order to READY.
     UndoCollection,
 }
 
-/// Record of the changes to an order's items.
+/// A record of the changes to an order's items.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Changes {
-    /// The items with which the order was placed. None if they have never changed.
+    /// The order's original items. None if the items have never changed.
     pub placed: Option<Vec<Item>>,
     /// Removed items, by number.
     pub removed: BTreeMap<u16, Item>,
-    /// Number of the backend's last request that the kitchen has answered.
+    /// Sequence number of the last backend request that the kitchen has answered.
     pub answered: u64,
 }
 
 impl Order {
-    /// Returns the number of additions and removals of items. The original items count, so it is never 0.
+    /// Returns the total number of item additions and removals. The original items count as additions, so the result is never 0.
     pub fn count_edits(&self) -> u64 {
         (self.items.len() + 2 * self.changes.removed.len()) as u64
     }
 
-    /// Returns the position of a pizza's item in `items` and `pizzas`. The pizza may be of any generation.
+    /// Returns the position of a pizza's item in `items` and `pizzas`. A pizza and its remakes all have the same position.
     pub fn find_position(&self, pizza: PizzaId) -> Option<usize> {
         self.pizzas.iter().position(|current| current.item == pizza.item)
     }
@@ -82,7 +84,7 @@ impl Kitchen {
             OrderChange::UndoCollection => return self.undo_collection(&order, archive),
         }?;
         if reply == Reply::Done {
-            self.conclude_change(id, None);
+            self.finish_order_change(id, None);
         }
         Ok(reply)
     }
@@ -104,12 +106,12 @@ impl Kitchen {
         } else {
             self.replace_items(order, items, None)
         };
-        self.conclude_change(&order.id, result.as_ref().err());
+        self.finish_order_change(&order.id, result.as_ref().err());
         result
     }
 
-    /// Reports the items to the backend, and then closes the order if only packed pizzas are left.
-    fn conclude_change(&mut self, id: &OrderId, refusal: Option<&Refusal>) {
+    /// Reports the order's current items to the backend, and then closes the order if all its remaining pizzas are packed.
+    fn finish_order_change(&mut self, id: &OrderId, refusal: Option<&Refusal>) {
         let Some(order) = self.orders.get(id) else { return };
         if let Some(assignment) = order.assignment.map(|a| a.number) {
             let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
@@ -142,7 +144,8 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Returns the pizzas to remove and the items to add. Among equal items, those that have been started are kept first.
+    /// Returns the pizzas to remove and the items to add. If several items are identical, prefers to keep those that have already been
+    /// started.
     fn compare_items(&self, order: &Order, items: &[Item]) -> (Vec<PizzaId>, Vec<Item>) {
         let mut current: Vec<_> = order.pizzas.iter().zip(&order.items).collect();
         current.sort_by_key(|(pizza, _)| !self.has_started(**pizza));
@@ -185,7 +188,7 @@ impl Kitchen {
         if order.pizzas.len() == 1 {
             return self.cancel_order(&order.id, "its last pizza was cancelled", archive);
         }
-        // The rest of the order will be handed out, so this pizza must not stay next to it.
+        // If the cancelled pizza is already on the counter, staff must remove it, so that it is not handed over with the rest of the order.
         let is_on_counter = self.pizzas.get(&current).is_some_and(|pizza| pizza.custody == Custody::Counter);
         self.edit_items(&order.id, &[current], Vec::new());
         if is_on_counter {
@@ -196,8 +199,8 @@ impl Kitchen {
 
     fn edit_items(&mut self, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
         let unstarted = removed.iter().filter(|pizza| !self.has_started(**pizza)).count();
-        removed.iter().for_each(|pizza| self.discard(*pizza, Spoiled::Cancelled, false));
-        // No food was thrown away for these.
+        removed.iter().for_each(|pizza| self.discard(*pizza, DiscardReason::Cancelled, false));
+        // Don't count unstarted pizzas as discarded, because no food was thrown away.
         self.meta.discarded -= unstarted as u64;
         let Some(order) = self.orders.get_mut(id) else { return };
         order.changes.placed.get_or_insert_with(|| order.items.clone());

@@ -6,10 +6,10 @@ use crate::Item;
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, Source};
 use crate::ids::{Millis, OrderId, PizzaId};
-use crate::pizza::{Judgement, PastAttempt, Pizza, PizzaState, Spoiled};
+use crate::pizza::{DiscardReason, Judgement, PastAttempt, Pizza, PizzaState};
 
-/// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. Once it is in the archive, READY can change to
-/// COLLECTED, and back.
+/// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. An archived order can still change from READY to
+/// COLLECTED and back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum OrderStatus {
@@ -43,7 +43,7 @@ impl OrderStatus {
         }
     }
 
-    /// Returns the simplified status: new, in_progress, completed or failed. The backend's API also uses it.
+    /// Returns the simplified status: `new`, `in_progress`, `completed` or `failed`. The backend's API uses the same simplified statuses.
     pub fn classic(self) -> &'static str {
         match self {
             Self::Accepted => "new",
@@ -67,9 +67,9 @@ impl OrderStatus {
 pub enum Waiting {
     /// No condition: the pizzas can be started when their turn comes.
     ToBegin,
-    /// The start must be announced to the backend.
+    /// The kitchen must first tell the backend that it is about to start the order.
     ToBeAnnounced,
-    /// The start has been announced, and the backend must acknowledge it.
+    /// The kitchen has told the backend that it is about to start the order, and is waiting for an acknowledgement.
     ToBeCleared,
 }
 
@@ -84,7 +84,7 @@ pub struct RemakeRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiscardedPizza {
     pub pizza: PizzaId,
-    pub reason: Spoiled,
+    pub reason: DiscardReason,
     /// State of the pizza when it was discarded.
     pub state: PizzaState,
     /// Kitchen time of the discard.
@@ -105,7 +105,7 @@ pub struct DiscardedPizza {
 }
 
 impl DiscardedPizza {
-    /// Returns true if the pizza was lost because its device was on hold for too long.
+    /// Returns true if the pizza was discarded because its device was on hold for too long.
     pub fn was_held_too_long(&self) -> bool {
         self.history.iter().any(|attempt| attempt.outcome.ends_with(crate::work::HELD_TOO_LONG))
     }
@@ -131,10 +131,10 @@ pub struct Order {
     pub note: String,
     /// Orders with a higher priority go first.
     pub priority: i8,
-    /// Promised time requested by the client. Before rules version 6, a retry had to repeat it.
+    /// Lead time that the client requested. Before rules version 6, a client had to send the same value when it retried the request.
     pub promise_ms: Option<Millis>,
     pub status: OrderStatus,
-    /// Current generation of each item.
+    /// ID of the current pizza for each item. A remake replaces the pizza that was discarded.
     pub pizzas: Vec<PizzaId>,
     /// Kitchen time when the order was accepted.
     pub placed_at: Millis,
@@ -142,7 +142,8 @@ pub struct Order {
     pub placed_wall: u64,
     /// Promised completion time, in kitchen time.
     pub promised_at: Millis,
-    /// 95th percentile of the completion time, as quoted on arrival. Only sampled orders have it. Since rules version 6.
+    /// 95th percentile of the completion time, as quoted when the order arrived. Set only for orders that are sampled to check the accuracy
+    /// of quotes. Since rules version 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quoted_p95_at: Option<Millis>,
     /// Kitchen time when the order was closed.
@@ -156,22 +157,22 @@ pub struct Order {
     /// Display number, guest name and reference. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ticket: crate::Ticket,
-    /// Requested time if the order is for later, in milliseconds since 1970. Since rules version 6.
+    /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
-    /// True until an order for later enters the queue. Since rules version 6.
+    /// True while a scheduled order has not yet entered the queue. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_scheduled: bool,
     /// Changes to the items. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub changes: super::changes::Changes,
-    /// Kitchen time and wall-clock time of the hand-out. Since rules version 6.
+    /// Kitchen time and wall-clock time at which the order was collected. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub collected: Option<(Millis, u64)>,
 }
 
 impl Order {
-    /// Returns true if `new` repeats the request that placed this order exactly.
+    /// Returns true if `new` is identical to the request that placed this order.
     pub fn is_same(&self, new: &NewOrder) -> bool {
         self.assignment.is_none()
             && self.items == new.items
@@ -212,7 +213,7 @@ impl Order {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchivedOrder {
     pub order: Order,
-    /// Last generation of each item.
+    /// The final pizza for each item, after any remakes.
     pub pizzas: Vec<Pizza>,
 }
 

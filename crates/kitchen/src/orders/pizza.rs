@@ -124,9 +124,10 @@ impl Input {
     ];
 }
 
-/// Returns the next state, or None if the input is not valid in the current state. In that case, the caller must change nothing.
+/// Returns the next state. Returns None if the input is not valid in the current state, in which case the caller must change nothing.
 ///
-/// A pizza whose location is unknown may later be found at either end of a transfer.
+/// A pizza that went missing during a transfer may later be found at either the source or the destination, so `Uncertain` can lead to
+/// several states.
 pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
     use PizzaState as S;
     let next = match (input, state) {
@@ -155,7 +156,7 @@ pub fn advance(state: PizzaState, input: Input) -> Option<PizzaState> {
 /// Reason for discarding a pizza.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-pub enum Spoiled {
+pub enum DiscardReason {
     /// The pizza stayed in the oven too long.
     Burnt,
     /// A robot failed while handling the pizza, or did not take it from a conveyor in time.
@@ -170,9 +171,11 @@ pub enum Spoiled {
     Lost,
     /// The order was cancelled.
     Cancelled,
+    /// A camera went offline while inspecting the pizza, and the missing verdict may have been a rejection. Since rules version 7.
+    VerdictLost,
 }
 
-impl Spoiled {
+impl DiscardReason {
     /// Returns the name used on the wire and in food-safety records.
     pub fn as_str(self) -> &'static str {
         match self {
@@ -183,6 +186,7 @@ impl Spoiled {
             Self::BakeFailed => "BAKE_FAILED",
             Self::Lost => "LOST",
             Self::Cancelled => "CANCELLED",
+            Self::VerdictLost => "VERDICT_LOST",
         }
     }
 }
@@ -221,16 +225,16 @@ impl std::fmt::Display for Place {
 pub struct Exit {
     /// Reserved robot.
     pub device: DeviceId,
-    /// Start of the reservation, in kitchen time.
+    /// Time at which the reservation starts, in kitchen time.
     pub from: Millis,
-    /// End of the reservation, in kitchen time.
+    /// Time at which the reservation ends, in kitchen time.
     pub until: Millis,
 }
 
 /// A pending inspection that blocks a pizza's next step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenGate {
-    /// Inspection that must produce the verdict.
+    /// Inspection whose verdict the pizza is waiting for.
     pub job: Job,
     /// Number of inspections so far.
     pub looks: u8,
@@ -245,16 +249,16 @@ pub struct OpenGate {
 pub struct Judgement {
     /// Inspection that produced the verdict.
     pub job: Job,
-    /// The verdict. None if the step was not judged.
+    /// The verdict, or None if no verdict was given.
     pub verdict: Option<Verdict>,
     /// Kitchen time of the verdict.
     pub at: Millis,
 }
 
-/// Recorded outcome of an attempt that was still running when its pizza was discarded.
+/// The outcome that is recorded if an attempt is still running when its pizza is discarded.
 pub const OVERTAKEN: &str = "OVERTAKEN";
 
-/// Record of an attempt that has ended.
+/// A record of an attempt that has ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PastAttempt {
     pub job: Job,
@@ -275,12 +279,13 @@ pub struct PastAttempt {
     /// Temperature that the device reported, in tenths of a degree Celsius.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
-    /// True if the start or end was reported late, without a time measured by the device. Since rules version 3.
+    /// True if the attempt's start or end time is only an estimate, because the report was late and contained no time measured by the
+    /// device. Since rules version 3.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub is_estimated: bool,
 }
 
-/// A pizza of an open order. A discarded pizza is removed from the state, but its history stays in the record of its order.
+/// A pizza in an open order. A discarded pizza is removed from the state, but its history stays in the order's record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pizza {
     pub id: PizzaId,
@@ -289,10 +294,10 @@ pub struct Pizza {
     /// The ordered item, if it has a size, options or a note. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub custom: Option<Box<Item>>,
-    /// Allergens of the recipe and the options. Since rules version 6.
+    /// Allergens in the recipe and in the selected options. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergens: Allergens,
-    /// Ingredients, including those of the options. Since rules version 6.
+    /// Ingredients used by the recipe and by the selected options. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub uses: Amounts,
     /// Recipe version in effect when the pizza was started, or 0 if it has not been started.
@@ -309,7 +314,8 @@ pub struct Pizza {
     pub is_scheduled: bool,
     /// Priority, inherited from the order.
     pub priority: i8,
-    /// Head start in the queue: the recipe's processing time. 0 since rules version 6, which keeps an order's pizzas adjacent.
+    /// The pizza's head start in the queue: it is sorted as if it were due this much earlier. Before rules version 6, the head start was
+    /// the recipe's processing time. From version 6 on, it is always 0, so that an order's pizzas stay together.
     pub work_ms: Millis,
     /// Kitchen time when the dough goes stale.
     pub stale_at: Option<Millis>,
@@ -332,9 +338,9 @@ pub struct Pizza {
     pub judgements: Vec<Judgement>,
     /// Number of attempts so far, by job.
     pub tries: BTreeMap<Job, u32>,
-    /// Devices that failed while handling this pizza or an earlier generation of it.
+    /// Devices that failed while handling this pizza or an earlier pizza for the same item.
     pub failed_on: BTreeSet<DeviceId>,
-    /// If the pizza is parked, the incident that must be resolved before it can start.
+    /// ID of the incident that must be resolved before the pizza can start. None unless the pizza is parked.
     pub parked: Option<u64>,
     /// ID of the incident raised to locate the pizza, if any.
     pub incident: Option<u64>,

@@ -6,7 +6,7 @@ use crate::event::Event;
 use crate::feed::News;
 use crate::ids::{Millis, OrderId};
 use crate::order::{ArchivedOrder, Order, OrderStatus, archive_key, archive_number_key};
-use crate::pizza::{Pizza, PizzaState, Spoiled};
+use crate::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::refusal::Refusal;
 use crate::rows::{Archive, Row, decode, encode};
 use crate::{Kitchen, PizzaId};
@@ -47,7 +47,7 @@ impl Kitchen {
         if order.is_scheduled {
             self.meta.review_at = Some(now);
         }
-        // Insert the order first, because each pizza is indexed by the `Waiting` state of its order.
+        // Insert the order first, because indexing a pizza requires the `Waiting` state of its order.
         self.orders.insert(order);
         for pizza in pizzas {
             self.add_pizza(pizza);
@@ -77,7 +77,8 @@ impl Kitchen {
             reason: None,
             discarded: Vec::new(),
             ticket: new.ticket.clone(),
-            // The backend's value is not checked against this kitchen's clock, and must not overflow when times are added to it.
+            // If this time came from the backend, it has not been validated against the kitchen's clock. Clamp it to prevent overflow in
+            // later arithmetic.
             ready_wall: new.ready_wall.map(|wall| wall.min(u64::MAX / 2)),
             is_scheduled: new.ready_wall.is_some(),
             changes: Default::default(),
@@ -144,7 +145,7 @@ impl Kitchen {
         };
         for pizza in order.pizzas.clone() {
             if self.pizzas.get(&pizza).is_some_and(|p| p.state != PizzaState::Packed) {
-                self.discard(pizza, Spoiled::Cancelled, false);
+                self.discard(pizza, DiscardReason::Cancelled, false);
             }
         }
         let reason: String = reason.chars().take(200).collect();
@@ -181,7 +182,7 @@ impl Kitchen {
         }
     }
 
-    /// Closes an order: moves it and its pizzas from the state to the archive. This is the only place where orders are closed.
+    /// Closes an order, and moves the order and its pizzas to the archive. This is the only place where orders are closed.
     pub(crate) fn end_order(&mut self, id: &OrderId, status: OrderStatus, reason: Option<String>) {
         let Some(mut order) = self.orders.remove(id) else { return };
         order.status = status;
@@ -190,7 +191,7 @@ impl Kitchen {
         order.ended_at = Some(self.meta.now);
         order.ended_wall = Some(self.meta.wall);
         let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| self.take_pizza(*p)).collect();
-        if self.errs_on_the_safe_side() {
+        if self.has_safe_food_rules() {
             pizzas.iter_mut().for_each(|pizza| self.record_and_cancel_attempts(pizza));
         }
         let slot = match status {
@@ -214,8 +215,8 @@ impl Kitchen {
         self.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
     }
 
-    /// Records and cancels any open attempts. For example, a bake is still open if the kitchen timed it with its own clock and
-    /// the oven has not reported the end yet.
+    /// Cancels the pizza's open attempts and adds them to its history. For example, a bake may still be open if the kitchen's own timer
+    /// marked the pizza as baked before the oven reported that the bake had ended.
     fn record_and_cancel_attempts(&mut self, pizza: &mut Pizza) {
         self.record_overtaken(pizza);
         for attempt in self.attempts.ids_of(pizza.id) {
@@ -223,7 +224,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns the time at which `return_orders` is due, or None if the kitchen can cook or has no orders to return.
+    /// Returns the time at which `return_orders` should be called. Returns None if the kitchen is not out of order, or has no orders to
+    /// hand back to the backend.
     pub(crate) fn return_due_at(&self) -> Option<Millis> {
         let since = self.meta.out_of_order_since?;
         self.orders.values().any(|o| self.should_return(o)).then(|| since + self.settings().return_after_ms)

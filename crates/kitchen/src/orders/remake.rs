@@ -1,21 +1,20 @@
 //! Remakes a pizza that a person rejected.
 //!
-//! The pizza is discarded as if a camera had rejected it, and the person's name and reason are recorded. Attempts that are still
-//! running for it are cancelled, and their lanes stay blocked until there is proof that the attempts have ended. The device that
-//! holds the pizza throws it away. No failure is recorded for any device, because the person may not know which one caused the
-//! fault.
+//! The pizza is discarded as if a camera had rejected it, and the person's name and reason are recorded. Its running attempts are
+//! cancelled, and their lanes stay blocked until the attempts are confirmed to have ended. The device that holds the pizza throws it away.
+//! No failure is recorded against any device, because the person may not know which one caused the defect.
 
 use crate::ids::{OrderId, PizzaId};
 use crate::order::{OrderStatus, RemakeRequest, archive_number_key};
-use crate::pizza::{PizzaState, Spoiled};
+use crate::pizza::{DiscardReason, PizzaState};
 use crate::placing::archived_order;
 use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, Order, Reply};
 
 impl Kitchen {
-    /// Discards a pizza that a person rejected. The ID includes the generation, so a repeated request does not remake the pizza
-    /// twice.
+    /// Discards a pizza that a person rejected. Each remake gets a new pizza ID (the ID includes the generation), so repeating the request
+    /// does not cause a second remake.
     pub(crate) fn remake_pizza(
         &mut self,
         id: PizzaId,
@@ -32,7 +31,7 @@ impl Kitchen {
             return Err(Refusal::NothingToRemake { pizza: id, state: "QUEUED".to_owned(), hint });
         }
         let order = pizza.order.clone();
-        self.discard(id, Spoiled::JudgedBad, true);
+        self.discard(id, DiscardReason::JudgedBad, true);
         let cut = |text: &str| text.chars().take(200).collect::<String>();
         let word = RemakeRequest { actor: cut(actor), reason: cut(reason) };
         if let Some(record) = self.orders.get_mut(&order).and_then(|order| order.discarded.last_mut()) {
@@ -41,7 +40,8 @@ impl Kitchen {
         Ok(Reply::Done)
     }
 
-    /// Builds the reply for a pizza that is not in the state. The pizza may have been remade, left the kitchen, or never existed.
+    /// Builds the reply when the pizza is not found in the kitchen's state. The pizza may have been remade, may have left the kitchen, or
+    /// may never have existed.
     fn reply_for_missing_pizza(&self, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
         let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
         if let Some(order) = self.orders.values().find(|order| order.number == id.order) {
@@ -80,7 +80,7 @@ impl Kitchen {
     }
 }
 
-/// Refuses a pizza whose item has been removed. Before rules version 6, no order has such items.
+/// Refuses to remake a pizza whose item has been removed from the order. Removing items requires rules version 6.
 fn check_not_removed(order: &Order, pizza: PizzaId) -> Result<(), Refusal> {
     if order.changes.removed.contains_key(&pizza.item) {
         let hint = "it was removed from its order: order the item again".to_owned();

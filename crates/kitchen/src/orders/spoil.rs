@@ -5,9 +5,9 @@ use crate::event::Event;
 use crate::ids::PizzaId;
 use crate::incident::Question;
 use crate::order::{DiscardedPizza, Order, Waiting};
-use crate::pizza::{Custody, Input, Pizza, PizzaState, Spoiled, advance};
+use crate::pizza::{Custody, DiscardReason, Input, Pizza, PizzaState, advance};
 
-/// Number of recent packing intervals used to compute the current throughput.
+/// Number of recent intervals that are used to compute the current throughput. Each interval is the time from one packed pizza to the next.
 const PACKED_RECENT: usize = 16;
 
 impl Kitchen {
@@ -44,7 +44,7 @@ impl Kitchen {
 
     /// Passes an input to a pizza's state machine. If the input is not valid in the pizza's state, returns false and changes
     /// nothing.
-    pub(crate) fn feed_pizza(&mut self, id: PizzaId, input: Input) -> bool {
+    pub(crate) fn apply_pizza_input(&mut self, id: PizzaId, input: Input) -> bool {
         let now = self.meta.now;
         let Some(before) = self.pizzas.get(&id) else { return false };
         let Some(next) = advance(before.state, input) else { return false };
@@ -83,13 +83,13 @@ impl Kitchen {
 
     /// Discards a pizza. If `remake` is true, a new pizza immediately takes its place.
     ///
-    /// The attempts for the discarded pizza are cancelled. The lanes that they may touch stay blocked until there is proof that
-    /// the attempts have ended. The new pizza can be started before that.
-    pub(crate) fn discard(&mut self, id: PizzaId, reason: Spoiled, remake: bool) {
+    /// The discarded pizza's attempts are cancelled. Any lanes that those attempts may be using stay blocked until the attempts are
+    /// confirmed to have ended. The new pizza can be started in the meantime.
+    pub(crate) fn discard(&mut self, id: PizzaId, reason: DiscardReason, remake: bool) {
         let Some(mut pizza) = self.take_pizza(id) else { return };
-        // The exit of a conveyor is outside the heat, so a missed pizza falls instead of burning.
+        // A conveyor's exit is outside the heated area, so a pizza that is not picked up falls off instead of burning.
         let is_on_belt = pizza.oven.as_ref().is_some_and(|slot| self.conveyor(&slot.device).is_some());
-        let reason = if is_on_belt && reason == Spoiled::Burnt { Spoiled::Dropped } else { reason };
+        let reason = if is_on_belt && reason == DiscardReason::Burnt { DiscardReason::Dropped } else { reason };
         if pizza.state == PizzaState::Packed {
             self.meta.packed -= 1;
         }
@@ -118,7 +118,7 @@ impl Kitchen {
             order.discarded.push(record);
         }
         self.event(Event::PizzaDiscarded { pizza: id, order, reason, remade_as });
-        if pizza.custody == Custody::Counter && reason != Spoiled::Cancelled {
+        if pizza.custody == Custody::Counter && reason != DiscardReason::Cancelled {
             self.raise_incident(Question::RemoveFromCounter { pizza: id }, None);
         }
     }
@@ -145,8 +145,8 @@ impl Kitchen {
         kinds.windows(2).any(|pair| pair[0] == pair[1])
     }
 
-    /// Parks a pizza pending an operator's decision. The recipe is assumed to be at fault, so the failures no longer count
-    /// against the robots.
+    /// Parks a pizza until an operator decides whether to retry it. The recipe is assumed to be at fault, so the item's failures no longer
+    /// count against the robots.
     fn park(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let question = Question::ItemFails { order: pizza.order.clone(), pizza: id, recipe: pizza.recipe.to_string() };

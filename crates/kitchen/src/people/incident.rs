@@ -19,7 +19,7 @@ pub enum Question {
     /// A required verdict is missing, so the pizza must be inspected manually.
     JudgePizza {
         pizza: PizzaId,
-        /// Inspection that gave no verdict.
+        /// Inspection that failed to produce a verdict.
         job: Job,
     },
     /// An item has failed on multiple devices. An operator must retry or abandon it.
@@ -29,19 +29,19 @@ pub enum Question {
         /// ID of the recipe, which may be at fault.
         recipe: String,
     },
-    /// Two devices have the same ID, and one must be switched off. The other must then be restarted, because the kitchen may have
-    /// recorded its boot ID as stale. Stale boot IDs are never accepted again, because a late message with such an ID could
-    /// otherwise end attempts that are still running.
+    /// Two devices have the same ID, and one must be switched off. The remaining device must then be restarted so that it gets a new boot
+    /// ID, because the kitchen may have marked the current boot ID as stale. The kitchen never accepts a stale boot ID again. Otherwise, a
+    /// delayed message could make running attempts appear to have ended.
     TwinDevices { device: DeviceId },
-    /// The device has seen a higher epoch than this kitchen's. Before rules version 5.
+    /// The device has seen a higher epoch than this kitchen's. Used only before rules version 5.
     ObeysAnotherController {
         device: DeviceId,
         /// Epoch reported by the device.
         seen: Epoch,
     },
-    /// Devices send heartbeats, but can't be instructed. Since rules version 5.
+    /// Devices are sending heartbeats but not following instructions. Since rules version 5.
     DevicesUncontrolled { devices: Vec<DeviceId>, cause: Uncontrolled },
-    /// Another cluster with the same kitchen name uses the brokers. Since rules version 5.
+    /// Another cluster with the same kitchen name is using the same brokers. Since rules version 5.
     AnotherCluster { own: Option<ClusterId>, rival: Rival, has_yielded: bool },
     /// An emergency stop was pressed. An operator must confirm that it is safe to resume.
     EmergencyStop {
@@ -50,7 +50,8 @@ pub enum Question {
         /// Zone put on hold by the emergency stop.
         zone: String,
     },
-    /// A pizza must be removed from the counter. It was either rejected after packing, or packed after it had been replaced.
+    /// A pizza must be removed from the counter. Either the pizza was rejected after it was packed, or it was packed even though the
+    /// kitchen had already replaced it with a remake.
     RemoveFromCounter { pizza: PizzaId },
     /// A robot and an oven disagree about a slot. The slot is not used until a person has checked it. Since rules version 3.
     SlotDisputed {
@@ -62,17 +63,18 @@ pub enum Question {
     },
     /// A discarded pizza is still in an oven. A person must take it out if no robot can. Since rules version 3.
     RemoveFromOven { pizza: PizzaId, place: Place },
-    /// A pizza has left a conveyor oven although no robot took it. Since rules version 5.
+    /// A pizza has left a conveyor oven without being picked up by a robot. Since rules version 5.
     PizzaFell { device: DeviceId },
     /// An ingredient is running out. Since rules version 6.
     Refill(crate::menu::Refill),
 }
 
 impl Question {
-    /// Returns the text for events and audit records. Replicas must store identical bytes, so older rules keep their wording.
+    /// Returns the text to store in events and audit records. All replicas must store identical bytes, even if they run different releases.
+    /// The wording for each rules version is therefore frozen when that version is released.
     pub(crate) fn recorded_text(&self, rules: crate::Rules) -> String {
         match self {
-            _ if rules >= crate::Rules::SAFE_FOOD => self.text(),
+            _ if rules >= crate::Rules::SAFE_FOOD => restore_ending(self.text()),
             Self::ClearLane { place } => format!("Something lies on {place}. Take it away, then decide: lane_clear"),
             Self::TwinDevices { device } => format!(
                 "Two devices answer to the id {device}. Switch one off, restart the other one, then decide: resolved"
@@ -80,7 +82,7 @@ impl Question {
             Self::RemoveFromCounter { pizza } => format!(
                 "Pizza {pizza} is not for the customer. If it lies on the counter, bin it; then decide: resolved"
             ),
-            _ => self.text(),
+            _ => restore_ending(self.text()),
         }
     }
 
@@ -88,36 +90,36 @@ impl Question {
     pub fn text(&self) -> String {
         match self {
             Self::WhereIsPizza { pizza } => {
-                format!("Where is pizza {pizza}? Decide: pizza_gone (it is remade), on_device (name the place)")
+                format!("Where is pizza {pizza}? Choose `pizza_gone` to remake it, or `on_device` if you found it")
             }
-            Self::ClearLane { place } => format!("There is an object in {place}. Remove it, then decide: lane_clear"),
+            Self::ClearLane { place } => format!("There is an object in {place}. Remove it, then choose `lane_clear`"),
             Self::JudgePizza { pizza, job } => {
-                format!("No camera judged {pizza} ({}). Decide: good, or bad (it is remade)", job.as_str())
+                format!("No camera judged {pizza} ({}). Choose `good`, or `bad` to remake it", job.as_str())
             }
             Self::ItemFails { order, pizza, recipe } => {
-                format!("{pizza} of order {order} ({recipe}) fails on different devices. Decide: retry, or give_up")
+                format!("{pizza} of order {order} ({recipe}) fails on different devices. Choose `retry` or `give_up`")
             }
             Self::TwinDevices { device } => {
                 format!(
-                    "Two devices have the ID {device}. Switch one off, restart the other one, then decide: resolved"
+                    "Two devices have the ID {device}. Switch one off, restart the other one, then choose `resolved`"
                 )
             }
             Self::ObeysAnotherController { device, seen } => {
                 let incarnation = seen.incarnation() + 1;
                 format!(
-                    "{device} obeys another controller (epoch {seen}). Raise ours: set incarnation = {incarnation} in every node's configuration and restart; then decide: resolved"
+                    "{device} obeys another controller (epoch {seen}). Raise ours: set incarnation = {incarnation} in every node's configuration and restart; then choose `resolved`"
                 )
             }
             Self::DevicesUncontrolled { devices, cause } => cause.describe_incident(devices),
             Self::AnotherCluster { own, rival, has_yielded } => cluster::describe_rivalry(*own, *rival, *has_yielded),
             Self::EmergencyStop { device, zone } => {
                 format!(
-                    "{device} reported an emergency stop; zone {zone:?} is held. Reset it by hand, then decide: resolved"
+                    "{device} reported an emergency stop; zone {zone:?} is held. Reset it by hand, then choose `resolved`"
                 )
             }
             Self::RemoveFromCounter { pizza } => {
                 format!(
-                    "Pizza {pizza} is not for the customer. If it is on the counter, throw it away; then decide: resolved"
+                    "Pizza {pizza} is not for the customer. If it is on the counter, throw it away; then choose `resolved`"
                 )
             }
             Self::SlotDisputed { pizza, robot, place, claim } => {
@@ -132,21 +134,28 @@ impl Question {
                         format!("{robot} found nothing in {place}, but the oven detects pizza {pizza} there")
                     }
                 };
-                format!("{said}. The slot is blocked. Check and empty it, then decide: lane_clear")
+                format!("{said}. The slot is blocked. Check and empty it, then choose `lane_clear`")
             }
             Self::Refill(refill) => refill.describe(),
             Self::PizzaFell { device } => {
                 format!(
-                    "Pizzas may have fallen off conveyor {device}. Throw them away and clean up, then decide: resolved"
+                    "Pizzas may have fallen off conveyor {device}. Throw them away and clean up, then choose `resolved`"
                 )
             }
             Self::RemoveFromOven { pizza, place } => {
                 format!(
-                    "Pizza {pizza} was discarded and is still in {place}. If no robot takes it out, take it out by hand; then decide: lane_clear"
+                    "Pizza {pizza} was discarded and is still in {place}. If no robot takes it out, take it out by hand; then choose `lane_clear`"
                 )
             }
         }
     }
+}
+
+/// Replaces the ending of an incident's message with the wording from the released rules version, which all replicas must store. Only the
+/// ending is matched, because the rest of the text may contain user-chosen names.
+fn restore_ending(text: String) -> String {
+    let mut endings = include_str!("recorded_endings.tsv").lines().filter_map(|line| line.split_once('\t'));
+    endings.find_map(|(shown, recorded)| Some(format!("{}{recorded}", text.strip_suffix(shown)?))).unwrap_or(text)
 }
 
 /// An operator's decision that resolves an incident.
@@ -169,7 +178,7 @@ pub enum Decision {
     GiveUp,
     /// The requested work is done.
     Resolved,
-    /// This cluster takes the devices from another one. Since rules version 5.
+    /// Take over the devices from another cluster. Since rules version 5.
     TakeOver,
 }
 
@@ -198,4 +207,18 @@ pub struct Answer {
     pub reason: String,
     /// Kitchen time of the resolution.
     pub at: Millis,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn recorded_text_keeps_old_wording_and_leaves_zone_name_unchanged() {
+        let device = "arm".parse().unwrap();
+        let question = Question::EmergencyStop { device, zone: "choose `resolved`".into() };
+        let start = "arm reported an emergency stop; zone \"choose `resolved`\" is held. Reset it by hand, then";
+        assert_eq!(question.text(), format!("{start} choose `resolved`"));
+        assert_eq!(question.recorded_text(crate::Rules(7)), format!("{start} decide: resolved"));
+    }
 }

@@ -5,7 +5,7 @@ use crate::event::Event;
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::incident::{Answer, Decision, Incident, Question};
 use crate::order::OrderStatus;
-use crate::pizza::{Place, Spoiled};
+use crate::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
 use crate::{Kitchen, Op, Rules};
@@ -51,13 +51,13 @@ impl Kitchen {
         }
     }
 
-    /// Unblocks lanes that no longer need manual clearing, according to the device's report.
+    /// Checks the device's report, and unblocks any lanes that no longer need to be cleared by hand.
     pub(crate) fn close_cleared_lanes(&mut self, id: &DeviceId) {
         let Some(device) = self.devices.get(id) else { return };
         let cleared: Vec<(u8, u64)> = device
             .lanes
             .iter()
-            .filter_map(|(n, l)| Some((*n, l.blocked.filter(|incident| self.needs_no_person(*incident, l.content))?)))
+            .filter_map(|(n, l)| Some((*n, l.blocked.filter(|incident| self.is_block_resolved(*incident, l.content))?)))
             .collect();
         for (lane, incident) in cleared {
             self.unblock(&Place { device: id.clone(), lane });
@@ -107,7 +107,7 @@ impl Kitchen {
         }
     }
 
-    /// Applies a person's decision, and records it with the actor and the reason.
+    /// Applies a person's decision, and records who made it and why.
     pub(crate) fn decide_incident(
         &mut self,
         id: u64,
@@ -171,8 +171,8 @@ impl Kitchen {
 
     fn follow_decision(&mut self, question: &Question, decision: &Decision) {
         match (question, decision) {
-            (Question::WhereIsPizza { pizza }, Decision::PizzaGone) => self.discard(*pizza, Spoiled::Lost, true),
-            (Question::WhereIsPizza { pizza }, Decision::OnDevice { place }) => self.person_found(*pizza, place),
+            (Question::WhereIsPizza { pizza }, Decision::PizzaGone) => self.discard(*pizza, DiscardReason::Lost, true),
+            (Question::WhereIsPizza { pizza }, Decision::OnDevice { place }) => self.handle_pizza_found(*pizza, place),
             (
                 Question::ClearLane { place }
                 | Question::SlotDisputed { place, .. }
@@ -196,20 +196,20 @@ impl Kitchen {
         }
     }
 
-    /// Handles a pizza located by an operator. Work resumes if a robot reports holding the pizza. If it is in an idle oven slot,
-    /// or the robot does not recognize it, it is remade.
-    fn person_found(&mut self, pizza: PizzaId, place: &Place) {
+    /// Handles an operator's report that a missing pizza has been found. If the pizza was found on a robot and that robot reports holding
+    /// it, work on the pizza resumes. If it was found in an idle oven slot, or the robot does not recognize it, the pizza is remade.
+    fn handle_pizza_found(&mut self, pizza: PizzaId, place: &Place) {
         let oven = self.devices.get(&place.device).is_some_and(|d| d.facts.can(crate::Action::Bake));
         if !oven && self.holds(place, pizza) {
             self.resume_found_pizza(pizza, place.clone());
         }
         if self.pizzas.get(&pizza).is_some_and(|p| p.state == crate::PizzaState::Uncertain) {
-            self.discard(pizza, if oven { Spoiled::BakeFailed } else { Spoiled::Lost }, true);
+            self.discard(pizza, if oven { DiscardReason::BakeFailed } else { DiscardReason::Lost }, true);
         }
     }
 
     fn person_cleared(&mut self, place: &Place) {
-        // A device without a sensor would otherwise report the same content again.
+        // Tell the device that the lane was cleared. Otherwise, a device that has no sensor would keep reporting the lane's old contents.
         if self.rules() >= Rules::CLEARED_LANES && self.lane(place).is_some_and(|lane| lane.content.is_some()) {
             self.instruct(&place.device, Op::ClearLane(place.lane), self.settings().start_within_ms);
         }
@@ -231,18 +231,18 @@ impl Kitchen {
         let Some(pizzas) = self.orders.get(order).map(|o| o.pizzas.clone()) else { return };
         for pizza in pizzas {
             if self.pizzas.get(&pizza).is_some_and(|p| p.state != crate::PizzaState::Packed) {
-                self.discard(pizza, Spoiled::Cancelled, false);
+                self.discard(pizza, DiscardReason::Cancelled, false);
             }
         }
         self.end_order(order, OrderStatus::Failed, Some("it fails on different devices".to_owned()));
     }
 
-    /// Closes an incident that has timed out. For `WhereIsPizza`, the pizza is remade.
+    /// Closes an incident that has timed out. If it is a `WhereIsPizza` incident, the pizza is remade.
     pub(crate) fn close_unanswered(&mut self, id: u64) {
         let Some(question) = self.incidents.get(&id).map(|i| i.question.clone()) else { return };
         self.close_incident(id, "nobody answered in time", "", "");
         if let Question::WhereIsPizza { pizza } = question {
-            self.discard(pizza, Spoiled::Lost, true);
+            self.discard(pizza, DiscardReason::Lost, true);
         }
     }
 }

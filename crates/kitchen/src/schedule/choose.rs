@@ -1,9 +1,9 @@
 //! Chooses the next pizza to start: the one that keeps the ovens and robots busiest.
 //!
-//! To prevent starvation, a pizza can be overtaken only by pizzas of the same priority that are due at most `overtake_ms` later.
-//! Among these candidates, the one with the lowest cost is chosen. The cost is a weighted sum, in milliseconds, of slot idle
-//! time, waiting time after the bake, and unusable gaps in a robot's schedule. The weights were found by a search over the
-//! reference set (docs/plan/scheduling.md). Doubling or halving one of them makes little difference.
+//! To prevent starvation, a pizza can be overtaken only by pizzas of the same priority that are due at most `overtake_ms` later. Among
+//! these candidates, the one with the lowest cost is chosen. The cost is a weighted sum of three durations, in milliseconds: slot idle
+//! time, waiting time after the bake, and unusable gaps in a robot's schedule. The weights were tuned on the reference set
+//! (docs/plan/scheduling.md). Doubling or halving any one weight makes little difference.
 
 use crate::ids::{DeviceId, Millis};
 use crate::pizza::Pizza;
@@ -16,31 +16,36 @@ use super::plan::{Passage, Plan};
 const IDLE: u64 = 24;
 /// Weight of the time a baked pizza spends waiting to be unloaded.
 const WAIT: u64 = 36;
-/// Weight of gaps in a robot's schedule that are too short to use.
-const SCRAP: u64 = 10;
-/// Weight of the before-oven robot's idle time before it starts the pizza.
+/// Weight of schedule gaps that are too short for a robot to use.
+const UNUSABLE_GAP: u64 = 10;
+/// Weight of the time that a before-oven robot sits idle before it starts preparing the pizza.
 const EARLY: u64 = 8;
-/// A pizza's extra slack, relative to the most urgent pizza, is divided by this value and added to its cost.
+/// Divisor for the slack term in the cost formula. That term is the difference between a pizza's slack and the most urgent pizza's slack.
 const SLACK_SHARE: u64 = 12;
-/// Cost of starting a new order, so that the remaining items of orders in progress are preferred.
-pub(super) const TOGETHER: u64 = 10_000 * IDLE;
+/// Cost of starting a new order. It makes the scheduler prefer the remaining items of orders that are already in progress.
+pub(super) const NEW_ORDER_COST: u64 = 10_000 * IDLE;
 
-/// Returns the cost of a passage in weighted milliseconds. `begun_in` is the time until the pizza would be started. `slack_ms` is
-/// its slack beyond that of the most urgent pizza.
+/// Returns the cost of a `Passage`, in weighted milliseconds. `begun_in` is the time until the pizza would be started. `slack_ms` is the
+/// pizza's slack minus that of the most urgent pizza.
 pub(super) fn cost(passage: &Passage, begun_in: Millis, slack_ms: Millis) -> u64 {
     let wait_ms = passage.out_at.saturating_sub(passage.bake_end) + passage.held_ms;
-    IDLE * passage.idle_ms + WAIT * wait_ms + SCRAP * passage.scraps_ms + EARLY * begun_in + slack_ms / SLACK_SHARE
+    IDLE * passage.idle_ms
+        + WAIT * wait_ms
+        + UNUSABLE_GAP * passage.unusable_gaps_ms
+        + EARLY * begun_in
+        + slack_ms / SLACK_SHARE
 }
 
 impl Kitchen {
-    /// Returns the shortest exit duration among these pizzas. Shorter gaps in an after-oven robot's schedule can't be used.
+    /// Returns the minimum time that an after-oven robot needs for any of these pizzas. If a gap in the robot's schedule is shorter than
+    /// that, it can't be used.
     pub(super) fn shortest_exit<'a>(&self, plan: &Plan<'_>, pizzas: impl Iterator<Item = &'a Pizza>) -> Millis {
         let Some(robot) = plan.robots.first() else { return 0 };
         let exits = pizzas.filter_map(|p| self.recipes.get(&p.recipe)).map(|r| robot.exit_ms(r));
         exits.min().unwrap_or(0)
     }
 
-    /// Returns the expected preparation time on this robot: the mean and the 90th percentile.
+    /// Returns the mean and the 90th percentile of the time that this robot is expected to take to prepare the recipe.
     pub(super) fn prep_ms(&self, recipe: &Recipe, robot: &DeviceId) -> (Millis, Millis) {
         let pace = self.pace(robot, Action::Prep, &recipe.id);
         (pace.mean_ms(recipe.prep_ms), pace.p90_ms(recipe.prep_ms))

@@ -1,13 +1,13 @@
-//! Decides when a robot may use the entry or the exit of a conveyor oven. Other ovens pass all of these checks.
+//! Decides when a robot may use the entry or the exit of a conveyor oven. For other ovens, these checks always succeed.
 //!
-//! Except at its entry and exit, a conveyor is scheduled like any other oven, using the times from `adapt_recipe`.
+//! Apart from its entry and exit, a conveyor is scheduled like any other oven, using the times from `adapt_recipe`.
 
 use std::borrow::Cow;
 
 use crate::device::LaneState;
 use crate::{AttemptId, Conveyor, Device, Job, Kitchen, Millis, Pizza, Place, Recipe};
 
-/// The reason why no pizza can be put on a belt now.
+/// Reason why a pizza can't be put on a belt yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EntryWait {
     /// The belt carries an object whose position is unknown.
@@ -21,7 +21,8 @@ pub(super) enum EntryWait {
 /// Returns the recipe with its baking time and window adjusted for `belt`, if given.
 pub(super) fn adapt_recipe(recipe: &Recipe, belt: Option<Conveyor>) -> Cow<'_, Recipe> {
     let Some(belt) = belt else { return Cow::Borrowed(recipe) };
-    // The bake may be reported as started at the end of the load, although the pizza was already moving.
+    // The oven might report the start of the bake only after the robot has finished loading. By then, the pizza is already moving along the
+    // belt, so shorten the unloading window by the transfer time.
     let window_ms = recipe.window_ms.min(belt.exit_ms.saturating_sub(recipe.transfer_ms));
     Cow::Owned(Recipe { bake_ms: belt.travel_ms, window_ms, ..recipe.clone() })
 }
@@ -37,7 +38,7 @@ impl Kitchen {
         oven.facts.conveyor?;
         let is_unstarted = |id: &AttemptId| self.attempts.get(id).is_some_and(|bake| bake.started_at.is_none());
         let uses_entry = |id: &AttemptId| id.task.job == Job::Load || (id.task.job == Job::Bake && is_unstarted(id));
-        if self.carries_stray(oven) {
+        if self.may_have_untracked_object(oven) {
             Some(EntryWait::Stray)
         } else if oven.lanes.values().flat_map(|lane| &lane.busy).any(uses_entry) {
             Some(EntryWait::Loading)
@@ -46,13 +47,14 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if a belt may carry an object at an unknown position, for example after it has stopped.
-    pub(super) fn carries_stray(&self, oven: &Device) -> bool {
+    /// Returns true if there may be an object at an unknown position on the belt, for example after the belt has stopped.
+    pub(super) fn may_have_untracked_object(&self, oven: &Device) -> bool {
         let is_stray = |lane: &LaneState| lane.content.is_some() && !self.stays_on_belt(lane, 0);
         oven.facts.conveyor.is_some() && oven.lanes.values().any(|lane| lane.blocked.is_some() || is_stray(lane))
     }
 
-    /// Returns true if, in `reach_ms`, this slot's baked pizza will be at the exit and no other robot will be there.
+    /// Returns true if a robot that arrives in `reach_ms` can pick up the baked pizza in this slot. The pizza must be at the conveyor's
+    /// exit by then, and no other robot may be using the exit.
     pub(crate) fn is_reachable(&self, slot: &Place, reach_ms: Millis) -> bool {
         let Some(oven) = self.devices.get(&slot.device).filter(|d| d.facts.conveyor.is_some()) else { return true };
         let Some(own) = self.lane(slot).filter(|lane| self.stays_on_belt(lane, reach_ms)) else { return false };
@@ -62,12 +64,12 @@ impl Kitchen {
         !oven.lanes.values().any(|lane| is_ahead(lane) || lane.busy.iter().any(uses_exit))
     }
 
-    /// Returns true if the lane's pizza is on schedule, and can't fall within `span_ms`.
+    /// Returns true if the lane's pizza is on schedule and can't fall off the belt within `span_ms`.
     fn stays_on_belt(&self, lane: &LaneState, span_ms: Millis) -> bool {
         lane.ride.is_some_and(|ride| !ride.is_interrupted && self.meta.now + span_ms <= ride.falls_at)
     }
 
-    /// Runs the scheduler again when the next belt has moved far enough.
+    /// Arranges for the scheduler to run again as soon as any belt has room for another pizza.
     pub(super) fn replan_after_spacing(&mut self) {
         let free_at = self.devices.values().map(|oven| oven.entry_free_at).filter(|at| *at > self.meta.now).min();
         if let Some(at) = free_at {

@@ -1,4 +1,4 @@
-//! Exits: before a pizza goes into an oven, an after-oven robot is reserved to take it out.
+//! Manages exits. An exit reserves an after-oven robot to unload a pizza. The reservation is made before the pizza goes into the oven.
 
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::pizza::{Exit, Pizza, PizzaState};
@@ -7,8 +7,8 @@ use crate::{Action, Device, Kitchen};
 
 use super::plan::{Passage, Plan, planned_wait};
 
-/// A pizza that is in an oven or about to be loaded. A robot must take it out between `from` and `until`, and is then busy for
-/// `span`.
+/// A pizza that is in an oven or about to be loaded. A robot must take it out between the times `from` and `until`. The `span` field is how
+/// long the robot is then busy with the pizza.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct OvenStay {
     until: Millis,
@@ -19,8 +19,8 @@ struct OvenStay {
 }
 
 impl Kitchen {
-    /// Reassigns exits whose robot is no longer available. If there is no replacement, the pizza is not loaded. If it is already
-    /// in the oven, the next free robot takes it out.
+    /// Reassigns exits whose robot is no longer available. If no replacement is found, a pizza that has not been loaded yet stays out of
+    /// the oven. A pizza that is already in the oven is taken out by the next free robot.
     pub(super) fn renew_exits(&mut self) {
         for id in &self.ids_in(&[PizzaState::Loading, PizzaState::Baking, PizzaState::Baked]) {
             let Some(pizza) = self.pizzas.get(id) else { continue };
@@ -29,16 +29,16 @@ impl Kitchen {
             if kept {
                 continue;
             }
-            let exit = self.rescue(pizza);
+            let exit = self.find_replacement_exit(pizza);
             if pizza.exit.is_some() || exit.is_some() {
                 self.pizzas.get_mut(id).expect("it was looked up above").exit = exit;
             }
         }
     }
 
-    /// Finds a new exit for a pizza whose robot is no longer available. If the pizza is not in the oven yet, the new exit must
-    /// begin in the first half of its window.
-    fn rescue(&self, pizza: &Pizza) -> Option<Exit> {
+    /// Finds a new exit for a pizza whose reserved robot is no longer available. If the pizza is not in the oven yet, the unload must be
+    /// scheduled to begin in the first half of the unloading window.
+    fn find_replacement_exit(&self, pizza: &Pizza) -> Option<Exit> {
         let recipe = &self.recipe_in_oven(pizza)?;
         let bake_end = pizza.bake_end.unwrap_or(self.meta.now);
         let plan = self.plan();
@@ -52,7 +52,8 @@ impl Kitchen {
         may_wait.then(|| Exit { device: plan.robots[robot].id.clone(), from, until })
     }
 
-    /// Assigns the exit to the robot that is actually unloading the pizza, which may not be the reserved one.
+    /// Transfers the exit reservation to the robot that is actually unloading the pizza, which may differ from the robot originally
+    /// reserved.
     pub(super) fn take_exit(&mut self, id: PizzaId, device: &DeviceId, from: Millis) {
         let Some(recipe) = self.pizzas.get(&id).and_then(|pizza| self.recipes.get(&pizza.recipe)) else { return };
         let finish_ms = self.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
@@ -62,8 +63,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if the robot can unload and finish pizzas and is expected to do so. A robot that keeps refusing tasks does
-    /// not qualify, because a pizza that depends on it could burn in the oven.
+    /// Returns true if the robot can be relied on to unload and finish pizzas. A robot that keeps refusing tasks does not qualify, because
+    /// a pizza that depends on it could burn in the oven.
     pub(crate) fn may_take_exits(&self, device: &Device) -> bool {
         device.is_up()
             && !device.keeps_refusing()
@@ -72,10 +73,10 @@ impl Kitchen {
             && !self.zone_held(&device.facts.zone)
     }
 
-    /// Checks whether the kitchen could load this pizza and still empty the ovens in time after losing any one after-oven robot.
-    /// Returns the worst-case delay, or 0 if no pizza would be late.
+    /// Checks whether the ovens could still be emptied in time if this pizza were loaded and any one after-oven robot then failed. Returns
+    /// the worst-case delay, or 0 if no pizza would be late.
     ///
-    /// If only one robot is up, the result is also 0: the kitchen continues to cook, and its status shows the risk.
+    /// Also returns 0 if only one robot is up. In that case, the kitchen continues to cook, and reports the risk in its status.
     pub(super) fn delay_after_loss(&self, plan: &Plan<'_>, recipe: &Recipe, passage: &Passage) -> Millis {
         if self.settings().n_minus_one == NMinusOne::Off || plan.robots.len() < 2 {
             return 0;
@@ -83,7 +84,7 @@ impl Kitchen {
         let robot = &plan.robots[passage.robot];
         let mut inside = self.oven_stays();
         let (from, span) = (passage.bake_end, robot.exit_ms(recipe));
-        let until = from + last_call(recipe);
+        let until = from + max_oven_wait_ms(recipe);
         inside.push(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms });
         inside.sort_unstable();
         self.shorten_by_shelf(&mut inside);
@@ -91,8 +92,8 @@ impl Kitchen {
         (0..at_work.len()).map(|lost| longest_delay(&inside, &at_work, lost, until)).max().unwrap_or(0)
     }
 
-    /// Under the `shelf` policy, assumes that the most urgent pizzas are put on the free shelf slots, which is quicker than
-    /// finishing them.
+    /// Under the `shelf` policy, assumes that the most urgent pizzas go to the free shelf slots, and reduces their `span` to the time
+    /// needed to unload and shelve them. A robot can shelve a pizza faster than it can finish one.
     fn shorten_by_shelf(&self, inside: &mut [OvenStay]) {
         if self.settings().n_minus_one == NMinusOne::Shelf {
             let slots = self.free_shelf_slots().len();
@@ -105,13 +106,13 @@ impl Kitchen {
             let waits = matches!(p.state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
             let recipe = &self.recipe_in_oven(p).filter(|_| waits)?;
             let (from, exit) = (p.bake_end?.max(self.meta.now), p.exit.as_ref()?);
-            let (until, span) = (p.bake_end? + last_call(recipe), exit.until - exit.from);
+            let (until, span) = (p.bake_end? + max_oven_wait_ms(recipe), exit.until - exit.from);
             Some(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms })
         };
         self.active_pizzas().filter_map(inside).collect()
     }
 
-    /// Returns the time at which a robot will be done with the pizza that it is holding or taking out.
+    /// Returns the time at which a robot will finish with the pizza that it is currently holding or unloading.
     fn free_after_current_work(&self, id: &DeviceId) -> Millis {
         let at = |p: &Pizza| {
             let place = p.place().filter(|place| place.device == *id);
@@ -130,14 +131,15 @@ impl Kitchen {
     }
 }
 
-/// Returns how long a pizza may stay in the oven after its bake if a robot is lost. The rest of the window is reserved for
-/// detecting the loss.
-fn last_call(recipe: &Recipe) -> Millis {
+/// Returns the maximum time that a baked pizza may wait in the oven. Used only to plan for a robot failure. The result is shorter than the
+/// unloading window, to leave time to detect the failure.
+fn max_oven_wait_ms(recipe: &Recipe) -> Millis {
     recipe.window_ms - planned_wait(recipe)
 }
 
-/// Simulates emptying the ovens without robot `lost`, earliest deadline first, and returns the longest delay. `since` is the new
-/// pizza's deadline. Pizzas with an earlier deadline are ignored, because the new pizza does not delay them.
+/// Simulates emptying the ovens, earliest deadline first, and returns the longest delay. The robot at index `lost` is not used. The `since`
+/// parameter is the deadline of the pizza that is about to be loaded. Delays of pizzas with an earlier deadline are ignored, because the
+/// new pizza does not cause them.
 fn longest_delay(inside: &[OvenStay], free_at: &[Millis], lost: usize, since: Millis) -> Millis {
     let mut free_at = free_at.to_vec();
     free_at.swap_remove(lost);

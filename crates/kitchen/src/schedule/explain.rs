@@ -33,7 +33,7 @@ impl Kitchen {
     pub fn explain_device(&self, id: &DeviceId) -> Option<Vec<Explanation>> {
         let device = self.devices.get(id)?;
         let mut at_work: Vec<Explanation> =
-            self.attempts.values().filter(|a| a.device == *id).map(|a| self.at_work(a)).collect();
+            self.attempts.values().filter(|a| a.device == *id).map(|a| self.explain_attempt(a)).collect();
         at_work.splice(..0, self.explain_entry(device).filter(|_| self.may_begin(device)));
         if !at_work.is_empty() {
             return Some(at_work);
@@ -41,7 +41,7 @@ impl Kitchen {
         Some(vec![self.idle(device)])
     }
 
-    /// Explains why a conveyor accepts no pizza now.
+    /// Explains why a conveyor can't accept a pizza at the moment.
     fn explain_entry(&self, oven: &Device) -> Option<Explanation> {
         let id = &oven.id;
         Some(match self.find_entry_wait(oven)? {
@@ -53,7 +53,7 @@ impl Kitchen {
         })
     }
 
-    fn at_work(&self, attempt: &Attempt) -> Explanation {
+    fn explain_attempt(&self, attempt: &Attempt) -> Explanation {
         let now = self.meta.now;
         let (id, ms) = (attempt.id, attempt.typ_ms);
         match (attempt.state, attempt.started_at) {
@@ -61,7 +61,9 @@ impl Kitchen {
                 let left = attempt.proof_at.map(|at| at.saturating_sub(now));
                 why(
                     "unknown",
-                    format!("the result of {id} is unknown: its lane is blocked until it has provably ended"),
+                    format!(
+                        "the result of {id} is unknown: its lane is blocked until the task is certain to have ended"
+                    ),
                     left,
                 )
             }
@@ -91,7 +93,7 @@ impl Kitchen {
             );
         }
         if self.zone_held(&device.facts.zone) {
-            // The empty name stands for the whole kitchen.
+            // An empty zone name means the whole kitchen.
             let all = self.zone_held("");
             let scope = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
             return why("held", format!("{scope} is on hold"), None);
@@ -256,14 +258,14 @@ impl Kitchen {
         }
     }
 
-    /// Explains why a pizza can't be started yet. Returns None unless the cause is the order's time or the backend.
+    /// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later or is waiting for the backend.
     fn why_not_begun(&self, pizza: &Pizza) -> Option<Explanation> {
         let order = self.orders.get(&pizza.order)?;
         let id = pizza.id;
         if order.is_scheduled {
             return Some(why(
                 "scheduled",
-                format!("{id} belongs to an order for later, and will be started in time"),
+                format!("{id} belongs to a scheduled order, and will be started in time"),
                 None,
             ));
         }

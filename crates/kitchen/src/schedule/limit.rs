@@ -1,13 +1,13 @@
 //! Computes the theoretical limit for any schedule, as a baseline for the kitchen's actual performance.
 //!
-//! The lower bound is that of a hybrid flow shop. For each stage k with m_k executors, add the m_k smallest heads (work before
-//! the stage), the whole occupancy of the stage with its transfers, and the m_k smallest tails (work after it). Divide the sum by
-//! m_k. The bound is the largest of these values and the longest single job. (Santos, Hunsucker and Deal, "Global lower bounds
-//! for flow shops with multiple processors", EJOR 80, 1995.)
+//! This module uses the lower bound for a hybrid flow shop. For each stage k with m_k executors, add up three values: the m_k smallest
+//! heads (work before the stage), the stage's total busy time including transfers, and the m_k smallest tails (work after the stage).
+//! Divide the sum by m_k. The bound is the largest of these per-stage results, or the duration of the longest single job if that is larger.
+//! (Santos, Hunsucker and Deal, "Global lower bounds for flow shops with multiple processors", EJOR 80, 1995.)
 
 use crate::{Conveyor, Kitchen, Millis, Recipe};
 
-/// Number of waiting pizzas used as a sample of the whole queue.
+/// Number of waiting pizzas that are sampled to represent the whole queue.
 const MIX_MAX: usize = 64;
 
 /// Number of executors at each stage.
@@ -34,8 +34,8 @@ impl Belt {
         self.conveyor.count_places().min(self.lanes)
     }
 
-    /// Returns the rate in thousandths of a pizza per hour. Each pizza needs a lane, and blocks the entry for the transfer time plus
-    /// the spacing.
+    /// Returns the belt's throughput in thousandths of a pizza per hour. Each pizza occupies one lane. It also blocks the belt's entrance
+    /// for the time that loading takes, plus the spacing interval.
     fn compute_rate(&self, mix: &Mix) -> u64 {
         let entry_ms = mix.pizzas * self.conveyor.spacing_ms + mix.transfer_ms;
         let lane_ms = (mix.pizzas * self.conveyor.travel_ms + 2 * mix.transfer_ms) / u64::from(self.lanes.max(1));
@@ -52,7 +52,7 @@ pub enum Bottleneck {
     Bake,
     /// After-oven robots.
     Finish,
-    /// The longest single pizza.
+    /// The processing time of the slowest pizza.
     LongestJob,
 }
 
@@ -75,7 +75,7 @@ pub struct SteadyRate {
     pub milli_per_hour: u64,
     /// Stage that limits the rate.
     pub bottleneck: Bottleneck,
-    /// Relative rate increase from adding one executor at the bottleneck, in thousandths.
+    /// Throughput gained by adding one executor at the bottleneck, in thousandths of the current rate.
     pub gain_permille: u64,
 }
 
@@ -141,7 +141,7 @@ impl<'r> FromIterator<&'r Recipe> for Mix {
     }
 }
 
-/// Returns the steady-state throughput for a mix of pizzas, which is that of the slowest stage. The throughput of a stage is its
+/// Returns the steady-state throughput for a mix of pizzas. The slowest stage determines the result. The throughput of a stage is its
 /// number of executors divided by the mean time per pizza. Returns None if there are no pizzas or if a stage has no executors.
 pub fn steady_rate(mix: &Mix, line: Line) -> Option<SteadyRate> {
     steady_rate_with_belts(mix, line, &[])
@@ -169,11 +169,11 @@ pub fn steady_rate_with_belts(mix: &Mix, mut line: Line, belts: &[Belt]) -> Opti
     Some(SteadyRate { milli_per_hour, bottleneck, gain_permille: (more - milli_per_hour) * 1_000 / milli_per_hour })
 }
 
-/// Head, occupancy and tail of a pizza at one stage.
+/// A pizza's times at one stage: work before the stage (head), time in the stage, and work after the stage (tail).
 type Job = (Millis, Millis, Millis);
 
-/// Returns the lower bound for the time to make these pizzas, in milliseconds, and the stage that determines it. Returns None if
-/// a stage has no executors.
+/// Returns a lower bound on the time needed to make these pizzas, in milliseconds. Also returns the stage that determines the bound.
+/// Returns None if a stage has no executors.
 pub fn lower_bound(pizzas: &[Recipe], line: Line) -> Option<(Millis, Bottleneck)> {
     if line.before == 0 || line.slots == 0 || line.after == 0 {
         return None;
@@ -212,9 +212,9 @@ fn stage_bound(machines: u32, jobs: &[Job]) -> Millis {
 }
 
 impl Kitchen {
-    /// Returns the current rate in thousandths of a pizza per hour, averaged from the oldest entry in `packed_at` until `now`. It
-    /// decreases while no pizzas are being packed, even if there are no orders.
-    pub fn present_rate(&self, now: Millis) -> u64 {
+    /// Returns the current throughput in thousandths of a pizza per hour. It is the average over the period from the oldest timestamp in
+    /// `packed_at` until `now`. The value falls whenever no pizzas are being packed, even if the kitchen is simply idle.
+    pub fn current_rate(&self, now: Millis) -> u64 {
         let at = &self.meta.packed_at;
         let Some(first) = at.first().filter(|_| at.len() > 1) else { return 0 };
         let span = now.max(self.meta.now) - first;
@@ -223,7 +223,7 @@ impl Kitchen {
 
     /// Returns the steady-state throughput for the pizzas at the head of the queue. If the queue is empty, assumes one pizza of
     /// each recipe.
-    pub fn present_limit(&self) -> Option<SteadyRate> {
+    pub fn current_limit(&self) -> Option<SteadyRate> {
         let waiting = self.pizzas.values().filter(|p| p.is_in_queue()).take(MIX_MAX);
         let mut mix: Mix = waiting.filter_map(|p| self.recipes.get(&p.recipe)).collect();
         if mix.pizzas == 0 {
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn steady_rate_returns_bottleneck_and_gain() {
+    fn steady_rate_reports_bottleneck_and_gain_from_extra_executor() {
         let mix = built_in_menu().iter().collect();
         let rate = |before, slots, after| steady_rate(&mix, Line { before, slots, after }).unwrap();
         let ovens = rate(4, 2, 4);

@@ -1,4 +1,4 @@
-//! Builds a plan from the kitchen's state. The plan shows when each oven slot and each after-oven robot becomes free.
+//! Builds a plan from the kitchen's state. The plan shows when each oven slot and each after-oven robot will become free.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +46,7 @@ impl Kitchen {
         robots
     }
 
-    /// Reserves time to finish the pizzas on shelves. Each one is assigned to the earliest available robot.
+    /// Reserves robot time for finishing the shelved pizzas. Each pizza is assigned to the robot that becomes available first.
     fn reserve_for_shelved(&self, robots: &mut [Robot<'_>]) {
         for id in self.shelved() {
             let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { continue };
@@ -75,7 +75,7 @@ impl Kitchen {
         }
     }
 
-    /// Returns the period in which this pizza occupies its robot.
+    /// Returns the period during which this pizza keeps its robot busy.
     fn reserved_span(&self, pizza: &Pizza, robot: &Robot<'_>) -> Option<Span> {
         let now = self.meta.now;
         let recipe = self.recipes.get(&pizza.recipe)?;
@@ -87,8 +87,8 @@ impl Kitchen {
                 let (span, spread) = robot.exit(recipe);
                 (from.saturating_sub(early).max(now), from + span + early + spread)
             }
-            // An overdue exit is assumed to start now and take its full duration. If unloading has already begun, count from when
-            // it began.
+            // If the unload should already have started, assume that it starts now and takes its full duration. If the unload is in
+            // progress, measure that duration from the actual start time.
             PizzaState::Baked => (now, pizza.exit.as_ref()?.from.max(now) + robot.exit_ms(recipe)),
             PizzaState::Unloading => (now, pizza.since + robot.exit_ms(recipe)),
             _ => {
@@ -102,14 +102,14 @@ impl Kitchen {
     /// Builds a plan `Slot` for this oven.
     pub(super) fn plan_slot(&self, oven: &DeviceId, free_at: Millis) -> Slot<'_> {
         let belt = self.conveyor(oven);
-        // A belt's speed is fixed, so the pace of other ovens must not be applied to it.
+        // A belt runs at a fixed speed, so ignore the learned bake timings for a conveyor. They may have been measured on other ovens.
         let bake = self.learned(oven, Action::Bake).filter(|_| belt.is_none());
         Slot { bake, pace: Pacing::Mean, free_at, belt, lanes: 1 }
     }
 
     /// Combines a conveyor's slots into a single slot that represents its entry. Returns None while the belt needs clearing.
     fn plan_entry(&self, oven: &Device, slots: &[Slot<'_>]) -> Option<Slot<'_>> {
-        let belt = oven.facts.conveyor.filter(|_| !self.carries_stray(oven))?;
+        let belt = oven.facts.conveyor.filter(|_| !self.may_have_untracked_object(oven))?;
         let loaded_at = |pizza: &Pizza| {
             pizza.oven.as_ref().filter(|slot| slot.device == oven.id && pizza.state == PizzaState::Loading)?;
             Some((pizza.since + self.recipes.get(&pizza.recipe)?.transfer_ms).max(self.meta.now))

@@ -5,7 +5,7 @@ use crate::Kitchen;
 use crate::attempt::AttemptState;
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::outbox::{After, Params};
-use crate::pizza::{Custody, Exit, Input, Pizza, PizzaState, Place, Spoiled};
+use crate::pizza::{Custody, DiscardReason, Exit, Input, Pizza, PizzaState, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
 use crate::{Action, Device};
@@ -24,13 +24,13 @@ pub(super) struct Entry {
 }
 
 impl Kitchen {
-    /// Instructs robots to load their pizzas once the oven has accepted the bake.
+    /// Instructs each robot to load its pizza once the oven has accepted the bake task.
     pub(super) fn open_loads(&mut self) {
         for pizza in self.in_state(PizzaState::Loading) {
             let (Some(slot), Custody::On(gripper)) = (pizza.oven.clone(), pizza.custody.clone()) else { continue };
-            let is_obstructed = self.devices.get(&slot.device).is_some_and(|oven| self.carries_stray(oven));
+            let is_obstructed = self.devices.get(&slot.device).is_some_and(|oven| self.may_have_untracked_object(oven));
             if let Some(load) = self.attempts.latest(pizza.id, Job::Load) {
-                // The exit robot is unavailable and has no replacement. Cancel the load if it has not started.
+                // The robot reserved for unloading is unavailable, and there is no replacement. Cancel the load if it has not started.
                 if pizza.exit.is_none() && load.started_at.is_none() {
                     let load = load.id;
                     self.request_cancel(load);
@@ -39,8 +39,9 @@ impl Kitchen {
             }
             match self.attempts.latest(pizza.id, Job::Bake).map(|a| (a.state, a.cancel.is_some())) {
                 None => self.abandon_bake(pizza.id),
-                // The oven is lost, so the bake can't be cancelled, and no other oven may bake this pizza.
-                Some((AttemptState::Unknown, _)) => self.discard(pizza.id, Spoiled::BakeFailed, true),
+                // The oven is lost, so its bake task can't be cancelled. While that task is open, the pizza must not go into another oven.
+                // Remake the pizza instead.
+                Some((AttemptState::Unknown, _)) => self.discard(pizza.id, DiscardReason::BakeFailed, true),
                 Some((AttemptState::Accepted, false)) if pizza.exit.is_none() => self.abandon_bake(pizza.id),
                 Some((AttemptState::Accepted, false)) if is_obstructed || self.is_off_limits(&slot) => {
                     self.abandon_bake(pizza.id)
@@ -73,7 +74,8 @@ impl Kitchen {
                     ready.retain(|p| p.id != entry.pizza.id);
                     self.reserve(entry);
                 }
-                // Conveyors differ in their recipes and windows, so another oven may be able to take a pizza now.
+                // No pizza can go into this oven now, so try the next one. Conveyors differ in the recipes they can bake and in their
+                // unloading windows.
                 Err(later_ms) if self.has_conveyor() => {
                     tried.push(oven);
                     if let Some(ms) = later_ms {
@@ -96,7 +98,8 @@ impl Kitchen {
         ready
     }
 
-    /// Returns the pizza with the lowest cost for this slot. If none can be loaded now, returns the time until one can.
+    /// Returns the pizza with the lowest cost for this slot. If no pizza can be loaded now, returns how long to wait until loading is
+    /// possible.
     fn best_entry(&self, ready: &[Pizza], slot: Place) -> Result<Entry, Option<Millis>> {
         let plan = self.plan_with_only(&slot);
         let shortest = self.shortest_exit(&plan, ready.iter());
@@ -130,7 +133,7 @@ impl Kitchen {
         best.map(|(_, entry)| entry).ok_or(soonest)
     }
 
-    /// Returns a plan restricted to this free slot.
+    /// Returns a plan in which `slot` is the only available oven slot.
     fn plan_with_only(&self, slot: &Place) -> Plan<'_> {
         let mut plan = self.plan();
         plan.slots = vec![self.plan_slot(&slot.device, self.meta.now)];
@@ -142,13 +145,13 @@ impl Kitchen {
         robot.map_or(recipe.transfer_ms, |r| self.expected_ms(r, Action::Load, recipe.transfer_ms))
     }
 
-    /// Cancels the earlier bake of a pizza that went missing and was found again. The first oven may still expect the pizza, so
-    /// no other oven may bake it until the earlier bake has ended. If the first oven is lost, the pizza is remade. Returns false
-    /// if there is no earlier bake.
+    /// Cancels the earlier bake task of a pizza that went missing and was found again. The original oven may still be expecting the pizza,
+    /// so no other oven may bake it until that task has ended. If the original oven is lost, the pizza is remade. Returns false if there is
+    /// no earlier bake task.
     fn cancel_earlier_bake(&mut self, id: PizzaId) -> bool {
         let Some((bake, state)) = self.attempts.latest(id, Job::Bake).map(|a| (a.id, a.state)) else { return false };
         match state {
-            AttemptState::Unknown => self.discard(id, Spoiled::BakeFailed, true),
+            AttemptState::Unknown => self.discard(id, DiscardReason::BakeFailed, true),
             AttemptState::Planned | AttemptState::Accepted | AttemptState::Running => self.request_cancel(bake),
         }
         true
@@ -173,12 +176,12 @@ impl Kitchen {
             pizza.exit = Some(exit);
             pizza.bake_end = Some(bake_end);
         }
-        self.feed_pizza(pizza.id, Input::SlotReserved);
+        self.apply_pizza_input(pizza.id, Input::SlotReserved);
     }
 
     /// Returns the maximum time that a robot can take to put a pizza into an oven.
     fn loaded_within_ms(&self, pizza: &Pizza, recipe: &Recipe) -> Millis {
-        let robot = pizza.place().filter(|_| self.errs_on_the_safe_side());
+        let robot = pizza.place().filter(|_| self.has_safe_food_rules());
         let watchdog_ms = robot.map_or(0, |p| self.watchdog_ms(&p.device, Action::Load, recipe.transfer_ms));
         watchdog_ms.max(2 * recipe.transfer_ms)
     }
@@ -199,6 +202,6 @@ impl Kitchen {
     }
 }
 
-/// Minimum wait before `delay_after_loss` is checked again, in milliseconds. Its result changes only when a robot has finished
-/// its work, not as time passes.
+/// Minimum wait before `delay_after_loss` is checked again, in milliseconds. Checking more often would not help, because the result changes
+/// only when a robot finishes its work.
 const RETRY_MS_MIN: Millis = 250;

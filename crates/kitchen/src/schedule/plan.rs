@@ -1,7 +1,7 @@
 //! A short-term plan that tracks when each oven slot becomes free and when each after-oven robot is busy.
 //!
-//! A plan is built from the state for each decision and then dropped. It allows for the observed variation in timing: a robot is
-//! also reserved for some time before and after the exit, in case the pizza is early or late.
+//! The plan is rebuilt from the kitchen's state for every decision. It takes the observed variation in timing into account: each robot
+//! reservation is padded at both ends, in case the pizza is early or late.
 
 use super::conveyor::adapt_recipe;
 use crate::Conveyor;
@@ -21,7 +21,7 @@ pub(super) type Span = (Millis, Millis);
 pub(super) struct Robot<'k> {
     pub id: &'k DeviceId,
     pub unload: Pace,
-    /// Unload time that the robot declares. 0 once its pace has been learned.
+    /// The robot's declared unload time. Set to 0 once the kitchen has learned the robot's actual speed.
     pub declared_unload_ms: Millis,
     pub finish: Option<&'k Learned>,
     pub pace: Pacing,
@@ -29,7 +29,7 @@ pub(super) struct Robot<'k> {
     pub spans: Vec<Span>,
 }
 
-/// An oven slot, or the entry of a conveyor.
+/// An oven slot, or the entrance of a conveyor.
 #[derive(Clone)]
 pub(super) struct Slot<'k> {
     pub bake: Option<&'k Learned>,
@@ -37,7 +37,7 @@ pub(super) struct Slot<'k> {
     /// Earliest time at which a pizza can be loaded.
     pub free_at: Millis,
     pub belt: Option<Conveyor>,
-    /// Number of lanes that share this entry.
+    /// Number of oven lanes that this slot feeds. It is 1 for an ordinary slot, but a conveyor's entrance can feed several lanes.
     pub lanes: u64,
 }
 
@@ -56,7 +56,7 @@ pub(super) struct Plan<'k> {
     pub slots: Vec<Slot<'k>>,
 }
 
-/// The planned path of a pizza through an oven and its exit.
+/// The planned times at which a pizza is loaded, baked and unloaded, and the robot that unloads it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Passage {
     /// Robot that takes the pizza out, as an index into `Plan::robots`.
@@ -69,17 +69,17 @@ pub(super) struct Passage {
     pub out_at: Millis,
     /// Time at which the robot is free again.
     pub done_at: Millis,
-    /// Period in which the robot is busy, with margins.
+    /// Period during which the robot is busy, including safety margins.
     pub taken: Span,
-    /// Total length of the unusably short gaps on either side of `taken` in the robot's schedule.
-    pub scraps_ms: Millis,
+    /// Wasted robot time: the total length of any gaps directly before and after `taken` that are too short to use.
+    pub unusable_gaps_ms: Millis,
     /// Slot idle time before the load.
     pub idle_ms: Millis,
     pub held_ms: Millis,
 }
 
 impl Passage {
-    /// Returns the exit to be reserved for the pizza.
+    /// Returns the `Exit` (the reservation of the unloading robot) for this pizza.
     pub fn exit(&self, plan: &Plan<'_>) -> Exit {
         Exit { device: plan.robots[self.robot].id.clone(), from: self.out_at, until: self.done_at }
     }
@@ -117,24 +117,27 @@ impl Pacing {
     }
 }
 
-/// Returns the padding on each side of an exit, which allows for a bake ending early or late. It is 7/8 of `spread_ms`. One bake
-/// in ten is more than `spread_ms` late, and the recipe's window absorbs such delays.
+/// Returns the safety margin to add at each end of a robot's reservation for unloading, in case the bake ends early or late. The margin is
+/// 7/8 of `spread_ms`, although one bake in ten is late by more than `spread_ms`. Exceeding the margin is acceptable, because a baked pizza
+/// can wait in the oven until its window ends.
 pub(super) fn margin(spread_ms: Millis) -> Millis {
     spread_ms * 7 / 8
 }
 
-/// Returns the longest planned wait in the oven: a quarter of the window. The remaining three quarters are reserved for delays.
+/// Returns the longest time that a baked pizza may be scheduled to wait in the oven: a quarter of its window. The remaining three quarters
+/// are reserved for unexpected delays.
 pub(super) fn planned_wait(recipe: &Recipe) -> Millis {
     recipe.window_ms / 4
 }
 
 impl<'k> Robot<'k> {
-    /// Returns how long an exit occupies this robot: unload, verdict and finish.
+    /// Returns how long this robot needs to unload a pizza, wait for the verdict and finish the pizza.
     pub fn exit_ms(&self, recipe: &Recipe) -> Millis {
         self.exit(recipe).0
     }
 
-    /// Returns the expected duration of an exit on this robot, and the possible overrun.
+    /// Returns two durations: the time that this robot is expected to need to unload and finish a pizza, and the extra time that it might
+    /// need.
     pub fn exit(&self, recipe: &Recipe) -> (Millis, Millis) {
         let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS };
         let finish = self.pace.learned(self.finish, &recipe.id);
@@ -146,14 +149,14 @@ impl<'k> Robot<'k> {
         self.unload.mean_ms(recipe.transfer_ms).max(self.declared_unload_ms)
     }
 
-    /// Returns the earliest start at or after `from` for work of length `span`. The robot must also be free for the preceding
-    /// `before` milliseconds.
+    /// Returns the earliest time, at or after `from`, at which the robot can start work that lasts `span` milliseconds. The robot must also
+    /// be free for the preceding `before` milliseconds.
     pub fn gap(&self, from: Millis, before: Millis, span: Millis) -> Millis {
         first_gap(&self.spans, from.saturating_sub(before), before + span) + before
     }
 
     /// Sums the unusable gaps on either side of a new span. A gap is unusable if it is shorter than `shortest`.
-    fn scraps_ms(&self, now: Millis, (from, until): Span, shortest: Millis) -> Millis {
+    fn unusable_gaps_ms(&self, now: Millis, (from, until): Span, shortest: Millis) -> Millis {
         let before = self.spans.iter().map(|s| s.1).filter(|end| *end <= from).max().unwrap_or(now).max(now);
         let after = self.spans.iter().map(|s| s.0).filter(|start| *start >= until).min();
         let scrap = |ms: Millis| if ms < shortest { ms } else { 0 };
@@ -167,12 +170,13 @@ impl<'k> Robot<'k> {
 }
 
 impl<'k> Plan<'k> {
-    /// Returns the slot that becomes free first, among those that are suitable.
+    /// Returns the suitable slot that becomes free first.
     pub fn next_slot(&self, is_suitable: impl Fn(&Slot<'_>) -> bool) -> Option<usize> {
         (0..self.slots.len()).filter(|n| is_suitable(&self.slots[*n])).min_by_key(|n| self.slots[*n].free_at)
     }
 
-    /// Plans the path of a pizza that is loaded into this slot as soon as possible. Returns None if there are no robots.
+    /// Plans the loading, baking and unloading of a pizza, using this slot at the earliest possible time. Returns None if there are no
+    /// robots.
     pub fn passage(&self, request: PassageRequest<'_>, slot: usize, shortest_exit: Millis) -> Option<Passage> {
         let slot = &self.slots[slot];
         let request = PassageRequest { recipe: &adapt_recipe(request.recipe, slot.belt), ..request };
@@ -185,11 +189,11 @@ impl<'k> Plan<'k> {
             let late = early + spread;
             let out_at = robot.gap(baked_at, early, span + late);
             let taken = (out_at - early.min(out_at), out_at + span + late);
-            (out_at, robot.scraps_ms(self.now, taken, shortest_exit), n, out_at + span, taken)
+            (out_at, robot.unusable_gaps_ms(self.now, taken, shortest_exit), n, out_at + span, taken)
         };
-        let (out_at, scraps_ms, robot, done_at, taken) = self.robots.iter().enumerate().map(offer).min()?;
-        // Delay the load if the pizza would otherwise wait in the oven for too long.
-        // On a belt, slow robots leave less time than the recipe suggests.
+        let (out_at, unusable_gaps_ms, robot, done_at, taken) = self.robots.iter().enumerate().map(offer).min()?;
+        // Delay the load if the pizza would otherwise wait in the oven for too long. On a conveyor, the maximum wait may be shorter than
+        // the recipe allows, because loading and unloading use up part of the available time.
         let transfers_ms = request.load_ms + self.robots[robot].unload_ms(request.recipe);
         let spare_ms = slot.belt.map_or(Millis::MAX, |belt| belt.exit_ms.saturating_sub(transfers_ms));
         let later = (out_at - baked_at).saturating_sub(planned_wait(request.recipe).min(spare_ms / 2));
@@ -202,7 +206,7 @@ impl<'k> Plan<'k> {
             out_at,
             done_at,
             taken,
-            scraps_ms,
+            unusable_gaps_ms,
             idle_ms,
             held_ms: later,
         })
@@ -223,7 +227,8 @@ impl<'k> Plan<'k> {
     }
 }
 
-/// Returns the start of the first gap at or after `from` that fits `span`. `plan` is the sorted list of busy periods.
+/// Returns the start of the first gap that is at least `span` long, searching from `from` onwards. `plan` is the sorted list of busy
+/// periods.
 fn first_gap(plan: &[Span], from: Millis, span: Millis) -> Millis {
     let mut at = from;
     for (busy_from, busy_until) in plan {

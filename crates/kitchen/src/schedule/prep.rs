@@ -9,15 +9,15 @@ use crate::report::Job;
 use crate::{Action, Device, Kitchen};
 
 use super::LOOK_AHEAD;
-use super::choose::{TOGETHER, cost};
+use super::choose::{NEW_ORDER_COST, cost};
 use super::plan::{Passage, PassageRequest, Plan};
 use super::queue_key;
 
-/// A pizza should be prepared this many milliseconds before its slot becomes free. Without this margin, a delayed message could
-/// leave the slot empty.
+/// Safety margin, in milliseconds: a pizza should be ready to load this long before its slot becomes free. Without this margin, a delayed
+/// message could leave the slot empty.
 const AHEAD_MS: Millis = 3_000;
 
-/// The pizza to be started next, with its reservations.
+/// The next pizza to start, with its reservations.
 pub(super) struct Choice {
     pub pizza: PizzaId,
     robot: usize,
@@ -68,7 +68,7 @@ impl Kitchen {
         preps
     }
 
-    /// Reserves the next slots for pizzas that are being prepared or are waiting in grippers.
+    /// Reserves the next free oven slots for the pizzas that are being prepared or are waiting in grippers.
     pub(super) fn book_prepared(&self, plan: &mut Plan<'_>) {
         let mut ready: Vec<(Millis, &Pizza, &Recipe)> = Vec::new();
         for pizza in self.active_pizzas() {
@@ -110,13 +110,14 @@ impl Kitchen {
         waiting.into_iter().filter(|p| p.priority == first.priority && p.promised_at <= latest).collect()
     }
 
-    /// Returns true if at least one oven is allowed to bake this pizza. The pizza is not started without one.
+    /// Returns true if at least one oven is allowed to bake this pizza. A pizza with no such oven is not started.
     pub(super) fn has_oven_for(&self, id: PizzaId) -> bool {
         let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
-        // Conveyors are not interchangeable with other ovens. A pizza must not hold up the queue if no suitable oven is available.
-        let is_usable = |d: &Device| (d.is_up() && !self.carries_stray(d)) || !self.has_conveyor();
+        // A conveyor may not be able to bake every recipe, so in a kitchen with a conveyor, consider only the ovens that are available now.
+        // This prevents a pizza from holding up the queue when no available oven can bake it.
+        let is_usable = |d: &Device| (d.is_up() && !self.may_have_untracked_object(d)) || !self.has_conveyor();
         let mut ovens = self.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d));
-        !self.errs_on_the_safe_side() || recipe.is_some_and(|recipe| ovens.any(|oven| self.may_bake(oven, recipe)))
+        !self.has_safe_food_rules() || recipe.is_some_and(|recipe| ovens.any(|oven| self.may_bake(oven, recipe)))
     }
 
     /// Returns the earliest slot that can take one of the waiting pizzas.
@@ -134,7 +135,7 @@ impl Kitchen {
         for pizza in waiting {
             let Some(robot) = self.choose_prep_robot(pizza, robots) else { continue };
             let Some(recipe) = self.recipes.get(&pizza.recipe).filter(|r| plan.slots[slot].suits(r)) else { continue };
-            // Pizzas with the same recipe on the same robot have the same passage.
+            // Pizzas with the same recipe and robot get the same `Passage`, so compute it only once for each combination.
             let known = passages.iter().find(|(r, n, ..)| std::ptr::eq(*r, recipe) && *n == robot);
             let (passage, begin_in) = match known {
                 Some((.., passage, begin_in)) => (*passage, *begin_in),
@@ -148,7 +149,7 @@ impl Kitchen {
                 }
             };
             let slack_ms = (queue_key(pizza).1 - most_urgent).max(0) as u64;
-            let together = if self.is_begun(pizza) { 0 } else { TOGETHER };
+            let together = if self.is_begun(pizza) { 0 } else { NEW_ORDER_COST };
             let cost = cost(&passage, begin_in, slack_ms) + together;
             if best.as_ref().is_none_or(|(least, _)| cost < *least) {
                 best = Some((cost, Choice { pizza: pizza.id, robot, slot, passage, begin_in }));
@@ -157,8 +158,8 @@ impl Kitchen {
         best.map(|(_, choice)| choice)
     }
 
-    /// Returns how long the robots can stay idle and still prepare the slowest pizza before the next slot is free. Returns None
-    /// if a pizza may be needed now.
+    /// Returns how long the robots can wait before starting a preparation. The wait leaves enough time to prepare even the slowest pizza
+    /// before the next slot is free. Returns None if a preparation may need to start now.
     fn idle_until_needed(&self, plan: &Plan<'_>, waiting: &[&Pizza], robots: &[Place]) -> Option<Millis> {
         let free_at = plan.slots[self.next_slot_for(plan, waiting)?].free_at;
         let slowest = waiting.iter().filter_map(|p| self.recipes.get(&p.recipe)).max_by_key(|r| r.prep_ms)?;
@@ -173,7 +174,7 @@ impl Kitchen {
     pub(super) fn begin_prep(&mut self, id: PizzaId, robot: Place) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let Some(recipe) = self.recipes.get(&pizza.recipe) else { return };
-        // Another pizza of the same plan may have taken the last portion.
+        // Another pizza in the same plan may have used up the last portion of an ingredient.
         if !self.can_supply(pizza, &robot.device) {
             return self.replan_in(0);
         }
@@ -181,7 +182,7 @@ impl Kitchen {
         let start = self.start(Job::Prep, vec![robot.clone()], params);
         self.open_attempt(id, start);
         self.set_custody(id, Custody::On(robot));
-        self.feed_pizza(id, Input::PrepOpened);
+        self.apply_pizza_input(id, Input::PrepOpened);
     }
 
     fn idle_prep_robots(&self) -> Vec<Place> {

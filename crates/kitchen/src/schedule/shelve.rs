@@ -1,4 +1,4 @@
-//! Shelves a pizza when its robot is needed to keep another one from burning, and fetches it once a robot has time.
+//! Puts a pizza on a shelf if its robot is needed to save another pizza from burning. Fetches the shelved pizza once a robot is free.
 
 use crate::ids::{DeviceId, Millis};
 use crate::outbox::Params;
@@ -8,11 +8,10 @@ use crate::report::Job;
 use crate::{Action, Device, Kitchen};
 
 impl Kitchen {
-    /// Shelves a pizza if that frees its robot to save another one from burning. Returns false if the pizza should be finished
-    /// instead.
+    /// Shelves a pizza if that frees its robot to save another pizza from burning. Returns false if the pizza should be finished instead.
     pub(super) fn shelve(&mut self, pizza: &Pizza, gripper: &Place, recipe: &Recipe) -> bool {
         let able = self.devices.get(&gripper.device).is_some_and(|d| d.facts.can(Action::Shelve));
-        if !able || !self.saves_another(&gripper.device, pizza, recipe) {
+        if !able || !self.shelving_prevents_burn(&gripper.device, pizza, recipe) {
             return false;
         }
         let Some(slot) = self.free_shelf_slots().into_iter().find(|slot| !self.is_off_limits(slot)) else {
@@ -25,7 +24,7 @@ impl Kitchen {
     }
 
     /// Returns true if shelving this pizza instead of finishing it would keep another one from burning.
-    fn saves_another(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
+    fn shelving_prevents_burn(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
         if self.plans_with_futures() {
             return self.should_shelve(robot, recipe);
         }
@@ -42,7 +41,7 @@ impl Kitchen {
         })
     }
 
-    /// Fetches shelved pizzas using idle robots that are not needed elsewhere.
+    /// Sends idle robots to fetch shelved pizzas, unless the robots are needed elsewhere.
     pub(super) fn fetch_shelved(&mut self) {
         for id in self.shelved() {
             let Some(pizza) = self.pizzas.get(&id).cloned() else { continue };

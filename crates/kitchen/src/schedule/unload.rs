@@ -9,8 +9,8 @@ use crate::work::opening::Start;
 use crate::{Action, Device, Kitchen};
 
 impl Kitchen {
-    /// Finishes pizzas in the grippers of after-oven robots, unless they are waiting for a verdict. If another pizza would burn
-    /// in the meantime, the pizza is put on a shelf instead.
+    /// Finishes the pizzas that after-oven robots are holding, except for pizzas that are waiting for a verdict. If finishing a pizza would
+    /// take so long that another one burns, the robot shelves the pizza instead.
     pub(super) fn finish_unloaded(&mut self) {
         for pizza in self.in_state(PizzaState::Unloaded) {
             let Some(place) = pizza.place().cloned() else { continue };
@@ -24,7 +24,7 @@ impl Kitchen {
             let params = Params { ms: recipe.finish_ms, recipe: Some(pizza.recipe.to_string()), ..Params::default() };
             let start = self.start(Job::Finish, vec![place], params);
             self.open_attempt(pizza.id, start);
-            self.feed_pizza(pizza.id, Input::FinishOpened);
+            self.apply_pizza_input(pizza.id, Input::FinishOpened);
         }
     }
 
@@ -32,7 +32,7 @@ impl Kitchen {
     /// last.
     pub(super) fn unload_baked(&mut self) {
         let mut baked = self.in_state(PizzaState::Baked);
-        baked.sort_by_key(|p| (self.is_doomed(p), p.burn_at, p.id));
+        baked.sort_by_key(|p| (self.will_burn(p), p.burn_at, p.id));
         for pizza in baked {
             let Some(slot) = pizza.oven.clone().filter(|slot| !self.is_off_limits(slot)) else { continue };
             let only_baked = |a: &AttemptId| a.task == TaskId { pizza: pizza.id, job: Job::Bake };
@@ -42,18 +42,18 @@ impl Kitchen {
             self.take_exit(pizza.id, &gripper.device, self.meta.now);
             let start = self.start_unload(vec![gripper, slot], recipe.transfer_ms);
             self.open_attempt(pizza.id, start);
-            self.feed_pizza(pizza.id, Input::UnloadOpened);
+            self.apply_pizza_input(pizza.id, Input::UnloadOpened);
         }
     }
 
-    /// `touches` contains the gripper and the oven slot.
+    /// Builds the parameters of an unload attempt. `touches` contains the gripper and the oven slot.
     pub(super) fn start_unload(&self, touches: Vec<Place>, transfer_ms: Millis) -> Start {
         let params = Params { ms: transfer_ms, oven: touches.last().cloned(), ..Params::default() };
         self.start(Job::Unload, touches, params)
     }
 
-    /// Picks a robot to unload the pizza. Prefers the reserved robot, then any free robot that no other pizza needs in the
-    /// meantime. If all free robots are needed, returns one of them anyway, because a baked pizza burns sooner than one that is
+    /// Picks a robot to unload the pizza. Prefers the reserved robot. The second choice is a free robot that will not be needed for another
+    /// pizza in the meantime. If all free robots will be needed, picks one anyway, because a baked pizza is more urgent than one that is
     /// still baking.
     pub(super) fn unloader(&self, pizza: &Pizza, recipe: &Recipe) -> Option<Place> {
         if pizza.oven.as_ref().is_some_and(|slot| !self.is_reachable(slot, recipe.transfer_ms / 2)) {
@@ -74,7 +74,7 @@ impl Kitchen {
         unneeded.into_iter().chain(needed).next()
     }
 
-    /// Returns true if handling `pizza` first on this robot could let another pizza burn.
+    /// Returns true if another pizza could burn while this robot is handling `pizza`.
     pub(super) fn is_needed_elsewhere(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
         let busy_ms = self.expected_ms(robot, Action::Unload, recipe.transfer_ms)
             + self.pace(robot, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);

@@ -1,5 +1,5 @@
-//! Invariants: conditions that must hold after every log entry. Tests and simulations check them after each entry. Each invariant
-//! in the failure catalogue (docs/develop/reliability.md) that concerns the state has its own function here.
+//! Invariants: conditions that must hold after every log entry. Tests and simulations check them after each entry. The failure catalogue
+//! (docs/develop/reliability.md) lists all invariants. This module has one function for each invariant that concerns the kitchen's state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,8 +12,8 @@ use crate::{Kitchen, PizzaId};
 /// An invariant. The error describes the violation.
 pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 
-/// Name of the expensive invariant, which rebuilds all indexes.
-pub const DEAR: &str = "derived indexes follow the rows";
+/// Name of the invariant that is expensive to check, because the check rebuilds all indexes.
+pub const EXPENSIVE: &str = "derived indexes follow the rows";
 
 /// All invariants with their names.
 pub const ALL: [(&str, Invariant); 20] = [
@@ -34,7 +34,7 @@ pub const ALL: [(&str, Invariant); 20] = [
     ("blocked lanes and open attempts agree", lanes_and_attempts_agree),
     ("the outbox instructs only what is open", outbox_is_live),
     ("webhooks count their deliveries", crate::webhooks::check_deliveries),
-    (DEAR, indexes_match_rows),
+    (EXPENSIVE, indexes_match_rows),
     ("orders in the state are open", orders_are_open),
     ("tokens have ids, names and hashes of their own", tokens_differ),
 ];
@@ -45,8 +45,8 @@ pub fn check(kitchen: &Kitchen) -> Result<(), String> {
 }
 
 /// Checks every invariant except the expensive one. This is fast enough to run after each entry while clients are waiting.
-pub fn check_often(kitchen: &Kitchen) -> Result<(), String> {
-    let mut cheap = ALL.iter().filter(|(name, _)| *name != DEAR);
+pub fn check_cheap(kitchen: &Kitchen) -> Result<(), String> {
+    let mut cheap = ALL.iter().filter(|(name, _)| *name != EXPENSIVE);
     cheap.try_for_each(|(name, holds)| holds(kitchen).map_err(|why| format!("{name}: {why}")))
 }
 

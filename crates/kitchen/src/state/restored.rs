@@ -8,18 +8,21 @@
 use std::collections::BTreeMap;
 
 use crate::order::{DiscardedPizza, Order, Waiting};
-use crate::pizza::Spoiled;
+use crate::pizza::DiscardReason;
 use crate::rows::BadRow;
 use crate::{Epoch, InCharge, Kitchen, Pizza, PizzaId, PizzaState};
 
-/// Amount to advance the discard counter on restore. It exceeds the number of discards that can have occurred since the backup.
+/// Amount by which a restore advances the discard counter. It is larger than the number of discards that could have occurred since the
+/// backup, so no number is reused.
 const DISCARDS_AHEAD: u32 = 1 << 20;
-/// The same for webhook deliveries, whose receivers may ignore a number that is lower than one they have seen.
+/// Amount by which a restore advances webhook delivery numbers. The numbers must never go backwards, because a receiver may ignore any
+/// delivery whose number is lower than one it has already seen.
 const DELIVERIES_AHEAD: u64 = 1 << 32;
 
 impl Kitchen {
-    /// Returns the initial state of a new incarnation whose log continues after `index`. The open orders are renumbered so that
-    /// the last one gets the number `index`. The first of these numbers must be higher than the last index of the old log.
+    /// Returns the initial state of a new incarnation whose log continues after `index`. The open orders are renumbered consecutively, and
+    /// the last one gets the number `index`. The caller must choose `index` so that all the new numbers are higher than the last index of
+    /// the old log.
     pub fn restored(mut self, incarnation: u32, index: u64) -> Result<Self, BadRow> {
         let node = self.meta.in_charge.map_or(0, |c| c.node);
         self.meta.in_charge = Some(InCharge { node, epoch: Epoch::new(incarnation, index), since: self.meta.now });
@@ -46,8 +49,7 @@ impl Kitchen {
         Self::from_rows(self.rows())
     }
 
-    /// Removes all attempts, instructions and incidents, and the state of each lane, because they have no meaning in the new
-    /// incarnation.
+    /// Removes all attempts, instructions, incidents and lane states, because they have no meaning in the new incarnation.
     fn forget_work(&mut self) {
         self.attempts.clear();
         self.outbox.clear();
@@ -79,11 +81,11 @@ impl Kitchen {
         self.orders.insert(order);
     }
 
-    /// Builds the discard record for a pizza abandoned by the restore. The record is needed for food safety.
+    /// Builds the discard record for a pizza that is abandoned because of the restore. The record is needed for food safety.
     fn lost_pizza_record(&self, pizza: Pizza) -> DiscardedPizza {
         DiscardedPizza {
             pizza: pizza.id,
-            reason: Spoiled::Lost,
+            reason: DiscardReason::Lost,
             state: pizza.state,
             at: self.meta.now,
             wall: self.meta.wall,

@@ -1,66 +1,68 @@
 //! Decides when a baked pizza burns, and whether it left its oven in time.
 //!
-//! When in doubt, the kitchen considers the pizza burnt. Its window begins at the earliest possible end of the bake, and an
-//! OVERDUE report from an oven is always trusted. Discarding a good pizza costs minutes, but a burnt one could reach a customer.
-//! Since rules version 3.
+//! When in doubt, the kitchen considers the pizza burnt. The pizza's window begins at the earliest possible end of the bake, and an OVERDUE
+//! report from an oven is always trusted. Discarding a good pizza only costs a few minutes, whereas keeping a burnt one could mean serving
+//! it to a customer. Since rules version 3.
 
 use crate::attempt::{Attempt, Times};
 use crate::ids::{DeviceId, Millis, PizzaId};
-use crate::pizza::{Pizza, PizzaState, Spoiled};
+use crate::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::report::{AttemptId, Content, Job, TaskReport};
 use crate::{Kitchen, Rules};
 
 /// A report is late if it is delayed by more than this many milliseconds (two heartbeats).
-const PROMPT_MS: Millis = 2_000;
+const REPORT_DELAY_MS_MAX: Millis = 2_000;
 
-/// Grace period for an oven to report the end of a bake, in milliseconds after the planned end. 1% of the baking time is added in
-/// case the oven's clock is slow. After that, the kitchen assumes that the bake has ended.
+/// Grace period for an oven to report the end of a bake, in milliseconds. The period starts at the planned end of the bake, and is extended
+/// by 1% of the baking time in case the oven's clock is slow. Once the period has passed, the kitchen assumes that the bake has ended.
 const END_REPORT_MS: Millis = 2_000;
 
-/// Grace period after the window ends if an unload is in progress, in milliseconds. It allows for delayed reports from the oven
-/// and the robot.
+/// Grace period after the end of a pizza's window, in milliseconds. Applies only if the pizza is already being unloaded. This allows for
+/// delayed reports from the oven and the robot.
 const UNLOAD_GRACE_MS: Millis = 1_000;
 
 /// Safety margin for inaccuracy in reported times, in milliseconds. A pizza must leave its oven at least this long before it
 /// burns.
 const CLOCK_MARGIN_MS: Millis = 100;
 
-/// Returns the safety margin for a baked pizza that no robot is taking out: a tenth of its window, but at most one second. The
-/// pizza is discarded this long before the end of its window.
+/// Returns the safety margin for a baked pizza that is not being unloaded: a tenth of its window, but at most one second. The pizza is
+/// discarded this long before its window ends.
 fn margin_ms(window_ms: Millis) -> Millis {
     (window_ms / 10).min(1_000)
 }
 
-/// Returns how long after the planned end of a bake the kitchen waits for the oven's report.
+/// Returns the grace period in which an oven must report the end of a bake. The period starts at the planned end of the bake.
 pub(crate) fn compute_report_grace_ms(bake_ms: Millis) -> Millis {
     bake_ms / 100 + END_REPORT_MS
 }
 
 impl Kitchen {
-    /// Returns true under rules version 3 and later, which discard food when in doubt.
-    pub(crate) fn errs_on_the_safe_side(&self) -> bool {
+    /// Returns true if the rules version is 3 or later. Under these rules, the kitchen discards food when in doubt.
+    pub(crate) fn has_safe_food_rules(&self) -> bool {
         self.rules() >= Rules::SAFE_FOOD
     }
 
     /// Records when a task began and ended. Called before the task's new state is merged.
     pub(super) fn note_times(&mut self, task: &TaskReport) {
-        let Some(ages) = task.ages.filter(|_| self.errs_on_the_safe_side()) else { return };
+        let Some(ages) = task.ages.filter(|_| self.has_safe_food_rules()) else { return };
         let (now, floor) = (self.meta.now, self.earliest_start(task.attempt));
         let is_unmeasured = self.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
         let Some(attempt) = self.attempts.get_mut(&task.attempt) else { return };
         let mut times = attempt.times.filter(|_| !is_unmeasured).unwrap_or_default();
-        // For an unload, the safe assumption is the latest possible time instead of the earliest.
+        // If the robot did not measure when an unload began and ended, assume that both happened now, which is the latest possible time.
+        // The pizza may have been in the oven until now.
         let floor = if task.attempt.task.job == Job::Unload && !ages.is_measured { now } else { floor };
         for (known, age_ms) in [(&mut times.began_at, ages.began_ms), (&mut times.ended_at, ages.ended_ms)] {
             let Some(age_ms) = age_ms.filter(|_| known.is_none()) else { continue };
             *known = Some(now.saturating_sub(age_ms).max(floor));
-            times.is_estimated |= !ages.is_measured && age_ms > PROMPT_MS;
+            times.is_estimated |= !ages.is_measured && age_ms > REPORT_DELAY_MS_MAX;
         }
         attempt.times = Some(times);
     }
 
-    /// Returns the earliest possible start of a task: when its attempt was opened, or for a bake, when the pizza's load was
-    /// opened. Returns 0 after a downtime of unknown length, because the kitchen's own times can't be used then.
+    /// Returns the earliest possible start of a task, which is when its attempt was opened. For a bake, returns the time at which the
+    /// pizza's load attempt was opened. Returns 0 after downtime of unknown length, because the kitchen's own timestamps are then
+    /// unreliable.
     fn earliest_start(&self, id: AttemptId) -> Millis {
         let pizza = self.pizzas.get(&id.task.pizza);
         if pizza.is_some_and(|p| p.unmeasured) {
@@ -74,12 +76,11 @@ impl Kitchen {
         loaded_at.or_else(|| self.attempts.get(&id).map(|a| a.opened_at)).unwrap_or(0)
     }
 
-    /// Returns the earliest possible end of a bake, and the time at which the pizza burns. Without an attempt, the planned end is
-    /// used.
+    /// Returns the earliest possible end of a bake, and the time at which the pizza burns. If `ended` is None, the planned end is used.
     pub(super) fn window_after(&self, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
         let (now, pizza) = (self.meta.now, self.pizzas.get(&id));
         let by_recipe = pizza.and_then(|p| self.recipes.get(&p.recipe)).map_or(0, |recipe| recipe.window_ms);
-        if !self.errs_on_the_safe_side() {
+        if !self.has_safe_food_rules() {
             return (now, now + by_recipe);
         }
         let end = match ended {
@@ -95,13 +96,14 @@ impl Kitchen {
     pub(super) fn bake_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let bake = self.attempts.latest(pizza.id, Job::Bake);
         let grace_ms = bake.map_or(0, |bake| compute_report_grace_ms(bake.typ_ms));
-        pizza.bake_end.map(|end| end + if self.bakes_unseen(pizza) { 0 } else { grace_ms })
+        pizza.bake_end.map(|end| end + if self.is_bake_unmonitored(pizza) { 0 } else { grace_ms })
     }
 
-    /// Returns the deadline for unloading a baked pizza, after which it is discarded. Returns None if it has left the oven. Also
-    /// returns None if a robot may have unloaded it but has not yet reported to the current node in charge.
+    /// Returns the deadline for unloading a baked pizza. If the deadline is missed, the pizza is discarded. Returns None if the pizza has
+    /// left the oven. Also returns None if a robot was told to unload it, but that robot has not yet reported to the current node in
+    /// charge.
     pub(super) fn burn_deadline(&self, pizza: &Pizza) -> Option<Millis> {
-        if !self.errs_on_the_safe_side() {
+        if !self.has_safe_food_rules() {
             return pizza.burn_at;
         }
         let unload = self.attempts.latest(pizza.id, Job::Unload);
@@ -113,16 +115,17 @@ impl Kitchen {
     }
 
     /// Returns true if no robot can take a baked pizza out before it burns.
-    pub(crate) fn is_doomed(&self, pizza: &Pizza) -> bool {
+    pub(crate) fn will_burn(&self, pizza: &Pizza) -> bool {
         let transfer_ms = self.recipes.get(&pizza.recipe).map_or(0, |recipe| recipe.transfer_ms);
         let out_at = self.meta.now + transfer_ms / 2;
-        self.errs_on_the_safe_side() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
+        self.has_safe_food_rules() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
     }
 
-    /// Records which pizzas have left an oven, according to its latest report.
+    /// Uses an oven's latest report to record which pizzas have left that oven.
     pub(crate) fn note_emptied_slots(&mut self, oven: &DeviceId) {
-        // An empty slot on a belt does not prove that the robot has this pizza. A late robot may take the next one.
-        if !self.errs_on_the_safe_side() || self.conveyor(oven).is_some() {
+        // On a conveyor, an empty slot does not prove that the robot has picked up the right pizza. A robot that arrives late may pick up
+        // the next one instead.
+        if !self.has_safe_food_rules() || self.conveyor(oven).is_some() {
             return;
         }
         for id in self.ids_in(&[PizzaState::Unloading]) {
@@ -136,10 +139,10 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if a pizza may have burnt before a robot took it out. The times from the oven and the robot are both upper
-    /// bounds, so the earlier one is used.
-    pub(super) fn left_too_late(&self, id: PizzaId, unload: &Attempt) -> bool {
-        let Some(pizza) = self.pizzas.get(&id).filter(|_| self.errs_on_the_safe_side()) else { return false };
+    /// Returns true if a pizza may have burnt before a robot took it out. The oven's report and the robot's report each give an upper bound
+    /// on when the pizza left the oven. The earlier bound is used.
+    pub(super) fn was_unloaded_too_late(&self, id: PizzaId, unload: &Attempt) -> bool {
+        let Some(pizza) = self.pizzas.get(&id).filter(|_| self.has_safe_food_rules()) else { return false };
         let robot_says = unload.ended_at(self.meta.now);
         let left_at = pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says));
         pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)
@@ -158,16 +161,18 @@ impl Kitchen {
             named.iter().copied().filter(|id| self.pizzas.get(id).is_some_and(was_baked_here)).collect()
         };
         for pizza in burnt {
-            self.discard(pizza, Spoiled::Burnt, true);
+            self.discard(pizza, DiscardReason::Burnt, true);
         }
     }
 }
 
-/// Returns the earliest possible end of a bake: the reported end or the end calculated from its start, whichever is earlier.
+/// Returns the earliest possible end of a bake. This is the earlier of two times: the reported end, and the start plus the planned baking
+/// time.
 fn earliest_end(bake: &Attempt, now: Millis) -> Millis {
     let Times { began_at, ended_at, is_estimated } = bake.times.unwrap_or_default();
     let reported = ended_at.filter(|_| !is_estimated).unwrap_or(now);
-    // Use the earlier of the two start times. After downtime of unknown length, the kitchen's own is later than the actual start.
+    // Use the start time recorded by the kitchen or the one reported by the oven, whichever is earlier. After downtime of unknown length,
+    // the time recorded by the kitchen is later than the actual start.
     let planned = bake.started_at.into_iter().chain(began_at).min().map(|began| began + bake.typ_ms);
     planned.map_or(reported, |planned| planned.min(reported))
 }

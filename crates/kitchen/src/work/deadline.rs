@@ -1,15 +1,16 @@
-//! Handles deadlines, which are part of the replicated state. When a deadline has passed, the leader proposes `DeadlinesDue`, and
-//! `apply` determines which one it was.
+//! Handles deadlines, which are part of the replicated state. When a deadline passes, the leader proposes `DeadlinesDue`, and `apply`
+//! determines which deadline has passed.
 
 use crate::attempt::AttemptState;
 use crate::command::{Life, Reply};
 use crate::ids::{DeviceId, Millis, PizzaId};
-use crate::pizza::{Custody, Pizza, PizzaState, Place, Spoiled};
+use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{AttemptId, Job};
 use crate::{Attempt, Device, Kitchen};
 
-/// Maximum time that a loaded oven may wait for a lease, in milliseconds. It covers an election and a broker failover.
+/// Maximum time that a loaded oven may wait for the lease that it needs to start baking, in milliseconds. This is long enough for an
+/// election and a broker failover.
 const LEASE_WAIT_MS: Millis = 10_000;
 
 /// An action that is due at a certain time.
@@ -71,7 +72,7 @@ impl Kitchen {
         all
     }
 
-    /// Returns true if no attempt needs the instruction any more. It is then removed when its TTL expires.
+    /// Returns true if no attempt needs this instruction any more. Such an instruction is removed from the outbox when its TTL expires.
     fn is_dead_letter(&self, instruction: &crate::Instruction) -> bool {
         match &instruction.op {
             crate::Op::Start(task) => !self.attempts.contains(&task.attempt),
@@ -90,7 +91,7 @@ impl Kitchen {
         match pizza.state {
             PizzaState::Prepped => all.extend(pizza.stale_at.map(|at| (at, Due::Stale(id)))),
             PizzaState::Loading => all.extend(self.transfer_deadline(pizza).map(|at| (at, Due::Transfer(id)))),
-            PizzaState::Baking if self.bakes_unseen(pizza) || self.errs_on_the_safe_side() => {
+            PizzaState::Baking if self.is_bake_unmonitored(pizza) || self.has_safe_food_rules() => {
                 all.extend(self.bake_deadline(pizza).map(|at| (at, Due::BakeByClock(id))));
             }
             PizzaState::Baked | PizzaState::Unloading => {
@@ -103,23 +104,24 @@ impl Kitchen {
         }
     }
 
-    /// Returns the deadline for a robot and an oven to agree on a pizza's location. Returns None if the oven has not yet reported
-    /// to the current node in charge.
+    /// Returns the time by which the robot and the oven must agree on where a pizza is. Returns None if the oven has not yet reported to
+    /// the node that is currently in charge.
     fn transfer_deadline(&self, pizza: &Pizza) -> Option<Millis> {
         let is_silent = pizza.oven.as_ref().is_some_and(|slot| self.has_yet_to_report(&slot.device));
         pizza.transfer_by.filter(|_| !is_silent).map(|at| at + self.lease_wait_ms(pizza).unwrap_or(0))
     }
 
-    /// Returns the deadline extension for an oven that is loaded but still waiting for a lease to start baking. Since rules
-    /// version 3.
+    /// Returns the extra time allowed for a transfer if the oven has been loaded but still needs a lease before it can start baking.
+    /// Applies since rules version 3.
     fn lease_wait_ms(&self, pizza: &Pizza) -> Option<Millis> {
         let bake = self.attempts.latest(pizza.id, Job::Bake).filter(|bake| bake.state == AttemptState::Accepted)?;
         let is_loaded = self.lane(bake.lane())?.content.is_some();
-        // The slot may already be hot, so the wait must stay well below the window.
+        // The slot may already be hot, so limit the wait to half of the pizza's window.
         is_loaded.then_some(LEASE_WAIT_MS.min(bake.window_ms? / 2))
     }
 
-    /// Gives devices time to report to a new node in charge. Otherwise, an outage would make healthy devices look stuck.
+    /// Gives devices more time to report when a new node takes charge, by extending their report deadlines. Otherwise, an outage would make
+    /// healthy devices look stuck.
     pub(crate) fn extend_report_deadlines(&mut self) {
         let earliest = self.meta.now + self.settings().stuck_grace_ms;
         let due_soon = self.attempts.values().filter(|a| a.due_at.is_some_and(|at| at < earliest));
@@ -128,8 +130,8 @@ impl Kitchen {
         }
     }
 
-    /// Cancels unloads whose instructions expired during an outage. They will not be sent any more, so their robots would
-    /// otherwise stand idle until the report deadline. Since rules version 4.
+    /// Cancels unload attempts whose instructions expired during an outage. Expired instructions are not resent, so the robots would
+    /// otherwise stand idle until the report deadline. Applies since rules version 4.
     pub(crate) fn cancel_expired_unloads(&mut self) {
         let has_expired = |a: &&Attempt| {
             let instruction = self.outbox.get(&a.instruction).filter(|_| a.state == AttemptState::Planned);
@@ -141,8 +143,8 @@ impl Kitchen {
         }
     }
 
-    /// Returns true if the end of the bake is not expected to be reported, for example because the oven is lost.
-    pub(crate) fn bakes_unseen(&self, pizza: &Pizza) -> bool {
+    /// Returns true if the kitchen does not expect the oven to report the end of this pizza's bake, for example because the oven is lost.
+    pub(crate) fn is_bake_unmonitored(&self, pizza: &Pizza) -> bool {
         self.attempts.latest(pizza.id, Job::Bake).is_none_or(|a| a.state == AttemptState::Unknown)
     }
 
@@ -152,9 +154,9 @@ impl Kitchen {
             Due::Proof(id) => self.proven_by_time(id),
             Due::BakeByClock(id) => self.bake_ended(id, None),
             Due::Burns(id) => self.burns(id),
-            Due::Stale(id) => self.discard(id, Spoiled::Stale, true),
+            Due::Stale(id) => self.discard(id, DiscardReason::Stale, true),
             Due::Transfer(id) => self.transfer_due(id),
-            Due::Verdict(id) => self.go_without_verdict(id),
+            Due::Verdict(id) => self.handle_missing_verdict(id),
             Due::Device(id) => self.device_due(&id),
             Due::Incident(id) => self.close_unanswered(id),
             Due::Instruction(id) => {
@@ -166,8 +168,8 @@ impl Kitchen {
         }
     }
 
-    /// Handles an attempt whose report is overdue. If it has not started, it is cancelled. If it has started, or if the device
-    /// does not respond to the cancellation, the device is considered stuck.
+    /// Handles an attempt whose report is overdue. If the attempt has not started, it is cancelled. The device is considered stuck if the
+    /// attempt has already started, or if the device does not respond to the cancellation.
     fn attempt_due(&mut self, id: AttemptId) {
         let Some(attempt) = self.attempts.get_mut(&id) else { return };
         attempt.due_at = None;
@@ -177,7 +179,8 @@ impl Kitchen {
         let held = self.is_held(&device) || self.devices.get(&device).is_some_and(|d| d.estop);
         let Some(attempt) = self.attempts.get_mut(&id) else { return };
         if life == Life::Suspect || (held && life == Life::Live) {
-            // A suspect device will soon be either live or lost. A device on hold makes no progress because it was told to stop.
+            // Extend the deadline. A suspect device will soon either recover or be marked as lost, and a device on hold is not expected to
+            // make progress.
             attempt.due_at = Some(later);
             return;
         }
@@ -193,11 +196,11 @@ impl Kitchen {
         }
     }
 
-    /// Discards a pizza whose window has ended. Before rules version 3, the kitchen waited for a robot that was already taking it
-    /// out.
+    /// Discards a pizza that has stayed in the oven longer than its window allows. Before rules version 3, the pizza was kept if a robot
+    /// had already started to unload it.
     fn burns(&mut self, id: PizzaId) {
-        if self.errs_on_the_safe_side() {
-            return self.discard(id, Spoiled::Burnt, true);
+        if self.has_safe_food_rules() {
+            return self.discard(id, DiscardReason::Burnt, true);
         }
         let unloads = |a: &Attempt| a.started_at.is_some() && a.state != AttemptState::Unknown;
         let being_unloaded = self.attempts.latest(id, Job::Unload).is_some_and(unloads);
@@ -206,7 +209,7 @@ impl Kitchen {
                 pizza.burn_at = None;
             }
         } else {
-            self.discard(id, Spoiled::Burnt, true);
+            self.discard(id, DiscardReason::Burnt, true);
         }
     }
 
@@ -220,11 +223,11 @@ impl Kitchen {
         }
         if oven_has_it {
             // The pizza is in the oven, but the oven has not started to bake it.
-            return self.discard(id, Spoiled::BakeFailed, true);
+            return self.discard(id, DiscardReason::BakeFailed, true);
         }
         let oven_speaks = |slot: &Place| self.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
         match custody {
-            Custody::Between(gripper, slot) if self.errs_on_the_safe_side() && oven_speaks(&slot) => {
+            Custody::Between(gripper, slot) if self.has_safe_food_rules() && oven_speaks(&slot) => {
                 self.remake_undetected_pizza(id, &gripper.device, &slot);
             }
             _ => self.mark_location_unknown(id),

@@ -1,8 +1,8 @@
-//! Handles conflicting reports from a robot and an oven about a slot, and discarded pizzas left in a hot oven.
+//! Handles two cases: a robot and an oven send conflicting reports about a slot, or a discarded pizza is left in a hot oven.
 //!
-//! A disputed slot is not used until a person has checked it, or until the robot and the oven agree. If a discarded pizza is
-//! still in an oven, the heat of its slot is switched off immediately. A robot takes the pizza out, and a person is asked to do
-//! so in case no robot can. All of this applies since rules version 3.
+//! A disputed slot is not used until a person has checked it, or until the robot and the oven agree. If a discarded pizza is still in an
+//! oven, the heat in its slot is switched off immediately. A robot is sent to take the pizza out. A person is also asked to remove it, in
+//! case no robot can. Since rules version 3.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,14 +10,14 @@ use crate::attempt::{Attempt, Outcome};
 use crate::ids::{DeviceId, Lane, Millis, PizzaId};
 use crate::incident::Question;
 use crate::outbox::Op;
-use crate::pizza::{Custody, Pizza, PizzaState, Place, Spoiled};
+use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{Content, Job};
 use crate::{Action, Kitchen, Life};
 
-/// How long to retry an unconfirmed `heat.off`, in milliseconds.
+/// How long to keep resending a `heat.off` instruction that the oven has not confirmed, in milliseconds.
 const HEAT_OFF_TTL_MS: Millis = 60_000;
 
-/// A robot's claim about an oven slot that contradicts the oven.
+/// A robot's report about an oven slot that contradicts the oven's own report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Claim {
@@ -31,7 +31,7 @@ pub enum Claim {
 
 impl Claim {
     /// Returns true if the oven reports something in the slot.
-    fn oven_sees_something(self) -> bool {
+    fn oven_reports_occupied(self) -> bool {
         match self {
             Self::PutIn | Self::Blocked => false,
             Self::FoundNothing => true,
@@ -40,9 +40,9 @@ impl Claim {
 }
 
 impl Kitchen {
-    /// Returns the slot state implied by a robot's failure code, if it conflicts with the oven's report.
+    /// Returns the slot state that a robot's failure code implies, but only if that state conflicts with the oven's report.
     pub(super) fn claim_of(&self, attempt: &Attempt, code: &str) -> Option<Claim> {
-        let slot = attempt.touches.get(1).filter(|_| self.errs_on_the_safe_side())?;
+        let slot = attempt.touches.get(1).filter(|_| self.has_safe_food_rules())?;
         let oven = self.devices.get(&slot.device)?;
         let speaks = oven.facts.can(Action::Bake) && oven.life == Life::Live && oven.fence == self.epoch();
         let sees = speaks.then(|| self.lane(slot))?.map(|lane| lane.content)?;
@@ -55,7 +55,7 @@ impl Kitchen {
         }
     }
 
-    /// Blocks a disputed slot, switches off its heat, and asks a person to check it.
+    /// Blocks a disputed slot, switches off the heat in it, and asks a person to check it.
     fn dispute_slot(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place, claim: Claim) {
         if self.lane(slot).is_none_or(|lane| lane.blocked.is_some()) {
             return;
@@ -74,50 +74,50 @@ impl Kitchen {
         let (pizza, slot) = (attempt.id.task.pizza, attempt.touches[1].clone());
         self.dispute_slot(pizza, &attempt.device, &slot, claim);
         if claim == Claim::FoundNothing {
-            self.discard(pizza, Spoiled::Lost, true);
+            self.discard(pizza, DiscardReason::Lost, true);
         }
     }
 
-    /// Remakes a pizza if the oven does not detect it after the load. A person is asked to check the slot.
+    /// Remakes a pizza if a robot reports having loaded it, but the oven does not detect it. A person is asked to check the slot.
     pub(super) fn remake_undetected_pizza(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
         self.dispute_slot(pizza, robot, slot, Claim::PutIn);
-        self.discard(pizza, Spoiled::Lost, true);
+        self.discard(pizza, DiscardReason::Lost, true);
     }
 
     /// Returns true if a blocked lane no longer needs manual attention: the lane is empty, or the oven now agrees with the robot
     /// about the disputed slot.
-    pub(crate) fn needs_no_person(&self, incident: u64, content: Option<Content>) -> bool {
+    pub(crate) fn is_block_resolved(&self, incident: u64, content: Option<Content>) -> bool {
         match self.incidents.get(&incident).map(|i| &i.question) {
-            Some(Question::SlotDisputed { claim, .. }) => claim.oven_sees_something() != content.is_some(),
+            Some(Question::SlotDisputed { claim, .. }) => claim.oven_reports_occupied() != content.is_some(),
             _ => content.is_none(),
         }
     }
 
-    /// If a discarded pizza is still in an oven, switches off the slot's heat and requests manual removal in case no robot takes
-    /// it out.
+    /// If a discarded pizza is still in an oven, switches off the heat in its slot. Also asks a person to remove the pizza, in case no
+    /// robot does.
     pub(crate) fn clear_oven_of(&mut self, pizza: &Pizza) {
         if let Custody::Between(gripper, slot) = &pizza.custody {
             self.dispute_if_undetected(pizza.id, &gripper.device, slot);
         }
         let is_inside = matches!(pizza.state, PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading)
             && pizza.left_oven_at.is_none();
-        // For a pizza on a belt, `clear_lanes` requests the removal once the bake has ended.
+        // If the pizza is still baking on a conveyor, don't request its removal yet. `clear_lanes` does that once the bake has ended.
         let is_inside = is_inside && (pizza.state != PizzaState::Baking || self.ride_of(pizza).is_none());
         if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && self.holds(slot, pizza.id)) {
             self.request_removal(pizza.id, slot);
         }
     }
 
-    /// Switches off the heat of a slot that holds a discarded pizza, and raises an incident. Does nothing if that incident is open.
+    /// Switches off the heat in a slot that holds a discarded pizza, and raises an incident. Does nothing if the incident is already open.
     pub(crate) fn request_removal(&mut self, pizza: PizzaId, slot: &Place) {
         let question = Question::RemoveFromOven { pizza, place: slot.clone() };
-        if self.errs_on_the_safe_side() && self.incidents.open().all(|incident| incident.question != question) {
+        if self.has_safe_food_rules() && self.incidents.open().all(|incident| incident.question != question) {
             self.cut_heat(slot);
             self.raise_incident(question, None);
         }
     }
 
-    /// Blocks the slot if a robot has loaded an already discarded pizza that the oven does not detect.
+    /// Blocks the slot if a robot has loaded an already discarded pizza, but the oven does not detect that pizza.
     pub(super) fn check_discarded_load(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let pizza = attempt.id.task.pizza;
         let was_loaded = attempt.id.task.job == Job::Load && matches!(outcome, Outcome::Succeeded(_));
@@ -127,26 +127,26 @@ impl Kitchen {
     }
 
     fn dispute_if_undetected(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
-        if self.errs_on_the_safe_side() && self.lane(slot).is_some_and(|lane| lane.content.is_none()) {
+        if self.has_safe_food_rules() && self.lane(slot).is_some_and(|lane| lane.content.is_none()) {
             self.dispute_slot(pizza, robot, slot, Claim::PutIn);
         }
     }
 
-    /// Discards the pizza in a slot whose oven rejected `heat.off`, so that a robot or a person takes it out.
+    /// Handles an oven's rejection of `heat.off`. Discards the pizza in the slot, so that a robot or a person takes it out.
     pub(super) fn heat_off_rejected(&mut self, slot: &Place) {
         if let Some(Content::Pizza(pizza)) = self.lane(slot).and_then(|lane| lane.content) {
-            self.discard(pizza, Spoiled::BakeFailed, true);
+            self.discard(pizza, DiscardReason::BakeFailed, true);
         }
     }
 
-    /// Switches off the heat of a slot, except on a conveyor, where that would spoil the other pizzas.
+    /// Switches off the heat in a slot, except on a conveyor, where doing so would spoil the other pizzas.
     fn cut_heat(&mut self, slot: &Place) {
         if self.conveyor(&slot.device).is_none() {
             self.send_heat_off(slot);
         }
     }
 
-    /// Tells an oven to switch off the heat of a slot, unless that instruction is already in the outbox.
+    /// Tells an oven to switch off the heat in a slot, unless that instruction is already in the outbox.
     fn send_heat_off(&mut self, slot: &Place) {
         let op = Op::HeatOff(slot.lane);
         if !self.outbox.contains_op(&slot.device, &op) {
@@ -154,8 +154,8 @@ impl Kitchen {
         }
     }
 
-    /// Switches off the heat in every slot of an oven, at an operator's request. Running bakes end as cancelled, and their pizzas
-    /// are remade.
+    /// Switches off the heat in every slot of an oven, at an operator's request. Any bakes in progress are cancelled, and their pizzas are
+    /// remade.
     pub(crate) fn cut_all_heat(&mut self, oven: &DeviceId) {
         let lanes: Vec<Lane> = self.devices.get(oven).map(|d| d.lanes.keys().copied().collect()).unwrap_or_default();
         for lane in lanes {

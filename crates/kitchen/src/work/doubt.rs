@@ -6,21 +6,23 @@
 //! - Its device has refused it, let it expire, cancelled it or rebooted.
 //! - No lease has ever listed it.
 //! - Enough time has passed.
-//! - An operator says so.
+//! - An operator confirms that it has ended.
 
 use std::collections::BTreeMap;
 
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::ids::{DeviceId, InstructionId, Millis};
-use crate::pizza::{PizzaState, Spoiled};
+use crate::pizza::{DiscardReason, PizzaState};
 use crate::report::{AttemptId, Job};
 use crate::{Event, Kitchen, Pizza};
 
 impl Kitchen {
-    /// Marks every attempt on the device as UNKNOWN, except those that have never been listed in a lease and therefore can't have
-    /// started. `named` maps each instruction to the last time a lease listed it in this tenure. If it is None, the kitchen
-    /// assumes that leases have listed all attempts until now.
-    pub(crate) fn doubt_attempts(&mut self, id: &DeviceId, named: Option<&BTreeMap<InstructionId, Millis>>) {
+    /// Marks the device's attempts as UNKNOWN. If no lease has ever listed an attempt, that attempt can't have started, so it is ended
+    /// instead.
+    ///
+    /// For each instruction, `named` gives the last time at which a lease listed it during this tenure. If `named` is None, the kitchen
+    /// assumes that every attempt was listed in a lease just now.
+    pub(crate) fn mark_attempts_unknown(&mut self, id: &DeviceId, named: Option<&BTreeMap<InstructionId, Millis>>) {
         let now = self.meta.now;
         for attempt_id in self.attempts.ids_on(id) {
             let attempt = self.attempts.get(&attempt_id).expect("it was just listed");
@@ -30,11 +32,11 @@ impl Kitchen {
                 self.end_attempt(attempt_id, &Outcome::NotStarted("NEVER_NAMED".to_owned()));
                 continue;
             }
-            self.doubt(attempt_id, last_named);
+            self.mark_attempt_unknown(attempt_id, last_named);
         }
     }
 
-    fn doubt(&mut self, id: AttemptId, last_named: Option<Millis>) {
+    fn mark_attempt_unknown(&mut self, id: AttemptId, last_named: Option<Millis>) {
         let since = self.meta.in_charge.map_or(0, |c| c.since);
         let Some(attempt) = self.attempts.get(&id) else { return };
         let proof_at = self.proof_by_time(attempt, last_named.unwrap_or(since).max(since));
@@ -45,23 +47,26 @@ impl Kitchen {
         attempt.proof_at = proof_at;
         attempt.due_at = None;
         self.event(Event::AttemptUnknown { attempt: id, device });
-        // The kitchen let this unload continue beyond the pizza's window. A stuck robot may report the same task forever, so the
-        // pizza is remade without waiting for proof.
+        // The time allowed for unloading this pizza has already run out, and the kitchen was only waiting for the unload to finish. A stuck
+        // robot may report the same task forever, so remake the pizza without waiting for proof that the attempt has ended.
         let awaited = |p: &Pizza| p.state == PizzaState::Unloading && p.burn_at.is_none();
         if id.task.job == Job::Unload && self.pizzas.get(&id.task.pizza).is_some_and(awaited) {
-            self.discard(id.task.pizza, Spoiled::Burnt, true);
+            self.discard(id.task.pizza, DiscardReason::Burnt, true);
         }
     }
 
-    /// Returns the time by which an attempt is guaranteed to have ended, even without a report. The wait starts when a lease last
-    /// listed the attempt. It is the sum of the lease duration, the watchdog timeout and a margin, plus `orphan_ms` if there is
-    /// an `after` condition.
+    /// Returns the time by which an attempt is guaranteed to have ended, even without a report. The calculation starts from the last time
+    /// that a lease listed the attempt, and adds the lease duration, the watchdog timeout and a margin. If the task has an `after`
+    /// condition, `orphan_ms` is added too.
     ///
-    /// The margin is needed for two reasons. After a restart, a replica can immediately vote for a new leader while the previous
-    /// leader is still granting leases. In addition, clocks can drift by up to 1%. The calculation uses the longest lease ever
-    /// configured, and `orphan_ms` from the settings or the device, whichever is larger.
+    /// The margin is needed for two reasons. First, a restarted replica can immediately vote for a new leader while the previous leader is
+    /// still granting leases. Second, clocks can drift by up to 1%.
+    ///
+    /// The calculation uses the longest lease duration ever configured. For `orphan_ms`, it uses the value in the settings or the device's
+    /// own value, whichever is larger.
     fn proof_by_time(&self, attempt: &Attempt, named_at: Millis) -> Option<Millis> {
-        // A restarted adapter has lost its watchdog, so elapsed time does not prove that the arm has left the oven.
+        // A device that is starting up has restarted its adapter, and so has lost its watchdog timer. In that case, elapsed time does not
+        // prove that the robot's arm has left the oven.
         let reaches_into_oven = matches!(attempt.id.task.job, Job::Load | Job::Unload | Job::Discard);
         if reaches_into_oven && self.devices.get(&attempt.device).is_some_and(|d| d.starts_up) {
             return None;
@@ -69,7 +74,7 @@ impl Kitchen {
         Some(named_at + self.proof_ms(&attempt.device, attempt.max_ms?, attempt.has_after))
     }
 
-    /// Returns the length of the wait in `proof_by_time`.
+    /// Returns the waiting time used by `proof_by_time`.
     pub(crate) fn proof_ms(&self, device: &DeviceId, watchdog_ms: Millis, has_after: bool) -> Millis {
         let settings = self.settings();
         let lease_ms = settings.lease_ms.max(self.meta.lease_ms_max);

@@ -1,12 +1,12 @@
-//! Runs camera inspections. After a step, the pizza waits at a gate for a camera's verdict. If there is none, a person decides or
-//! the pizza continues without a verdict, depending on the recipe.
+//! Runs camera inspections. After a step, the pizza waits at a gate for a camera's verdict. If no verdict arrives, the recipe determines
+//! whether a person decides or the pizza continues unverified.
 
 use crate::device::Device;
 use crate::event::Event;
 use crate::ids::PizzaId;
 use crate::incident::Question;
 use crate::outbox::Params;
-use crate::pizza::{Input, Judgement, Pizza, PizzaState, Place, Spoiled};
+use crate::pizza::{DiscardReason, Input, Judgement, Pizza, PizzaState, Place};
 use crate::recipe::{Gate, Recipe};
 use crate::report::{AttemptId, Job, TaskId, TaskReport, TaskState};
 use crate::vocabulary::Verdict;
@@ -38,7 +38,7 @@ fn stage_of(job: Job) -> &'static str {
 }
 
 impl Kitchen {
-    /// Starts inspections for pizzas that are waiting for a verdict, and releases finished pizzas that need none.
+    /// Starts inspections for pizzas that are waiting for a verdict. Releases finished pizzas that need no further inspection.
     pub(crate) fn pass_gates(&mut self) {
         // Pizzas wait for a verdict only in these states.
         for id in &self.ids_in(&[PizzaState::Prepped, PizzaState::Unloaded, PizzaState::Finished]) {
@@ -78,12 +78,13 @@ impl Kitchen {
             let start = self.start(gate.job, vec![camera], params);
             self.open_attempt(pizza.id, start);
         } else if !self.devices.values().filter(sees).any(|d| d.is_up() && !d.keeps_refusing()) {
-            // No camera is available, so don't wait: the pizza would occupy a gripper that is needed for pizzas in the ovens.
-            self.go_without_verdict(pizza.id);
+            // No camera is available. Don't wait for one, because the pizza would tie up a gripper that is needed to unload the ovens.
+            self.handle_missing_verdict(pizza.id);
         }
     }
 
-    /// Returns the place that a camera must inspect: the pizza's lane, or the lane of the robot that packed the pizza.
+    /// Returns the lane that a camera must inspect. This is normally the lane that holds the pizza. For a packed pizza, it is the lane of
+    /// the robot that packed it.
     fn station_of(&self, pizza: &Pizza) -> Option<Place> {
         if let Some(place) = pizza.place() {
             return Some(place.clone());
@@ -93,11 +94,11 @@ impl Kitchen {
         Some(Place { device: packed_by, lane })
     }
 
-    /// Records the verdict of an inspection. `verdict` is None if the inspection gave none.
+    /// Records the verdict of an inspection. `verdict` is None if the inspection ended without one.
     pub(crate) fn record_verdict(&mut self, id: PizzaId, job: Job, verdict: Option<Verdict>) {
         let at = self.meta.now;
         let is_late = self.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
-        if is_late && verdict == Some(Verdict::Fail) && self.errs_on_the_safe_side() {
+        if is_late && verdict == Some(Verdict::Fail) && self.has_safe_food_rules() {
             return self.reject(id, job);
         }
         let Some(pizza) = self.pizzas.get_mut(&id) else { return };
@@ -108,23 +109,23 @@ impl Kitchen {
         match verdict {
             Some(Verdict::Pass) => self.close_gate(id),
             Some(Verdict::Fail) => self.reject(id, job),
-            Some(Verdict::Unsure) | None if looks >= INSPECTIONS_MAX => self.go_without_verdict(id),
+            Some(Verdict::Unsure) | None if looks >= INSPECTIONS_MAX => self.handle_missing_verdict(id),
             Some(Verdict::Unsure) | None => {}
         }
     }
 
-    /// Accepts a camera's FAIL verdict even if the kitchen has already ended the inspection, so that the pizza does not reach a
-    /// customer. Such late verdicts occur if the kitchen assumed that the camera had rebooted, or if two cameras have the same
-    /// ID. Since rules version 3.
+    /// Accepts a camera's FAIL verdict even if the kitchen has already ended the inspection. This keeps a rejected pizza from reaching a
+    /// customer. An inspection can end early if the kitchen assumes that the camera has rebooted, or if two cameras have the same ID. Since
+    /// rules version 3.
     pub(crate) fn accept_late_rejection(&mut self, task: &TaskReport) {
         let TaskId { pizza, job } = task.attempt.task;
         let is_rejection = job.action() == Action::Inspect && task.state == TaskState::Finished && task.code == "FAIL";
-        if is_rejection && self.errs_on_the_safe_side() {
+        if is_rejection && self.has_safe_food_rules() {
             self.record_verdict(pizza, job, Some(Verdict::Fail));
         }
     }
 
-    /// Remakes a pizza after one of its steps has been judged bad. A failure is recorded for the device that performed the step.
+    /// Remakes a pizza after one of its steps has failed inspection. A failure is recorded for the device that performed the step.
     fn reject(&mut self, id: PizzaId, job: Job) {
         let done_by = match job {
             Job::InspectPrep => Job::Prep,
@@ -138,11 +139,12 @@ impl Kitchen {
             let what = format!("{id} was judged bad after {}", done_by.as_str());
             self.device_failed(&culprit, &what, Some((id.order, id.item)));
         }
-        self.discard(id, Spoiled::JudgedBad, true);
+        self.discard(id, DiscardReason::JudgedBad, true);
     }
 
-    /// Handles a missing verdict. Depending on the recipe, the pizza continues unverified, or a person judges it.
-    pub(super) fn go_without_verdict(&mut self, id: PizzaId) {
+    /// Handles an inspection that produced no verdict. Depending on the recipe, the pizza either continues unverified or is inspected by a
+    /// person.
+    pub(super) fn handle_missing_verdict(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let Some(gate) = pizza.gate.clone() else { return };
         let required = self.recipes.get(&pizza.recipe).is_some_and(|r| gate_of(r, gate.job) == Gate::Required);
@@ -174,12 +176,12 @@ impl Kitchen {
         }
     }
 
-    /// Releases a packed pizza, so that it can be handed over to the customer. Since rules version 3, this waits until all its
-    /// inspections have ended, because a verdict may arrive late.
+    /// Releases a packed pizza, so that it can be handed over to the customer. Since rules version 3, a pizza is not released until all of
+    /// its inspections have ended, because a verdict may arrive late.
     fn release(&mut self, id: PizzaId) {
         let is_look = |attempt: &AttemptId| attempt.task.job.action() == Action::Inspect;
-        if !self.errs_on_the_safe_side() || !self.attempts.ids_of(id).iter().any(is_look) {
-            self.feed_pizza(id, Input::Released);
+        if !self.has_safe_food_rules() || !self.attempts.ids_of(id).iter().any(is_look) {
+            self.apply_pizza_input(id, Input::Released);
         }
     }
 }

@@ -1,16 +1,17 @@
-//! Keeps a device from being blamed for a hold. Since rules version 6.
+//! Ensures that a timeout caused by a hold is not counted as a device failure. Since rules version 6.
 //!
-//! A device's watchdog keeps running during a hold, so a long hold ends the task. The pizza is remade, but the device has not
-//! failed.
+//! A device's watchdog keeps running during a hold, so a long hold makes the task time out. The pizza is remade, but no failure is recorded
+//! for the device.
 
 use crate::attempt::{Attempt, Outcome};
 use crate::{Kitchen, Rules};
 
-/// Failure code that replaces the device's `WATCHDOG` if a hold has interrupted the attempt.
+/// Failure code for a timeout that was caused by a hold. It is recorded instead of the `WATCHDOG` code that the device reported.
 pub const HELD_TOO_LONG: &str = "HELD_TOO_LONG";
 
 impl Kitchen {
-    /// Marks the attempts of all devices on hold. The mark is needed because a watchdog can also expire just after the hold.
+    /// For each device on hold, marks its attempts as interrupted. The mark is needed because a watchdog may expire shortly after the hold
+    /// has ended.
     pub(crate) fn mark_held_attempts(&mut self) {
         if self.rules() < Rules::BLAMELESS_HOLDS {
             return;
@@ -23,8 +24,8 @@ impl Kitchen {
 }
 
 impl Attempt {
-    /// Returns the outcome to record instead of the reported one, if a hold has caused it.
-    pub(super) fn excuse(&self, outcome: &Outcome) -> Option<Outcome> {
+    /// If a hold caused the watchdog to expire, returns the outcome to record in place of the reported one.
+    pub(super) fn override_timeout_after_hold(&self, outcome: &Outcome) -> Option<Outcome> {
         let is_late = matches!(outcome, Outcome::Failed(code) if code == "WATCHDOG");
         (is_late && self.was_held).then(|| Outcome::Failed(HELD_TOO_LONG.to_owned()))
     }

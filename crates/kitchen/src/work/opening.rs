@@ -12,7 +12,8 @@ use crate::{Action, Kitchen};
 pub(crate) struct Start {
     pub job: Job,
     pub device: DeviceId,
-    /// Lanes that the attempt may touch: first the lane of its own device, then the other lane of a transfer.
+    /// Lanes that the attempt may touch. The first is on the device that executes the job. If the job moves a pizza between two lanes, the
+    /// other lane is listed too.
     pub touches: Vec<Place>,
     pub params: Params,
     pub has_watchdog: bool,
@@ -64,7 +65,7 @@ impl Kitchen {
             proof_at: None,
             cancel: None,
             temp_dc: None,
-            window_ms: start.params.window_ms.filter(|_| self.errs_on_the_safe_side()),
+            window_ms: start.params.window_ms.filter(|_| self.has_safe_food_rules()),
             times: None,
             was_held: false,
         };
@@ -78,7 +79,7 @@ impl Kitchen {
     /// at least the maximum duration that the device declares.
     pub(crate) fn watchdog_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
         let by_pace = 2 * self.expected_ms(device, action, ms).max(ms) + 2_000;
-        if self.errs_on_the_safe_side() { by_pace.max(self.declared_ms(device, action).1) } else { by_pace }
+        if self.has_safe_food_rules() { by_pace.max(self.declared_ms(device, action).1) } else { by_pace }
     }
 
     /// Returns a device's declared typical and maximum durations for an action. Both are 0 if the action is not declared.

@@ -23,7 +23,7 @@ impl Kitchen {
         let began_at = attempt.times.and_then(|times| times.began_at).unwrap_or(now);
         attempt.started_at.get_or_insert(began_at);
         let longest = attempt.max_ms.unwrap_or(2 * attempt.typ_ms);
-        // An attempt loses its deadline while in doubt, so set a new one.
+        // The deadline is cleared while an attempt is in doubt, so set a new one.
         if first || attempt.due_at.is_none() {
             attempt.due_at = Some(now + longest + grace);
         }
@@ -36,7 +36,8 @@ impl Kitchen {
         }
     }
 
-    /// Records that an oven has started to bake. The pizza is then in the oven, regardless of what the robot reports later.
+    /// Records that an oven has started to bake a pizza. From then on, the pizza is known to be in the oven, regardless of what the robot
+    /// reports later.
     fn bake_started(&mut self, id: AttemptId, first: bool) {
         let now = self.meta.now;
         let pizza_id = id.task.pizza;
@@ -55,14 +56,14 @@ impl Kitchen {
             pizza.custody = Custody::On(slot);
             pizza.transfer_by = None;
             self.close_incidents_about(pizza_id, "the oven has it");
-            self.feed_pizza(pizza_id, Input::BakeStarted);
+            self.apply_pizza_input(pizza_id, Input::BakeStarted);
         }
     }
 
     /// Removes an attempt that is proven to have ended, frees its lanes, and advances its pizza.
     pub(crate) fn end_attempt(&mut self, id: AttemptId, outcome: &Outcome) {
         let Some(attempt) = self.attempts.remove(&id) else { return };
-        let excuse = attempt.excuse(outcome);
+        let excuse = attempt.override_timeout_after_hold(outcome);
         let outcome = excuse.as_ref().unwrap_or(outcome);
         for place in &attempt.touches {
             if let Some(lane) = self.devices.lane_mut(place) {
@@ -94,8 +95,11 @@ impl Kitchen {
         self.ask_about_discarded_on_shelf(&attempt, outcome);
     }
 
-    /// Marks lanes as empty after their pizza has been thrown away or taken out of an oven, even if the pizza has been discarded
-    /// in the meantime. Otherwise, a robot could be sent to empty the slot, because the oven's report lags slightly behind.
+    /// Marks a lane as empty as soon as a robot has unloaded its pizza or thrown that pizza away. This applies even if the kitchen has
+    /// discarded the pizza in the meantime.
+    ///
+    /// The oven's own report arrives slightly later. If the kitchen waited for that report, it might send another robot to empty the same
+    /// slot.
     fn mark_lanes_empty(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let left: &[Place] = match (attempt.id.task.job, outcome) {
             (Job::Discard, Outcome::Succeeded(_)) => &attempt.touches,
@@ -111,8 +115,8 @@ impl Kitchen {
         }
     }
 
-    /// Asks a person to remove a discarded pizza from the counter if it was packed anyway, or may have been. Otherwise, the
-    /// customer could get it in addition to its remake.
+    /// If a robot may have packed a pizza that was already discarded, asks a person to remove that pizza from the counter. Otherwise, the
+    /// customer could receive both the pizza and its remake.
     fn ask_about_discarded_on_counter(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let packed = matches!(outcome, Outcome::Succeeded(_) | Outcome::Vanished(_));
         let pizza = attempt.id.task.pizza;
@@ -128,7 +132,8 @@ impl Kitchen {
         }
     }
 
-    /// Adds running attempts to a pizza's history when it is discarded. They will end only after the pizza has left the state.
+    /// Adds the running attempts of a discarded pizza to the pizza's history. This can't wait until the attempts end, because by then the
+    /// pizza will have been removed from the kitchen's state.
     pub(crate) fn record_overtaken(&self, pizza: &mut Pizza) {
         for attempt in self.attempts.of(pizza.id).filter(|a| a.started_at.is_some()) {
             remember(&mut pizza.history, self.past(attempt, OVERTAKEN.to_owned()));
@@ -152,7 +157,7 @@ impl Kitchen {
         }
     }
 
-    /// Updates the device's success and failure counts from the outcome of an attempt.
+    /// Updates the device's success and failure counts according to the outcome of an attempt.
     fn judge_by_outcome(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let pizza = attempt.id.task.pizza;
         match outcome {
@@ -199,7 +204,7 @@ impl Kitchen {
         if waiting {
             attempt.due_at = Some(due_at);
         }
-        // From now on, the start instruction is not resent, and no lease lists it.
+        // From now on, the start instruction is neither resent nor listed in any lease.
         let start = attempt.instruction;
         self.outbox.remove(&start);
     }

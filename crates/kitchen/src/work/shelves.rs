@@ -1,18 +1,19 @@
-//! Tracks pizzas on shelves. An after-oven robot shelves its pizza if finishing it would let another one burn.
+//! Tracks pizzas on shelves. An after-oven robot puts its pizza on a shelf if another pizza would burn in the time needed to finish this
+//! one.
 //!
-//! Shelves are defined in the `shelves` setting. They have slots but no sensors, so the kitchen relies on the robots' reports to
-//! know their content. After a robot is lost or a pizza is discarded, a person is asked to clear the slot. The slot is not used
-//! until the person has done so.
+//! Shelves are defined in the `shelves` setting. They have slots but no sensors, so the kitchen infers their contents from the robots'
+//! reports. If a robot is lost or a pizza is discarded, a person is asked to clear the affected slot. The slot is not used until it has
+//! been cleared.
 
 use crate::Kitchen;
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
 use crate::incident::Question;
-use crate::pizza::{Custody, Input, Pizza, Place, Spoiled};
+use crate::pizza::{Custody, DiscardReason, Input, Pizza, Place};
 use crate::report::Job;
 
 impl Kitchen {
-    /// Returns true if the place is on a shelf and not in a device.
+    /// Returns true if the place is on a shelf rather than on a device.
     pub(crate) fn is_on_shelf(&self, place: &Place) -> bool {
         self.settings().shelves.contains_key(&place.device)
     }
@@ -38,14 +39,14 @@ impl Kitchen {
         let (id, shelf) = (attempt.id.task.pizza, attempt.touches[1].clone());
         match outcome {
             Outcome::Succeeded(_) => {
-                if self.feed_pizza(id, Input::Shelved) {
+                if self.apply_pizza_input(id, Input::Shelved) {
                     self.set_custody(id, Custody::On(shelf));
                 }
             }
             // The robot still holds the pizza. It will finish the pizza, or try again to put it on a shelf.
             Outcome::NotStarted(_) => {}
             Outcome::Failed(_) | Outcome::Vanished(_) => {
-                self.discard(id, Spoiled::Dropped, true);
+                self.discard(id, DiscardReason::Dropped, true);
                 self.ask_to_clear(shelf);
             }
         }
@@ -55,18 +56,18 @@ impl Kitchen {
         let (id, gripper) = (attempt.id.task.pizza, attempt.lane().clone());
         match outcome {
             Outcome::Succeeded(_) => {
-                if self.feed_pizza(id, Input::Fetched) {
+                if self.apply_pizza_input(id, Input::Fetched) {
                     self.set_custody(id, Custody::On(gripper));
                 }
             }
             Outcome::NotStarted(_) => {}
-            // The pizza is still on the shelf, in the gripper or on the floor. `discard` asks a person to clear the shelf.
-            Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, Spoiled::Dropped, true),
+            // The pizza could be on the shelf, in the gripper or on the floor. `discard` asks a person to clear the shelf.
+            Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, DiscardReason::Dropped, true),
         }
     }
 
-    /// Asks a person to clear a shelf slot if a pizza was discarded while a robot was putting it there, because the pizza may be
-    /// on the shelf now.
+    /// Handles a pizza that was discarded while a robot was putting it on a shelf. The pizza may have reached the shelf anyway, so a person
+    /// is asked to clear the slot.
     pub(super) fn ask_about_discarded_on_shelf(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let was_put_down = matches!(outcome, Outcome::Succeeded(_) | Outcome::Failed(_) | Outcome::Vanished(_));
         if attempt.id.task.job == Job::Shelve && was_put_down && !self.pizzas.contains(&attempt.id.task.pizza) {
@@ -74,8 +75,8 @@ impl Kitchen {
         }
     }
 
-    /// Asks an operator to remove a discarded pizza from its shelf, because robots do not clear shelves. A fetch that is already
-    /// in progress may still remove it.
+    /// Asks an operator to remove a discarded pizza from its shelf, because robots do not clear shelves. However, a robot that is already
+    /// fetching the pizza may get to it first.
     pub(crate) fn ask_about_shelf_of(&mut self, pizza: &Pizza) {
         if let Some(place) = pizza.place().filter(|p| self.is_on_shelf(p)).cloned() {
             self.raise_once(Question::ClearLane { place });

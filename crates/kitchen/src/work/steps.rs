@@ -2,7 +2,7 @@
 
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
-use crate::pizza::{Custody, Input, OpenGate, PizzaState, Place, Spoiled};
+use crate::pizza::{Custody, DiscardReason, Input, OpenGate, PizzaState, Place};
 use crate::recipe::Gate;
 use crate::report::{Content, Job};
 use crate::vocabulary::Verdict;
@@ -31,27 +31,27 @@ impl Kitchen {
         let id = attempt.id.task.pizza;
         match outcome {
             Outcome::Succeeded(_) if self.pizzas.get(&id).is_some_and(|p| p.unmeasured) => {
-                self.discard(id, Spoiled::Stale, true);
+                self.discard(id, DiscardReason::Stale, true);
             }
             Outcome::Succeeded(_) => {
                 let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
                 let stale_at = recipe.map(|recipe| attempt.ended_at(self.meta.now) + recipe.stale_ms);
                 if stale_at.is_some_and(|at| at <= self.meta.now) {
-                    return self.discard(id, Spoiled::Stale, true);
+                    return self.discard(id, DiscardReason::Stale, true);
                 }
                 if let Some(pizza) = self.pizzas.get_mut(&id) {
                     pizza.stale_at = stale_at;
                 }
-                if self.feed_pizza(id, Input::PrepDone) {
+                if self.apply_pizza_input(id, Input::PrepDone) {
                     self.open_gate(id, Job::InspectPrep);
                 }
             }
             Outcome::NotStarted(_) if !self.holds(attempt.lane(), id) => {
                 self.set_custody(id, Custody::None);
-                self.feed_pizza(id, Input::PrepAbandoned);
+                self.apply_pizza_input(id, Input::PrepAbandoned);
             }
             Outcome::NotStarted(_) | Outcome::Failed(_) | Outcome::Vanished(_) => {
-                self.discard(id, Spoiled::Dropped, true)
+                self.discard(id, DiscardReason::Dropped, true)
             }
         }
     }
@@ -69,16 +69,16 @@ impl Kitchen {
         match outcome {
             Outcome::Succeeded(_) => self.await_oven(attempt, gripper, slot, transfer_ms),
             Outcome::NotStarted(_) | Outcome::Failed(_) if attempt.id.number >= TRIES_MAX => {
-                self.discard(id, Spoiled::Dropped, true);
+                self.discard(id, DiscardReason::Dropped, true);
             }
             Outcome::NotStarted(_) | Outcome::Failed(_) if robot_has_it => self.abandon_bake(id),
             Outcome::NotStarted(_) | Outcome::Failed(_) => self.await_oven(attempt, gripper, slot, transfer_ms),
-            Outcome::Vanished(_) => self.ask_oven_after_loss(id, &slot),
+            Outcome::Vanished(_) => self.resolve_unknown_load(id, &slot),
         }
     }
 
-    /// Waits for the oven to confirm a load after the robot has released the pizza. If the oven is lost, the pizza is assumed to
-    /// be inside until the unload shows otherwise.
+    /// Waits for the oven to confirm a load after the robot has released the pizza. If the oven is lost, the kitchen assumes that the pizza
+    /// is inside. The unload will show whether it really is.
     fn await_oven(&mut self, load: &Attempt, gripper: Place, slot: Place, transfer_ms: u64) {
         let (id, now) = (load.id.task.pizza, self.meta.now);
         let put_in_at = load.ended_at(now);
@@ -89,23 +89,23 @@ impl Kitchen {
             Some(bake_ms) if oven_lost => {
                 pizza.custody = Custody::On(slot);
                 pizza.bake_end = Some(put_in_at + bake_ms);
-                self.feed_pizza(id, Input::BakeStarted);
+                self.apply_pizza_input(id, Input::BakeStarted);
             }
             Some(_) => {
                 pizza.custody = Custody::Between(gripper, slot);
                 pizza.transfer_by = Some(now + transfer_ms);
             }
-            None => self.discard(id, Spoiled::BakeFailed, true),
+            None => self.discard(id, DiscardReason::BakeFailed, true),
         }
     }
 
-    /// Handles a load that ended with an unknown result. If the oven slot is empty, the pizza is remade, because the robot has
-    /// kept or dropped it.
-    fn ask_oven_after_loss(&mut self, id: PizzaId, slot: &Place) {
+    /// Handles a load whose result is unknown. If the oven slot is empty, the robot has either dropped the pizza or is still holding it, so
+    /// the pizza is remade.
+    fn resolve_unknown_load(&mut self, id: PizzaId, slot: &Place) {
         let oven_speaks = self.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
         let empty = self.lane(slot).is_some_and(|l| l.content.is_none()) && !self.has_yet_to_report(&slot.device);
         if oven_speaks && empty {
-            self.discard(id, Spoiled::Lost, true);
+            self.discard(id, DiscardReason::Lost, true);
         } else if !oven_speaks {
             self.mark_location_unknown(id);
         } else if let Some(pizza) = self.pizzas.get_mut(&id) {
@@ -121,28 +121,33 @@ impl Kitchen {
             (PizzaState::Baking | PizzaState::Loading | PizzaState::Uncertain, Outcome::Succeeded(_))
                 if pizza.unmeasured && !is_timed =>
             {
-                self.discard(id, Spoiled::Stale, true);
+                self.discard(id, DiscardReason::Stale, true);
             }
             (PizzaState::Baking, Outcome::Succeeded(_)) => self.bake_ended(id, Some(attempt)),
-            (PizzaState::Baking, _) => self.discard(id, Spoiled::BakeFailed, true),
-            (PizzaState::Uncertain, Outcome::Failed(_)) => self.discard(id, Spoiled::BakeFailed, true),
+            (PizzaState::Baking, _) => self.discard(id, DiscardReason::BakeFailed, true),
+            (PizzaState::Uncertain, Outcome::Failed(_)) => self.discard(id, DiscardReason::BakeFailed, true),
             (PizzaState::Loading | PizzaState::Uncertain, Outcome::Succeeded(_)) => {
-                // The end of the bake was reported before its start.
+                // The oven reported the end of the bake without first reporting its start.
                 self.set_custody(id, Custody::On(attempt.lane().clone()));
-                self.feed_pizza(id, Input::BakeStarted);
+                self.apply_pizza_input(id, Input::BakeStarted);
                 self.bake_ended(id, Some(attempt));
             }
             (PizzaState::Loading, _) => self.abandon_load(id),
-            (PizzaState::Baked, Outcome::Failed(code)) if code == "OVERDUE" => self.discard(id, Spoiled::Burnt, true),
+            (PizzaState::Baked, Outcome::Failed(code)) if code == "OVERDUE" => {
+                self.discard(id, DiscardReason::Burnt, true)
+            }
             (_, Outcome::Succeeded(_)) => {}
-            // The oven was silent, so the kitchen assumed that the bake had ended as planned. The pizza may be raw.
-            _ if pizza.burn_at.is_some() && self.errs_on_the_safe_side() => self.discard(id, Spoiled::BakeFailed, true),
+            // While the oven was silent, the kitchen assumed that the bake had ended as planned. It now turns out that the bake did not
+            // succeed, so the pizza may be raw.
+            _ if pizza.burn_at.is_some() && self.has_safe_food_rules() => {
+                self.discard(id, DiscardReason::BakeFailed, true)
+            }
             _ => {}
         }
     }
 
-    /// Records the end of a bake, after which the pizza can burn. `reported` is None if the oven has not reported the end and the
-    /// kitchen relies on its own clock.
+    /// Records that a bake has ended. From then on, the pizza is at risk of burning. `reported` is None if the oven has not reported the
+    /// end and the kitchen relies on its own clock.
     pub(super) fn bake_ended(&mut self, id: PizzaId, reported: Option<&Attempt>) {
         let (end, burns_at) = self.window_after(id, reported);
         if let Some(pizza) = self.pizzas.get_mut(&id) {
@@ -150,23 +155,23 @@ impl Kitchen {
             pizza.burn_at = Some(burns_at);
             pizza.unmeasured = false;
         }
-        self.feed_pizza(id, Input::BakeEnded);
+        self.apply_pizza_input(id, Input::BakeEnded);
         if self.attempts.latest(id, Job::Unload).is_some_and(|unload| unload.has_after) {
-            self.feed_pizza(id, Input::UnloadOpened);
+            self.apply_pizza_input(id, Input::UnloadOpened);
         }
     }
 
-    /// Handles the end of a timed unload, which can be reported before the end of the bake. If the robot was early, the pizza
-    /// may be raw.
+    /// Handles the end of an unload that was started by a timer. The robot's report may arrive before the oven has reported the end of the
+    /// bake. If the robot unloaded too early, the pizza may be raw.
     fn after_timed_unload(&mut self, unload: &Attempt, outcome: &Outcome) {
         let id = unload.id.task.pizza;
         let is_taken_out = matches!(outcome, Outcome::Succeeded(_)) || self.holds(unload.lane(), id);
         let Some(pizza) = self.pizzas.get(&id).filter(|_| is_taken_out) else { return };
         if pizza.bake_end.is_none_or(|bake_end| unload.ended_at(self.meta.now) < bake_end) {
-            self.discard(id, Spoiled::BakeFailed, true);
+            self.discard(id, DiscardReason::BakeFailed, true);
         } else if pizza.state == PizzaState::Baking {
             self.bake_ended(id, None);
-            self.feed_pizza(id, Input::UnloadOpened);
+            self.apply_pizza_input(id, Input::UnloadOpened);
         }
     }
 
@@ -181,20 +186,24 @@ impl Kitchen {
         let (gripper, slot) = (attempt.touches[0].clone(), attempt.touches[1].clone());
         let still_inside = self.holds(&slot, id);
         match outcome {
-            _ if self.pizzas.get(&id).is_some_and(|p| p.unmeasured) => self.discard(id, Spoiled::Stale, true),
-            Outcome::Succeeded(_) if self.left_too_late(id, attempt) => self.discard(id, Spoiled::Burnt, true),
+            _ if self.pizzas.get(&id).is_some_and(|p| p.unmeasured) => self.discard(id, DiscardReason::Stale, true),
+            Outcome::Succeeded(_) if self.was_unloaded_too_late(id, attempt) => {
+                self.discard(id, DiscardReason::Burnt, true)
+            }
             Outcome::Succeeded(_) => self.unloaded(attempt, gripper),
-            _ if self.holds(&gripper, id) && self.left_too_late(id, attempt) => self.discard(id, Spoiled::Burnt, true),
-            Outcome::Vanished(_) if self.is_stranded(&gripper, id) => self.discard(id, Spoiled::Lost, true),
+            _ if self.holds(&gripper, id) && self.was_unloaded_too_late(id, attempt) => {
+                self.discard(id, DiscardReason::Burnt, true)
+            }
+            Outcome::Vanished(_) if self.is_stranded(&gripper, id) => self.discard(id, DiscardReason::Lost, true),
             _ if self.holds(&gripper, id) => self.unloaded(attempt, gripper),
             Outcome::NotStarted(_) => self.leave_in_oven(id),
             Outcome::Failed(_) | Outcome::Vanished(_) if still_inside => self.leave_in_oven(id),
-            Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, Spoiled::Dropped, true),
+            Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, DiscardReason::Dropped, true),
         }
     }
 
-    /// Returns true if a robot fell silent after it had picked up the pizza. The order must not wait for its return. Since rules
-    /// version 6.
+    /// Returns true if the robot picked up the pizza and is now lost or stuck. In that case, the order must not wait for the robot to
+    /// recover. Since rules version 6.
     fn is_stranded(&self, gripper: &Place, id: PizzaId) -> bool {
         let is_gone = self.devices.get(&gripper.device).is_some_and(|d| matches!(d.life, Life::Lost | Life::Stuck));
         self.plans_with_futures() && is_gone && self.holds(gripper, id)
@@ -202,7 +211,7 @@ impl Kitchen {
 
     fn unloaded(&mut self, unload: &Attempt, gripper: Place) {
         let (id, now) = (unload.id.task.pizza, self.meta.now);
-        let is_on_record = self.errs_on_the_safe_side();
+        let is_on_record = self.has_safe_food_rules();
         if let Some(pizza) = self.pizzas.get_mut(&id) {
             pizza.custody = Custody::On(gripper);
             pizza.oven = None;
@@ -214,18 +223,17 @@ impl Kitchen {
                 pizza.burn_at = None;
             }
         }
-        if self.feed_pizza(id, Input::UnloadDone) {
+        if self.apply_pizza_input(id, Input::UnloadDone) {
             self.open_gate(id, Job::InspectBake);
         }
     }
 
-    /// Leaves a pizza in its oven after a failed unload. If its window ended during the unload, the pizza has burnt and is
-    /// discarded.
+    /// Leaves a pizza in its oven after a failed unload. If the pizza's window ended during the unload, discards the pizza as burnt.
     fn leave_in_oven(&mut self, id: PizzaId) {
         if self.pizzas.get(&id).is_some_and(|p| p.burn_at.is_none()) {
-            return self.discard(id, Spoiled::Burnt, true);
+            return self.discard(id, DiscardReason::Burnt, true);
         }
-        self.feed_pizza(id, Input::UnloadAbandoned);
+        self.apply_pizza_input(id, Input::UnloadAbandoned);
     }
 
     fn after_finish(&mut self, attempt: &Attempt, outcome: &Outcome) {
@@ -233,19 +241,19 @@ impl Kitchen {
         match outcome {
             Outcome::Succeeded(_) => {
                 self.set_custody(id, Custody::Counter);
-                if self.feed_pizza(id, Input::FinishDone) {
+                if self.apply_pizza_input(id, Input::FinishDone) {
                     self.open_gate(id, Job::InspectFinish);
                 }
             }
-            Outcome::NotStarted(_) if attempt.id.number >= TRIES_MAX => self.discard(id, Spoiled::Dropped, true),
+            Outcome::NotStarted(_) if attempt.id.number >= TRIES_MAX => self.discard(id, DiscardReason::Dropped, true),
             Outcome::NotStarted(_) => {
-                self.feed_pizza(id, Input::FinishAbandoned);
+                self.apply_pizza_input(id, Input::FinishAbandoned);
             }
-            Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, Spoiled::Dropped, true),
+            Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, DiscardReason::Dropped, true),
         }
     }
 
-    /// Holds a pizza for this inspection if its recipe calls for it.
+    /// Makes a pizza wait for the inspection `job`, if its recipe calls for that inspection.
     fn open_gate(&mut self, id: PizzaId, job: Job) {
         let since = self.meta.now;
         let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { return };
@@ -260,12 +268,17 @@ impl Kitchen {
             Outcome::Succeeded(code) if code == "PASS" => Some(Verdict::Pass),
             Outcome::Succeeded(code) if code == "FAIL" => Some(Verdict::Fail),
             Outcome::Succeeded(_) => Some(Verdict::Unsure),
+            // The verdict was lost, and may have been a rejection. Remake the pizza instead of asking a person, because the pizza would
+            // block a gripper until the person decided.
+            Outcome::Vanished(_) if self.rules() >= crate::Rules::LOST_VERDICTS => {
+                return self.discard(attempt.id.task.pizza, DiscardReason::VerdictLost, true);
+            }
             Outcome::Failed(_) | Outcome::NotStarted(_) | Outcome::Vanished(_) => None,
         };
         self.record_verdict(attempt.id.task.pizza, attempt.id.task.job, verdict);
     }
 
-    /// Cancels the bake of a pizza that the robot still holds. Once the bake has ended, the load is abandoned as well.
+    /// Cancels the bake for a pizza that the robot is still holding. Once the bake attempt has ended, the load is abandoned as well.
     pub(crate) fn abandon_bake(&mut self, id: PizzaId) {
         match self.attempts.latest(id, Job::Bake).map(|a| a.id) {
             Some(bake) => self.request_cancel(bake),
@@ -273,8 +286,8 @@ impl Kitchen {
         }
     }
 
-    /// Abandons a load because the oven will not bake. If the robot has already been told to load the pizza, the load is
-    /// cancelled, and the kitchen waits for its end. Otherwise the robot keeps the pizza.
+    /// Abandons a load because the oven is not going to bake the pizza. If the robot has already been told to load the pizza, cancels the
+    /// load and waits for the attempt to end. Otherwise, the pizza stays in the robot's gripper.
     fn abandon_load(&mut self, id: PizzaId) {
         if let Some(load) = self.attempts.latest(id, Job::Load).map(|a| a.id) {
             self.request_cancel(load);
@@ -283,13 +296,13 @@ impl Kitchen {
         let Some(pizza) = self.pizzas.get_mut(&id) else { return };
         let on_robot = matches!(pizza.custody, Custody::On(_));
         if !on_robot {
-            return self.discard(id, Spoiled::BakeFailed, true);
+            return self.discard(id, DiscardReason::BakeFailed, true);
         }
         pizza.oven = None;
         pizza.exit = None;
         pizza.bake_end = None;
         pizza.transfer_by = None;
-        self.feed_pizza(id, Input::LoadAbandoned);
+        self.apply_pizza_input(id, Input::LoadAbandoned);
     }
 
     pub(crate) fn holds(&self, place: &Place, pizza: PizzaId) -> bool {

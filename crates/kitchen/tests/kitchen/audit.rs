@@ -1,4 +1,4 @@
-//! Tests that a flood of requests displaces only audit records of the same kind.
+//! Tests that a flood of requests of one kind does not evict audit records of other kinds.
 
 use brigade_kitchen::audit::{RECORDS_MAX, Section, number_of};
 use brigade_kitchen::rows::{encode, meta_key};
@@ -11,7 +11,7 @@ fn request(replica: &mut Replica, command: Command) {
     replica.apply(replica.kitchen.meta().index + 1, &entry);
 }
 
-/// Changes the counters, instead of applying a million entries.
+/// Sets the counters directly, to avoid applying a million entries.
 fn change_meta(replica: &mut Replica, change: impl FnOnce(&mut Meta)) {
     let mut meta = replica.kitchen.meta().clone();
     change(&mut meta);
@@ -27,7 +27,7 @@ fn put_recipe(id: &str) -> Command {
     Command::PutRecipe { recipe: quick(id, Gate::None) }
 }
 
-/// Sends an order, a transfer, a refused request and two requests that change nothing.
+/// Sends five requests: an order, a leadership transfer, a request that is refused, and two requests that change nothing.
 fn flood(replica: &mut Replica, round: u32) {
     let (id, items) = (format!("o{round}").parse().unwrap(), vec!["plain".parse().unwrap()]);
     request(replica, Command::PlaceOrder(NewOrder::new(id, items)));
@@ -38,7 +38,7 @@ fn flood(replica: &mut Replica, round: u32) {
 }
 
 #[test]
-fn flood_keeps_records_of_recipes_and_holds() {
+fn flood_does_not_evict_recipe_and_hold_records() {
     let mut replica = Replica::default();
     request(&mut replica, Command::RaiseRules { to: Rules::NEWEST });
     request(&mut replica, put_recipe("plain"));
@@ -56,7 +56,7 @@ fn flood_keeps_records_of_recipes_and_holds() {
 }
 
 #[test]
-fn records_from_before_upgrade_are_displaced_only_by_administration() {
+fn old_audit_records_are_evicted_by_recipe_changes_but_not_by_flood() {
     let mut replica = Replica::default();
     request(&mut replica, put_recipe("plain"));
     change_meta(&mut replica, |meta| meta.audited = RECORDS_MAX);

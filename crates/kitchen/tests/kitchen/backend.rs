@@ -1,12 +1,12 @@
-//! Tests backend orders. They start only while the assignment lease is valid, and only after the backend has acknowledged the start
-//! announcement. They are never made twice.
+//! Tests orders assigned by the backend. An order may start only while the assignment lease is valid, and only after the backend has
+//! acknowledged its STARTING status. No order may be made twice.
 
 use brigade_kitchen::feed::News;
 use brigade_kitchen::{BackendAnswer, Command, OrderStatus, PizzaState as S, Reply};
 
 use crate::line::Line;
 
-/// Returns a kitchen whose backend acknowledges outcomes only when a test calls `apply_backend_answer`.
+/// Returns a kitchen with a simulated backend. The backend acknowledges outcomes only when the test calls `apply_backend_answer`.
 fn line() -> Line {
     let mut line = Line::new(1, 1, 1, 0);
     line.backend_answers = false;
@@ -39,11 +39,12 @@ fn news(line: &Line) -> Vec<String> {
 }
 
 #[test]
-fn backend_order_starts_after_announcement_is_acknowledged() {
+fn backend_order_starts_only_after_starting_status_is_acknowledged() {
     let mut line = line();
     acknowledge_all(&mut line);
     line.assign("o1", &["plain"], 1);
-    // The scheduler runs only after an entry, so give it a chance to start the order too early.
+    // The scheduler runs only after an entry is applied. Apply an entry now, so that the test would notice if the scheduler started the
+    // order too early.
     hold(&mut line, true);
     hold(&mut line, false);
     line.pass(60_000);
@@ -154,7 +155,7 @@ fn refused_assignment_is_returned() {
 }
 
 #[test]
-fn only_next_two_backend_orders_are_announced() {
+fn only_next_two_backend_orders_are_reported_as_starting() {
     let mut line = line();
     for n in 0..20 {
         line.assign(&format!("o{n}"), &["plain"], 1);

@@ -1,4 +1,4 @@
-//! Tests the kitchen's decisions about rival clusters, and about devices that obey them.
+//! Tests how the kitchen handles rival clusters and the devices that obey them.
 
 use brigade_kitchen::{ClusterId, Command, Decision, Directive, Epoch, OrderStatus, PizzaState, Report, Rival, Rules};
 use brigade_kitchen::{DeviceKind, Question, TaskState};
@@ -7,7 +7,7 @@ use crate::line::Line;
 
 const RIVAL: Rival = Rival { id: Some(ClusterId(2)), node: 1, claim: Some(1) };
 
-/// Records a report in which a device names the rival, and has finished all tasks.
+/// Records a report in which a device says that it obeys the rival cluster and has finished all of its tasks.
 fn defect(line: &mut Line, id: &str, estop: bool) {
     let mut report = line.device(id).sent.last().expect("it has reported").clone();
     report.tasks.iter_mut().for_each(|task| task.state = TaskState::Finished);
@@ -37,7 +37,7 @@ fn kitchen_with_devices_switched_off_does_not_yield() {
 }
 
 #[test]
-fn foreign_report_finishes_no_task_but_its_emergency_stop_counts() {
+fn device_obeying_rival_can_report_emergency_stop_but_not_task_results() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.pass(1_000);
@@ -49,7 +49,7 @@ fn foreign_report_finishes_no_task_but_its_emergency_stop_counts() {
 }
 
 #[test]
-fn incident_closes_after_last_device_reboots_or_is_retired() {
+fn incident_closes_once_every_device_obeying_rival_is_rebooted_or_retired() {
     let mut line = Line::new(2, 1, 1, 0);
     ["b1", "b2"].into_iter().for_each(|id| defect(&mut line, id, false));
     assert_eq!(line.kitchen().status().text(), "OUT_OF_ORDER(prep)");
@@ -63,7 +63,7 @@ fn incident_closes_after_last_device_reboots_or_is_retired() {
 }
 
 #[test]
-fn false_epoch_does_not_use_up_incarnations() {
+fn takeover_limits_incarnation_increase_when_device_reports_bogus_epoch() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("b1").fence = Epoch(u64::MAX);
     line.pass(1_000);
@@ -73,7 +73,7 @@ fn false_epoch_does_not_use_up_incarnations() {
 }
 
 #[test]
-fn upgrade_merges_incidents_of_older_rules() {
+fn upgrade_merges_incidents_raised_under_older_rules() {
     let mut line = Line::under(Rules::OWNED_HOLDS);
     for id in ["oven1", "oven2"] {
         line.install(id, DeviceKind::Oven, 1);

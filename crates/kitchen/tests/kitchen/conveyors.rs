@@ -1,8 +1,8 @@
-//! Tests the decisions about conveyor ovens. The tests here drop pizzas by hand; `tools/simulation` has a moving belt.
+//! Tests how the kitchen handles conveyor ovens. These tests drop pizzas off the belt manually; `tools/simulation` simulates a moving belt.
 
 use brigade_kitchen::{
-    Command, Conveyor, DeviceKind, Directive, Event, Facts, Gate, Job, OrderStatus, PizzaState as S, Question, Recipe,
-    Reply, Rules, Spoiled,
+    Command, Conveyor, DeviceKind, Directive, DiscardReason, Event, Facts, Gate, Job, OrderStatus, PizzaState as S,
+    Question, Recipe, Reply, Rules,
 };
 
 use crate::line::{Line, quick};
@@ -52,20 +52,21 @@ fn is_explained_by(line: &Line, reason: &str) -> bool {
 }
 
 #[test]
-fn pizzas_enter_one_by_one_and_are_ready_as_quoted() {
+fn pizzas_enter_belt_one_at_a_time_and_are_ready_at_quoted_time() {
     let mut line = kitchen();
     let quote = line.kitchen().quote(&vec!["plain".parse().unwrap(); 6], 0, None).unwrap();
     let began_at = line.now;
     line.order("o1", &["plain"; 6]);
     line.until("a pizza waits for room", |l| is_explained_by(l, "spacing"));
     ends_ready(&mut line);
-    // The first pizza takes 31 s, or 30 s if it enters halfway through its load. Each further one adds a transfer and the spacing.
+    // The first pizza takes 31 s, or 30 s if the belt starts carrying it halfway through loading. Each additional pizza adds the time for
+    // one transfer, plus the belt's minimum interval between pizzas.
     assert_eq!((quote.p50_ms / 1_000, (line.now - began_at) / 1_000, discards(&line)), (81, 80, vec![]));
     assert_eq!(line.kitchen().incidents().count(), 0);
 }
 
 #[test]
-fn person_at_exit_replaces_robots() {
+fn person_can_unload_belt_instead_of_robot() {
     let mut line = Line::new(1, 0, 0, 0);
     install_belt(&mut line, "belt", BELT);
     line.order("o1", &["plain"; 3]);
@@ -77,7 +78,7 @@ fn person_at_exit_replaces_robots() {
 }
 
 #[test]
-fn recipe_that_no_belt_suits_is_refused() {
+fn recipe_is_refused_if_no_belt_can_bake_it() {
     let mut line = Line::new(1, 0, 1, 0);
     put_slow_recipe(&mut line, 21_001);
     install_belt(&mut line, "belt", BELT);
@@ -105,13 +106,13 @@ fn pizza_whose_belt_is_unavailable_does_not_delay_others() {
 }
 
 #[test]
-fn pizza_missed_during_hold_is_remade_and_reported() {
+fn pizza_that_falls_off_belt_during_hold_is_remade_and_reported() {
     let mut line = with_pizza_on_belt(1);
     let slot = line.pizza().oven.clone().unwrap();
     line.pass(2_000);
     hold_kitchen(&mut line, true);
     line.pass(26_000);
-    assert_eq!(discards(&line), [Spoiled::Dropped]);
+    assert_eq!(discards(&line), [DiscardReason::Dropped]);
     line.world.take(&slot);
     hold_kitchen(&mut line, false);
     ends_ready(&mut line);
@@ -120,7 +121,7 @@ fn pizza_missed_during_hold_is_remade_and_reported() {
 }
 
 #[test]
-fn pizza_behind_one_stuck_at_exit_is_not_unloaded() {
+fn pizza_is_not_unloaded_if_previous_pizza_is_stuck_at_exit() {
     let mut line = with_pizza_on_belt(2);
     line.pass(15_000);
     hold_kitchen(&mut line, true);
@@ -133,7 +134,7 @@ fn pizza_behind_one_stuck_at_exit_is_not_unloaded() {
 }
 
 #[test]
-fn late_start_of_bake_does_not_postpone_fall() {
+fn late_bake_start_does_not_extend_belt_unload_deadline() {
     let mut line = kitchen();
     line.device("belt").faults.unleased = true;
     line.order("o1", &["plain"]);
@@ -146,7 +147,7 @@ fn late_start_of_bake_does_not_postpone_fall() {
 }
 
 #[test]
-fn cancelled_pizza_is_thrown_away_at_exit_with_heat_on() {
+fn cancelled_pizza_is_discarded_at_belt_exit_without_cutting_heat() {
     let mut line = with_pizza_on_belt(1);
     line.cancel("o1");
     line.pass(19_000);
@@ -169,15 +170,15 @@ fn belt_with_interrupted_bake_is_not_used_until_cleared() {
         fault(&mut line);
         line.pass(40_000);
         let opened = [Job::Load, Job::Unload, Job::Discard].map(|job| count_opened(&line, job));
-        assert_eq!((opened, discards(&line)), ([1, 0, 0], vec![Spoiled::BakeFailed]), "fault {n}");
+        assert_eq!((opened, discards(&line)), ([1, 0, 0], vec![DiscardReason::BakeFailed]), "fault {n}");
         line.answer_all();
         ends_ready(&mut line);
     }
 }
 
 #[test]
-fn pizza_on_belt_survives_failover_but_not_downtime_of_unknown_length() {
-    for (is_measured, expected) in [(true, vec![]), (false, vec![Spoiled::Stale])] {
+fn pizza_on_belt_survives_failover_but_not_unmeasured_downtime() {
+    for (is_measured, expected) in [(true, vec![]), (false, vec![DiscardReason::Stale])] {
         let mut line = with_pizza_on_belt(1);
         line.outage(5_000);
         line.take_charge(is_measured);
@@ -187,7 +188,7 @@ fn pizza_on_belt_survives_failover_but_not_downtime_of_unknown_length() {
 }
 
 #[test]
-fn conveyor_is_refused_if_invalid_or_under_older_rules() {
+fn conveyor_is_refused_if_invalid_or_unsupported_by_rules_version() {
     assert_eq!(declare(DeviceKind::Oven, BELT).since(), Rules::CONVEYORS);
     for (rules, kind, belt) in [
         (Rules(4), DeviceKind::Oven, BELT),

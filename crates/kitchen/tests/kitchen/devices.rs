@@ -23,13 +23,13 @@ fn repeated_failures_lengthen_quarantine_and_escalate_once() {
     line.until("b1 is in quarantine", |l| l.known("b1").quarantine.is_some());
     assert_eq!(escalations(&line), 1);
     assert!(line.kitchen().feed().any(|o| format!("{:?}", o.news).contains("Escalation")));
-    let first = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine has an end") - line.now;
+    let first = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine is temporary") - line.now;
     line.answer_all();
     line.until("b1 leaves quarantine", |l| l.known("b1").quarantine.is_none());
     line.answer_all();
     line.device("b1").faults.fail = 1;
     line.until("b1 is in quarantine again", |l| l.known("b1").quarantine.is_some());
-    let second = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine has an end") - line.now;
+    let second = line.known("b1").quarantine.and_then(|q| q.until).expect("the quarantine is temporary") - line.now;
     assert!(second > first, "{second} > {first}");
     assert_eq!(escalations(&line), 1);
     line.assert_sound();
@@ -78,7 +78,8 @@ fn device_with_duplicate_id_recovers_after_restart() {
     line.report_from_earlier_boot("b1");
     let asked = line.questions().iter().map(|i| i.question.text()).collect::<String>();
     assert!(asked.contains("restart the other one"), "{asked}");
-    // The device with the stale boot ID is the one left running, so the kitchen keeps raising the incident until it is restarted.
+    // Two devices share this ID. Simulate the case in which only the device with the older boot ID is left running. Its reports look like
+    // late messages from an earlier boot, so it stays quarantined until it is restarted.
     let former = line.device("b1").boot - 1;
     line.device("b1").power_off();
     line.device("b1").power_on(former);
@@ -163,7 +164,7 @@ fn incident_is_raised_if_device_reports_higher_epoch() {
 }
 
 #[test]
-fn retired_device_returns_only_when_adopted() {
+fn retired_device_rejoins_only_after_adoption() {
     for firmware in [None, Some("new")] {
         let mut line = Line::new(1, 1, 1, 0);
         line.direct("b1", Directive::Hold);
@@ -194,13 +195,13 @@ fn robot_on_hold_is_not_considered_stuck() {
 }
 
 #[test]
-fn task_that_times_out_during_hold_is_no_failure_of_its_robot() {
+fn task_timeout_during_hold_is_not_counted_as_robot_failure() {
     let hold_device = |line: &mut Line, held| line.direct("b1", if held { Directive::Hold } else { Directive::Resume });
     let hold_kitchen =
         |line: &mut Line, held| line.request(Command::HoldZone { zone: String::new(), held, actor: "op".to_owned() });
     for hold in [hold_device, hold_kitchen] {
         let mut line = Line::new(1, 1, 1, 0);
-        // The model's robots do not pause, so this one is slow enough to reach its watchdog.
+        // Model robots keep working during a hold. To trigger the watchdog anyway, make this robot very slow.
         line.device("b1").faults.slow_percent = 10_000;
         line.order("o1", &["plain"]);
         line.until("the robot has started", |l| l.kitchen().attempts().any(|a| a.started_at.is_some()));

@@ -9,9 +9,9 @@ use crate::line::Line;
 use crate::model::ModelDevice;
 use crate::world::World;
 
-/// A device that is silent for this many milliseconds becomes suspect and gets no new work.
+/// Time after which a silent device becomes suspect and gets no new work, in milliseconds.
 const SUSPECT_MS: Millis = 3_000;
-/// A device that is silent for this many milliseconds is considered lost.
+/// Time after which a silent device is considered lost, in milliseconds.
 const LOST_MS: Millis = 5_000;
 
 impl Line {
@@ -135,21 +135,21 @@ impl Line {
         }
     }
 
-    /// Records whether a device is live, suspect, lost or stuck, as the leader's monitor does. The command also contains the instructions
-    /// that leases have listed during this tenure.
+    /// Records whether a device is live, suspect, lost or stuck, as the leader's monitor does. The `JudgeDevice` command also includes the
+    /// instructions that have been listed in leases during this tenure.
     pub fn judge(&mut self, id: &DeviceId, life: Life) {
         let named = self.named.get(id).cloned().unwrap_or_default();
         self.tenure(Command::JudgeDevice { device: id.clone(), life, named });
     }
 
-    /// Sends leases to all connected devices, and instructions to those that have confirmed the current epoch.
+    /// Sends leases to all connected devices. Also sends instructions to the devices that have confirmed the current epoch.
     fn dispatch(&mut self) {
         let epoch = self.main.kitchen.epoch();
         for (id, device) in self.devices.iter_mut().filter(|(_, d)| d.is_connected()) {
             let Some(known) = self.main.kitchen.device(id) else { continue };
-            let told = known.fence == epoch && !matches!(known.life, Life::Lost);
+            let is_reachable = known.fence == epoch && !matches!(known.life, Life::Lost);
             let mut open = BTreeSet::new();
-            for instruction in self.main.kitchen.outbox().filter(|i| i.device == *id && told) {
+            for instruction in self.main.kitchen.outbox().filter(|i| i.device == *id && is_reachable) {
                 device.receive(instruction, epoch, self.now, &self.world);
                 if matches!(instruction.op, Op::Start(_)) && !self.main.kitchen.is_held(id) {
                     open.insert(instruction.id);
@@ -202,7 +202,8 @@ impl Line {
         }
     }
 
-    /// Delivers a report with an earlier boot ID. The kitchen can't tell whether this is a late message or another device with the same ID.
+    /// Delivers a report that carries an earlier boot ID. The kitchen can't tell whether the report was delayed or comes from another
+    /// device with the same device ID.
     pub fn report_from_earlier_boot(&mut self, id: &str) {
         let device = self.device(id);
         let report = Report { boot: device.boot.saturating_sub(1), ..device.report(&World::default()) };

@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 
 use crate::line::Line;
 
-/// Returns the lines of the record from a replica's archive.
+/// Returns the lines of the food-safety record from a replica's archive.
 fn lines(line: &Line) -> Vec<String> {
     let records = line.kitchen().meta().food.records;
     let row = |number| line.main.archive.get(&archive_key(number)).expect("the archive has every record");
@@ -109,9 +109,9 @@ fn burnt_pizza_and_remake_have_separate_records() {
     line.direct("a1", Directive::Resume);
     line.until("the remake is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     let records = lines(&line);
-    let told: Vec<[String; 4]> =
+    let rows: Vec<[String; 4]> =
         records.iter().map(|r| ["generation", "ended", "reason", "bake_s"].map(|column| field(r, column))).collect();
-    assert_eq!(told, [["0", "DISCARDED", "BURNT", "20.0"], ["1", "PACKED", "", "20.0"]]);
+    assert_eq!(rows, [["0", "DISCARDED", "BURNT", "20.0"], ["1", "PACKED", "", "20.0"]]);
     assert_eq!(field(&records[0], "finish_device"), "", "it was never finished");
     assert_chained(&line);
     line.assert_sound();
@@ -139,7 +139,7 @@ fn pizza_cancelled_before_start_has_no_record() {
     line.order("o2", &["plain"]);
     line.cancel("o2");
     assert_eq!(line.kitchen().meta().food.records, 0);
-    line.until("the other is ready", |l| l.end_of("o1").is_some());
+    line.until("the other order is ready", |l| l.end_of("o1").is_some());
     assert_eq!(line.kitchen().meta().food.records, 1);
     line.assert_sound();
 }
@@ -167,7 +167,7 @@ fn replica_restored_from_rows_continues_hash_chain() {
         line.order(&format!("first{n}"), &["plain", "plain"]);
     }
     line.until("half are done", |l| (0..4).all(|n| l.end_of(&format!("first{n}")).is_some()));
-    // After a restart or a snapshot install, a replica must rebuild its state from the rows alone.
+    // After restarting or installing a snapshot, a replica must rebuild its state from the stored rows alone.
     line.restore_third();
     line.take_charge(true);
     line.order("second", &["plain", "plain", "plain"]);
@@ -185,7 +185,7 @@ fn legacy_state_starts_new_hash_chain() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
-    // Earlier releases wrote the meta row and the pizzas without these fields.
+    // Earlier releases did not include these fields in the meta row or in the pizza rows.
     let stripped = line.kitchen().rows().into_iter().map(|(key, value)| {
         let without = |names: &[&str]| {
             let mut fields: BTreeMap<String, serde_json::Value> = rows::decode(&value).expect("rows have named fields");

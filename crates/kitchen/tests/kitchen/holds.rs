@@ -1,5 +1,5 @@
-//! Tests that holds survive emergency stops, reboots and restores. Requests from people other than the owner are tested in
-//! tests/http/holds.rs.
+//! Tests that holds survive emergency stops, reboots and restores. See tests/http/holds.rs for tests in which one person tries to change
+//! another person's hold.
 
 use brigade_kitchen::holds::HOLDS_MAX;
 use brigade_kitchen::{Command, Directive, HoldTarget, PizzaState, Refusal, Reply, Rules};
@@ -24,7 +24,7 @@ fn hold_and_press_emergency_stop() -> Line {
 }
 
 #[test]
-fn resolved_emergency_stop_keeps_persons_hold() {
+fn resolving_emergency_stop_preserves_manual_hold() {
     let mut line = hold_and_press_emergency_stop();
     line.answer_all();
     assert!(line.questions().is_empty() && is_held(&line));
@@ -34,7 +34,7 @@ fn resolved_emergency_stop_keeps_persons_hold() {
 }
 
 #[test]
-fn resume_keeps_hold_of_emergency_stop() {
+fn resume_does_not_release_emergency_stop_hold() {
     let mut line = hold_and_press_emergency_stop();
     assert_eq!(set_hold(&mut line, "ann", false), Reply::Done);
     assert!(matches!(set_hold(&mut line, "ann", false), Reply::Refused(_)) && is_held(&line));
@@ -43,7 +43,7 @@ fn resume_keeps_hold_of_emergency_stop() {
 }
 
 #[test]
-fn owner_survives_reboot_failover_and_restore() {
+fn hold_keeps_its_owner_across_reboot_failover_and_restore() {
     for directive in [Directive::Hold, Directive::Maintain] {
         let mut line = Line::new(1, 1, 1, 0);
         let device = line.known("b1").id.clone();
@@ -61,7 +61,7 @@ fn owner_survives_reboot_failover_and_restore() {
 }
 
 #[test]
-fn hold_from_before_upgrade_has_no_owner() {
+fn hold_placed_before_upgrade_has_no_owner() {
     let mut line = Line::under(Rules::SAFE_FOOD);
     set_hold(&mut line, "ann", true);
     line.tenure(Command::RaiseRules { to: Rules::OWNED_HOLDS });
@@ -92,7 +92,7 @@ fn held_oven_is_unloaded_only_after_resume() {
 }
 
 #[test]
-fn burnt_pizza_in_held_oven_is_left_to_person() {
+fn burnt_pizza_in_held_oven_requires_manual_removal() {
     let mut line = baking(1, 1, 1);
     line.direct("oven1", Directive::Hold);
     line.pass(120_000);

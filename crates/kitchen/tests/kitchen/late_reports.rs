@@ -2,8 +2,8 @@
 
 use brigade_kitchen::recipe::Gate;
 use brigade_kitchen::{
-    Action, Ages, Command, CommandResult, DeviceKind, Directive, Job, Life, Mode, Op, PizzaState as S, Question,
-    Recipe, Refusal, Reply, Report, Spoiled, TaskState,
+    Action, Ages, Command, CommandResult, DeviceKind, Directive, DiscardReason, Job, Life, Mode, Op, PizzaState as S,
+    Question, Recipe, Refusal, Reply, Report, TaskState,
 };
 
 use crate::line::{Line, quick};
@@ -32,8 +32,8 @@ fn has_incident(line: &Line, is_wanted: impl Fn(&Question) -> bool) -> bool {
 }
 
 #[test]
-fn pizza_unloaded_during_outage_requires_measured_timestamps() {
-    for (is_measured, expected) in [(true, vec![]), (false, vec![Spoiled::Burnt])] {
+fn pizza_unloaded_during_outage_is_kept_only_if_timestamps_are_measured() {
+    for (is_measured, expected) in [(true, vec![]), (false, vec![DiscardReason::Burnt])] {
         let mut line = running(Job::Unload);
         line.outage(50_000);
         let ages = Ages { began_ms: Some(50_000), ended_ms: Some(48_000), is_measured };
@@ -50,7 +50,7 @@ fn late_report_of_incomplete_bake_discards_pizza() {
             line.device("oven1").faults.mute = u32::MAX;
             line.until_state(state);
             report(&mut line, "oven1", |r| r.tasks[0].state = end);
-            assert_eq!(discards(&line), [Spoiled::BakeFailed], "{end:?} while {state:?}");
+            assert_eq!(discards(&line), [DiscardReason::BakeFailed], "{end:?} while {state:?}");
         }
     }
 }
@@ -60,7 +60,7 @@ fn overdue_report_after_unload_discards_pizza() {
     let mut line = running(Job::Finish);
     let pizza = line.pizza().id;
     report(&mut line, "oven1", |r| (r.errors, r.overdue) = (vec!["OVERDUE".to_owned()], vec![pizza]));
-    assert_eq!(discards(&line), [Spoiled::Burnt]);
+    assert_eq!(discards(&line), [DiscardReason::Burnt]);
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn dough_that_went_stale_during_outage_is_discarded() {
     line.outage(70_000);
     let ages = Ages { began_ms: Some(70_000), ended_ms: Some(66_000), is_measured: true };
     report(&mut line, "b1", |r| r.tasks[0].ages = Some(ages));
-    assert_eq!(discards(&line), [Spoiled::Stale]);
+    assert_eq!(discards(&line), [DiscardReason::Stale]);
     ends_ready(&mut line);
 }
 
@@ -176,8 +176,8 @@ fn outage_does_not_mark_robot_as_stuck() {
 
 #[test]
 fn loaded_oven_may_wait_briefly_for_its_lease() {
-    // The kitchen normally expects the bake to start within 6 s after the load, which takes 2 s.
-    for (delay_ms, expected) in [(12_000, vec![]), (20_000, vec![Spoiled::BakeFailed])] {
+    // The load takes 2 s, and the kitchen normally expects the bake to start within 6 s after that.
+    for (delay_ms, expected) in [(12_000, vec![]), (20_000, vec![DiscardReason::BakeFailed])] {
         let mut line = running(Job::Load);
         line.device("oven1").faults.unleased = true;
         line.pass(delay_ms);
@@ -188,7 +188,7 @@ fn loaded_oven_may_wait_briefly_for_its_lease() {
 }
 
 #[test]
-fn missing_pizza_gets_bake_start_from_oven_after_unmeasured_downtime() {
+fn bake_start_is_taken_from_oven_report_after_downtime_of_unknown_length() {
     let mut line = running(Job::Load);
     line.device("oven1").faults.mute = u32::MAX;
     line.until("the robot has loaded the pizza", |l| l.pizza().transfer_by.is_some());
@@ -197,7 +197,8 @@ fn missing_pizza_gets_bake_start_from_oven_after_unmeasured_downtime() {
     line.tenure(Command::DeadlinesDue);
     assert_eq!(line.state(), Some(S::Uncertain));
     line.take_charge(false);
-    // The kitchen's clock stood still, so the bake seems to have begun before the load, at time 0.
+    // The kitchen's clock stood still during the downtime. As a result, the start time reported by the oven corresponds to kitchen time 0,
+    // which is before the pizza was loaded.
     let began_ms = line.now;
     let ages = Ages { began_ms: Some(began_ms), ended_ms: None, is_measured: true };
     report(&mut line, "oven1", |r| r.tasks[0].ages = Some(ages));

@@ -64,7 +64,7 @@ fn finish(line: &mut Line, id: &str) {
 }
 
 #[test]
-fn mark_refuses_only_new_orders_that_need_the_article() {
+fn marking_item_sold_out_blocks_only_new_orders_that_need_it() {
     let cases =
         [("recipe", "dish", true), ("option", "large", true), ("option", "tuna", false), ("ingredient", "fish", false)];
     for (kind, id, stops_pizza_without_tuna) in cases {
@@ -80,7 +80,7 @@ fn mark_refuses_only_new_orders_that_need_the_article() {
 }
 
 #[test]
-fn mark_with_end_expires_in_idle_kitchen() {
+fn timed_sold_out_mark_expires_while_kitchen_is_idle() {
     let mut line = open_line();
     let mark = json!({ "until_wall": line.kitchen().meta().wall + 20_000 });
     change(&mut line, json!({ "mark_sold_out": { "article": { "recipe": "dish" }, "mark": mark } }));
@@ -91,7 +91,7 @@ fn mark_with_end_expires_in_idle_kitchen() {
 }
 
 #[test]
-fn removed_recipe_finishes_open_orders_and_keeps_its_version() {
+fn removing_recipe_preserves_its_version_and_lets_open_orders_finish() {
     let mut line = open_line();
     line.order("a", &["dish"; 3]);
     change(&mut line, json!({ "remove_recipe": { "recipe": "dish" } }));
@@ -119,7 +119,7 @@ fn dish_is_sold_out_as_soon_as_orders_reserve_the_stock() {
 }
 
 #[test]
-fn shortage_returns_backend_orders_and_delays_local_ones() {
+fn shortage_causes_backend_orders_to_be_returned_and_local_orders_to_wait() {
     let mut line = open_line();
     hold(&mut line, true);
     line.order("local", &["dish"; 2]);
@@ -142,7 +142,7 @@ fn shortage_returns_backend_orders_and_delays_local_ones() {
 }
 
 #[test]
-fn robot_with_empty_hopper_gets_no_pizza_until_refilled() {
+fn robot_with_empty_hopper_receives_no_pizzas_until_refilled() {
     let mut line = open_line();
     let fill = |line: &mut Line, id, level| line.device(id).hoppers = [("cheese".parse().unwrap(), level)].into();
     fill(&mut line, "b1", 99);
@@ -188,7 +188,7 @@ fn recipe_change_never_removes_allergens_from_started_pizza() {
 }
 
 #[test]
-fn restore_keeps_options_and_repeats_warnings() {
+fn restore_keeps_pizza_options_and_reopens_stock_incident() {
     let mut line = open_line();
     hold(&mut line, true);
     order_tuna(&mut line, "a", 1.0);
@@ -198,7 +198,7 @@ fn restore_keeps_options_and_repeats_warnings() {
 }
 
 #[test]
-fn remainders_in_two_hoppers_do_not_make_a_pizza() {
+fn leftovers_in_separate_hoppers_are_not_combined() {
     let mut line = open_line();
     hold(&mut line, true);
     line.assign("remote", &["dish"], 1);

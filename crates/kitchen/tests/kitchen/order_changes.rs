@@ -1,4 +1,4 @@
-//! Tests changing items, cancelling one pizza, and undoing a hand-out.
+//! Tests changing an order's items, cancelling a single pizza, and undoing the hand-out of an order.
 
 use brigade_kitchen::feed::News;
 use brigade_kitchen::orders::changes::UNDO_MS;
@@ -19,7 +19,7 @@ fn is_too_late(reply: &Reply) -> bool {
     matches!(reply, Reply::Refused(Refusal::OrderState { .. }))
 }
 
-/// Waits for the order, and returns the number and recipe of each of its pizzas.
+/// Waits for the order to finish, and returns the number and recipe of each pizza in it.
 fn finish(line: &mut Line) -> Vec<String> {
     line.until("the order is ready", |line| line.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
@@ -32,7 +32,7 @@ fn finish(line: &mut Line) -> Vec<String> {
 }
 
 #[test]
-fn change_keeps_started_pizza_and_replaces_waiting_one() {
+fn changing_items_keeps_started_pizza_and_replaces_queued_pizza() {
     let mut line = Line::new(1, 1, 2, 0);
     line.order("o1", &["plain", "plain"]);
     line.until_state(PizzaState::Prepping);
@@ -66,7 +66,7 @@ fn cancelled_pizza_is_recorded_and_rest_of_order_can_be_remade() {
 }
 
 #[test]
-fn cancelling_only_unpacked_pizza_makes_order_ready() {
+fn cancelling_last_unpacked_pizza_makes_order_ready() {
     let mut line = Line::new(1, 1, 2, 0);
     line.order("o1", &["plain", "plain"]);
     line.until_state(PizzaState::Packed);
@@ -77,7 +77,7 @@ fn cancelling_only_unpacked_pizza_makes_order_ready() {
 }
 
 #[test]
-fn addition_to_order_for_later_waits_and_needs_room() {
+fn items_added_to_scheduled_order_need_capacity_and_do_not_start_early() {
     let mut line = Line::new(1, 1, 2, 0);
     book(&mut line, "party", 40, HOUR);
     book(&mut line, "o1", 1, HOUR);
@@ -88,7 +88,7 @@ fn addition_to_order_for_later_waits_and_needs_room() {
 }
 
 #[test]
-fn backend_gets_one_answer_for_each_request() {
+fn each_backend_change_request_is_answered_once() {
     let mut line = Line::bare();
     line.assign("o1", &["plain"], 1);
     for (assignment, number, item) in [(1, 1, "soup"), (1, 3, "seen"), (1, 3, "seen"), (1, 2, "plain"), (2, 4, "plain")]

@@ -11,7 +11,7 @@ fn is_retry(reply: &Reply) -> bool {
 }
 
 #[test]
-fn retry_with_new_promise_and_other_sequence_is_accepted_since_rules_6() {
+fn retry_with_new_promise_and_reordered_items_is_accepted_since_rules_6() {
     for rules in [Rules(5), Rules::ORDER_CHANGES] {
         let mut line = Line::under(rules);
         line.order("o1", &["plain", "seen"]);
@@ -21,7 +21,7 @@ fn retry_with_new_promise_and_other_sequence_is_accepted_since_rules_6() {
 }
 
 #[test]
-fn recomputed_ready_time_is_retry_but_another_hour_is_not() {
+fn retry_is_accepted_only_if_ready_time_is_close_to_original() {
     let mut line = Line::bare();
     book(&mut line, "o1", 1, HOUR);
     line.now += 200_000;
@@ -32,7 +32,7 @@ fn recomputed_ready_time_is_retry_but_another_hour_is_not() {
 }
 
 #[test]
-fn id_of_order_that_ended_long_ago_is_refused() {
+fn reusing_id_of_order_closed_long_ago_is_refused() {
     let mut line = Line::new(1, 1, 2, 0);
     line.order("table-7", &["plain"]);
     line.until("the order is ready", |line| line.end_of("table-7").is_some());
@@ -42,7 +42,7 @@ fn id_of_order_that_ended_long_ago_is_refused() {
 }
 
 #[test]
-fn early_cancellation_stops_its_order_until_it_expires() {
+fn early_cancellation_applies_to_later_order_unless_cancellation_has_expired() {
     let mut line = Line::new(1, 1, 2, 0);
     line.cancel("o1");
     line.cancel("o2");
@@ -56,7 +56,7 @@ fn early_cancellation_stops_its_order_until_it_expires() {
 }
 
 #[test]
-fn early_cancellations_are_limited_and_affect_only_their_shop() {
+fn early_cancellations_are_capped_per_shop_and_do_not_affect_other_shops() {
     let mut line = Line::bare();
     let mut send = |shop: &str, command| {
         line.index += 1;

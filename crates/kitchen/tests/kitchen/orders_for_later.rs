@@ -1,4 +1,4 @@
-//! Tests orders for later: when they start, when they are refused, and how they survive outages.
+//! Tests orders placed for a later time: when they start, when they are refused, and how they survive outages.
 
 use brigade_kitchen::recipe::KEPT_MIN;
 use brigade_kitchen::{AssignedOrder, Command, Directive, Entry, Millis, NewOrder, OrderStatus, Refusal, Reply};
@@ -25,7 +25,7 @@ fn count_scheduled(line: &Line) -> usize {
 }
 
 #[test]
-fn order_for_later_stays_out_of_queue_and_is_ready_at_its_time() {
+fn scheduled_order_stays_out_of_queue_and_is_ready_on_time() {
     let mut line = Line::new(2, 2, 2, 0);
     book(&mut line, "later", 2, 120_000);
     line.pass(30_000);
@@ -40,7 +40,7 @@ fn order_for_later_stays_out_of_queue_and_is_ready_at_its_time() {
 }
 
 #[test]
-fn full_time_is_refused_while_other_times_stay_open() {
+fn scheduled_order_is_refused_if_time_is_too_soon_too_far_or_fully_booked() {
     let mut line = Line::new(1, 1, 2, 0);
     assert!(matches!(book(&mut line, "soon", 20, 1_000), Reply::Refused(Refusal::TooMuchAhead { .. })));
     assert!(matches!(book(&mut line, "far", 1, 31 * 24 * HOUR), Reply::Refused(Refusal::Invalid { .. })));
@@ -53,7 +53,7 @@ fn full_time_is_refused_while_other_times_stay_open() {
 }
 
 #[test]
-fn wall_clock_moves_order_only_after_outage_of_all_nodes() {
+fn wall_clock_jump_affects_scheduled_order_only_after_full_cluster_outage() {
     for gap_measured in [true, false] {
         let mut line = Line::new(1, 1, 2, 0);
         book(&mut line, "lunch", 1, 12 * HOUR);
@@ -65,7 +65,7 @@ fn wall_clock_moves_order_only_after_outage_of_all_nodes() {
 }
 
 #[test]
-fn idle_line_returns_backend_order_only_when_it_is_nearly_due() {
+fn stopped_kitchen_hands_scheduled_order_back_to_backend_only_when_nearly_due() {
     let mut line = Line::new(1, 1, 2, 0);
     let NewOrder { id, items, note, priority, ticket, .. } = new_order("b1", &["plain"]);
     let (promise_ms, ready_wall) = (48 * HOUR, Some(wall(&line) + 48 * HOUR));
@@ -81,7 +81,7 @@ fn idle_line_returns_backend_order_only_when_it_is_nearly_due() {
 }
 
 #[test]
-fn archive_keeps_order_for_later_from_its_end_and_then_deletes_it() {
+fn retention_period_of_scheduled_order_starts_when_order_is_closed() {
     let mut line = Line::bare();
     line.configure(|s| s.archive_orders_max = KEPT_MIN);
     let close_orders = |line: &mut Line, numbers: std::ops::Range<u32>| {

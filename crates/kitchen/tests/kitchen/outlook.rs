@@ -1,4 +1,4 @@
-//! Tests the stored plan: its explanations, its forecasts, a failover, and the upgrade from rules version 5.
+//! Tests the stored plan, including its explanations and forecasts. The plan must survive a failover and an upgrade from rules version 5.
 
 use brigade_kitchen::recipe::{BURN_PRICE_MAX, NMinusOne};
 use brigade_kitchen::{Command, DeviceKind, Gate, Kitchen, OrderStatus, PizzaState, Recipe, Reply, Rules, Settings};
@@ -9,7 +9,7 @@ fn list_reasons(kitchen: &Kitchen) -> Vec<&'static str> {
     kitchen.pizzas().filter_map(|pizza| kitchen.explain_pizza(pizza.id)).map(|why| why.reason).collect()
 }
 
-/// Returns a kitchen that has started an order with a short and a long bake.
+/// Returns a kitchen that has started an order with one short bake and one long bake.
 fn start_uneven_order() -> Line {
     let mut line = Line::new(2, 2, 2, 0);
     line.request(Command::PutRecipe { recipe: Recipe { bake_ms: 60_000, ..quick("thick", Gate::None) } });
@@ -32,7 +32,7 @@ fn short_bake_waits_for_rest_of_order_across_failover() {
 }
 
 #[test]
-fn open_order_is_ready_by_its_forecast_and_counted() {
+fn calibration_counts_order_that_is_ready_by_forecast_time() {
     let mut line = start_uneven_order();
     let (from, quote) = (line.kitchen().now(), line.kitchen().forecast_order(&"o".parse().unwrap()).unwrap());
     line.until("it is ready", |l| l.end_of("o").is_some());
@@ -42,7 +42,7 @@ fn open_order_is_ready_by_its_forecast_and_counted() {
 }
 
 #[test]
-fn overtaken_pizza_names_other_order_and_reason() {
+fn explanation_for_overtaken_pizza_names_other_order_and_reason() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("first", &["plain"]);
     line.order("second", &["plain"]);
@@ -54,7 +54,7 @@ fn overtaken_pizza_names_other_order_and_reason() {
 }
 
 #[test]
-fn upgrade_during_order_keeps_strict_policy_and_all_pizzas() {
+fn mid_order_upgrade_keeps_strict_n_minus_one_and_discards_no_pizzas() {
     let mut line = Line::under(Rules(5));
     for (id, kind) in [("b1", DeviceKind::BeforeOven), ("oven1", DeviceKind::Oven), ("a1", DeviceKind::AfterOven)] {
         line.install(id, kind, 1);
@@ -68,7 +68,7 @@ fn upgrade_during_order_keeps_strict_policy_and_all_pizzas() {
 }
 
 #[test]
-fn burn_price_needs_new_rules_and_valid_range() {
+fn burn_price_requires_new_rules_version_and_valid_value() {
     let priced = |burn_price| Settings { burn_price, n_minus_one: NMinusOne::Off, ..Settings::default() };
     for settings in [Settings::default(), priced(3)] {
         assert_eq!((settings.since(), settings.under(Rules(5)).since()), (Rules::FUTURES, Rules::FIRST));

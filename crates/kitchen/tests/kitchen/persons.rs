@@ -1,11 +1,12 @@
-//! Tests manual incident resolution. An open incident must never block other orders. The number above a test is its row in the failure
-//! catalogue (docs/develop/reliability.md).
+//! Tests manual incident resolution. An open incident must never block other orders. The number above each test refers to a row in the
+//! failure catalogue (docs/develop/reliability.md).
 
 use brigade_kitchen::{Decision, OrderStatus, PizzaState as S, Question, Refusal, Reply};
 
 use crate::line::Line;
 
-/// Returns a kitchen with a missing pizza. Both the robot and the oven were lost during the load.
+/// Returns a kitchen in which one pizza's location is unknown. Both the robot and the oven were marked lost while the pizza was being
+/// loaded.
 fn uncertain() -> Line {
     let mut line = Line::new(2, 2, 1, 0);
     line.order("o1", &["plain"]);
@@ -25,7 +26,7 @@ fn uncertain_pizza_does_not_delay_other_orders() {
     assert!(matches!(line.questions()[0].question, Question::WhereIsPizza { .. }));
     line.order("o2", &["plain"]);
     line.until("the other order is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
-    line.until("it is remade without an answer", |l| l.end_of("o1") == Some(OrderStatus::Ready));
+    line.until("the pizza is remade with no answer given", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 

@@ -47,7 +47,8 @@ fn quote_predicts_time_until_order_is_ready() {
         line.order("mine", &["plain", "plain"]);
         line.until("it is ready", |l| l.end_of("mine") == Some(OrderStatus::Ready));
         let took = line.now - placed_at;
-        // A quote does not always foresee that the order will overtake another, so that its pizzas are ready together.
+        // The scheduler may let this order overtake an earlier order, so that this order's pizzas are made together. The quote can't always
+        // predict that.
         let has_overtaken = line.kitchen().orders().next().is_some();
         let least = quote.p50_ms * if has_overtaken { 3 } else { 4 } / 5;
         let most = quote.p95_ms * 6 / 5 + 1_000;
@@ -83,7 +84,7 @@ fn unachievable_deadline_is_refused_with_estimate() {
     }
     let Reply::Refused(Refusal::TooMuchAhead { ready_in_ms, promise_ms }) = place(&mut line, "x", &["plain"], 30_000)
     else {
-        panic!("not refused, although ten pizzas of 24 s each are ahead of it");
+        panic!("the order was not refused, although ten pizzas that take 24 s each are ahead of it");
     };
     assert_eq!(promise_ms, 30_000);
     assert!((200_000..400_000).contains(&ready_in_ms), "{ready_in_ms}");
@@ -97,7 +98,7 @@ fn on_time_and_late_orders_are_counted() {
     place(&mut line, "later", &["plain"], 600_000);
     line.until("both are ready", |l| l.kitchen().orders().next().is_none());
     assert_eq!(line.kitchen().meta().promises, [1, 1]);
-    assert!(line.kitchen().present_rate(line.now) > 0);
+    assert!(line.kitchen().current_rate(line.now) > 0);
 }
 
 #[test]
@@ -105,7 +106,7 @@ fn started_order_is_completed_before_next_one() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("first", &["plain", "plain", "plain"]);
     line.order("second", &["plain"]);
-    line.until("the second is ready", |l| l.end_of("second").is_some());
+    line.until("the second order is ready", |l| l.end_of("second").is_some());
     let first = line.archived(&"first".parse().expect("a valid ID")).expect("it is ready too");
     let second = line.archived(&"second".parse().expect("a valid ID")).expect("it is ready");
     assert!(first.order.ended_at < second.order.ended_at);
@@ -133,7 +134,7 @@ fn orders_due_much_later_do_not_overtake_urgent_order() {
     assert_eq!(begun, ["soon"]);
 }
 
-/// Adds a recipe whose finishing step takes longer than its window.
+/// Adds a recipe whose finishing step takes longer than a baked pizza may stay in the oven.
 fn add_slow_finish_recipe(line: &mut Line) {
     let mut recipe = quick("slow", Gate::None);
     (recipe.window_ms, recipe.finish_ms, recipe.stale_ms) = (10_000, 30_000, 600_000);
@@ -141,7 +142,7 @@ fn add_slow_finish_recipe(line: &mut Line) {
 }
 
 #[test]
-fn strict_policy_prevents_burning_after_robot_loss() {
+fn strict_policy_prevents_burnt_pizzas_after_robot_is_lost() {
     let mut most = Vec::new();
     for policy in [NMinusOne::Off, NMinusOne::Strict] {
         let mut line = Line::new(4, 4, 2, 0);
@@ -158,7 +159,7 @@ fn strict_policy_prevents_burning_after_robot_loss() {
             line.device("a1").power_off();
             line.pass(500_000);
             let order = line.archived(&"o".parse().expect("a valid ID")).expect("the order is archived").order;
-            let burnt = order.discarded.iter().filter(|d| d.reason == brigade_kitchen::Spoiled::Burnt).count();
+            let burnt = order.discarded.iter().filter(|d| d.reason == brigade_kitchen::DiscardReason::Burnt).count();
             assert_eq!(burnt, 0, "{:?}", order.discarded);
         }
         line.assert_sound();

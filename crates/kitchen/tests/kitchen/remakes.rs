@@ -1,8 +1,8 @@
-//! Tests remakes requested by a person. A remake is possible in every phase, and produces exactly one new pizza. The old pizza's attempts
-//! stay open while their outcome is unknown.
+//! Tests remakes requested by a person. A remake is possible in every phase, and produces exactly one new pizza. Any attempt that involves
+//! the old pizza stays open as long as its outcome is unknown.
 
 use brigade_kitchen::{
-    Command, Directive, Event, OrderStatus, PizzaId, PizzaState as S, Question, Refusal, Reply, Spoiled,
+    Command, Directive, DiscardReason, Event, OrderStatus, PizzaId, PizzaState as S, Question, Refusal, Reply,
 };
 
 use crate::line::Line;
@@ -15,7 +15,8 @@ fn id(text: &str) -> PizzaId {
     text.parse().expect("a valid ID")
 }
 
-/// Requests a remake while the pizza is in this state. The bad pizza must be thrown away, and all lanes must then be free.
+/// Requests a remake while the pizza is in the given state. Asserts that the bad pizza is thrown away, and that all lanes are free
+/// afterwards.
 #[track_caller]
 fn remake_in(state: S) {
     let mut line = Line::new(1, 1, 1, 1);
@@ -51,7 +52,7 @@ fn remake_is_possible_in_every_phase() {
 }
 
 #[test]
-fn manual_remake_is_recorded_without_blaming_device() {
+fn manual_remake_is_recorded_without_counting_as_device_failure() {
     let mut line = Line::new(1, 1, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Baking);
@@ -64,7 +65,7 @@ fn manual_remake_is_recorded_without_blaming_device() {
     let record = &ended.discarded[0];
     let word = record.word.as_ref().expect("the request is recorded");
     assert_eq!((word.actor.as_str(), word.reason.as_str()), ("ada", "wrong topping"));
-    assert_eq!((record.pizza, record.reason, record.state), (bad, Spoiled::JudgedBad, S::Baking));
+    assert_eq!((record.pizza, record.reason, record.state), (bad, DiscardReason::JudgedBad, S::Baking));
     line.assert_sound();
 }
 

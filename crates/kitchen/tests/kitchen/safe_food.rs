@@ -1,13 +1,15 @@
-//! Tests that food is discarded if its safety is in doubt: after late reports, reports of overdue pizzas, and disputes about a slot. Also
-//! tests the limit on baking times. Under rules versions before `Rules::SAFE_FOOD`, each of these tests fails.
+//! Tests that food is discarded if its safety is in doubt. This can happen when a report arrives late, a pizza is reported as overdue, or
+//! the contents of a slot are disputed. Also tests the limit on baking times. Each of these tests would fail under a rules version older
+//! than `Rules::SAFE_FOOD`.
 
+use brigade_kitchen::DeviceKind::{AfterOven, BeforeOven, Camera, Oven};
 use brigade_kitchen::disputes::Claim;
 use brigade_kitchen::food_safety::text::fields;
 use brigade_kitchen::food_safety::{COLUMNS, KeptRecord, archive_key};
 use brigade_kitchen::recipe::Gate;
 use brigade_kitchen::{
-    Action, Ages, Attempt, Command, Decision, Directive, Mode, Op, OrderStatus, PizzaState as S, Question, Recipe,
-    Refusal, Reply, Report, Spoiled, TaskState,
+    Action, Ages, Attempt, Command, Decision, Directive, DiscardReason, Mode, Op, OrderStatus, PizzaState as S,
+    Question, Recipe, Refusal, Reply, Report, Rules, TaskState,
 };
 
 use crate::line::{Line, quick};
@@ -20,7 +22,7 @@ pub fn baking(before: u8, ovens: u8, after: u8) -> Line {
     line
 }
 
-pub fn discards(line: &Line) -> Vec<Spoiled> {
+pub fn discards(line: &Line) -> Vec<DiscardReason> {
     let id = "o1".parse().expect("a valid ID");
     let ended = line.archived(&id).map(|archived| archived.order.discarded);
     let open = || line.kitchen().order(&id).map(|order| order.discarded.clone());
@@ -38,7 +40,7 @@ fn pizza_burnt_during_outage_is_discarded() {
     let mut line = baking(1, 1, 1);
     line.outage(70_000);
     ends_ready(&mut line);
-    assert_eq!(discards(&line), [Spoiled::Burnt]);
+    assert_eq!(discards(&line), [DiscardReason::Burnt]);
 }
 
 #[test]
@@ -51,7 +53,7 @@ fn pizza_still_good_after_outage_is_served() {
 
 #[test]
 fn burn_check_uses_oven_timestamps_after_outage() {
-    for (ended_ms, expected) in [(30_000, vec![]), (50_000, vec![Spoiled::Burnt])] {
+    for (ended_ms, expected) in [(30_000, vec![]), (50_000, vec![DiscardReason::Burnt])] {
         let mut line = Line::new(1, 1, 1, 0);
         line.order("o1", &["plain"]);
         line.until_state(S::Loading);
@@ -74,11 +76,11 @@ fn pizza_reported_overdue_is_discarded() {
     let report = line.device("oven1").last.clone().expect("it has reported");
     let report = Report { rev: report.rev + 1, errors: vec!["OVERDUE".to_owned()], overdue: vec![pizza], ..report };
     line.tenure(Command::RecordReport { device: "oven1".parse().expect("a valid ID"), report });
-    assert_eq!(discards(&line), [Spoiled::Burnt]);
+    assert_eq!(discards(&line), [DiscardReason::Burnt]);
 }
 
 #[test]
-fn late_report_records_bake_times_as_unknown() {
+fn bake_times_are_recorded_as_unknown_if_reported_late() {
     let mut line = baking(1, 1, 1);
     line.device("oven1").ages = Some(Ages { began_ms: Some(40_000), ended_ms: Some(40_000), is_measured: false });
     line.outage(30_000);
@@ -104,7 +106,7 @@ fn only_burnt_pizza_is_discarded_after_outage() {
     // The first pizza burns during the outage. The second one has a few seconds left.
     line.outage(65_000);
     ends_ready(&mut line);
-    assert_eq!(discards(&line), [Spoiled::Burnt], "only one of the two is burnt");
+    assert_eq!(discards(&line), [DiscardReason::Burnt], "only one of the two is burnt");
 }
 
 #[test]
@@ -119,13 +121,13 @@ fn late_fail_verdict_discards_pizza() {
     // The camera sends heartbeats but no reports, and the kitchen stops waiting for a verdict.
     line.device("cam1").faults.mute = 60;
     ends_ready(&mut line);
-    assert_eq!(discards(&line), [Spoiled::JudgedBad]);
+    assert_eq!(discards(&line), [DiscardReason::JudgedBad]);
 }
 
-/// A second camera with the same ID was plugged in, so the kitchen assumed that the first one had rebooted.
+/// Simulates plugging in a second camera with the same ID. The kitchen then assumes that the first camera has rebooted.
 #[test]
 fn fail_verdict_from_earlier_boot_discards_pizza() {
-    let mut line = Line::new(1, 2, 1, 1);
+    let mut line = line_with_camera(Rules::SAFE_FOOD);
     line.order("o1", &["seen"]);
     line.until("it is being inspected", |l| {
         l.known("cam1").boot.is_some() && l.kitchen().attempts().any(is_running_inspection)
@@ -137,15 +139,39 @@ fn fail_verdict_from_earlier_boot_discards_pizza() {
     line.reboot("cam1", 100);
     line.until("the pizza continues without a verdict", |l| l.kitchen().attempts().all(|a| !is_running_inspection(a)));
     line.tenure(Command::RecordReport { device: camera, report });
-    assert_eq!(discards(&line), [Spoiled::JudgedBad]);
+    assert_eq!(discards(&line), [DiscardReason::JudgedBad]);
     ends_ready(&mut line);
+}
+
+#[test]
+fn pizza_is_remade_if_camera_is_lost_before_reporting_verdict() {
+    for state in [S::Prepped, S::Unloaded, S::Finished] {
+        for (rules, expected) in [(Rules(6), &[][..]), (Rules::LOST_VERDICTS, &[DiscardReason::VerdictLost])] {
+            let mut line = line_with_camera(rules);
+            line.order("o1", &["seen"]);
+            line.until("it is being inspected", |l| {
+                l.state() == Some(state) && l.kitchen().attempts().any(is_running_inspection)
+            });
+            line.reboot("cam1", 100);
+            ends_ready(&mut line);
+            assert_eq!(discards(&line), expected, "{state:?} under rules version {rules}");
+        }
+    }
+}
+
+fn line_with_camera(rules: Rules) -> Line {
+    let mut line = Line::under(rules);
+    let devices = [("b1", BeforeOven), ("oven1", Oven), ("oven2", Oven), ("a1", AfterOven), ("cam1", Camera)];
+    devices.into_iter().for_each(|(id, kind)| line.install(id, kind, 1));
+    line.pass(1_000);
+    line
 }
 
 fn is_running_inspection(attempt: &Attempt) -> bool {
     attempt.id.task.job.action() == Action::Inspect && attempt.started_at.is_some()
 }
 
-/// The bake overran, so its end time alone does not prove that the pizza is good.
+/// The oven bakes the pizza for too long. Checking only the time since the bake ended would not reveal that the pizza is burnt.
 #[test]
 fn overlong_bake_is_detected_from_start_time() {
     let mut line = Line::new(1, 1, 1, 0);
@@ -157,7 +183,7 @@ fn overlong_bake_is_detected_from_start_time() {
     // Kitchen time stood still during the outage, so the bake appears to have just begun.
     line.take_charge(false);
     ends_ready(&mut line);
-    assert_eq!(discards(&line), [Spoiled::Burnt]);
+    assert_eq!(discards(&line), [DiscardReason::Burnt]);
 }
 
 #[test]
@@ -197,7 +223,7 @@ fn operator_can_switch_off_oven() {
     assert!(matches!(line.direct("b1", Directive::HeatOff), Reply::Refused(Refusal::DeviceState { .. })));
     assert_eq!(line.direct("oven1", Directive::HeatOff), Reply::Done);
     line.pass(1_000);
-    assert_eq!(discards(&line), [Spoiled::BakeFailed]);
+    assert_eq!(discards(&line), [DiscardReason::BakeFailed]);
     ends_ready(&mut line);
 }
 
@@ -207,7 +233,7 @@ fn disputed_slot_is_blocked_until_manually_cleared() {
     line.device("oven1").faults.blind = true;
     line.order("o1", &["plain"]);
     ends_ready(&mut line);
-    assert_eq!(discards(&line), [Spoiled::Lost]);
+    assert_eq!(discards(&line), [DiscardReason::Lost]);
     let question = line.questions().remove(0);
     assert!(
         matches!(&question.question, Question::SlotDisputed { claim: Claim::PutIn, place, .. } if place.device.as_str() == "oven1")
@@ -249,7 +275,7 @@ fn slow_robot_within_declared_limits_completes_order() {
             (action.typ_ms, action.max_ms) = (18_000, 30_000);
         }
     });
-    // This robot takes 18 s to load, instead of the recipe's 2 s.
+    // This robot takes 18 s to load a pizza, instead of the 2 s specified in the recipe.
     line.device("b1").faults.slow_percent = 900;
     line.configure(|s| s.failures_max = 1);
     line.pass(1_000);

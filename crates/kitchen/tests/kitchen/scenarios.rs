@@ -1,12 +1,12 @@
 //! Tests the events in the failure catalogue (docs/develop/reliability.md) that the state machine handles. The number above each test is
 //! its row in the catalogue.
 
-use brigade_kitchen::{CommandResult, Directive, Event, Life, OrderStatus, PizzaState as S, Question, Spoiled};
+use brigade_kitchen::{CommandResult, Directive, DiscardReason, Event, Life, OrderStatus, PizzaState as S, Question};
 
 use crate::line::Line;
 
 /// Returns the discard reasons in chronological order.
-fn discards(line: &Line) -> Vec<Spoiled> {
+fn discards(line: &Line) -> Vec<DiscardReason> {
     let reason = |e: &Event| match e {
         Event::PizzaDiscarded { reason, .. } => Some(*reason),
         _ => None,
@@ -14,7 +14,7 @@ fn discards(line: &Line) -> Vec<Spoiled> {
     line.events.iter().filter_map(reason).collect()
 }
 
-/// Returns a kitchen with a single pizza in the given state.
+/// Returns a kitchen whose only pizza is in the given state.
 fn at(state: S, before: u8, ovens: u8, after: u8) -> Line {
     let mut line = Line::new(before, ovens, after, 0);
     line.order("o1", &["plain"]);
@@ -52,7 +52,7 @@ fn pizza_is_remade_if_robot_is_lost_during_prep() {
     line.pass(30_000);
     line.device("b1").faults.cut = false;
     let line = ends_ready(line);
-    assert_eq!(discards(&line), [Spoiled::Lost]);
+    assert_eq!(discards(&line), [DiscardReason::Lost]);
     assert_eq!(line.world.packed.iter().map(|p| p.generation).collect::<Vec<_>>(), [1]);
 }
 
@@ -67,7 +67,7 @@ fn losing_robot_before_load_releases_slot() {
     line.until("b1 is lost", |l| l.known("b1").life == Life::Lost);
     line.device("oven1").faults.mute = 0;
     let line = ends_ready(line);
-    assert_eq!(discards(&line), [Spoiled::Lost]);
+    assert_eq!(discards(&line), [DiscardReason::Lost]);
 }
 
 // 5
@@ -76,7 +76,7 @@ fn bake_fails_over_if_oven_is_lost_before_load() {
     let mut line = Line::new(1, 2, 1, 0);
     line.order("o1", &["plain"]);
     line.until_state(S::Loading);
-    // The oven has accepted the bake, but the robot must not load yet.
+    // The oven has accepted the bake. Put the robot on hold, so that it does not load the pizza yet.
     line.direct("b1", Directive::Hold);
     line.pass(500);
     let oven = line.pizza().oven.clone().expect("a slot").device.to_string();
@@ -204,7 +204,7 @@ fn pending_unload_fails_over_to_another_robot() {
 
 // 8
 #[test]
-fn surplus_pizza_from_lost_robot_raises_removal_incident() {
+fn incident_is_raised_to_remove_surplus_pizza_that_lost_robot_packed() {
     let mut line = at(S::Finishing, 1, 1, 2);
     let robot = line.pizza().place().expect("a gripper").device.to_string();
     line.device(&robot).faults.cut = true;
@@ -280,7 +280,7 @@ fn losing_last_after_oven_robot_blocks_new_pizzas() {
 
 // 11
 #[test]
-fn pizza_is_not_loaded_without_unloading_robot() {
+fn pizza_is_not_loaded_if_no_robot_can_unload_it() {
     let mut line = Line::new(1, 1, 1, 0);
     line.device("b1").faults.slow_percent = 200;
     line.order("o1", &["plain"]);
@@ -298,7 +298,7 @@ fn oven_failure_is_recorded_and_pizza_is_remade() {
     line.device("oven1").faults.fail = 1;
     let line = ends_ready(line);
     let order = line.archived(&"o1".parse().expect("a valid ID")).expect("the order is archived").order;
-    assert_eq!(order.discarded[0].reason, Spoiled::BakeFailed);
+    assert_eq!(order.discarded[0].reason, DiscardReason::BakeFailed);
     assert!(order.discarded[0].history.iter().any(|a| a.outcome == "FAILED MECHANICAL"));
 }
 
@@ -308,7 +308,7 @@ fn oven_reboot_during_bake_requires_manual_clearing() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.reboot("oven1", 1_000);
     line.pass(1_000);
-    assert_eq!(discards(&line), [Spoiled::BakeFailed]);
+    assert_eq!(discards(&line), [DiscardReason::BakeFailed]);
     assert!(line.questions().iter().any(|i| matches!(i.question, Question::ClearLane { .. })));
     ends_ready(line);
 }
@@ -319,12 +319,12 @@ fn disconnected_oven_is_unloaded_after_planned_baking_time() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.order("o2", &["plain"]);
     line.device("oven1").faults.cut = true;
-    line.until("the first is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
+    line.until("the first order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     assert!(discards(&line).is_empty());
     let bakes = line.world.started.keys().filter(|a| a.task.job.as_str() == "bake").count();
     assert_eq!(bakes, 1, "no second pizza may be put into the oven");
     line.device("oven1").faults.cut = false;
-    line.until("the second is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
+    line.until("the second order is ready", |l| l.end_of("o2") == Some(OrderStatus::Ready));
     line.assert_sound();
 }
 
@@ -336,7 +336,7 @@ fn prepared_pizza_becomes_stale_if_no_oven_is_available() {
     line.pass(6_000);
     assert_eq!(line.kitchen().status().text(), "OUT_OF_ORDER(bake)");
     line.pass(65_000);
-    assert_eq!(discards(&line), [Spoiled::Stale]);
+    assert_eq!(discards(&line), [DiscardReason::Stale]);
     line.device("oven1").faults.cut = false;
     ends_ready(line);
 }
@@ -348,7 +348,7 @@ fn pizza_rejected_by_camera_is_remade() {
     line.device("cam1").faults.verdicts = (1, "FAIL");
     line.order("o1", &["seen"]);
     let line = ends_ready(line);
-    assert_eq!(discards(&line), [Spoiled::JudgedBad]);
+    assert_eq!(discards(&line), [DiscardReason::JudgedBad]);
     assert_eq!(line.known("b1").failures_total, 1);
     assert!(line.world.lanes.is_empty(), "the rejected pizza does not stay in the gripper");
 }
@@ -456,7 +456,7 @@ fn pizza_cancelled_in_oven_is_removed_once() {
 
 // 17
 #[test]
-fn proof_deadline_uses_longest_lease_ever_configured() {
+fn lost_task_deadline_is_based_on_longest_lease_ever_configured() {
     let mut line = Line::new(2, 1, 1, 0);
     line.configure(|s| s.lease_ms = 30_000);
     line.order("o1", &["plain"]);
@@ -467,7 +467,7 @@ fn proof_deadline_uses_longest_lease_ever_configured() {
     line.device("b1").faults.cut = true;
     line.until("b1 is lost", |l| l.known("b1").life == Life::Lost);
     let doubt = line.kitchen().attempts().find(|a| a.device.as_str() == "b1").expect("its attempt is in doubt");
-    assert!(doubt.proof_at.expect("the time at which it will have ended is known") >= cut_at + 30_000, "{doubt:?}");
+    assert!(doubt.proof_at.expect("the attempt's latest end time is known") >= cut_at + 30_000, "{doubt:?}");
     ends_ready(line);
 }
 
@@ -484,7 +484,7 @@ fn pizza_cancelled_during_unload_is_removed_once() {
     line.until("all lanes are empty", |l| l.world.lanes.is_empty());
     line.pass(30_000);
     let discards = line.world.started.keys().filter(|a| a.task.job.as_str() == "discard").count();
-    assert_eq!(discards, 1, "the slot was empty once the robot had reported the pizza");
+    assert_eq!(discards, 1, "the slot counts as empty once the robot reports holding the pizza");
     line.assert_sound();
 }
 
@@ -523,13 +523,13 @@ fn late_oven_report_causes_no_spurious_discard() {
     line.device("oven1").faults.cut = false;
     line.until("it is thrown away", |l| l.world.lanes.is_empty());
     let discards = line.world.started.keys().filter(|a| a.task.job.as_str() == "discard").count();
-    assert_eq!(discards, 1, "one from the gripper, none from the empty slot");
+    assert_eq!(discards, 1, "expected one discard from the gripper and none from the empty slot");
     ends_ready(line);
 }
 
 // 18
 #[test]
-fn rebooted_robot_is_cleared_and_tested_before_trial() {
+fn rebooted_robot_is_cleared_and_self_tested_before_trial_task() {
     let mut line = at(S::Prepping, 1, 1, 1);
     line.reboot("b1", 500);
     line.pass(20_000);
@@ -645,14 +645,14 @@ fn pizza_left_in_oven_burns_and_is_remade() {
     let mut line = at(S::Baking, 1, 1, 1);
     line.device("a1").faults.cut = true;
     line.pass(90_000);
-    assert_eq!(discards(&line)[0], Spoiled::Burnt);
+    assert_eq!(discards(&line)[0], DiscardReason::Burnt);
     line.device("a1").faults.cut = false;
     ends_ready(line);
 }
 
 // 41
 #[test]
-fn cold_start_keeps_only_pizzas_confirmed_by_oven() {
+fn cold_start_keeps_only_pizzas_that_oven_reports() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.take_charge(false);
     assert!(line.pizza().unmeasured);
@@ -664,7 +664,7 @@ fn cold_start_keeps_only_pizzas_confirmed_by_oven() {
     line.order("o1", &["seen"]);
     line.until_state(S::Unloaded);
     line.take_charge(false);
-    assert_eq!(discards(&line), [Spoiled::Stale]);
+    assert_eq!(discards(&line), [DiscardReason::Stale]);
     ends_ready(line);
 }
 
@@ -752,6 +752,6 @@ fn slow_robot_gets_longer_exit_reservation() {
     line.order("o2", &["plain"]);
     line.until_state(S::Baking);
     let exit = line.pizza().exit.clone().expect("an exit");
-    assert!(exit.until - exit.from > 8_000, "{exit:?}: the recipe plans 5 s of work");
+    assert!(exit.until - exit.from > 8_000, "{exit:?}: the recipe specifies 5 s of work");
     assert!(discards(&line).is_empty());
 }

@@ -1,11 +1,12 @@
 //! Tests unloads that a robot starts on its own timer.
 
-use brigade_kitchen::{AttemptState, DeviceKind, Directive, Job, Millis, PizzaState as S, Rules, Spoiled};
+use brigade_kitchen::{AttemptState, DeviceKind, Directive, DiscardReason, Job, Millis, PizzaState as S, Rules};
 
 use crate::line::Line;
 use crate::safe_food::{baking, discards, ends_ready};
 
-/// Returns a kitchen whose second bake ends in about 8 s. The oven takes `oven_percent` of the recipe's time.
+/// Returns a kitchen that has completed one order and is about 8 s from the end of the next bake. The oven actually takes `oven_percent`
+/// percent of the recipe's baking time.
 fn nearly_baked(rules: Rules, orphan_ms: Millis, oven_percent: u64) -> Line {
     let mut line = Line::under(rules);
     line.install("b1", DeviceKind::BeforeOven, 1);
@@ -36,8 +37,8 @@ fn with_waiting_robot() -> (Line, String) {
 }
 
 #[test]
-fn pizza_whose_bake_ends_early_in_outage_is_saved() {
-    for (rules, expected) in [(Rules::SAFE_FOOD, vec![Spoiled::Burnt]), (Rules::TIMED_UNLOADS, vec![])] {
+fn timed_unload_saves_pizza_if_bake_ends_soon_after_outage_begins() {
+    for (rules, expected) in [(Rules::SAFE_FOOD, vec![DiscardReason::Burnt]), (Rules::TIMED_UNLOADS, vec![])] {
         let mut line = nearly_baked(rules, 10_000, 100);
         line.outage(60_000);
         line.take_charge(true);
@@ -66,11 +67,11 @@ fn pizza_unloaded_before_its_bake_ends_is_discarded() {
     let (mut line, robot) = with_waiting_robot();
     line.device(&robot).tasks.values_mut().for_each(|task| task.task.after = None);
     line.until("the pizza is discarded", |l| !discards(l).is_empty());
-    assert_eq!(discards(&line), [Spoiled::BakeFailed]);
+    assert_eq!(discards(&line), [DiscardReason::BakeFailed]);
 }
 
 #[test]
-fn unpunctual_oven_is_not_unloaded_on_timer() {
+fn oven_with_unreliable_bake_times_is_not_unloaded_on_timer() {
     assert_eq!(waiting_robot(&nearly_baked(Rules::NEWEST, 10_000, 110)), None);
 }
 

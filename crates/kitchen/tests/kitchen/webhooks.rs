@@ -1,4 +1,4 @@
-//! Tests the replicated webhook queue: order, back-off and limits.
+//! Tests the replicated webhook queue: ordering, back-off and limits.
 
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::rows::{self, InMemory};
@@ -6,7 +6,7 @@ use brigade_kitchen::webhooks::{FAILURES_MAX, LOGGED_MAX, PENDING_MAX, Secret, S
 use brigade_kitchen::{Command, Entry, Epoch, Kitchen, Millis, Reply, Rules, invariants};
 use serde_json::json;
 
-/// A kitchen without devices, with the webhook `w`.
+/// A kitchen that has no devices and one webhook, named `w`.
 #[derive(Default)]
 struct Queue {
     kitchen: Kitchen,
@@ -15,7 +15,7 @@ struct Queue {
 }
 
 impl Queue {
-    /// Places and cancels orders, which queues two deliveries for each.
+    /// Places and cancels `count` orders. This queues two deliveries per order.
     fn with_orders(count: u64) -> Self {
         let mut queue = Self::default();
         queue.apply(Command::RaiseRules { to: Rules::NEWEST });
@@ -56,7 +56,7 @@ impl Queue {
 }
 
 #[test]
-fn failing_delivery_blocks_only_its_order_for_three_days() {
+fn failing_delivery_is_retried_for_three_days_without_blocking_other_orders() {
     let mut queue = Queue::with_orders(2);
     for attempts in 0..FAILURES_MAX {
         queue.now = queue.kitchen.find_delivery("w", 1).unwrap().due_at;
@@ -70,7 +70,7 @@ fn failing_delivery_blocks_only_its_order_for_three_days() {
 }
 
 #[test]
-fn outdated_result_does_not_complete_redelivery() {
+fn stale_result_does_not_complete_redelivery() {
     let mut queue = Queue::with_orders(1);
     assert_eq!((queue.record(1, 0, true), queue.list_due()), (Reply::Done, vec![2]));
     queue.change(WebhookChange::Redeliver { id: "w".into(), number: Some(1) });
@@ -78,7 +78,7 @@ fn outdated_result_does_not_complete_redelivery() {
 }
 
 #[test]
-fn full_queue_abandons_oldest_deliveries() {
+fn oldest_deliveries_are_dropped_if_queue_is_full() {
     let mut queue = Queue::with_orders((PENDING_MAX + LOGGED_MAX) / 2 + 1);
     assert_eq!(queue.kitchen.find_webhook("w").unwrap().counts, [PENDING_MAX, 0, LOGGED_MAX]);
     assert_eq!(queue.list_due()[0], LOGGED_MAX + 3);

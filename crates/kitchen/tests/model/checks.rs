@@ -8,11 +8,11 @@ use stateright::{Checker, Expectation, HasDiscoveries, Model};
 
 use super::actions::Protocol;
 use super::guards::{Bounds, Guards};
-use super::properties::{ALONE, EARLIER_BOOT, FENCED, LEASED, ONCE, OVER};
+use super::properties::{EARLIER_BOOT, FENCED, LEASED, NO_CONCURRENT_ATTEMPTS, ONCE, OVER};
 
 /// The smallest bounds that still exercise every guard. One device may reboot at any time.
 const FULL: Bounds = Bounds { lease: 2, max: 1, margin: 2, orphan: 0, tenures: 2, reboots: 1 };
-/// Bounds for tasks with `after`, which may still start up to two time units after their lease has ended.
+/// Bounds for tasks that have an `after` condition. Such a task may still start up to two time units after its lease has expired.
 const AFTER: Bounds = Bounds { lease: 1, orphan: 2, reboots: 0, ..FULL };
 /// Bounds for guards that do not involve reboots.
 const SMALL: Bounds = Bounds { reboots: 0, ..FULL };
@@ -47,9 +47,8 @@ fn assert_violated(guards: Guards, bounds: Bounds, property: &'static str) {
     let begun = Instant::now();
     let wanted = HasDiscoveries::AnyOf(BTreeSet::from([property]));
     let checker = Protocol { guards, bounds }.checker().threads(1).finish_when(wanted).spawn_bfs().join();
-    let path = checker
-        .discovery(property)
-        .unwrap_or_else(|| panic!("not violated although a guard is switched off: {property}"));
+    let path =
+        checker.discovery(property).unwrap_or_else(|| panic!("no violation found with a guard disabled: {property}"));
     let actions = path.into_actions();
     println!("{} steps, {} states, {:?}: {actions:?}", actions.len(), checker.unique_state_count(), begun.elapsed());
 }
@@ -76,54 +75,54 @@ fn device_repeats_attempt_if_boot_check_is_disabled() {
 
 #[test]
 fn late_instruction_starts_task_if_start_lease_is_disabled() {
-    assert_violated(Guards { start_lease: false, ..Guards::ALL }, ONE_TENURE, ALONE);
+    assert_violated(Guards { start_lease: false, ..Guards::ALL }, ONE_TENURE, NO_CONCURRENT_ATTEMPTS);
     assert_violated(Guards { start_lease: false, ..Guards::ALL }, ONE_TENURE, LEASED);
 }
 
 #[test]
-fn attempts_overlap_if_lease_starts_on_receipt() {
-    assert_violated(Guards { lease_from_sending: false, ..Guards::ALL }, ONE_TENURE, ALONE);
+fn attempts_overlap_if_lease_period_starts_when_lease_arrives() {
+    assert_violated(Guards { lease_from_sending: false, ..Guards::ALL }, ONE_TENURE, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]
 fn attempts_overlap_if_quorum_lease_is_disabled() {
-    assert_violated(Guards { quorum_lease: false, ..Guards::ALL }, SHORT, ALONE);
+    assert_violated(Guards { quorum_lease: false, ..Guards::ALL }, SHORT, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]
 fn attempts_overlap_if_granted_leases_are_not_tracked() {
-    assert_violated(Guards { names_remembered: false, ..Guards::ALL }, ONE_TENURE, ALONE);
+    assert_violated(Guards { names_remembered: false, ..Guards::ALL }, ONE_TENURE, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]
 fn attempts_overlap_if_lost_device_receives_lease() {
-    assert_violated(Guards { withheld: false, ..Guards::ALL }, ONE_TENURE, ALONE);
+    assert_violated(Guards { withheld: false, ..Guards::ALL }, ONE_TENURE, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]
 fn attempts_overlap_if_lease_lists_overdue_attempt() {
-    assert_violated(Guards { overdue_unnamed: false, ..Guards::ALL }, ONE_TENURE, ALONE);
+    assert_violated(Guards { overdue_unnamed: false, ..Guards::ALL }, ONE_TENURE, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]
 fn attempts_overlap_if_step_is_reassigned_without_proof() {
-    assert_violated(Guards { proof: false, ..Guards::ALL }, ONE_TENURE, ALONE);
+    assert_violated(Guards { proof: false, ..Guards::ALL }, ONE_TENURE, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]
-fn attempts_overlap_if_previous_tenure_leases_are_ignored() {
-    assert_violated(Guards { former_names: false, ..Guards::ALL }, SHORT, ALONE);
+fn attempts_overlap_if_leases_from_previous_tenure_are_ignored() {
+    assert_violated(Guards { former_names: false, ..Guards::ALL }, SHORT, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]
 fn attempt_times_out_prematurely_without_margin() {
-    assert_violated(Guards { margin: false, ..Guards::ALL }, SMALL, ALONE);
+    assert_violated(Guards { margin: false, ..Guards::ALL }, SMALL, NO_CONCURRENT_ATTEMPTS);
     assert_violated(Guards { margin: false, ..Guards::ALL }, SMALL, OVER);
 }
 
 #[test]
 fn attempt_times_out_prematurely_without_orphan_grace_period() {
-    assert_violated(Guards { orphan: false, ..Guards::ALL }, AFTER, ALONE);
+    assert_violated(Guards { orphan: false, ..Guards::ALL }, AFTER, NO_CONCURRENT_ATTEMPTS);
 }
 
 #[test]

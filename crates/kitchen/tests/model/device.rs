@@ -1,4 +1,4 @@
-//! A robot with one lane, as in `crates/device/src/session/`: it accepts, refuses, starts and ends tasks.
+//! Model of a robot with one lane, based on `crates/device/src/session/`. The robot accepts, refuses, starts and ends tasks.
 
 use super::bus::{Lease, Op};
 use super::guards::{Bounds, Guards};
@@ -9,7 +9,8 @@ pub struct Device {
     pub boot: u8,
     /// Highest epoch seen in any message.
     pub fence: u8,
-    /// Age of the latest heartbeat that has been answered. None once this age no longer matters.
+    /// Age of the most recent heartbeat that a controller has answered. None once that heartbeat is too old to affect the device's
+    /// behaviour.
     pub answered: Option<Span>,
     pub tasks: [Task; ATTEMPTS],
 }
@@ -18,20 +19,20 @@ pub struct Device {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Task {
     pub state: TaskState,
-    /// The last lease, if it listed the task.
+    /// The most recent lease, if it listed this task.
     pub named: Option<Named>,
     /// How long the task has been running.
     pub runs: Span,
 }
 
-/// Lease details stored with a task.
+/// The lease details that are stored with a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Named {
     pub epoch: u8,
-    /// Age of the heartbeat that the lease answers.
+    /// Age of the heartbeat for which the lease was granted.
     pub sent: Span,
-    /// Age of the lease, as measured by the device: since the heartbeat was sent if the guard `lease_from_sending` is on, otherwise since
-    /// the lease arrived.
+    /// Age of the lease, as measured by the device. If the `lease_from_sending` guard is enabled, the age is measured from when the
+    /// heartbeat was sent; otherwise, from when the lease arrived.
     pub lasts: Span,
 }
 
@@ -65,9 +66,9 @@ impl Device {
         Self { boot: 0, fence: 1, answered: None, tasks: [Task::default(); ATTEMPTS] }
     }
 
-    /// `execute_instruction`: handles an instruction. Returns true if a task has changed.
+    /// Handles an instruction, as `execute_instruction` does in the real device session. Returns true if a task changed.
     pub fn obey(&mut self, epoch: u8, boot: u8, attempt: usize, op: Op, guards: &Guards) -> bool {
-        self.see_epoch(epoch, guards);
+        self.handle_epoch(epoch, guards);
         if boot != self.boot && guards.boot_check {
             return false;
         }
@@ -79,7 +80,8 @@ impl Device {
         let state = match (op, task.state) {
             (Op::Start, TaskState::Missing) if is_busy => TaskState::NotStarted,
             (Op::Start, TaskState::Missing) => TaskState::Waiting,
-            // A task that is cancelled before it arrives never starts.
+            // If the task has not started yet, cancelling it prevents it from ever starting. This holds even if the cancellation arrives
+            // before the start instruction.
             (Op::Cancel, TaskState::Missing | TaskState::Waiting) => TaskState::NotStarted,
             (Op::Cancel, TaskState::Running) => TaskState::Failed,
             (Op::Start | Op::Cancel, known) => known,
@@ -87,9 +89,9 @@ impl Device {
         self.change(attempt, state)
     }
 
-    /// `apply_lease`: allows the listed tasks to start until the lease expires, and revokes that permission for all others.
+    /// Mirrors `apply_lease`: allows the listed tasks to start until the lease expires, and revokes that permission for all others.
     pub fn take_lease(&mut self, lease: &Lease, guards: &Guards, bounds: &Bounds) {
-        self.see_epoch(lease.epoch, guards);
+        self.handle_epoch(lease.epoch, guards);
         let is_ours = lease.boot == self.boot || !guards.boot_check;
         let is_stale = lease.epoch < self.fence && guards.epoch_check;
         if !is_ours || is_stale || self.answered.is_some_and(|answered| lease.sent > answered) {
@@ -106,8 +108,8 @@ impl Device {
         }
     }
 
-    /// Handles an epoch in a message. A higher epoch invalidates all leases with a lower one.
-    pub fn see_epoch(&mut self, epoch: u8, guards: &Guards) {
+    /// Handles the epoch in a message. A higher epoch invalidates all leases from earlier epochs.
+    pub fn handle_epoch(&mut self, epoch: u8, guards: &Guards) {
         if epoch > self.fence {
             self.fence = epoch;
             for task in self.tasks.iter_mut().filter(|_| guards.epoch_check) {
@@ -116,7 +118,7 @@ impl Device {
         }
     }
 
-    /// `may_start`: returns true if the task is waiting, a valid lease lists it, and no other task is running.
+    /// Mirrors `may_start`: returns true if the task is waiting, a valid lease lists it, and no other task is running.
     pub fn may_start(&self, attempt: usize, guards: &Guards, bounds: &Bounds) -> bool {
         let task = &self.tasks[attempt];
         let lasts = |n: Named| n.lasts < bounds.start();
@@ -135,7 +137,7 @@ impl Device {
         self.change(attempt, TaskState::Running);
     }
 
-    /// Advances time by one unit. Leases end, and the watchdog stops a task that has been running for `max_ms`.
+    /// Advances time by one unit. Leases expire, and the watchdog stops any task that has been running for `max_ms`.
     pub fn tick(&mut self, guards: &Guards, bounds: &Bounds) {
         self.answered = self.answered.map(|s| s + 1).filter(|s| *s < bounds.lease || !guards.lease_from_sending);
         for task in &mut self.tasks {

@@ -22,7 +22,7 @@ pub struct Kitchen {
 pub struct Known {
     pub boot: u8,
     pub rev: u8,
-    /// True if the device is LOST or STUCK, and so gets no new work.
+    /// True if the device is LOST or STUCK, in which case it receives no new work.
     pub is_lost: bool,
 }
 
@@ -35,7 +35,7 @@ pub struct Attempt {
     pub state: AttemptState,
     /// Time until the attempt is proven to have ended, if its state is UNKNOWN.
     pub proof_in: Span,
-    /// True if the outbox contains the attempt's cancellation instead of its start.
+    /// True if the outbox contains the attempt's cancel instruction instead of its start instruction.
     pub is_cancelled: bool,
 }
 
@@ -48,7 +48,7 @@ pub enum AttemptState {
     Over(Outcome),
 }
 
-/// Proof that an attempt has ended.
+/// Proof that an attempt has ended. The letters (a) to (d) refer to the first four kinds of proof listed in `work::doubt`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
     /// (a) The device reported success.
@@ -72,7 +72,7 @@ impl Attempt {
         matches!(self.state, AttemptState::Over(_))
     }
 
-    /// Returns true if the attempt's start instruction is in the outbox. It can then be sent, and leases can list it.
+    /// Returns true if the attempt's start instruction is in the outbox. The instruction can then be sent and listed in leases.
     pub fn is_in_outbox(&self) -> bool {
         !self.is_cancelled && !matches!(self.state, AttemptState::Unknown | AttemptState::Over(_))
     }
@@ -90,18 +90,18 @@ impl Kitchen {
         Self { epoch: 1, since: Span::MAX, attempts: [None; ATTEMPTS], devices: [Known::default(); 2] }
     }
 
-    /// Returns the node in charge. The two nodes take turns, and node 0 has the first epoch.
+    /// Returns the node in charge. The two nodes take turns, starting with node 0.
     pub fn node(&self) -> u8 {
         (self.epoch + 1) % 2
     }
 
-    /// `take_charge`: begins the next epoch.
+    /// Mirrors `take_charge`: begins the next epoch.
     pub fn take_charge(&mut self) {
         self.epoch += 1;
         self.since = 0;
     }
 
-    /// Advances time by one unit. Ages stop increasing once they no longer matter.
+    /// Advances time by one unit. Once the epoch is old enough to prove that an attempt has ended, its exact age is no longer tracked.
     pub fn tick(&mut self, guards: &Guards, bounds: &Bounds) {
         self.since = self.since.saturating_add(1);
         if self.since >= bounds.proof(guards) {
@@ -112,24 +112,25 @@ impl Kitchen {
         }
     }
 
-    /// Returns a deposed leader's stale view: the outbox, without ages.
+    /// Returns the outdated copy of the state that a deposed leader still has. That leader uses only the outbox, so the timers are cleared.
     pub fn as_seen_by_former_leader(mut self) -> Self {
         self.since = 0;
         self.attempts.iter_mut().flatten().for_each(|attempt| attempt.proof_in = 0);
         self
     }
 
-    /// Returns the devices on which the next attempt may be opened. All earlier attempts must have ended without success.
+    /// Returns the devices on which the next attempt may be opened. Returns no devices if an earlier attempt is still open or has
+    /// succeeded.
     pub fn openings(&self) -> impl Iterator<Item = u8> + use<> {
         let open = |a: &Attempt| !a.is_over() || a.state == AttemptState::Over(Outcome::Succeeded);
         let is_wanted = self.attempts.iter().any(Option::is_none) && !self.attempts.iter().flatten().any(open);
-        // Both robots are identical, so the first attempt is always on the first one. This halves the number of states.
+        // The two robots are identical, so the first attempt always runs on the first robot. This halves the number of states.
         let is_first = self.attempts[0].is_none();
         let devices = self.devices;
         BOTH.into_iter().filter(move |d| is_wanted && !devices[usize::from(*d)].is_lost && !(is_first && *d == 1))
     }
 
-    /// `open_attempt`: opens an attempt and queues its start instruction with the device's current boot ID.
+    /// Mirrors `open_attempt`: opens an attempt and queues its start instruction, which is addressed to the device's current boot ID.
     pub fn open_attempt(&mut self, device: u8) {
         let (boot, epoch) = (self.devices[usize::from(device)].boot, self.epoch);
         let state = AttemptState::Planned;
@@ -143,7 +144,7 @@ impl Kitchen {
         open.filter(move |(_, a)| a.device == device && !a.is_over())
     }
 
-    /// `record_report`: lower revisions are ignored, and a new boot ends all attempts from the previous boot.
+    /// Mirrors `record_report`: ignores older revisions. A new boot ID ends all attempts from the previous boot.
     pub fn record_report(&mut self, device: u8, boot: u8, rev: u8, tasks: &[TaskState; ATTEMPTS]) {
         let known = &mut self.devices[usize::from(device)];
         let is_news = boot > known.boot || rev > known.rev || (rev == known.rev && known.is_lost);
@@ -161,9 +162,15 @@ impl Kitchen {
         }
     }
 
-    /// `device_lost` and `device_stuck`: every attempt on the device becomes UNKNOWN, unless it is known never to have been listed in a
-    /// lease.
-    pub fn doubt_attempts(&mut self, device: u8, named: [Option<Span>; ATTEMPTS], guards: &Guards, bounds: &Bounds) {
+    /// Mirrors `device_lost` and `device_stuck`: marks the device's attempts as UNKNOWN. If the kitchen knows that no lease has ever listed
+    /// an attempt, that attempt is ended instead.
+    pub fn mark_attempts_unknown(
+        &mut self,
+        device: u8,
+        named: [Option<Span>; ATTEMPTS],
+        guards: &Guards,
+        bounds: &Bounds,
+    ) {
         let (epoch, since) = (self.epoch, self.since);
         self.devices[usize::from(device)].is_lost = true;
         for (n, attempt) in self.open_on(device) {
@@ -179,7 +186,7 @@ impl Kitchen {
         }
     }
 
-    /// `proven_by_time`: ends an attempt once enough time has passed to prove that it is no longer running.
+    /// Mirrors `proven_by_time`: ends an attempt once enough time has passed to prove that it is no longer running.
     pub fn prove(&mut self) {
         let due = |a: &&mut Attempt| a.state == AttemptState::Unknown && a.proof_in == 0;
         if let Some(attempt) = self.attempts.iter_mut().flatten().find(due) {

@@ -9,23 +9,23 @@ use super::kitchen::{AttemptState, Outcome};
 use super::state::State;
 
 pub const ONCE: &str = "no two devices perform the same attempt, and none performs it twice";
-pub const ALONE: &str = "no two attempts at a step run at the same time";
+pub const NO_CONCURRENT_ATTEMPTS: &str = "no two attempts at a step run at the same time";
 pub const OVER: &str = "an attempt that is proven to have ended is not running";
-pub const FENCED: &str = "no task starts under a lower epoch than its device has seen";
+pub const FENCED: &str = "no task starts with an epoch lower than one that its device has already seen";
 pub const LEASED: &str = "no task starts unless a valid lease lists it";
 
 pub const REASSIGNED: &str = "the other robot performs the step";
 pub const BY_TIME: &str = "an attempt is proven to have ended because enough time has passed, and the next one runs";
 pub const NEVER_NAMED: &str = "an attempt is proven to have ended because no lease listed it, and the next one runs";
 pub const STALE: &str = "a stale instruction is refused";
-pub const FORMER: &str = "a task that a former leader's lease listed runs while another node is in charge";
+pub const FORMER: &str = "a task listed in a former leader's lease runs while another node is in charge";
 pub const EARLIER_BOOT: &str = "an instruction for an earlier boot can still arrive";
 
 /// Returns all properties.
 pub fn all() -> Vec<Property<Protocol>> {
     vec![
         Property::always(ONCE, |_, s: &State| s.record.starts.iter().all(|starts| *starts <= 1)),
-        Property::always(ALONE, |_, s: &State| running(s).count() <= 1),
+        Property::always(NO_CONCURRENT_ATTEMPTS, |_, s: &State| running(s).count() <= 1),
         Property::always(OVER, |_, s: &State| running(s).all(|n| s.kitchen.attempts[n].is_none_or(|a| !a.is_over()))),
         Property::always(FENCED, |_, s: &State| !s.record.below_fence),
         Property::always(LEASED, |_, s: &State| !s.record.unleased),

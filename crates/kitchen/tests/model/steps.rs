@@ -31,7 +31,7 @@ impl Protocol {
             Action::JudgeDevice { device } => {
                 let judged = state.leader_mut().judged[usize::from(device)].take();
                 let named = judged.expect("`JudgeDevice` has been proposed");
-                state.kitchen.doubt_attempts(device, named, guards, bounds);
+                state.kitchen.mark_attempts_unknown(device, named, guards, bounds);
             }
             Action::ProposeDeadlines { device } => {
                 state.leader_mut().overdue[usize::from(device)] = Some(0);
@@ -45,7 +45,7 @@ impl Protocol {
                 }
             }
             Action::Receive(message) => self.receive(state, &message),
-            Action::HearEpoch { device, epoch } => state.devices[usize::from(device)].see_epoch(epoch, guards),
+            Action::HearEpoch { device, epoch } => state.devices[usize::from(device)].handle_epoch(epoch, guards),
             Action::Start { device, attempt } => {
                 state.devices[usize::from(device)].start(attempt, &mut state.record, bounds);
             }
@@ -77,11 +77,11 @@ impl Protocol {
         state.leader_mut().take_charge(epoch);
     }
 
-    /// Applies `DeadlinesDue`. The entry carries no lease history, so every attempt is assumed to have been leased up to the entry's
-    /// timestamp.
+    /// Applies `DeadlinesDue`. The entry does not record which attempts were listed in leases. The model therefore assumes that a lease
+    /// listed every attempt at the time of the entry.
     fn deadlines_due(&self, state: &mut State, device: u8) {
         let at = state.leader_mut().overdue[usize::from(device)].take();
-        state.kitchen.doubt_attempts(device, [at; ATTEMPTS], &self.guards, &self.bounds);
+        state.kitchen.mark_attempts_unknown(device, [at; ATTEMPTS], &self.guards, &self.bounds);
         for (_, attempt) in state.kitchen.open_on(device) {
             attempt.is_cancelled = true;
         }

@@ -56,7 +56,7 @@ impl Dialer {
     /// Creates a dialer that trusts the CAs in the system's trust store.
     pub fn public() -> Self {
         let mut roots = RootCertStore::empty();
-        // Without a trust store, TLS connections fail with an error.
+        // If the system has no trust store, no CA is trusted, so TLS connections will fail with an error.
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         Self::new(client(Arc::new(roots)), "https")
     }
@@ -67,7 +67,7 @@ impl Dialer {
     }
 
     /// Creates a dialer for `urls`: plain if none of them uses TLS, otherwise like `trusting_or_public`.
-    pub fn towards<'a>(urls: impl IntoIterator<Item = &'a str>, authority: Option<&Path>) -> Result<Self, Error> {
+    pub fn for_urls<'a>(urls: impl IntoIterator<Item = &'a str>, authority: Option<&Path>) -> Result<Self, Error> {
         match urls.into_iter().any(|url| url.starts_with("https://") || url.starts_with("mqtts://")) {
             true => Self::trusting_or_public(authority),
             false => Ok(Self::plain()),
@@ -104,12 +104,12 @@ impl Dialer {
         }
     }
 
-    /// Returns `http` or `https`, for addresses stored without a scheme.
+    /// Returns the scheme (`http` or `https`) to use for addresses that are stored without one.
     pub fn scheme(&self) -> &'static str {
         self.scheme
     }
 
-    /// Converts `host:port` to a URL. An address that already has a scheme keeps it.
+    /// Converts `host:port` to a URL. If the address already has a scheme, the scheme is preserved.
     pub fn url(&self, address: &str) -> String {
         let address = address.trim_end_matches('/');
         if address.contains("://") { address.to_owned() } else { format!("{}://{address}", self.scheme) }

@@ -2,10 +2,10 @@
 //!
 //! A kitchen has two certificate authorities (CAs). One (`ca.pem`) signs the certificates that nodes present to people, devices and the
 //! backend. The other (`peers-ca.pem`) signs only certificates for connections between replicas, so any certificate that it has signed
-//! identifies a replica. `brigade certs` creates all of them (`authority`). Renewed certificates are loaded without a restart
-//! (`identity`). After replacing a CA, restart the nodes one by one.
+//! identifies a replica. `brigade certs` creates the CAs and the certificates (see `authority`). Renewed certificates are loaded without a
+//! restart (see `identity`). After replacing a CA, restart the nodes one by one.
 //!
-//! After the handshake, replicas also check the revocation list and the cluster secret (`peer_checks`).
+//! After the handshake, replicas also check the revocation list and the cluster secret (see `peer_checks`).
 
 #[cfg(feature = "server")]
 mod acceptor;
@@ -46,9 +46,9 @@ pub use node::Node;
 #[cfg(feature = "server")]
 pub use {cluster_secret::ClusterSecret, peer_http::PeerHttp, revocation::Revocations, stream::Stream};
 
-/// File name of the CA certificate for the API and the broker. Each node's directory contains this file and those below.
+/// File name of the CA certificate for the API and the broker. Each node's directory contains this file and the ones listed below.
 pub const CA: &str = "ca.pem";
-/// Certificate of the node's API and broker.
+/// Certificate for the node's API and broker.
 pub const NODE: &str = "node.pem";
 /// Private key for `node.pem`.
 pub const NODE_KEY: &str = "node.key";
@@ -58,14 +58,14 @@ pub const PEERS_CA: &str = "peers-ca.pem";
 pub const PEER: &str = "peer.pem";
 /// Private key for `peer.pem`.
 pub const PEER_KEY: &str = "peer.key";
-/// Revoked certificates of replicas. The file exists only after `brigade certs revoke`.
+/// Revocation list for replica certificates. The file exists only if `brigade certs revoke` has been run.
 pub const PEERS_CRL: &str = "peers-crl.pem";
 
 /// Reason why a certificate can't be used or created.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A file can't be read.
-    #[error("{} can't be read: {source}; `brigade certs issue` creates it", path.display())]
+    #[error("{} can't be read: {source}. To create it, run `brigade certs issue`", path.display())]
     File { path: PathBuf, source: std::io::Error },
     /// A file does not contain the expected PEM data.
     #[error("{} is not a {what} in PEM format: {why}", path.display())]
@@ -95,7 +95,7 @@ pub enum Error {
     Write { path: PathBuf, source: std::io::Error },
 }
 
-/// Returns the cryptography provider for all connections: ring.
+/// Returns the cryptography provider (`ring`) that all connections use.
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

@@ -1,7 +1,7 @@
-//! The revoked certificates of replicas. They are read from a certificate revocation list (CRL, RFC 5280) in the node's directory.
+//! Revoked replica certificates, read from a certificate revocation list (CRL, RFC 5280) in the node's directory.
 //!
-//! A running node never forgets a revocation, even if the file is damaged or deleted. The list's expiry is ignored, so that a forgotten
-//! renewal can't stop a kitchen.
+//! A running node never forgets a revocation, even if the file is damaged or deleted. The list's expiry date is ignored, so that forgetting
+//! to renew the list can't bring down a kitchen.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -24,12 +24,12 @@ pub struct Revocations {
 }
 
 impl Revocations {
-    /// Loads the list in `dir`. A missing file is an empty list.
+    /// Loads the list from `dir`. A missing file is treated as an empty list.
     pub fn load(dir: &Path) -> Result<Arc<Self>, Error> {
         Ok(Arc::new(Self { dir: dir.to_owned(), serials: watch::Sender::new(read_serials(dir)?) }))
     }
 
-    /// Reads the file again. Returns true if it revokes further certificates.
+    /// Reloads the file. Returns true if it contains new revocations.
     pub fn refresh(&self) -> Result<bool, Error> {
         let listed = read_serials(&self.dir)?;
         Ok(self.serials.send_if_modified(|known| {
@@ -77,7 +77,7 @@ fn read_serials(dir: &Path) -> Result<BTreeSet<Vec<u8>>, Error> {
     let authorities = certificates(&dir.join(PEERS_CA))?;
     let mut parsed = authorities.iter().filter_map(|der| parse_x509_certificate(der).ok());
     if !parsed.any(|(_, authority)| list.verify_signature(authority.public_key()).is_ok()) {
-        return Err(form(format!("no CA in {PEERS_CA} has signed it. If the CA was replaced, delete the list")));
+        return Err(form(format!("it is not signed by any CA in {PEERS_CA}. If the CA was replaced, delete the list")));
     }
     Ok(list.iter_revoked_certificates().map(|revoked| revoked.serial().to_bytes_be()).collect())
 }

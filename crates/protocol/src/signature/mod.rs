@@ -1,7 +1,7 @@
 //! Signatures on messages from controllers (rule 12 of the device protocol).
 //!
-//! A signature is the payload's last JSON member, and has a fixed length: `"sig":"1.<counter>.<Ed25519>"`. It covers the topic and every
-//! byte before it. A device therefore needs no canonical JSON, and parses nothing before it has verified the message.
+//! The signature is the payload's last JSON member, and has a fixed length: `"sig":"1.<counter>.<Ed25519>"`. It covers the topic and all
+//! payload bytes that precede it. A device therefore needs no canonical JSON, and can verify a message before parsing it.
 
 mod keys;
 
@@ -16,20 +16,21 @@ const END: &str = "\"}";
 const COUNTER_DIGITS: usize = 16;
 const SIGNATURE_DIGITS: usize = 128;
 
-/// Why a message is not authentic.
+/// Reason why a message failed authentication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Rejection {
     #[error("it is too large")]
     TooLarge,
-    #[error("it has no signature of version 1")]
+    #[error("it has no version 1 signature")]
     Unsigned,
     #[error("its signature matches no trusted key")]
     Untrusted,
-    #[error("it repeats or precedes a message that was already received")]
+    #[error("it is a duplicate, or is older than a message already received")]
     Replayed,
 }
 
-/// Returns `payload`, a non-empty JSON object, with a signature. `counter` must increase with each message of an epoch.
+/// Returns `payload` with a signature appended. `payload` must be a non-empty JSON object, and `counter` must increase with each message
+/// within an epoch.
 pub fn sign(key: &SigningKey, topic: &str, payload: &[u8], counter: u64) -> Vec<u8> {
     let members = payload.strip_suffix(b"}").unwrap_or(payload);
     let covered = [members, format!("{START}{counter:016x}.").as_bytes()].concat();
@@ -37,7 +38,8 @@ pub fn sign(key: &SigningKey, topic: &str, payload: &[u8], counter: u64) -> Vec<
     [&covered, signature.as_bytes(), END.as_bytes()].concat()
 }
 
-/// Checks that one of `keys` has signed this payload for this topic, and returns its counter. The caller must detect replays.
+/// Verifies that the payload was signed for this topic with one of `keys`, and returns the signature's counter. The caller must detect
+/// replays.
 pub fn verify(keys: &[PublicKey], topic: &str, payload: &[u8]) -> Result<u64, Rejection> {
     // All messages from controllers have the same size limit.
     if payload.len() > Cmd::BYTES_MAX {

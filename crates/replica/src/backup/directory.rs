@@ -1,8 +1,8 @@
 //! Backs up the data directory of a stopped replica, for example when only one disk has survived.
 //!
-//! The directory is not modified. Log entries that this replica had not applied yet are applied to the backup, because
-//! the lost majority may have acknowledged them. Entries that were never acknowledged take effect too. To the client,
-//! this looks like a request that succeeded after a timeout.
+//! The directory is not modified. The log may contain entries that this replica had not yet applied. The backup includes their effects,
+//! because the lost replicas may already have acknowledged them to clients. As a result, some entries that were never acknowledged may also
+//! take effect. To a client, this looks like a request that timed out but still succeeded.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,7 +24,7 @@ use super::super::store::{ARCHIVE, LOG, Store, is_damage, key};
 use super::super::types::{LogEntry, LogId, SnapshotMeta};
 use super::{CopyFile, Error};
 
-/// Writes a backup of the kitchen in this directory to a file. Returns notes for the operator about missing data.
+/// Writes a backup of the kitchen stored in `data_dir` to the file `to`. Returns notes for the operator about missing data.
 pub fn of_directory(data_dir: &Path, to: &Path) -> Result<Vec<String>, Error> {
     let failed = |why: String| Error::Directory { path: data_dir.to_owned(), why };
     let identity = read_identity(data_dir).map_err(|e| failed(format!("{FILE}: {e}")))?;
@@ -34,7 +34,7 @@ pub fn of_directory(data_dir: &Path, to: &Path) -> Result<Vec<String>, Error> {
         identity
             .verify(&found)
             .err()
-            .map(|lost| format!("The directory lacks data that this replica had acknowledged: {lost}")),
+            .map(|lost| format!("The directory is missing data that this replica had acknowledged: {lost}")),
     );
     if let Some(name) = store.meta::<String>(key::INSTALLING).map_err(|e| failed(e.to_string()))? {
         let why = format!(
@@ -56,7 +56,8 @@ fn read_identity(data_dir: &Path) -> io::Result<Identity> {
 fn open_readable_part(db: &Path) -> io::Result<(Store, Vec<String>)> {
     match Store::peek(db) {
         Err(error) if is_damage(&error) => {
-            let note = format!("The database is damaged. The backup lacks everything after the damage: {error}");
+            let note =
+                format!("The database is damaged. Data after the point of damage is missing from the backup: {error}");
             Ok((Store::peek_before_damage(db)?, vec![note]))
         }
         other => Ok((other?, vec![])),
@@ -104,7 +105,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Writes the state, then the archive with its changes merged in, each in key order.
+    /// Writes the state, followed by the archive with the replayed changes merged in. Both are written in key order.
     fn write<W: Write>(self, store: &Store, cluster: &str, to: W) -> io::Result<W> {
         let mut writer = SnapshotWriter::new(to, cluster, &self.meta, self.kitchen.rules())?;
         for (key, value) in self.kitchen.rows() {

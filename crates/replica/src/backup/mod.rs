@@ -73,9 +73,9 @@ pub enum Error {
         wanted: String,
     },
     /// The data directory is not empty.
-    #[error("the data directory {path} is not empty: move its contents elsewhere first, and keep them", path = .path.display())]
+    #[error("the data directory {path} is not empty: move its contents to a safe place first", path = .path.display())]
     NotEmpty { path: PathBuf },
-    /// Only the node with the lowest ID can be the first node of the restored kitchen.
+    /// A backup must be restored on the node with the lowest ID, which becomes the first node of the new cluster.
     #[error(
         "node {node} can't be the first node of the restored kitchen: restore on node {first}, and start the others with empty directories"
     )]
@@ -86,14 +86,14 @@ pub enum Error {
         first: NodeId,
     },
     /// The requested incarnation is too low, so devices would ignore the restored kitchen.
-    #[error("incarnation {given} is too low: devices have already obeyed incarnation {at_least} or a higher one. Choose a higher number, or omit it", at_least = .above)]
+    #[error("incarnation {given} is too low: devices have already accepted incarnation {at_least} or higher. Choose a higher number, or omit it", at_least = .above)]
     Incarnation {
         /// The requested incarnation.
         given: u32,
         /// The backup's incarnation. The new one must be higher.
         above: u32,
     },
-    /// A newer release wrote the backup.
+    /// The backup was written by a newer release.
     #[error(
         "the backup uses rules version {found}, but this release supports only versions up to {known}: use the release that wrote the backup, or a newer one"
     )]
@@ -106,8 +106,8 @@ pub enum Error {
 }
 
 impl RaftNode {
-    /// Writes a backup of this replica's current state, and returns the writer. Blocks until the backup is complete.
-    /// Writes are throttled to avoid delaying orders.
+    /// Writes a backup of this replica's current state, and returns the writer. Blocks until the backup is complete. The backup is written
+    /// at a limited rate, so that it does not delay orders.
     pub fn back_up<W: Write>(&self, to: W) -> io::Result<W> {
         let store = self.store()?;
         let view = store.db.snapshot();

@@ -1,8 +1,8 @@
-//! Keeps in contact with the other members: once a second, each replica exchanges a `Greeting` with each of them.
+//! Maintains contact with the other members: once a second, this replica exchanges a `Greeting` with each of them.
 //!
-//! Greetings need no leader, so they find members whose addresses have changed even if there is no majority. They also reveal
-//! unreachable members and wrong clocks. A wrong address is harmless, because every request checks the cluster, the node and the disk.
-//! Nothing in this module may affect votes or leases.
+//! Greetings do not depend on a leader, so a member whose address has changed can be found even without a majority. Greetings also reveal
+//! unreachable members and incorrect clocks. Trying a wrong address is harmless, because the cluster, node and disk are verified on every
+//! request. Nothing in this module may affect votes or leases.
 
 mod book;
 mod moves;
@@ -27,17 +27,20 @@ use book::AddressBook;
 use outages::Outages;
 use wall_clock::WallClock;
 
-/// Pause between two rounds of greetings.
+/// Delay between rounds of greetings.
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
+
+/// How long a member must be unreachable before it is considered missing, so that a quick restart does not trigger a warning.
+const MISSING_MS: u64 = 5_000;
 
 /// The body of a greeting, and of its response.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Greeting {
-    /// The sender's addresses, from its own configuration. None if they are wildcards.
+    /// The sender's addresses, from its own configuration. None if they are wildcard addresses such as 0.0.0.0.
     configured: Option<Peer>,
     round: Round,
-    /// Addresses that an operator has given to the sender.
+    /// Addresses of cluster members, as entered by an operator on the sending node.
     hints: BTreeMap<NodeId, Peer>,
     used_ids: BTreeSet<NodeId>,
     wall_ms: u64,
@@ -46,7 +49,7 @@ pub(crate) struct Greeting {
 /// The result of a replica's latest round of greetings.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Round {
-    /// The membership with which the round began.
+    /// The membership in effect at the start of the round.
     membership: Option<LogId>,
     /// The members that responded, and their addresses.
     reached: BTreeMap<NodeId, Peer>,
@@ -61,7 +64,7 @@ pub(crate) struct Contacts {
 }
 
 impl Contacts {
-    /// Returns the addresses to use for a member, instead of those in the membership.
+    /// Returns the addresses to use for a member. They override the ones recorded in the membership.
     pub fn find_route(&self, node: NodeId) -> Option<Peer> {
         self.book.lock().routes.get(&node).cloned()
     }
@@ -90,6 +93,12 @@ impl RaftNode {
     /// Returns a warning if this machine's wall clock appears to be wrong.
     pub fn clock_warning(&self) -> Option<String> {
         self.contacts().clock.lock().warning.clone()
+    }
+
+    /// Returns true if another member has not responded to this replica for a few seconds.
+    pub fn is_member_missing(&self) -> bool {
+        let unreachable = self.contacts().outages.lock().list_unreachable(MISSING_MS, boottime_ms());
+        unreachable.into_iter().any(|node| self.is_member(node))
     }
 
     pub(crate) fn answer_greeting(&self, from: NodeId, greeting: Greeting) -> Greeting {

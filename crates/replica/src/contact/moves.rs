@@ -1,4 +1,5 @@
-//! Changes the addresses of members. The leader writes an address into the membership only after the member has responded there.
+//! Changes the addresses of members. The leader records a new address in the membership only after the member has responded at that
+//! address.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -12,8 +13,8 @@ use super::{Peer, RaftNode, StoredMembership};
 use crate::error::MemberError;
 
 impl RaftNode {
-    /// Gives this replica new addresses for a member. This works without a majority. The replica passes the addresses on to the others
-    /// in its greetings.
+    /// Suggests new addresses for a member. Does not require a majority. This replica passes the addresses on to the other members in its
+    /// greeting messages.
     pub async fn suggest_addresses(&self, node: NodeId, new: Peer) -> Result<(), MemberError> {
         self.check_addresses(node, &new).await.map_err(MemberError::Refused)?;
         let mut book = self.contacts().book.lock();
@@ -38,32 +39,36 @@ impl RaftNode {
         let configured = self.greet(node, new).await.map_err(unreachable)?.and_then(|response| response.configured);
         match configured {
             Some(own) if own != *new && self.greet(node, &own).await.is_ok() => Err(format!(
-                "node {node} still responds at its configured address, {own}: change `nodes` in its file, and restart it"
+                "node {node} still responds at its configured address, {own}: update `nodes` in its configuration file, and restart it"
             )),
             Some(_) | None => Ok(()),
         }
     }
 
-    /// Returns a node's addresses from this replica's configuration. Ignores wildcards such as 0.0.0.0.
+    /// Returns a node's addresses from this replica's configuration. Ignores wildcard addresses such as 0.0.0.0.
     pub(super) fn find_configured(&self, node: NodeId) -> Option<Peer> {
         let is_wildcard = |address: &str| address.parse().is_ok_and(|at: SocketAddr| at.ip().is_unspecified());
         self.options().peers.get(&node).filter(|at| !is_wildcard(&at.peer) && !is_wildcard(&at.api)).cloned()
     }
 
-    /// Uses the configured addresses until the first round of greetings shows which ones work.
+    /// Adopts the members' addresses from the configuration. They are used until the first round of greeting messages shows which addresses
+    /// are reachable.
     pub(super) async fn adopt_configured_addresses(&self) {
         let read = self.raft().with_raft_state(|state| state.membership_state.effective().membership().clone());
         let Ok(members) = read.await else { return };
         for (id, recorded) in members.nodes() {
             let Some(configured) = self.find_configured(*id).filter(|at| at != recorded) else { continue };
-            tracing::warn!("Node {id} is at {configured} in the configuration, but at {recorded} in the membership");
+            tracing::warn!(
+                "Node {id} is configured with the address {configured}, but the cluster membership records {recorded}"
+            );
             if *id != self.node_id() {
                 self.contacts().book.lock().routes.insert(*id, configured);
             }
         }
     }
 
-    /// Records where the voters responded in the latest round. Skips learners, because a retry of `join` compares their addresses.
+    /// Records a voter's new address in the membership if the voter responded at that address in the latest round of greeting messages.
+    /// Learners are skipped: their recorded addresses must not change, because a retried `join` request is checked against them.
     pub(super) async fn record_moves(&self, members: &StoredMembership) {
         let mut found = self.contacts().book.lock().round.reached.clone();
         found.extend(self.find_own_addresses(members).map(|own| (self.node_id(), own)));
@@ -90,11 +95,12 @@ impl RaftNode {
         if moved.is_empty() {
             return Ok(());
         }
-        // Changing an address would also complete the pending voter change, without checking that enough voters respond.
+        // Refuse while the set of voters is being changed. Writing the new addresses would complete the voter change as a side effect,
+        // without checking that enough voters are responding.
         if members.membership().get_joint_config().len() > 1 {
-            return Err(MemberError::Refused("a change of the voters is unfinished: complete it first".to_owned()));
+            return Err(MemberError::Refused("a membership change is still in progress: complete it first".to_owned()));
         }
-        // Without this condition, a member that has just been removed would be added again.
+        // Apply the change only if the membership is unchanged. Otherwise, a member that has just been removed could be added back.
         let unchanged = Precondition::LastMembershipLogId { last_membership_log_id: *members.log_id() };
         let change = self.raft().change_membership_if(ChangeMembers::SetNodes(moved.clone()), true, [unchanged]);
         let changed = timeout(self.options().propose_limit, change).await.map_err(|_| MemberError::TimedOut)?;

@@ -1,4 +1,4 @@
-//! Decides when to log an unreachable member: when it is lost, once a minute after that, and when it is back.
+//! Decides when to log that a member is unreachable: when the outage starts, once a minute while it lasts, and when it ends.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,8 @@ struct Outage {
 }
 
 impl Outages {
-    /// Returns a log line if one is due. A single failure is not logged, because the member may be starting.
+    /// Records a failure to reach a member, and returns a message to log if one is due. A single failure is not logged, because the member
+    /// may still be starting.
     pub fn record_failure(&mut self, node: NodeId, now_ms: u64) -> Option<String> {
         let outage = self.0.entry(node).or_insert(Outage { began_ms: now_ms, logged_ms: None });
         let line = match outage.logged_ms {
@@ -29,7 +30,12 @@ impl Outages {
         Some(line)
     }
 
-    /// Returns a log line if the member's outage was logged.
+    /// Returns the nodes that have been unreachable for at least `span_ms`.
+    pub fn list_unreachable(&self, span_ms: u64, now_ms: u64) -> Vec<NodeId> {
+        self.0.iter().filter(|(_, outage)| outage.began_ms + span_ms <= now_ms).map(|(node, _)| *node).collect()
+    }
+
+    /// Returns a recovery message to log, but only if the member's outage was logged.
     pub fn record_success(&mut self, node: NodeId, now_ms: u64) -> Option<String> {
         let outage = self.0.remove(&node).filter(|outage| outage.logged_ms.is_some())?;
         Some(format!("Node {node} is reachable again after {} s", (now_ms - outage.began_ms) / 1_000))

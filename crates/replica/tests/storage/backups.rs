@@ -1,5 +1,5 @@
-//! Tests backups of a running kitchen and of a single remaining data directory. Each is restored as a new cluster,
-//! which replicas of the old cluster can't join.
+//! Tests two kinds of backup: one taken from a running kitchen, and one taken from the only surviving data directory. Each backup is
+//! restored as a new cluster. Replicas of the old cluster must not be able to join the new one.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -63,7 +63,8 @@ async fn kitchen_is_restored_from_backup_on_three_replicas() {
     let (dir, mut old) = (tempfile::tempdir().unwrap(), kitchen().await);
     let copy = copy_of(&old.follower().await, dir.path());
     let epoch = old.leader().await.with_kitchen(|k| k.epoch());
-    // The backup does not contain this order, but the restored kitchen must not reuse its number.
+    // This order is placed after the backup was taken, so the restored kitchen does not have it. Even so, that kitchen must not reuse the
+    // order's number.
     let lost = propose(&old, place("lost")).await;
     old.stop_all().await;
 
@@ -109,9 +110,14 @@ async fn directory_from_before_restore_is_rejected() {
     let (mut new, _) = restored(&copy, None).await;
     // Simulates an operator who forgot to empty the directory of the third node.
     copy_directory(&old.dir(3), &new.dir(3));
-    for node in 1..=3 {
-        new.run(node).await.unwrap();
-    }
+    // An empty node adopts the cluster lineage of the first replica that contacts it. Node 3 still has its old data, so it must not be
+    // started until node 2 has joined the new cluster.
+    new.run(1).await.unwrap();
+    new.run(2).await.unwrap();
+    new.write().await;
+    new.run(3).await.unwrap();
+    let rejection = || new.node(3).is_member_missing().then_some(());
+    wait_for("the other nodes to reject node 3", rejection).await;
     let last = new.write().await;
     assert_ne!(new.leader().await.node_id(), 3);
     assert!(new.node(3).applied_index() < last.index && !new.node(3).is_leading());
@@ -123,7 +129,7 @@ async fn directory_from_before_restore_is_rejected() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn kitchen_is_restored_from_one_remaining_directory() {
+async fn kitchen_is_restored_from_single_surviving_data_directory() {
     let (dir, mut old) = (tempfile::tempdir().unwrap(), kitchen().await);
     for n in 0..50 {
         propose(&old, place(&format!("late-{n}"))).await;
@@ -152,7 +158,7 @@ async fn backup_of_directory_includes_unapplied_entries() {
         old.stop(id).await;
     }
     old.stop(follower).await;
-    // The leader is now the only running replica, so it stores an entry that no other replica acknowledges.
+    // The leader is now the only running replica. It will store the next entry, but no other replica will acknowledge it.
     let alone = leader.clone();
     let lost = tokio::spawn(async move { alone.propose(place("stored"), None).await });
     let at = leader.status().last_log;

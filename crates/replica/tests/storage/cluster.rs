@@ -37,7 +37,7 @@ async fn state_survives_restart_of_all_replicas() {
         let node = cluster.run(id).await.unwrap();
         assert_eq!(*node.kitchen(), before, "node {id} must load its rows");
         assert!(node.applied_index() >= last.index);
-        assert!(!node.gap_measured(), "it is unknown how long all replicas were down");
+        assert!(!node.gap_measured(), "the duration of the full outage is unknown");
     }
     let leader = cluster.leader().await;
     let (epoch, index) = leader.take_charge(1).await.unwrap();
@@ -50,7 +50,7 @@ async fn state_survives_restart_of_all_replicas() {
     cluster.stop_all().await;
 }
 
-/// Nothing is proposed after the restart, so the follower can't learn the time from an entry.
+/// Nothing is proposed after the restart, so the follower can learn the current time only from heartbeats.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restarted_follower_learns_time_from_heartbeats() {
     let mut cluster = Cluster::start(3, |_| ()).await;
@@ -60,10 +60,14 @@ async fn restarted_follower_learns_time_from_heartbeats() {
     let follower = cluster.follower().await.node_id();
     cluster.stop(follower).await;
     let follower = cluster.run(follower).await.unwrap();
-    wait_for("the follower to learn that time was measured", || follower.gap_measured().then_some(())).await;
+    wait_for("the follower to learn that the time gap was measured", || follower.gap_measured().then_some(())).await;
     let (behind, ahead) = (follower.now(), leader.now());
     assert!(behind <= ahead, "{behind} is ahead of the leader's {ahead}");
-    assert_eq!(follower.applied_index(), leader.applied_index(), "the follower did not learn the time from an entry");
+    assert_eq!(
+        follower.applied_index(),
+        leader.applied_index(),
+        "the follower must learn the time without a new entry"
+    );
     drop(follower);
     cluster.stop_all().await;
 }
@@ -78,7 +82,7 @@ async fn concurrent_proposals_get_their_own_replies() {
     let results = futures::future::join_all(twice).await.into_iter().map(|proposed| proposed.unwrap());
     let (mut last, mut replies) = (0, Vec::new());
     for proposed in results {
-        assert!(proposed.index > last, "entries must be in the order of their proposals");
+        assert!(proposed.index > last, "entries must be in the order they were proposed");
         last = proposed.index;
         replies.push(proposed.reply);
     }
@@ -88,7 +92,7 @@ async fn concurrent_proposals_get_their_own_replies() {
     cluster.stop_all().await;
 }
 
-/// Runs on one thread, so that nothing else runs while the first proposal is polled.
+/// Uses a single-threaded runtime, so that the first proposal can't be applied before the test abandons it.
 #[tokio::test]
 async fn abandoned_proposal_is_still_applied() {
     let mut cluster = Cluster::start(1, |_| ()).await;
@@ -96,8 +100,8 @@ async fn abandoned_proposal_is_still_applied() {
     let hold = |zone: &str| Command::HoldZone { zone: zone.to_owned(), held: true, actor: "ann".to_owned() };
     let abandoned = node.propose(hold("zone-1"), None).now_or_never();
     assert!(abandoned.is_none(), "the proposal must be abandoned before it is applied");
-    let told = futures::future::join(node.propose(hold("zone-1"), None), node.propose(hold("zone-2"), None)).await;
-    assert_eq!((told.0.unwrap().reply, told.1.unwrap().reply), (Reply::Unchanged, Reply::Done));
+    let replies = futures::future::join(node.propose(hold("zone-1"), None), node.propose(hold("zone-2"), None)).await;
+    assert_eq!((replies.0.unwrap().reply, replies.1.unwrap().reply), (Reply::Unchanged, Reply::Done));
     assert_eq!(
         node.with_kitchen(|kitchen| kitchen.meta().held_zones.len()),
         2,
@@ -106,7 +110,7 @@ async fn abandoned_proposal_is_still_applied() {
     cluster.stop_all().await;
 }
 
-/// Entries that are applied together are written together, and only the last value of each row is written.
+/// Entries that are applied together are written in one batch, which contains only the last value of each row.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn state_after_concurrent_writes_survives_restart() {
     let mut cluster = Cluster::start(1, |_| ()).await;
@@ -162,7 +166,7 @@ async fn leader_without_majority_rejects_entries() {
     for id in (1..=3).filter(|id| *id != leader.node_id()) {
         cluster.stop(id).await;
     }
-    wait_for("the last acknowledgement to become old", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
+    wait_for("the quorum age to exceed 1 s", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
     assert!(
         leader.is_leading(),
         "it still considers itself the leader, and only the quorum age shows that it is cut off"

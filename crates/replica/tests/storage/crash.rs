@@ -1,4 +1,5 @@
-//! Tests that a leader whose process dies is replaced before its lease ends. In these tests, the lease lasts eight seconds.
+//! Tests that when a leader's process dies, a new leader takes over before the old leader's lease expires. In these tests, the lease lasts
+//! eight seconds.
 
 use std::time::{Duration, Instant};
 
@@ -13,7 +14,7 @@ fn slow(options: &mut Options) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn dead_leader_is_replaced_before_its_lease_ends() {
+async fn dead_leader_is_replaced_before_its_lease_expires() {
     let mut cluster = Cluster::start_killable(3, slow).await;
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;

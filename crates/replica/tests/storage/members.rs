@@ -44,7 +44,8 @@ async fn interrupted_replica_replacement_can_be_retried() {
     assert_eq!(leader.status().voters.len(), 3, "the old replica keeps its vote until the new one has caught up");
     assert!(leader.status().learners.contains_key(&4));
     let newcomer = cluster.run(4).await.unwrap();
-    // The leader dies in the middle of the change, while majorities of both the old and the new voters are needed.
+    // Kill the leader in the middle of the change. At that point, the cluster needs a majority of the old voters and a majority of the new
+    // voters.
     let mut status = leader.watch_status();
     tokio::select! {
         biased;
@@ -101,8 +102,8 @@ async fn two_node_cluster_needs_both_nodes_for_writes() {
     assert_eq!(leader.tolerates(), Some(0));
     let other = 3 - leader.node_id();
     cluster.stop(other).await;
-    wait_for("the last acknowledgement to become old", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
-    assert!(leader.take_charge(1).await.is_err(), "one of two voters is not a majority");
+    wait_for("the quorum age to exceed 1 s", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
+    assert!(leader.take_charge(1).await.is_err(), "one voter out of two is not a majority");
     let refused = leader.leave(other).await.unwrap_err();
     assert!(matches!(refused, MemberError::NoQuorum { .. }), "{refused}");
     cluster.run(other).await.unwrap();

@@ -1,5 +1,5 @@
-//! Tests that a replica refuses to start if its data has been lost, swapped or damaged. Also tests that requests from
-//! other clusters or disks are rejected with a reason.
+//! Tests that a replica refuses to start if its data has been lost, swapped or damaged. Also tests that a replica rejects requests from
+//! another cluster, or from a node whose disk ID has changed, and that the rejection states the reason.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use brigade_replica::{Error, IdentityError, ProposeError, RaftNode, Refused};
 
 use super::support::{Cluster, command, wait_for};
 
-/// Returns a stopped cluster with a single replica, which has stored some entries.
+/// Returns a stopped single-replica cluster whose log contains a few entries.
 async fn stopped() -> Cluster {
     let mut cluster = Cluster::start(1, |_| ()).await;
     for _ in 0..20 {
@@ -53,7 +53,7 @@ async fn replica_refuses_to_start_with_damaged_write_ahead_log() {
     RaftNode::start(cluster.options(1)).await.unwrap().shutdown().await;
 }
 
-/// The damaged last record contains only rows of the state, which are rebuilt from the Raft log.
+/// The test corrupts the last record of the write-ahead log. That record contains only state rows, which can be rebuilt from the Raft log.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn corrupt_wal_tail_without_acknowledged_data_is_dropped() {
     let mut cluster = Cluster::start(1, |_| ()).await;
@@ -164,7 +164,7 @@ async fn replica_with_failing_disk_stops_and_reports_reason() {
     fs::remove_file(cluster.dir(1).join("identity.json")).unwrap();
     fs::create_dir_all(cluster.dir(1).join("identity.json/in-the-way")).unwrap();
     let _ = node.propose(command(), None).await;
-    let why = wait_for("the reason why the replica stops", || fatal.borrow().clone()).await;
+    let why = wait_for("the replica to report a fatal error", || fatal.borrow().clone()).await;
     assert!(why.starts_with("identity file"), "{why}");
     let after = node.propose(command(), None).await;
     assert!(matches!(after, Err(ProposeError::Stopped | ProposeError::Unknown)), "{after:?}");
@@ -184,16 +184,16 @@ async fn wiped_replica_does_not_count_towards_majority() {
     assert!(cluster.write().await.index > index, "two of three replicas are enough");
     let other = (1..=3).find(|id| *id != lost && *id != leader.node_id()).unwrap();
     cluster.stop(other).await;
-    wait_for("the last acknowledgement to become old", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
+    wait_for("the quorum age to exceed 1 s", || leader.quorum_age_ms().filter(|age| *age > 1_000)).await;
     assert!(leader.propose(command(), None).await.is_err(), "a replica that has lost its data does not count");
     assert_eq!(empty.applied_index(), 0, "the wiped replica must not get any entries under its old ID");
     cluster.stop_all().await;
 }
 
-/// The leader remembers which entries each replica has acknowledged, so it detects an old copy even if the version
-/// number of the identity file does not reveal it. Without this check, openraft would panic on the leader.
+/// The leader remembers which entries each replica has acknowledged. It can therefore detect a replica that is running on outdated data,
+/// even if the replica's identity file appears to be up to date. Without this check, openraft would panic on the leader.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn losing_acknowledged_entry_stops_follower_but_not_leader() {
+async fn follower_that_lost_acknowledged_entry_stops_and_leader_keeps_running() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;
@@ -214,7 +214,7 @@ async fn losing_acknowledged_entry_stops_follower_but_not_leader() {
     fs::remove_dir_all(&dir).unwrap();
     fs::rename(&copy, &dir).unwrap();
     let fatal = cluster.run(old).await.unwrap().watch_fatal();
-    let why = wait_for("the reason why the replica stops", || fatal.borrow().clone()).await;
+    let why = wait_for("the replica to report a fatal error", || fatal.borrow().clone()).await;
     assert!(why.contains("old copy"), "{why}");
     assert!(leader.watch_fatal().borrow().is_none());
     assert!(cluster.write().await.index > index, "the others continue");

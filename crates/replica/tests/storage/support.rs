@@ -35,9 +35,9 @@ pub struct Cluster {
 impl Cluster {
     /// Reserves the ports. Does not start any replicas yet.
     pub async fn reserve(size: u64, tune: fn(&mut Options)) -> Self {
-        // Set RUST_LOG=openraft=info to see openraft's log messages. An error means that another test has already set up the subscriber.
+        // Set RUST_LOG=openraft=info to see openraft's log messages. `try_init` fails if another test has already installed the subscriber.
         let _ = tracing_subscriber::fmt().with_env_filter(tracing_subscriber::EnvFilter::from_default_env()).try_init();
-        let addresses = (1..=size).map(|id| (id, Claim::for_good().unwrap())).collect();
+        let addresses = (1..=size).map(|id| (id, Claim::reserve_permanently().unwrap())).collect();
         let (running, processes) = (BTreeMap::new(), BTreeMap::new());
         Self { dir: tempfile::tempdir().unwrap(), addresses, running, processes, tune }
     }
@@ -73,7 +73,7 @@ impl Cluster {
     pub fn options(&self, id: NodeId) -> Options {
         let peer = |(id, at): (&NodeId, &SocketAddr)| (*id, Peer { peer: at.to_string(), api: format!("api-of-{id}") });
         let mut options = Options::new("test", id, self.dir(id), self.addresses.iter().map(peer).collect());
-        // Long timeouts, for machines that run many tests at the same time. Performance tests set their own values.
+        // Use long timeouts, because the machine may be running many tests in parallel. Performance tests set their own values.
         (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 400, 800);
         (self.tune)(&mut options);
         options
@@ -114,7 +114,7 @@ impl Cluster {
         cluster
     }
 
-    /// Kills a member without shutting it down: its connections break, and it does not accept new ones.
+    /// Kills a member without a clean shutdown. Its connections break, and it does not accept new ones.
     pub fn kill(&mut self, id: NodeId) {
         self.running.remove(&id).expect("the member is running");
         self.processes.remove(&id).expect("the member can be killed").shutdown_background();
@@ -140,7 +140,7 @@ impl Cluster {
         &self.running[&id].node
     }
 
-    /// Waits for a leader with a recent quorum acknowledgement.
+    /// Waits for a leader that has recently been acknowledged by a majority.
     pub async fn leader(&self) -> RaftNode {
         wait_for("a leader", || {
             let mut nodes = self.running.values().map(|member| &member.node);
@@ -149,7 +149,7 @@ impl Cluster {
         .await
     }
 
-    /// Waits for a running follower that knows the leader.
+    /// Waits until a running follower knows which node is the leader, and returns that follower.
     pub async fn follower(&self) -> RaftNode {
         let leader = self.leader().await.node_id();
         wait_for("a follower", || {

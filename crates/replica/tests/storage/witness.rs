@@ -1,4 +1,5 @@
-//! Tests a cluster with a witness and two other replicas. The witness votes, stores the log, and leads briefly when no other node can be elected.
+//! Tests a cluster with a witness and two other replicas. The witness votes and stores the log. If no other node can be elected, the
+//! witness briefly becomes the leader.
 
 use std::time::{Duration, Instant};
 
@@ -13,11 +14,11 @@ fn with_witness(options: &mut Options) {
     options.witness = options.node_id == WITNESS;
 }
 
-/// Hands leadership back whenever this node is the leader, as the controller does on sidelined nodes.
+/// Hands over leadership whenever this node becomes the leader, as the controller does on sidelined nodes.
 async fn keep_handing_back(node: RaftNode) {
     loop {
         if node.is_leading() {
-            node.hand_back().await;
+            node.hand_back_leadership().await;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -52,7 +53,7 @@ async fn witness_votes_but_never_takes_charge() {
     cluster.stop(second).await;
     let third = eligible_leader(&cluster).await;
     assert!(third.take_charge(1).await.is_ok());
-    // Without the witness, a node can take charge as long as both other replicas are running.
+    // Stop the witness instead. The other two replicas form a majority, so one of them can still take charge.
     cluster.run(second).await.unwrap();
     hand_back.abort();
     cluster.stop(WITNESS).await;
@@ -65,7 +66,7 @@ async fn witness_votes_but_never_takes_charge() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restarted_node_catches_up_from_witness() {
     let took = restart_node_lacking_entries(with_witness).await;
-    println!("the node that lacked entries became the leader {took:?} after its start");
+    println!("the lagging node became the leader {took:?} after it started");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -76,7 +77,7 @@ async fn witness_supplies_missing_entries_within_two_seconds() {
         times.push(restart_node_lacking_entries(with_witness_and_normal_timeouts).await);
     }
     times.sort();
-    println!("time until the node that lacked entries became the leader after its start: {times:?}");
+    println!("time for the lagging node to become the leader after starting: {times:?}");
     assert!(times[3] < Duration::from_secs(2));
 }
 
@@ -85,7 +86,7 @@ fn with_witness_and_normal_timeouts(options: &mut Options) {
     (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (50, 150, 300);
 }
 
-/// Restarts a node with an outdated log, and returns the time it took to become the leader.
+/// Restarts a node whose log is out of date, and returns how long that node took to become the leader.
 async fn restart_node_lacking_entries(tune: fn(&mut Options)) -> Duration {
     let mut cluster = Cluster::start(3, tune).await;
     let hand_back = tokio::spawn(keep_handing_back(cluster.node(WITNESS).clone()));
@@ -101,7 +102,7 @@ async fn restart_node_lacking_entries(tune: fn(&mut Options)) -> Duration {
     cluster.stop(old.node_id()).await;
     let start = Instant::now();
     let back = cluster.run(other).await.unwrap();
-    assert!(back.status().last_log < Some(last), "the node must lack entries");
+    assert!(back.status().last_log < Some(last), "the node must be missing entries");
     let leader = eligible_leader(&cluster).await;
     let took = start.elapsed();
     assert_eq!(leader.node_id(), other);
@@ -115,7 +116,7 @@ async fn restart_node_lacking_entries(tune: fn(&mut Options)) -> Duration {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn witness_leads_only_as_last_resort() {
+async fn witness_becomes_leader_only_as_last_resort() {
     let mut cluster = Cluster::start(3, with_witness).await;
     let hand_back = tokio::spawn(keep_handing_back(cluster.node(WITNESS).clone()));
     for _ in 0..3 {
@@ -133,11 +134,12 @@ async fn witness_leads_only_as_last_resort() {
         });
         let new = eligible_leader(&cluster).await;
         if led.is_finished() {
-            // On a busy machine, the other replica may be too slow to get elected. Check that the witness waited long enough.
+            // On a busy machine, the other replica may be so slow that the witness is elected first. If so, check that the witness waited
+            // long enough before campaigning.
             let (_, after) = led.await.unwrap();
             assert!(
                 after + Duration::from_millis(500) > patience,
-                "the witness led after {after:?}, although it was not needed"
+                "the witness became the leader too early, after {after:?}"
             );
         } else {
             led.abort();
@@ -169,13 +171,13 @@ async fn last_eligible_node_cannot_enter_maintenance() {
     let back = cluster.run(other).await.unwrap();
     assert_eq!(back.sideline(), Some(Sideline::Maintenance));
     assert!(matches!(leader.set_maintenance(9, true).await, Err(MemberError::Refused(_))));
-    wait_for("the restarted node to learn who leads", || back.leader().map(drop)).await;
+    wait_for("the restarted node to discover the leader", || back.leader().map(drop)).await;
     leader.set_maintenance(other, false).await.unwrap();
     assert_eq!(back.sideline(), None);
     wait_for("the leader to learn that the maintenance is over", || leader.sideline_of(other).is_none().then_some(()))
         .await;
     leader.set_maintenance(leader.node_id(), true).await.unwrap();
-    leader.hand_back().await;
+    leader.hand_back_leadership().await;
     assert_eq!(eligible_leader(&cluster).await.node_id(), other);
     cluster.stop_all().await;
 }

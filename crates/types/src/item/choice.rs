@@ -36,7 +36,7 @@ pub enum Part {
     Right,
 }
 
-/// A number of portions, in steps of one half. Zero leaves a topping out.
+/// A number of portions, in increments of half a portion. Zero means that the topping is left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "Number", into = "Number")]
 pub struct Quantity {
@@ -44,7 +44,7 @@ pub struct Quantity {
 }
 
 impl Choice {
-    /// Returns the amount on the whole pizza, in quarters of a portion.
+    /// Returns the total amount of this option, in quarter portions. An option that covers only half of the pizza counts for half as much.
     pub fn count_quarters(&self) -> u64 {
         u64::from(self.quantity.halves) * if self.part == Part::Whole { 2 } else { 1 }
     }

@@ -1,4 +1,4 @@
-//! Reads and writes items. A plain item is written as its recipe ID, which is the format of earlier releases.
+//! Serialises and deserialises items. A plain item is written as just its recipe ID, as in earlier releases.
 
 use std::fmt;
 
@@ -20,7 +20,7 @@ struct Fields {
     /// One of the recipe's `sizes`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     size: Option<OptionId>,
-    /// Chosen options. An option may be listed once for each half.
+    /// Chosen options. The same option may appear twice, once for each half of the pizza.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 12)]
     options: Vec<Choice>,
@@ -46,7 +46,7 @@ impl<'de> Deserialize<'de> for Item {
     }
 }
 
-/// Unlike an untagged enum, a visitor keeps the error that names the invalid field.
+/// A visitor is used instead of an untagged enum, so that error messages identify the invalid field.
 struct ItemVisitor;
 
 impl<'de> Visitor<'de> for ItemVisitor {

@@ -1,13 +1,13 @@
 //! Token-bucket rate limiting, with one bucket per caller. The buckets are kept in a bounded in-memory map. All values are integers, and
-//! the caller passes in the time.
+//! the current time is passed in as an argument.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
 
 use parking_lot::{Mutex, MutexGuard};
 
-/// Maximum number of buckets. When it is reached, full buckets are deleted, because new buckets start full anyway. If that is not enough,
-/// new callers share one bucket.
+/// Maximum number of buckets. When this limit is reached, buckets that have refilled completely are evicted. This is harmless, because a
+/// new bucket also starts full. If none can be evicted, new callers share a single bucket.
 const BUCKETS_MAX: usize = 10_000;
 
 /// Size and refill rate of a bucket.
@@ -56,7 +56,7 @@ impl<K: Ord> Limiter<K> {
         }
     }
 
-    /// Like `take`, but charges nothing.
+    /// Like `take`, but does not charge the request to the bucket.
     pub fn check(&self, key: K, now_ms: u64) -> Result<(), u32> {
         let mut levels = self.levels();
         let key = self.place(&mut levels, key, now_ms);
@@ -124,7 +124,7 @@ mod tests {
         assert_eq!(
             (0..9).filter(|_| limiter.take(1, 1_000_000).is_ok()).count(),
             3,
-            "a bucket holds no more than its size"
+            "a bucket never exceeds its capacity"
         );
         assert_eq!(limiter.take(1, 0), Err(1), "nothing is refilled while the clock does not advance");
     }

@@ -1,5 +1,5 @@
-//! Authentication and rate limits, for the APIs of both the kitchen and the main backend. Each API stores its own tokens and defines its own
-//! roles. It looks up the request's token, and passes the result to `Gate::admit`.
+//! Authentication and rate limits, shared by the kitchen's API and the main backend's API. Each API stores its own tokens and defines its
+//! own roles. For each request, the API looks up the token and passes the result to `Gate::admit`.
 //!
 //! All invalid tokens get the same response, whether they are unknown, expired or revoked.
 
@@ -10,22 +10,24 @@ use std::net::IpAddr;
 
 pub use limit::{Address, Bucket, Limiter, key_of};
 
-/// Default request limit for each token. A wall screen makes about 100 requests per second, and twenty screens may share a token.
+/// Default rate limit per token, in requests per second. A wall-mounted display makes about 100 requests per second, and twenty displays
+/// may share a token.
 pub const REQUESTS_PER_S: u64 = 2_000;
-/// Default limit on failed authentications per client address. This leaves room for typos, and for programs that keep using an old token.
+/// Default limit on failed authentications per client address. It is high enough to allow for typos, and for programs that still use an old
+/// token.
 pub const FAILURES_PER_MIN: u64 = 60;
 
 /// Decides whether a request is authenticated and within its rate limit.
 pub struct Gate {
-    /// Request rate limit per token ID.
+    /// Limits the request rate for each token ID.
     requests: Limiter<Option<String>>,
     /// Limit on failed authentications per client address.
     failures: Limiter<Address>,
 }
 
-/// A token that an API has recognized.
+/// A stored token that matches the one in a request.
 pub trait Credential {
-    /// Returns the token's ID. None for the token from the configuration.
+    /// Returns the token's ID, or None if the token is defined in the configuration.
     fn id(&self) -> Option<&str>;
 
     /// Returns the wall-clock time when the token expires, in milliseconds. None if it never expires.
@@ -44,7 +46,7 @@ pub trait Credential {
 /// Why a request was not admitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Denial {
-    #[error("send a valid token in the header authorization: Bearer TOKEN. An admin can add one")]
+    #[error("send a valid token in the header `authorization: Bearer TOKEN`. An admin can create one for you")]
     Unauthenticated,
     #[error("too many requests without a valid token came from this address: wait, then send a valid one")]
     TooManyFailures { wait_s: u32 },
@@ -60,10 +62,12 @@ impl Gate {
         Self { requests: Limiter::new(requests), failures: Limiter::new(failures) }
     }
 
-    /// Admits a request. `found` is None if the request's token is missing or unknown. `now_ms` is the time on a monotonic clock.
+    /// Decides whether to admit a request. `found` is None if the request's token is missing or unknown. `now_ms` is the time on a
+    /// monotonic clock.
     ///
-    /// A strong token works even from an address with too many failures, so that an attacker can't lock out others behind the same proxy.
-    /// A weak token does not, because the response would reveal a correct guess.
+    /// A strong token is accepted even if the client's address has exceeded the limit on failed authentications. This stops an attacker
+    /// from locking out other clients behind the same proxy. A weak token from such an address is rejected. Otherwise, the attacker could
+    /// keep guessing until a guess succeeds.
     pub fn admit<C: Credential>(
         &self,
         found: Option<C>,

@@ -1,10 +1,10 @@
-//! Generates, hashes and validates API tokens. A token has 256 random bits, so a fast hash is secure.
+//! Generates, hashes and validates API tokens. A token has 256 random bits, so it is safe to use a fast hash function.
 
 use brigade_net::secret;
 
 pub use secret::{digest as hash, is_same};
 
-/// Prefix of all tokens. It helps secret scanners to recognize them.
+/// Prefix of all tokens, so that secret scanners can recognise them.
 const PREFIX: &str = "brigade_";
 /// Minimum length of an externally generated token: 128 bits as hexadecimal digits.
 pub const LENGTH_MIN: usize = 32;
@@ -33,11 +33,12 @@ pub fn check_name(name: &str) -> Result<(), Invalid> {
     is_valid.then_some(()).ok_or(Invalid::Name)
 }
 
-pub fn check_life(life_ms: Option<u64>) -> Result<(), Invalid> {
+pub fn check_lifetime(life_ms: Option<u64>) -> Result<(), Invalid> {
     life_ms.is_none_or(|life_ms| (1_000..=LIFE_MS_MAX).contains(&life_ms)).then_some(()).ok_or(Invalid::Life)
 }
 
-/// Returns the actor for the audit log: the token's name, followed by a colon and the name that the caller gave.
+/// Formats the actor for the audit log. The actor is normally the token's name. If the caller supplied a different name, the result is
+/// `token name: supplied name`.
 pub fn format_actor(name: &str, claimed: Option<&str>) -> String {
     let claimed = claimed.map(str::trim).filter(|claimed| !claimed.is_empty() && *claimed != name);
     claimed.map_or_else(|| name.to_owned(), |claimed| format!("{name}: {claimed}"))

@@ -1,7 +1,7 @@
-//! `brigade ctl debug-bundle`: collects diagnostics from all replicas into one archive, without secrets.
+//! `brigade ctl debug-bundle`: collects diagnostics from all replicas into one archive, with secrets redacted.
 //!
-//! Each replica is asked for its own view (`consistency=stale`), because differences between replicas matter. If a replica does not
-//! respond, the archive contains the reason.
+//! Each replica is asked for its own view (`consistency=stale`), so that differences between replicas are visible. If a replica does not
+//! respond, the error is recorded in the archive.
 
 mod blank;
 
@@ -25,7 +25,7 @@ use crate::web::rfc3339;
 
 /// Timeout for each request.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Number of recent Raft log entries to collect events from. Matches the API's page size.
+/// Number of recent Raft log entries whose events are included in the bundle. It equals the API's page size.
 const RECENT_ENTRIES: u64 = 1_000;
 
 /// Name of the file that holds a replica's view of the cluster.
@@ -103,7 +103,7 @@ pub async fn run(session: &Session, bundle: &DebugBundle, out: Out<'_>) -> Resul
     unreachable.map_or(Ok(()), Err)
 }
 
-/// Returns the URLs in `named`, followed by those of all other members.
+/// Returns the URLs in `named`, followed by the URLs of the remaining cluster members.
 pub fn members(named: &[String], cluster: &Value) -> Vec<String> {
     let scheme = named[0].split_once("://").map_or("http", |(scheme, _)| scheme);
     let addresses = cluster["members"].as_array().into_iter().flatten().filter_map(|member| member["api"].as_str());
@@ -196,7 +196,7 @@ fn archive(files: &[File], now_s: u64) -> io::Result<Vec<u8>> {
     tar.into_inner()?.finish()
 }
 
-/// Writes the archive. Only the file's owner can read it, because it contains order IDs and people's names. Existing files are not
+/// Writes the archive. The file is readable only by its owner, because it contains order IDs and people's names. Existing files are not
 /// overwritten.
 fn write(path: &Path, archive: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;

@@ -1,6 +1,6 @@
-//! `brigade ctl devices enrol`: gives devices access to the kitchen's brokers. It only writes files, and does not contact any replica. The
-//! files are mosquitto's password file, access rules and configuration, the nodes' secrets, and a directory for each device with its
-//! key.
+//! `brigade ctl devices enrol`: gives devices access to the kitchen's brokers. The command only writes files, and does not contact any
+//! replica. It generates mosquitto's password file, access rules and configuration, as well as the nodes' secrets. It also creates a
+//! directory for each device, which holds the device's key.
 //!
 //! Enrolment lets a device connect to the brokers. The device must also be adopted before it is given work.
 
@@ -26,7 +26,8 @@ use passwords::Passwords;
 const PASSWORDS: &str = "brigade.passwd";
 const RULES: &str = "brigade.acl";
 const CONFIGURATION: &str = "brigade.conf";
-/// MQTT user name that the nodes of older sites share. Their access rules may still give it a controller's permissions.
+/// MQTT user name that all nodes share in older installations. A device must not use this name, because the access rules may still grant
+/// controller permissions to this user.
 const CONTROLLER_USER: &str = "controller";
 /// IDs that have a special meaning in MQTT topics. A device with such an ID could impersonate another participant.
 const RESERVED_IDS: [&str; 2] = ["all", "ctl"];
@@ -118,7 +119,7 @@ pub fn enrol(session: &Session, enrol: &Enrol, out: Out<'_>) -> Result<(), Failu
     require_signing(enrol, &config, &passwords)?;
     let has_new_signing_key = nodes::create_signing_key(&enrol.dir)?;
     let controller_keys = nodes::read_public_keys(&enrol.dir)?;
-    // Write the keys before the passwords derived from them, so that a crash between the two steps does not lock out a device.
+    // Write the keys before the password file, which is derived from them. That way, a crash between the two steps can't lock out a device.
     let mut is_new = nodes::set_passwords(enrol, &config, controller, &mut passwords)?;
     let mut folder = None;
     if let Some(id) = &enrol.id {
@@ -193,19 +194,20 @@ fn authority(session: &Session, config: &Config) -> Result<Option<String>, Failu
     std::fs::read_to_string(path).map(Some).map_err(at(path))
 }
 
-/// Refuses a new device if the kitchen neither signs its messages nor allows unsigned devices.
+/// Refuses to enrol a new device if the kitchen does not sign its messages, unless `allow_unsigned_devices` is set.
 fn require_signing(enrol: &Enrol, config: &Config, passwords: &Passwords) -> Result<(), Failure> {
     let is_new = enrol.id.as_ref().is_some_and(|id| !passwords.has(id.as_str()));
     if is_new && config.signing_key_file.is_none() && !config.allow_unsigned_devices {
         return Err(Failure::Enrol(format!(
-            "{} has no signing_key_file, so any broker could move this device: set it (this command creates the key), or accept the risk with allow_unsigned_devices = true",
+            "{} has no signing_key_file, so any broker could control this device: set that option (this command creates the key), or accept the risk with allow_unsigned_devices = true",
             enrol.config.display()
         )));
     }
     Ok(())
 }
 
-/// Writes the access rules. With `--controller`, adds missing nodes to existing rules.
+/// Writes the access rules. If the file already exists and `--controller` is given, appends rules for each node that is missing from the
+/// file.
 fn write_rules(enrol: &Enrol, config: &Config) -> Result<Written, Failure> {
     let path = enrol.dir.join(RULES);
     let written = write_once(&path, &rules::rules(config))?;
@@ -218,7 +220,8 @@ fn write_rules(enrol: &Enrol, config: &Config) -> Result<Written, Failure> {
     Ok(Written::New)
 }
 
-/// Creates a key. Fails if the device has a password but its key is not in the directory, unless `--rotate` is given.
+/// Creates a key for a device. If the device already has a broker password, this function fails unless `--rotate` is given, because a new
+/// key would invalidate the device's current key.
 fn create_key(enrol: &Enrol, id: &DeviceId, passwords: &Passwords) -> Result<String, Failure> {
     if passwords.has(id.as_str()) && !enrol.rotate {
         let why = format!("{id} has a password, but its key is not in this directory: create a new key with --rotate");
@@ -227,7 +230,7 @@ fn create_key(enrol: &Enrol, id: &DeviceId, passwords: &Passwords) -> Result<Str
     Ok(secret::draw(""))
 }
 
-/// Result of writing a file that an operator may have changed.
+/// Result of writing a file that an operator may have edited.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Written {
     /// The file did not exist and was written.
@@ -273,7 +276,10 @@ fn enrolled(a: &Value) -> String {
     let mut lines = vec![
         ("enrolled", format!("{user} in kitchen {}; its key {key}", text(a, "/kitchen"))),
         ("nodes", format!("copy {dir}/{password} to each node N, and set broker_user.password_file to its path")),
-        ("signing", format!("copy {signing_key} to each node, but to no broker, and set signing_key_file to its path")),
+        (
+            "signing",
+            format!("copy {signing_key} to each node (never to a broker), and set signing_key_file to its path"),
+        ),
         ("devices", format!("verify signatures with controller_keys = {}", a["controller_keys"])),
         (
             "brokers",
@@ -296,19 +302,20 @@ fn enrolled(a: &Value) -> String {
         if a.pointer(member).is_some_and(|word| word == "differs") {
             lines.push((
                 "note",
-                format!("{file} was edited and is kept: to replace it, delete it and run this command again"),
+                format!("{file} has been edited, so it was not overwritten: to replace it, delete it and run this command again"),
             ));
         }
     }
     if a["binds_client_ids"] == false {
-        let advice = format!("once no node has broker_user.name, delete {CONFIGURATION} and run this command again");
+        let advice =
+            format!("remove broker_user.name from every node, then delete {CONFIGURATION} and run this command again");
         lines.push(("UNSAFE", format!("mosquitto lets devices disconnect each other: {advice}")));
     }
     lines.push(("mosquitto", reload(a)));
     pairs(&lines)
 }
 
-/// Describes whether mosquitto must be reloaded or restarted.
+/// Returns a message that tells the operator whether to reload or restart mosquitto.
 fn reload(a: &Value) -> String {
     match (a["restart"] == true, a["reload"] == true) {
         (true, _) => format!("once {CONFIGURATION} is in place, restart mosquitto to load it"),
@@ -320,7 +327,10 @@ fn reload(a: &Value) -> String {
 fn unenrolled(a: &Value) -> String {
     let user = text(a, "/user");
     pairs(&[
-        ("unenrolled", format!("{user}: removed its key, and its password from {}/{PASSWORDS}", text(a, "/dir"))),
+        (
+            "unenrolled",
+            format!("{user}: deleted its key and removed its password from {}/{PASSWORDS}", text(a, "/dir")),
+        ),
         ("mosquitto", reload(a)),
         ("kitchen", format!("still lists the device: run brigade ctl devices retire {user}")),
     ])

@@ -1,5 +1,5 @@
-//! Reads and writes mosquitto's password file, with one line for each user: `name:$7$rounds$salt$hash` (`mqtt::password`). Other lines are
-//! kept.
+//! Reads and writes mosquitto's password file, which has one line per user: `name:$7$rounds$salt$hash` (see `mqtt::password`). All other
+//! lines are preserved.
 
 use std::io;
 use std::path::Path;
@@ -7,8 +7,8 @@ use std::path::Path;
 use crate::files;
 use crate::mqtt::password::{hash, is_hash_of};
 
-/// Number of hash iterations, as in `mosquitto_passwd`. This is enough for 256-bit keys. More would delay messages, because mosquitto checks
-/// passwords on its only thread.
+/// Number of hash iterations, the same as in `mosquitto_passwd`. This is enough because the passwords are 256-bit keys. A higher count
+/// would delay messages, because mosquitto is single-threaded and blocks while it checks a password.
 const ROUNDS: u32 = 101;
 
 /// The lines of a password file.
@@ -32,14 +32,14 @@ impl Passwords {
         self.hash_of(user).is_some()
     }
 
-    /// Sets a user's key. Does nothing if the key is unchanged.
+    /// Sets a user's password to `key`. Does nothing if the password is unchanged.
     pub fn set(&mut self, user: &str, key: &str) {
         if self.hash_of(user).is_some_and(|hash| is_hash_of(hash, key)) {
             return;
         }
         let salt: [u8; 12] = rand::random();
         let line = format!("{user}:{}", hash(key, &salt, ROUNDS));
-        match self.lines.iter_mut().find(|line| is_of(line, user)) {
+        match self.lines.iter_mut().find(|line| is_entry_for_user(line, user)) {
             Some(old) => *old = line,
             None => self.lines.push(line),
         }
@@ -48,7 +48,7 @@ impl Passwords {
 
     pub fn remove(&mut self, user: &str) {
         let before = self.lines.len();
-        self.lines.retain(|line| !is_of(line, user));
+        self.lines.retain(|line| !is_entry_for_user(line, user));
         self.is_changed |= self.lines.len() < before;
     }
 
@@ -62,11 +62,11 @@ impl Passwords {
     }
 
     fn hash_of(&self, user: &str) -> Option<&str> {
-        self.lines.iter().find(|line| is_of(line, user))?.split_once(':').map(|(_, hash)| hash)
+        self.lines.iter().find(|line| is_entry_for_user(line, user))?.split_once(':').map(|(_, hash)| hash)
     }
 }
 
-fn is_of(line: &str, user: &str) -> bool {
+fn is_entry_for_user(line: &str, user: &str) -> bool {
     line.split_once(':').is_some_and(|(name, _)| name == user)
 }
 

@@ -1,12 +1,13 @@
 //! Verifies the hash chain of a CSV file, as described in docs/operate/food-safety.md. This module does not share any code with the export.
 //!
-//! The last field of a line is the SHA-256 of everything before the last comma. The field before it is the hash of the previous line.
+//! The last field of each line is the SHA-256 hash of everything before the line's last comma. The second-to-last field is the hash of the
+//! previous line.
 
 use std::io::{self, BufRead};
 
 use sha2::{Digest, Sha256};
 
-/// Value of the field `previous` in a kitchen's first record.
+/// Value of the `previous` field in a kitchen's first record.
 const GENESIS: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 /// Start and end of the header line.
 const HEADER: (&str, &str) = ("format,seq,", ",previous,hash");
@@ -24,7 +25,7 @@ pub struct Checked {
     pub hash: String,
 }
 
-/// Verifies a file. The inner error gives the first problem found and its line number.
+/// Verifies a file. If the chain is broken, the inner error describes the first problem and gives its line number.
 pub fn check(file: impl BufRead) -> io::Result<Result<Checked, String>> {
     let mut checked = Checked { records: 0, first: 0, last: 0, hash: GENESIS.to_owned() };
     let mut lines = file.lines();
@@ -59,7 +60,7 @@ impl Checked {
         }
         // If the file begins in the middle of the chain, the hash before its first record is unknown.
         if (self.records > 0 || number == 1) && previous != self.hash {
-            return Err(format!("record {number} contains a wrong hash for the previous record"));
+            return Err(format!("record {number} contains the wrong hash for the previous record"));
         }
         if self.records == 0 {
             self.first = number;
@@ -95,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn check_accepts_whole_file_and_contiguous_part() {
+    fn check_accepts_complete_file_and_contiguous_excerpt() {
         let all = checked(&lines(5)).unwrap();
         assert_eq!((all.records, all.first, all.last), (5, 1, 5));
         let piece: Vec<String> = [&lines(5)[..1], &lines(5)[2..5]].concat();
@@ -126,10 +127,10 @@ mod tests {
         let mut lines = lines(3);
         let body = lines[2].rsplit_once(',').unwrap().0.replace("no 2", "no 9");
         lines[2] = format!("{body},{}", sha256(&body));
-        assert_eq!(checked(&lines).unwrap_err(), "line 4: record 3 contains a wrong hash for the previous record");
+        assert_eq!(checked(&lines).unwrap_err(), "line 4: record 3 contains the wrong hash for the previous record");
         lines.truncate(2);
         let body = format!("1,1,another first,{}", sha256("x"));
         lines[1] = format!("{body},{}", sha256(&body));
-        assert_eq!(checked(&lines).unwrap_err(), "line 2: record 1 contains a wrong hash for the previous record");
+        assert_eq!(checked(&lines).unwrap_err(), "line 2: record 1 contains the wrong hash for the previous record");
     }
 }

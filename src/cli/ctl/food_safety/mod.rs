@@ -36,7 +36,7 @@ pub enum FoodSafety {
         #[arg(long)]
         out: Option<PathBuf>,
     },
-    /// Verify that no exported records were changed, removed or added.
+    /// Verify that no records were changed, removed or added since the export.
     ///
     /// Only --live requires a connection to the kitchen.
     Verify {
@@ -98,7 +98,7 @@ async fn export(
             write!(out, "{}\r\n", text(&page, "/header"))?;
         }
         for item in items(&page) {
-            // In a file, each line must remain exactly as it was hashed.
+            // When not writing to a terminal, output each line verbatim, so that its hash remains valid.
             let exact = item["line"].as_str().filter(|_| !is_terminal).map(str::to_owned);
             write!(out, "{}\r\n", exact.unwrap_or_else(|| text(item, "/line")))?;
         }
@@ -124,7 +124,8 @@ async fn verify(session: &Session, path: &Path, live: bool, out: Out<'_>) -> Res
     session.print(out, &said, |said| sentence(&checked, said["behind"].as_u64()))
 }
 
-/// Returns how many records the kitchen has stored since the file's last record. The inner error describes a mismatch.
+/// Compares a verified file with the kitchen's records. If they match, returns how many newer records the kitchen has. Otherwise, the inner
+/// error describes the mismatch.
 async fn compare(session: &Session, checked: &Checked) -> Result<Result<u64, String>, Failure> {
     let cursor = checked.last.saturating_sub(1);
     let page = session.client.get(&format!("/v1/food-safety?limit=1&cursor={cursor}")).await?;
@@ -156,7 +157,7 @@ fn sentence(checked: &Checked, behind: Option<u64>) -> String {
         if *first == 1 { "It starts with the kitchen's first record" } else { "Earlier records are not included" };
     let live = match behind {
         None => String::new(),
-        Some(0) => "The kitchen has the same records, and no more recent ones.\n".to_owned(),
+        Some(0) => "The kitchen has the same records, and no newer ones.\n".to_owned(),
         Some(more) => format!("The kitchen has the same records, and {more} more.\n"),
     };
     format!(

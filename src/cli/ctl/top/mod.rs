@@ -1,7 +1,8 @@
-//! `brigade ctl top`: shows the kitchen live in a terminal. By default, it reads from a replica twice a second. If that replica fails, it
-//! switches to another.
+//! `brigade ctl top`: shows a live view of the kitchen in a terminal. By default, it polls a replica twice a second. If that replica fails,
+//! it switches to another.
 //!
-//! `link` reads the kitchen, `screen` holds the state of the view, `draw` draws it, and `terminal` sets up and restores the terminal.
+//! `link` fetches the kitchen's state, `screen` holds the view state, `draw` renders the view, and `terminal` sets up and restores the
+//! terminal.
 
 mod draw;
 mod head;
@@ -31,8 +32,8 @@ use terminal::{Input, Terminal};
 
 /// Interval at which countdowns are redrawn.
 const TICK: Duration = Duration::from_millis(250);
-/// Size of a printed screen, in characters.
-const PRINTED: (u16, u16) = (80, 24);
+/// Size of a printed snapshot, in characters.
+const PRINT_SIZE: (u16, u16) = (80, 24);
 
 #[derive(Clone, Debug, Args)]
 pub struct Top {
@@ -46,7 +47,7 @@ pub struct Top {
     once: bool,
 }
 
-/// Time and result of a read.
+/// The time and result of one attempt to read the kitchen's state.
 type Reading = (Instant, Result<Seen, String>);
 
 /// Shows the kitchen until the user quits or the process receives a signal.
@@ -55,14 +56,14 @@ pub async fn run(session: &Session, top: &Top, out: Out<'_>) -> Result<(), Failu
     session.client.get("/v1/kitchen?consistency=stale").await?;
     let mut link = Link::new(&session.client);
     let unreachable = |why| Failure::Unreachable { tried: format!("  {why}") };
-    // The first read finds the leader, and the second read uses it.
+    // Read twice: the first read finds out which node is the leader, and the second read queries that node directly.
     link.read().await.map_err(unreachable)?;
     let seen = link.read().await.map_err(unreachable)?;
     // https://no-color.org: any non-empty value disables colours.
     let has_colours = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let screen = Screen { seen, has_colours, ..Screen::default() };
     if top.once {
-        return session.print(out, &as_json(&screen.seen), |_| print(&screen, PRINTED));
+        return session.print(out, &as_json(&screen.seen), |_| print(&screen, PRINT_SIZE));
     }
     if session.json || !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(Failure::NoTerminal);
@@ -106,7 +107,7 @@ async fn show(mut screen: Screen, mut readings: watch::Receiver<Reading>) -> io:
     }
 }
 
-/// Handles an input. Returns false if the view should close.
+/// Handles an input event. Returns false if the view should close.
 fn handle_input(screen: &mut Screen, input: Option<Input>) -> bool {
     match input {
         Some(Input::Key(key)) => screen.press(key),

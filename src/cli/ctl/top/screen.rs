@@ -4,7 +4,7 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::link::Seen;
 
-/// Content of the screen below the two header lines.
+/// Content of the screen below the three-line header.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Pane {
     /// Overview.
@@ -94,9 +94,9 @@ mod tests {
         assert!(press(&mut screen, KeyCode::Right) && screen.pane == Pane::Kitchen);
         assert!(press(&mut screen, KeyCode::Left) && screen.pane == Pane::Incidents);
         assert!(press(&mut screen, KeyCode::Char('?')) && screen.shows_help);
-        assert!(press(&mut screen, KeyCode::Char('q')) && !screen.shows_help, "it closes the help first");
+        assert!(press(&mut screen, KeyCode::Char('q')) && !screen.shows_help, "q closes the help first");
         assert!(!press(&mut screen, KeyCode::Char('q')) && !press(&mut screen, KeyCode::Esc));
         assert!(!screen.press(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL)));
-        assert!(press(&mut screen, KeyCode::Char('c')), "without control it is a letter");
+        assert!(press(&mut screen, KeyCode::Char('c')), "c without Ctrl does not quit");
     }
 }

@@ -20,7 +20,7 @@ fn dinner() -> Screen {
         url: "http://10.0.0.12:7400".to_owned(),
         cluster: all["cluster"].clone(),
         kitchen: all["kitchen"].clone(),
-        headline: serde_json::json!({ "level": "warning", "text": "Something is left in robot2: take it out." }),
+        headline: serde_json::json!({ "level": "warning", "text": "Something was left in robot2. Remove it." }),
         devices: all["devices"].clone(),
         orders: all["orders"].clone(),
         incidents: all["incidents"].clone(),
@@ -61,8 +61,8 @@ fn lost_connection_shows_error_and_keeps_countdowns_running() {
 fn alarm_is_shown_if_no_replica_controls_kitchen() {
     let mut screen = dinner();
     screen.seen.is_cut_off = true;
-    assert!(print(&screen, (80, 24)).contains("Nobody controls the kitchen. Check the ovens"));
-    let text = "Nobody controls the kitchen. Take the pizzas out of oven1, oven2 by hand. Stop robots at the machine.";
+    assert!(print(&screen, (80, 24)).contains("Nobody controls the kitchen. Stop the robots"));
+    let text = "Nobody controls the kitchen. Stop the robots with their own buttons. Take the pizzas out of oven1, oven2 by hand.";
     screen.seen.headline = serde_json::json!({ "level": "alarm", "text": text });
     assert_matches_golden_file("nobody", &screen, (80, 24));
 }
@@ -97,7 +97,7 @@ fn faults_use_reverse_video_when_colours_are_disabled() {
 }
 
 #[test]
-fn pizza_on_conveyor_falls_instead_of_burning() {
+fn conveyor_countdown_warns_that_pizza_will_fall_rather_than_burn() {
     let mut screen = dinner();
     for device in screen.seen.devices["items"].as_array_mut().unwrap() {
         device["conveyor"] = serde_json::json!({ "travel_ms": 150_000, "spacing_ms": 45_000, "exit_ms": 45_000 });

@@ -21,7 +21,8 @@ struct Device {
 }
 
 impl Devices {
-    /// Returns the line without cameras. None if a stage is empty or the ovens differ, because a layout can't express that.
+    /// Returns the line layout, without cameras. Returns None if a stage has no devices or the ovens are not all identical, because a
+    /// layout can't describe such a line.
     pub fn to_line(&self) -> Option<LinePlan> {
         let list = |kind: &'static str| {
             self.items.iter().filter(move |d| d.kind == kind && !["PENDING", "RETIRED"].contains(&d.standing.as_str()))
@@ -48,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn line_counts_adopted_devices_and_needs_equal_ovens() {
+    fn to_line_counts_adopted_devices_and_requires_identical_ovens() {
         let line = |standing: &str, slots: usize| {
             let device = |kind, standing, lanes| json!({"kind": kind, "standing": standing, "lanes": vec![0; lanes]});
             let (prep, finish) = (device("robot.before_oven", "ADOPTED", 1), device("robot.after_oven", "DRAINING", 1));

@@ -17,7 +17,8 @@ use super::super::menu::Menu;
 use super::devices::Devices;
 use super::{Calendar, Day, Order, Page, Recording, parse_zone, wall_ms};
 
-/// Number of days that are read before the wanted one. They fill the page's list of days, and can contain orders for later.
+/// Number of days before the requested day whose orders are also read. These earlier days are needed because the "What if" page lists them,
+/// and because scheduled orders may have been placed in advance.
 const DAYS_BACK: i64 = 35;
 
 /// Maximum page size of the API.
@@ -25,7 +26,7 @@ const PAGE: usize = 500;
 
 /// Error returned when the replica is unreachable.
 #[derive(Debug, thiserror::Error)]
-#[error("{base} does not respond (use the address of a replica, such as http://127.0.0.1:7401)")]
+#[error("{base} is not responding (use the address of a replica, such as http://127.0.0.1:7401)")]
 pub struct Unreachable {
     base: String,
     source: reqwest::Error,
@@ -37,14 +38,14 @@ struct Recipes {
     items: Vec<Recipe>,
 }
 
-/// Fields of `GET /v1/kitchen` that define the business day. Older releases do not have them.
+/// Fields of `GET /v1/kitchen` that define the business day. Older releases omit them.
 #[derive(Deserialize)]
 struct Site {
     time_zone: Option<String>,
     day_starts_at: Option<String>,
 }
 
-/// Reads from the replica at `base`, with the token in BRIGADE_TOKEN.
+/// Reads from the replica at `base`. Authenticates with the token in BRIGADE_TOKEN.
 pub async fn read(base: &str, named: Option<Menu>, args: &Args) -> Result<(Menu, Recording)> {
     let token = token::find(None, std::env::var("BRIGADE_TOKEN").ok())?;
     let replica = Replica::new(base, token.as_deref());
@@ -88,7 +89,7 @@ impl Replica {
         Ok(Calendar { zone: zone.map_err(anyhow::Error::msg)?, day_start })
     }
 
-    /// Returns the orders, oldest first. Reads from the newest order back to the first one that `is_too_old`.
+    /// Returns the orders, oldest first. Reads backwards from the newest order until `is_too_old` returns true.
     async fn read_orders(&self, is_too_old: impl Fn(&Order) -> bool) -> Result<Vec<Order>> {
         let mut orders = Vec::new();
         let mut cursor = String::new();
@@ -108,7 +109,7 @@ impl Replica {
             self.get::<Devices>("/v1/devices?consistency=stale").await.ok().and_then(|devices| devices.to_line());
         if line.is_none() {
             eprintln!(
-                "brigade: can't derive a line from the kitchen's devices, so 2/4/2 is used: set yours with --line"
+                "brigade: can't infer the line layout from the kitchen's devices; assuming 2/4/2. To override it, use --line"
             );
         }
         line

@@ -1,4 +1,4 @@
-//! The question that the page sends, and its limits.
+//! The what-if request that the web page sends, and the limits on the request's values.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,18 +7,18 @@ use crate::simulate::compare::{Prices, Stage};
 
 use super::super::args::{DEMAND_PERCENT, without_duplicates};
 
-/// Maximum number of devices at one stage. The work per pizza grows with the size of the line.
+/// Maximum number of devices per stage. The more devices the line has, the longer it takes to simulate each pizza.
 pub const DEVICES_MAX: u32 = 24;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct WhatIf {
-    /// Date, such as 2026-07-24. None selects the orders that the command line has chosen.
+    /// Date, such as 2026-07-24. If None, the orders selected on the command line are used.
     pub day: Option<String>,
     pub demand_percent: u32,
     /// The existing line.
     today: Counts,
-    /// The line to try.
+    /// The proposed line, to be compared with the existing one.
     planned: Counts,
     #[serde(default)]
     pub prices: Prices,
@@ -49,12 +49,13 @@ impl WhatIf {
             return Err(format!("use 1 to {DEVICES_MAX} devices at each stage"));
         }
         if !DEMAND_PERCENT.contains(&i64::from(self.demand_percent)) {
-            return Err(format!("use a demand of {} to {}%", DEMAND_PERCENT.start(), DEMAND_PERCENT.end()));
+            return Err(format!("demand must be from {}% to {}%", DEMAND_PERCENT.start(), DEMAND_PERCENT.end()));
         }
         self.prices.check().map(drop)
     }
 
-    /// Returns the existing line, one more device at each stage, and the planned line. `template` gives the oven type and the cameras.
+    /// Returns the line layouts to compare: the existing layout, its variants, and the planned layout. Each variant adds one device to a
+    /// different stage. The oven type and cameras are taken from `template`.
     pub fn list_lines(&self, template: LinePlan) -> Vec<LinePlan> {
         let build =
             |counts: Counts| LinePlan { before: counts.prep, ovens: counts.oven, after: counts.finish, ..template };

@@ -1,8 +1,7 @@
-//! `brigade-bench bare-replica`: one replica of the bare log.
+//! `brigade-bench bare-replica`: one replica of a bare Raft log.
 //!
-//! It consists of a `RaftNode` on RocksDB with the kitchen's usual settings, and one HTTP route. A PUT appends a log entry that changes
-//! nothing. The response is sent after the entry has been applied. There is no kitchen, no broker, no node in charge, and none of the
-//! API's middleware.
+//! The replica consists of one HTTP route and a `RaftNode` that runs on RocksDB with the kitchen's usual settings. A PUT appends a no-op
+//! log entry, and the response is sent once that entry has been applied. There is no kitchen, broker, node in charge or API middleware.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -64,7 +63,8 @@ pub async fn run(args: Args) -> Result<()> {
     Ok(())
 }
 
-/// Appends an entry that puts an empty zone on hold. Every entry after the first is a no-op.
+/// Appends an entry that is effectively a no-op. Every entry puts the same unused zone on hold, so only the first request changes any
+/// state.
 async fn write(State(node): State<RaftNode>, body: String) -> StatusCode {
     let command = Command::HoldZone { zone: "bench".to_owned(), held: true, actor: body };
     match node.propose(command, None).await {

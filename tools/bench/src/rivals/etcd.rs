@@ -1,7 +1,8 @@
-//! etcd: three members with default settings, used through etcd's own HTTP gateway (`/v3/kv/put`).
+//! Benchmarks a three-member etcd cluster with default settings, through etcd's own HTTP gateway (`/v3/kv/put`).
 //!
 //! A member responds to a put after a majority has stored it on disk (fdatasync) and the member has applied it. The gateway converts JSON
-//! to gRPC within the member's process. A gRPC client would avoid this cost. Puts go to the leader, as orders do.
+//! to gRPC within the member's process. A gRPC client would avoid this cost. Puts are sent to the leader, as orders are in the Brigade
+//! benchmark.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -25,8 +26,8 @@ use brigade_net::loopback::Claim;
 const PUT: &str = "/v3/kv/put";
 /// Maximum time for an election.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// Interval at which new puts are sent to each surviving member after the leader is killed. The puts run concurrently, so a stuck put does
-/// not delay the others.
+/// Interval at which a new put request is sent to each surviving member after the leader has been killed. The requests run concurrently, so
+/// a stuck request does not delay the others.
 const RETRY_INTERVAL: Duration = Duration::from_millis(10);
 /// Time for a restarted member to catch up.
 const CATCH_UP: Duration = Duration::from_secs(2);
@@ -42,7 +43,7 @@ pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
         let leader = members.client_address(members.leader().await?);
         let mut clients = Vec::new();
         for n in 0..count {
-            clients.push(Putter { connection: Connection::open(leader).await?, name: n, puts: 0 });
+            clients.push(PutClient { connection: Connection::open(leader).await?, name: n, puts: 0 });
         }
         steps.push(load::run(clients, span).await?);
     }
@@ -159,13 +160,13 @@ async fn status(member: SocketAddr) -> Result<Value> {
     Ok(serde_json::from_slice(&response.body)?)
 }
 
-/// True if this is the status of the leader.
+/// True if the member that returned this status is the leader.
 fn leads(status: &Value) -> bool {
     let leader = status["leader"].as_str().filter(|id| *id != "0");
     leader.is_some() && leader == status.pointer("/header/member_id").and_then(Value::as_str)
 }
 
-/// Sends one put on a new connection, and returns the time of the response.
+/// Sends one put request on a new connection, and returns the time at which the response arrived.
 async fn put(member: SocketAddr) -> Result<Instant> {
     let response = Connection::open(member).await?.send("POST", PUT, &body("failover")).await?;
     response.is_success().then(Instant::now).context("the put was refused")
@@ -175,14 +176,14 @@ fn body(key: &str) -> String {
     json!({ "key": BASE64_STANDARD.encode(key), "value": BASE64_STANDARD.encode(VALUE) }).to_string()
 }
 
-/// A client that sends puts sequentially.
-struct Putter {
+/// A client that sends put requests one at a time.
+struct PutClient {
     connection: Connection,
     name: usize,
     puts: u64,
 }
 
-impl WriteClient for Putter {
+impl WriteClient for PutClient {
     async fn send(&mut self) -> Result<bool> {
         self.puts += 1;
         let body = body(&format!("bench-{}-{}", self.name, self.puts));

@@ -1,18 +1,21 @@
-//! Invariant 3: every accepted order reaches exactly one final status. At most one pizza is delivered for each item, and exactly one if
-//! the order is READY. Invariant 8: every accepted order ends. Both checks assume that all faults have been repaired, and that each order
-//! has been queried at the end of the run.
+//! Invariant 3: every accepted order reaches exactly one final status. At most one pizza is delivered for each item, and exactly one if the
+//! order is READY.
+//!
+//! Invariant 8: every accepted order eventually reaches a final status.
+//!
+//! Both checks assume that all faults have been repaired, and that each order has been queried at the end of the run.
 
 use std::collections::BTreeMap;
 
 use super::{Violation, served};
 use crate::{Answer, Ask, Call, History, calls};
 
-/// Observations about one order.
+/// Everything that clients observed about one order.
 #[derive(Default)]
 pub(super) struct Order {
     pub(super) number: u64,
     items: usize,
-    /// Item numbers after the order ended. Empty if they were not recorded.
+    /// Numbers of the items that the order contained when it reached a final status. Empty if the item numbers were not recorded.
     pub(super) final_items: Vec<u32>,
     /// Line number of the response that accepted the order, or 0 if there is none.
     accepted: usize,
@@ -22,7 +25,7 @@ pub(super) struct Order {
     seen: usize,
 }
 
-/// Cross-checks the responses that clients received against the pizzas that devices packed.
+/// Checks that the responses to clients are consistent with the pizzas that the devices packed.
 pub(super) fn orders_end_once(history: &History) -> Result<(), Violation> {
     let orders = orders(history)?;
     let delivered = delivered(history)?;
@@ -31,7 +34,7 @@ pub(super) fn orders_end_once(history: &History) -> Result<(), Violation> {
 
 /// Finds an accepted order for which no final status was reported.
 pub(super) fn all_orders_end(history: &History) -> Result<(), Violation> {
-    // `orders_end_once` reports orders that end twice.
+    // Orders with two final statuses are reported by `orders_end_once`.
     let orders = orders(history).unwrap_or_default();
     let open = orders.iter().find(|(_, order)| order.accepted > 0 && order.end.is_none());
     open.map_or(Ok(()), |(id, order)| {
@@ -75,7 +78,7 @@ fn record_answer(orders: &mut BTreeMap<String, Order>, call: &Call<'_>) -> Resul
     Ok(())
 }
 
-/// Returns the status if it is final, otherwise None. COLLECTED counts as READY, because it follows READY.
+/// Returns the status if it is final, otherwise None. COLLECTED is treated as READY, because it follows READY.
 fn end_of(status: &str) -> Option<&str> {
     match status {
         "READY" | "COLLECTED" => Some("READY"),
@@ -122,35 +125,38 @@ mod tests {
         Fact::Device(did(t_ms, "robot3", "packed", pizza))
     }
 
-    fn story(middle: impl IntoIterator<Item = Fact>, end: &str) -> History {
+    fn build_history(middle: impl IntoIterator<Item = Fact>, end: &str) -> History {
         let begin = call(1, 1, 2, place("quick"), placed(true));
         history(begin.into_iter().chain(middle).chain(call(2, 98, 99, show(), shown(end))))
     }
 
     #[test]
     fn order_packed_once_is_allowed() {
-        assert_eq!(orders_end_once(&story([packed(5, "5.0.0")], "READY")), Ok(()));
-        assert_eq!(orders_end_once(&story([], "CANCELLED")), Ok(()));
+        assert_eq!(orders_end_once(&build_history([packed(5, "5.0.0")], "READY")), Ok(()));
+        assert_eq!(orders_end_once(&build_history([], "CANCELLED")), Ok(()));
         let rejected = Fact::Device(DeviceFact { ..did(6, "camera3", "rejected", "5.0.0") });
-        assert_eq!(orders_end_once(&story([packed(5, "5.0.0"), rejected, packed(7, "5.0.1")], "READY")), Ok(()));
+        assert_eq!(
+            orders_end_once(&build_history([packed(5, "5.0.0"), rejected, packed(7, "5.0.1")], "READY")),
+            Ok(())
+        );
     }
 
     #[test]
     fn order_without_final_status_is_detected() {
-        assert_eq!(all_orders_end(&story([], "IN_PROGRESS")).unwrap_err().lines, vec![2, 4]);
-        assert_eq!(all_orders_end(&story([], "CANCELLED")), Ok(()));
+        assert_eq!(all_orders_end(&build_history([], "IN_PROGRESS")).unwrap_err().lines, vec![2, 4]);
+        assert_eq!(all_orders_end(&build_history([], "CANCELLED")), Ok(()));
     }
 
     #[test]
     fn order_with_two_final_statuses_is_detected() {
         let earlier = call(9, 50, 51, show(), shown("CANCELLED"));
-        assert!(orders_end_once(&story(earlier.into_iter().chain([packed(5, "5.0.0")]), "READY")).is_err());
+        assert!(orders_end_once(&build_history(earlier.into_iter().chain([packed(5, "5.0.0")]), "READY")).is_err());
     }
 
     #[test]
     fn duplicate_or_missing_delivery_is_detected() {
-        let twice = orders_end_once(&story([packed(5, "5.0.0"), packed(6, "5.0.1")], "READY")).unwrap_err();
+        let twice = orders_end_once(&build_history([packed(5, "5.0.0"), packed(6, "5.0.1")], "READY")).unwrap_err();
         assert_eq!(twice.lines, vec![3, 4]);
-        assert!(orders_end_once(&story([], "READY")).unwrap_err().why.contains("not packed"));
+        assert!(orders_end_once(&build_history([], "READY")).unwrap_err().why.contains("not packed"));
     }
 }

@@ -1,13 +1,13 @@
-//! Invariant 4 and the kitchen's other invariants. Each replica checks its own state after every entry, as the kitchen's tests do, and
-//! records any violations. This module relies on those records, because only the kitchen knows which exit was reserved.
+//! Checks invariant 4 and the kitchen's other invariants. Each replica checks its own state after every entry, as the kitchen's tests do,
+//! and records any violations. This module relies on those records, because exit reservations are visible only inside the kitchen.
 
 use super::Violation;
-use crate::{History, ReplicaDeed};
+use crate::{History, ReplicaEvent};
 
 /// Checks that no replica recorded a violation in its state.
 pub(super) fn invariants_hold(history: &History) -> Result<(), Violation> {
     let wrong = history.replicas().find_map(|(line, fact)| match &fact.deed {
-        ReplicaDeed::Applied { index, broken: Some(broken), .. } => {
+        ReplicaEvent::Applied { index, broken: Some(broken), .. } => {
             Some(Violation::new(format!("after entry {index} on replica {}: {broken}", fact.replica), [line]))
         }
         _ => None,
@@ -22,7 +22,7 @@ mod tests {
 
     #[test]
     fn invalid_state_after_entry_is_detected() {
-        let applied = |broken: Option<&str>| ReplicaDeed::Applied {
+        let applied = |broken: Option<&str>| ReplicaEvent::Applied {
             index: 7,
             digest: 1,
             state: None,

@@ -1,5 +1,6 @@
-//! The order API is linearizable for each order: its calls can be arranged in a sequence that the specification allows, in which each call
-//! takes effect between its request and its response. A call with an unknown result may take effect at any later time, or never.
+//! Checks that the order API is linearizable for each order. It must be possible to arrange the order's calls in a sequence that the
+//! specification allows, with each call taking effect between its request and its response. A call with an unknown result may take effect
+//! at any later time, or never.
 //!
 //! The search uses the algorithm by Wing and Gong ("Testing and verifying concurrent objects", 1993) with Lowe's cache of visited states
 //! ("Testing for linearizability", 2017). This is fast enough, because the history of a single order is short.
@@ -10,12 +11,12 @@ use super::Violation;
 use super::specification::Order;
 use crate::{Answer, Ask, Call, History, calls};
 
-/// Maximum number of calls per order. The search represents a set of calls as a bit mask of this size.
+/// Maximum number of calls per order. The search represents a set of calls as a bit mask with this many bits.
 const CALLS_MAX: usize = 128;
 
 /// The sequential specification of an object.
 pub(super) trait Model: Clone + Default + Eq + std::hash::Hash {
-    /// Returns the state after the call, or None if its answer is impossible.
+    /// Returns the state after the call, or None if the call's response is impossible in this state.
     fn follow_call(&self, call: &Call<'_>) -> Option<Self>;
 }
 
@@ -50,7 +51,7 @@ pub(super) fn judge_calls<M: Model>(object: &str, calls: &[Call<'_>]) -> Result<
         return Ok(());
     }
     let without_unneeded_reads = without_unneeded_reads::<M>(calls.to_vec());
-    let why = format!("no sequence of the calls for {object} explains their responses");
+    let why = format!("no ordering of the calls for {object} is consistent with their responses");
     Err(Violation::new(why, without_unneeded_reads.iter().flat_map(Call::lines)))
 }
 
@@ -174,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn forgotten_early_cancellation_is_detected() {
+    fn lost_cancellation_is_detected_even_if_sent_before_order() {
         let ends_as = |status| {
             holds_in_sequence([
                 (cancel(), refused("unknown-order", None)),
@@ -186,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn lost_undo_is_detected() {
+    fn order_shown_as_collected_after_collection_was_undone_is_detected() {
         let undo = || (Ask::UndoCollection { order: "a".into() }, Answer::Done);
         let ends_as = |status| {
             holds_in_sequence([
@@ -200,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn lost_or_doubled_change_is_detected() {
+    fn lost_or_duplicated_change_is_detected() {
         let ends_with = |count| {
             let change = (Ask::Change { order: "a".into(), items: vec!["quick".into(); 3] }, Answer::Done);
             let cancel =

@@ -1,5 +1,5 @@
-//! Checks linearisability for each recipe that a client manages. This covers its sold-out marks, its stock, and single-pizza orders for
-//! it.
+//! Checks that the API calls that affect each recipe are linearizable. A recipe is checked only if a client changes its availability or
+//! stock. The check covers calls that mark the recipe as sold out, change its stock, or order a single pizza of that recipe.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,8 @@ struct Dish {
     is_removed: bool,
     level: Option<u64>,
     deliveries: BTreeSet<String>,
-    /// Once the kitchen cooks the dish, `level` is only an upper bound, because remakes use ingredients too.
+    /// True if an order for the dish may have been accepted. From then on, the stock count in `level` is only an upper bound, because
+    /// remakes also use ingredients.
     is_ordered: bool,
 }
 
@@ -96,14 +97,14 @@ mod tests {
     }
 
     #[test]
-    fn order_accepted_after_acknowledged_mark_is_detected() {
+    fn accepting_order_for_sold_out_recipe_is_detected() {
         let check = |mark, order| holds(vec![(about(MenuAsk::MarkSoldOut), mark), (place("quick"), order)]);
         assert!(check(Answer::Done, refused("sold-out", None)) && check(unknown(), placed(true)));
         assert!(!check(Answer::Done, placed(true)));
     }
 
     #[test]
-    fn delivery_added_twice_or_lost_is_detected() {
+    fn duplicated_or_lost_stock_delivery_is_detected() {
         let deliver = |answer| (about(MenuAsk::Deliver { id: "d1".to_owned(), amount: 5 }), answer);
         let show =
             |number| (about(MenuAsk::Show), Answer::Shown { number, status: "COUNTED".to_owned(), items: Vec::new() });

@@ -45,7 +45,7 @@ pub struct Judgement {
 
 type Check = fn(&History) -> Result<(), Violation>;
 
-/// Name, description and function of each check. The numbers refer to docs/develop/reliability.md.
+/// The name, description and function of each check. The invariants are numbered as in docs/develop/reliability.md.
 const INVARIANTS: &[(&str, &str, Check)] = &[
     (
         "1-one-custodian",
@@ -54,7 +54,7 @@ const INVARIANTS: &[(&str, &str, Check)] = &[
     ),
     (
         "2-executed-once",
-        "no attempt is executed twice, and no step by two devices at the same time",
+        "no attempt is executed twice, and no step runs on two devices at the same time",
         executed::executed_once,
     ),
     ("3-ends-once", "every accepted order ends once and delivers each item once", ends::orders_end_once),
@@ -75,7 +75,7 @@ const INVARIANTS: &[(&str, &str, Check)] = &[
     ("9-replicas-agree", "replicas at the same index have the same state", replicas::replicas_agree),
     ("10-fit-to-eat", "no READY order contains a burnt, dropped or rejected pizza", served::nothing_unfit_is_served),
     ("linearizable-orders", "the order API is linearizable for each order", linearizable::linearizable_orders),
-    ("linearizable-menu", "marks, stock and orders are linearizable for each recipe", menu::linearizable_menu),
+    ("linearizable-menu", "sold-out flags, stock and orders are linearizable for each recipe", menu::linearizable_menu),
 ];
 
 /// Checks every invariant.

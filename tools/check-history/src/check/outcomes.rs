@@ -1,21 +1,21 @@
 //! Invariant 7: the backend receives each kitchen's outcomes in order and without gaps.
 //!
-//! Delivery is at least once: the kitchen resends unacknowledged outcomes unchanged. An order's status only moves forward, and an order
-//! ends only once.
+//! Outcomes are delivered at least once: the kitchen resends them unchanged until they are acknowledged. An order's status only moves
+//! forward, and an order reaches a final status only once.
 
 use std::collections::BTreeMap;
 
 use super::Violation;
 use crate::{BackendFact, History, Outcome};
 
-/// Outcomes of one series.
+/// The outcomes that the backend has received for one `series`. Each series has its own sequence numbers.
 #[derive(Default)]
 struct Feed {
     /// Sequence number of the last outcome that the backend stored.
     last: u64,
     /// Line number of the fact that recorded outcome `last`.
     line: usize,
-    /// Content and line number of each outcome, whether stored or not.
+    /// Content and line number of each outcome that the backend received, including those that it failed to store.
     received: BTreeMap<u64, (Outcome, usize)>,
 }
 
@@ -32,7 +32,7 @@ pub(super) fn outcomes_in_order(history: &History) -> Result<(), Violation> {
     feeds.values().try_for_each(orders_go_forward)
 }
 
-/// Checks that outcomes are numbered without gaps, starting at `first`, and that a repeated outcome is unchanged.
+/// Checks that the outcomes are numbered consecutively from `fact.first`, and that any resent outcome is unchanged.
 fn check_outcomes(feed: &mut Feed, fact: &BackendFact, line: usize) -> Result<(), Violation> {
     for (number, outcome) in (fact.first..).zip(&fact.outcomes) {
         if outcome.number != number {
@@ -60,7 +60,8 @@ fn check_gap(feed: &mut Feed, fact: &BackendFact, line: usize) -> Result<(), Vio
     Ok(())
 }
 
-/// Returns how far an order with this status has progressed. RETURNED is final, and a kitchen returns only orders that it has not started.
+/// Returns a rank that shows how far an order with this status has progressed. RETURNED has the same rank as the other final statuses,
+/// although a kitchen returns only orders that it has not started.
 fn rank(status: &str) -> u8 {
     match status {
         "ACCEPTED" => 1,
@@ -75,7 +76,9 @@ fn orders_go_forward(feed: &Feed) -> Result<(), Violation> {
     let mut orders: BTreeMap<&str, (&Outcome, usize)> = BTreeMap::new();
     for (outcome, line) in feed.received.range(..=feed.last).map(|(_, received)| (&received.0, received.1)) {
         let Some(order) = outcome.order.as_deref() else { continue };
-        if let Some((before, there)) = orders.insert(order, (outcome, line)).filter(|(b, _)| goes_back(b, outcome)) {
+        if let Some((before, there)) =
+            orders.insert(order, (outcome, line)).filter(|(b, _)| is_status_regression(b, outcome))
+        {
             let why = format!("order {order} was {}, and later {}", before.status, outcome.status);
             return Err(Violation::new(why, [there, line]));
         }
@@ -89,8 +92,9 @@ fn orders_go_forward(feed: &Feed) -> Result<(), Violation> {
     })
 }
 
-/// Returns true if the status moved backwards or was repeated. A returned order may be assigned to this kitchen again.
-fn goes_back(before: &Outcome, after: &Outcome) -> bool {
+/// Returns true if the status moved backwards or was repeated. Any status may follow RETURNED, because a returned order may be assigned to
+/// this kitchen again.
+fn is_status_regression(before: &Outcome, after: &Outcome) -> bool {
     before.status != "RETURNED" && rank(&after.status) <= rank(&before.status)
 }
 

@@ -3,27 +3,28 @@
 use std::collections::BTreeMap;
 
 use super::Violation;
-use crate::{History, ReplicaDeed};
+use crate::{History, ReplicaEvent};
 
-/// For each log index: the digest, and the replica and line that first recorded it.
+/// Maps each log index to three values: its digest, the replica that first recorded the digest, and the line number of that record.
 type Digests = BTreeMap<u64, (u32, u64, usize)>;
 
-/// Compares the replicas' digests at each index: the digest of the entry's changes, and the digest of the whole state.
+/// Checks that the replicas agree at each log index. Two digests are compared: the first covers the changes made by the entry, and the
+/// second covers the whole state.
 pub(super) fn replicas_agree(history: &History) -> Result<(), Violation> {
     let (mut changes, mut states) = (Digests::new(), Digests::new());
     for (line, fact) in history.replicas() {
         let (index, digest, state) = match &fact.deed {
-            ReplicaDeed::Applied { index, digest, state, .. } => (*index, Some(*digest), *state),
-            ReplicaDeed::Installed { index, state } => (*index, None, Some(*state)),
-            ReplicaDeed::Began | ReplicaDeed::TookCharge { .. } | ReplicaDeed::TenureEnded { .. } => continue,
+            ReplicaEvent::Applied { index, digest, state, .. } => (*index, Some(*digest), *state),
+            ReplicaEvent::Installed { index, state } => (*index, None, Some(*state)),
+            ReplicaEvent::Began | ReplicaEvent::TookCharge { .. } | ReplicaEvent::TenureEnded { .. } => continue,
         };
-        agree(&mut changes, index, digest, fact.replica, line, "the changes made at")?;
-        agree(&mut states, index, state, fact.replica, line, "the state after")?;
+        check_same_digest(&mut changes, index, digest, fact.replica, line, "the changes made at")?;
+        check_same_digest(&mut states, index, state, fact.replica, line, "the state after")?;
     }
     Ok(())
 }
 
-fn agree(
+fn check_same_digest(
     known: &mut Digests,
     index: u64,
     digest: Option<u32>,
@@ -34,7 +35,7 @@ fn agree(
     let Some(digest) = digest else { return Ok(()) };
     let (other, first, since) = *known.entry(index).or_insert((digest, replica, line));
     if other != digest {
-        let why = format!("replicas {first} and {replica} differ in {what} log index {index}");
+        let why = format!("replicas {first} and {replica} disagree on {what} log index {index}");
         return Err(Violation::new(why, [since, line]));
     }
     Ok(())
@@ -45,8 +46,8 @@ mod tests {
     use super::*;
     use crate::testing::{history, replica};
 
-    fn applied(index: u64, digest: u32, state: Option<u32>) -> ReplicaDeed {
-        ReplicaDeed::Applied { index, digest, state, broken: None }
+    fn applied(index: u64, digest: u32, state: Option<u32>) -> ReplicaEvent {
+        ReplicaEvent::Applied { index, digest, state, broken: None }
     }
 
     #[test]
@@ -64,7 +65,7 @@ mod tests {
     #[test]
     fn snapshot_with_wrong_state_is_detected() {
         let facts =
-            [replica(1, 1, applied(9, 7, Some(3))), replica(2, 2, ReplicaDeed::Installed { index: 9, state: 4 })];
+            [replica(1, 1, applied(9, 7, Some(3))), replica(2, 2, ReplicaEvent::Installed { index: 9, state: 4 })];
         assert!(replicas_agree(&history(facts)).is_err());
     }
 }

@@ -1,4 +1,4 @@
-//! Invariant 10: a pizza that a device recorded as burnt, dropped or rejected is never handed out.
+//! Invariant 10: a pizza is never served if a device recorded it as burnt, dropped or rejected.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,8 @@ use super::Violation;
 use super::ends::{Order, orders};
 use crate::{DeviceFact, History};
 
-/// Returns each unfit pizza, with the first fact that recorded the problem and its line number.
+/// Returns the pizzas that are unfit to serve. For each pizza, the value is the first device record that shows the problem, together with
+/// that record's line number.
 pub(super) fn unfit(history: &History) -> BTreeMap<&str, (usize, &DeviceFact)> {
     let mut unfit = BTreeMap::new();
     for (line, fact) in history.devices().filter(|(_, fact)| fact.is_unfit()) {
@@ -16,10 +17,11 @@ pub(super) fn unfit(history: &History) -> BTreeMap<&str, (usize, &DeviceFact)> {
     unfit
 }
 
-/// Finds a READY order with an unfit pizza. The guest gets the latest remake of each item; earlier pizzas are spares.
+/// Finds a READY order that contains a burnt, dropped or rejected pizza. If an item was remade, only the pizza that was packed last is
+/// checked, because that is the one the guest receives.
 pub(super) fn nothing_unfit_is_served(history: &History) -> Result<(), Violation> {
     let unfit = unfit(history);
-    // `orders_end_once` reports orders that end twice.
+    // Orders with two final statuses are reported by `orders_end_once`.
     let orders = orders(history).unwrap_or_default();
     let ready: BTreeMap<u64, (&String, usize)> =
         orders.iter().filter_map(|(id, order)| Some((order.number, (id, ready_at(order)?)))).collect();
@@ -55,7 +57,7 @@ mod tests {
     use crate::Fact;
     use crate::testing::{call, did, history, place, placed, show, shown};
 
-    fn story(middle: &[(&str, &str, &str)], end: &str) -> History {
+    fn build_history(middle: &[(&str, &str, &str)], end: &str) -> History {
         let begin = call(1, 1, 2, place("quick"), placed(true));
         let facts =
             middle.iter().zip(5..).map(|((device, event, pizza), t)| Fact::Device(did(t, device, event, pizza)));
@@ -64,7 +66,7 @@ mod tests {
 
     #[test]
     fn burnt_pizza_in_ready_order_is_detected() {
-        let served = story(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "READY");
+        let served = build_history(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "READY");
         let found = nothing_unfit_is_served(&served).unwrap_err();
         assert_eq!(found.why, "order a is READY with pizza 5.0.0, which oven1 recorded as burnt");
         assert_eq!(found.lines, vec![3, 4, 6]);
@@ -72,15 +74,15 @@ mod tests {
 
     #[test]
     fn unfit_pizza_is_allowed_if_never_served() {
-        let thrown = story(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "FAILED");
+        let thrown = build_history(&[("oven1", "burnt", "5.0.0"), ("robot3", "packed", "5.0.0")], "FAILED");
         assert_eq!(nothing_unfit_is_served(&thrown), Ok(()));
         let again = [("robot3", "packed", "5.0.0"), ("camera3", "rejected", "5.0.0"), ("robot3", "packed", "5.0.1")];
-        assert_eq!(nothing_unfit_is_served(&story(&again, "READY")), Ok(()));
+        assert_eq!(nothing_unfit_is_served(&build_history(&again, "READY")), Ok(()));
     }
 
     #[test]
-    fn good_spare_does_not_hide_burnt_remake() {
+    fn burnt_remake_is_detected_even_if_good_spare_was_packed() {
         let facts = [("oven1", "burnt", "5.0.1"), ("robot4", "packed", "5.0.1"), ("robot3", "packed", "5.0.0")];
-        assert!(nothing_unfit_is_served(&story(&facts, "READY")).is_err());
+        assert!(nothing_unfit_is_served(&build_history(&facts, "READY")).is_err());
     }
 }

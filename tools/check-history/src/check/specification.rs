@@ -1,11 +1,11 @@
-//! Sequential specification of an order, modelled as a small state machine. The kitchen can advance an order between calls, so each state
-//! also stands for every state reachable without a client call.
+//! Sequential specification of an order, modelled as a small state machine. The kitchen can advance an order between calls, so the model's
+//! state is only a lower bound. The real order may be in any later state that it can reach without a client call.
 
 use std::collections::BTreeSet;
 
 use crate::{Answer, Ask};
 
-/// Last observed status of an order. The kitchen may have advanced the order in the meantime.
+/// Last observed status of an order. The kitchen may have moved the order to a later status since then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Status {
     Accepted,
@@ -31,8 +31,8 @@ impl Status {
         })
     }
 
-    /// Returns true if the kitchen can move an order from this status to `to` on its own. It only moves orders forward, and never out of a
-    /// final status.
+    /// Returns true if the kitchen can move an order from this status to `to` without a client call. The kitchen only moves orders forward,
+    /// and never out of a final status.
     fn may_become(self, to: Self) -> bool {
         let by_itself = match self {
             Self::Accepted => [Self::InProgress, Self::Ready, Self::Failed, Self::Returned].as_slice(),
@@ -47,7 +47,7 @@ impl Status {
     }
 }
 
-/// An order. Its lists of items are sorted.
+/// The state of an order. Item lists are kept sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Order {
     /// None before the order is placed.
@@ -55,7 +55,7 @@ pub(super) struct Order {
     placed_items: Vec<String>,
     items: Vec<String>,
     cancelled_pizzas: BTreeSet<String>,
-    /// True if a cancellation arrived before the order.
+    /// True if the order was cancelled before it was placed.
     is_cancelled_early: bool,
 }
 
@@ -68,7 +68,7 @@ impl Order {
             Some(Answer::Placed { created, .. }) => self.placed(ask, *created),
             Some(Answer::Shown { status, items, .. }) => {
                 let has_items = items.is_empty() || self.items == sort(items.iter().map(|(_, recipe)| recipe));
-                self.seen_as(Status::parse(status)?).filter(|_| has_items)
+                self.with_observed_status(Status::parse(status)?).filter(|_| has_items)
             }
             Some(Answer::Done) => self.done(ask),
             Some(Answer::Refused { problem, status }) => self.refused(ask, problem, status.as_deref()),
@@ -103,7 +103,7 @@ impl Order {
         }
     }
 
-    fn seen_as(&self, status: Status) -> Option<Self> {
+    fn with_observed_status(&self, status: Status) -> Option<Self> {
         self.status?.may_become(status).then(|| self.with(status))
     }
 
@@ -135,7 +135,9 @@ impl Order {
     }
 
     fn refused(&self, ask: &Ask, problem: &str, status: Option<&str>) -> Option<Self> {
-        let seen_if = |is_reason: fn(Status) -> bool| self.seen_as(Status::parse(status?).filter(|is| is_reason(*is))?);
+        let seen_if = |is_reason: fn(Status) -> bool| {
+            self.with_observed_status(Status::parse(status?).filter(|is| is_reason(*is))?)
+        };
         match (problem, ask) {
             ("unknown-order", Ask::Cancel { .. }) => self.status.is_none().then(|| self.changed_by(ask)),
             ("unknown-order", _) => self.status.is_none().then(|| self.clone()),

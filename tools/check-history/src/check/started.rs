@@ -1,4 +1,4 @@
-//! Invariant 5: a device starts a task only if a valid start lease lists it. The epoch of the lease must not be lower than the highest
+//! Invariant 5: a device starts a task only if the task is listed in a valid start lease. The lease's epoch must be at least as high as any
 //! epoch that the device has seen.
 
 use std::collections::BTreeMap;
@@ -11,10 +11,10 @@ use crate::{DeviceFact, History};
 struct DeviceState {
     /// Highest epoch that the device has seen.
     fence: u64,
-    /// IDs of the instructions for each attempt.
+    /// IDs of the instructions that requested each attempt.
     instructions: BTreeMap<(String, u32), Vec<String>>,
-    /// Instructions listed in the latest lease, with the lease's epoch, expiry and line number. A task may no longer start if the
-    /// latest lease omits its instruction, even if an earlier lease listed it.
+    /// The instructions listed in the latest lease. Each maps to the lease's epoch, its expiry time and its line number in the history. If
+    /// the latest lease omits an instruction, the corresponding task must not start, even if an earlier lease listed the instruction.
     listed: BTreeMap<String, (u64, u64, usize)>,
     /// Line number of the first lease that listed each instruction.
     first_listed: BTreeMap<String, usize>,
@@ -51,7 +51,8 @@ impl DeviceState {
     }
 
     fn start(&self, line: usize, fact: &DeviceFact) -> Result<(), Violation> {
-        // Third-party robots don't record when they decided to start, or which leases they received.
+        // Third-party robots don't record when they decided to start a task or which leases they received, so their task starts can't be
+        // checked.
         let (Some(at_ms), Some((task, att))) = (fact.at_ms, fact.attempt()) else { return Ok(()) };
         let what = format!("{} started attempt {att} of {task}", fact.device);
         let ids = self.instructions.get(&(task.to_owned(), att)).map_or(&[][..], Vec::as_slice);
@@ -79,7 +80,7 @@ mod tests {
     use crate::Fact;
     use crate::testing::{did, history, of_attempt};
 
-    fn story(lease: (u64, u64), fence: u64, start: DeviceFact) -> History {
+    fn build_history(lease: (u64, u64), fence: u64, start: DeviceFact) -> History {
         let instructed = of_attempt(did(1, "robot1", "instructed", ""), "1.0.0-prep", 1);
         let (id, op) = (Some("5-0".to_owned()), Some("task.start".to_owned()));
         let instructed = DeviceFact { id, op, epoch: Some(4), ..instructed };
@@ -96,27 +97,29 @@ mod tests {
 
     #[test]
     fn start_within_lease_is_allowed() {
-        assert_eq!(leased_starts(&story((4, 100), 4, start_at(99, 0))), Ok(()));
-        assert_eq!(leased_starts(&story((4, 100), 4, start_at(150, 60))), Ok(()), "accepted with `after`");
+        assert_eq!(leased_starts(&build_history((4, 100), 4, start_at(99, 0))), Ok(()));
+        assert_eq!(leased_starts(&build_history((4, 100), 4, start_at(150, 60))), Ok(()), "accepted with `after`");
     }
 
     #[test]
     fn start_after_lease_expiry_is_detected() {
-        assert_eq!(leased_starts(&story((4, 100), 4, start_at(100, 0))).unwrap_err().lines, vec![2, 4]);
+        assert_eq!(leased_starts(&build_history((4, 100), 4, start_at(100, 0))).unwrap_err().lines, vec![2, 4]);
     }
 
     #[test]
     fn start_with_stale_lease_epoch_is_detected() {
-        assert!(leased_starts(&story((4, 100), 7, start_at(50, 0))).unwrap_err().why.contains("had seen epoch 7"));
+        assert!(
+            leased_starts(&build_history((4, 100), 7, start_at(50, 0))).unwrap_err().why.contains("had seen epoch 7")
+        );
     }
 
     #[test]
     fn start_under_superseded_lease_is_detected() {
-        let Fact::Device(first) = story((4, 100), 4, start_at(50, 0)).all().nth(1).unwrap().fact.clone() else {
+        let Fact::Device(first) = build_history((4, 100), 4, start_at(50, 0)).all().nth(1).unwrap().fact.clone() else {
             panic!("the lease is the second line")
         };
         let facts: Vec<Fact> =
-            story((4, 100), 4, start_at(50, 0)).all().map(|numbered| numbered.fact.clone()).collect();
+            build_history((4, 100), 4, start_at(50, 0)).all().map(|numbered| numbered.fact.clone()).collect();
         let later = Fact::Device(DeviceFact { t_ms: 3, until_ms: Some(200), open: Vec::new(), ..first });
         let with_later = [&facts[..3], &[later], &facts[3..]].concat();
         let found = leased_starts(&history(with_later)).unwrap_err();
@@ -127,6 +130,6 @@ mod tests {
     #[test]
     fn start_without_lease_is_detected() {
         let start = DeviceFact { att: Some(2), ..start_at(50, 0) };
-        assert!(leased_starts(&story((4, 100), 4, start)).unwrap_err().why.contains("no lease"));
+        assert!(leased_starts(&build_history((4, 100), 4, start)).unwrap_err().why.contains("no lease"));
     }
 }

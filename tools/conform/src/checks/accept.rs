@@ -37,7 +37,7 @@ impl Bench {
         Some(task)
     }
 
-    /// Puts the device on hold with an instruction.
+    /// Sends an instruction that puts the device on hold.
     pub(super) async fn hold(&mut self) -> Result<(), Stop> {
         let id = self.instruct(Op::Hold);
         self.expect_result(id, Res::Done).await?;
@@ -95,7 +95,7 @@ pub(super) async fn delayed_task_waits_until_lane_is_free(bench: &mut Bench) -> 
     let begun = |seen: &Seen| seen.task(&two).filter(|st| *st != TaskState::Waiting).map(|_| seen.task(&one));
     let st = bench.wait_for("the delayed task to start when the lane is free", limit_ms, begun).await?;
     expect(st.is_some_and(TaskState::is_over), || {
-        ("the first task to have ended before that".to_owned(), format!("{st:?}"))
+        ("the first task to end before the delayed task starts".to_owned(), format!("{st:?}"))
     })
 }
 
@@ -126,7 +126,7 @@ pub(super) async fn task_is_rejected_if_lane_content_is_unsuitable(bench: &mut B
             let task = bench.task_of(Action::Finish, SHORT_MS);
             bench.expect_refusal(&task, Res::RejectedInvalid).await
         }
-        _ => skip("none of the device's actions depends on the content of its lane"),
+        _ => skip("none of the device's actions depends on what is in its lane"),
     }
 }
 

@@ -7,19 +7,20 @@ use super::accept::LATER_MS;
 use brigade_net::clock;
 use brigade_protocol::{ConnState, Lease, Millis, Op, TaskStart, TaskState};
 
-/// Minimum heartbeat interval for checks whose timing must be accurate to half an interval. It leaves slack for a busy machine.
+/// Minimum heartbeat interval for timing-sensitive checks, which must be accurate to within half an interval. The value leaves some slack
+/// in case the host is busy.
 const STEP_MS: Millis = 600;
 
 impl Bench {
-    /// Sets both `hb_ms` and `orphan_ms` to one step, and returns the step length. A step is long enough to tell the
-    /// phases of a check apart.
+    /// Sets `hb_ms` and `orphan_ms` to the same duration, and returns that duration. The checks in this file use it as their unit of time,
+    /// called a "step". A step is long enough to keep the phases of a check clearly separate.
     async fn set_step_length(&mut self) -> Result<Millis, Stop> {
         let step_ms = self.hb_ms().clamp(STEP_MS, 5_000);
         self.set(step_ms, step_ms).await?;
         Ok(step_ms)
     }
 
-    /// Sends a task that becomes due after `delay_ms`, and lists it in a single lease. Later heartbeats are not answered.
+    /// Sends a task that becomes due after `delay_ms`, and grants exactly one lease for the task. Later heartbeats are not answered.
     async fn send_task_with_one_lease(&mut self, delay_ms: Millis, l_ms: Millis) -> Result<TaskStart, Stop> {
         self.next_beat().await?;
         self.answers.is_on = false;
@@ -36,23 +37,26 @@ pub(super) async fn running_task_finishes_without_controller(bench: &mut Bench) 
     bench.cut(Vec::new()).await?;
     let st = bench.wait_for_end(&task.attempt).await?;
     let has_ended = matches!(st, TaskState::Finished | TaskState::Failed);
-    expect(has_ended, || ("the task to run to its end although the connection was lost".to_owned(), format!("{st:?}")))
+    expect(has_ended, || ("the task to run to completion despite the lost connection".to_owned(), format!("{st:?}")))
 }
 
 pub(super) async fn delayed_task_starts_within_orphan_ms(bench: &mut Bench) -> Result<(), Stop> {
     bench.require_quick_loading()?;
-    // The steps are longer here, because a heartbeat and an instruction must travel within half a step.
+    // Use a longer step (`hb_ms`) than the other checks do, because both a heartbeat and an instruction must be delivered within half a
+    // step.
     let step_ms = bench.hb_ms().clamp(2 * STEP_MS, 5_000);
     bench.set(step_ms, step_ms).await?;
-    // The lease lasts 0.5 steps. The task is due after 1 step, and may start until 1.5 steps have passed.
+    // In units of `step_ms`: the lease expires at 0.5, the task is due at 1, and it may start until 1.5.
     let task = bench.send_task_with_one_lease(step_ms, step_ms / 2).await?;
     if bench.is_oven() {
-        // Load the slot as soon as the lease has ended, because the sensor needs time to detect the pizza.
+        // Load the slot as soon as the lease has expired, so that the sensor has time to detect the pizza before the task is due.
         bench.run_for(step_ms / 2).await?;
         bench.make_due().await?;
     }
-    let expected =
-        format!("{} to start after the end of its last lease, because orphan_ms has not passed yet", task.attempt.id);
+    let expected = format!(
+        "{} to start even though its last lease has expired, because orphan_ms has not passed yet",
+        task.attempt.id
+    );
     let has_begun = |seen: &super::super::seen::Seen| seen.task(&task.attempt).filter(|st| *st != TaskState::Waiting);
     bench.wait_for(&expected, step_ms * 2, has_begun).await.map(drop)
 }
@@ -60,14 +64,14 @@ pub(super) async fn delayed_task_starts_within_orphan_ms(bench: &mut Bench) -> R
 pub(super) async fn task_does_not_start_without_controller_after_orphan_ms(bench: &mut Bench) -> Result<(), Stop> {
     bench.require_quick_loading()?;
     let step_ms = bench.set_step_length().await?;
-    // The lease lasts 0.5 steps. The task may start until 1.5 steps have passed, but is due after 2 steps.
+    // In units of `step_ms`: the lease expires at 0.5, and the task may start until 1.5, but it is not due until 2.
     let task = bench.send_task_with_one_lease(step_ms * 2, step_ms / 2).await?;
     bench.run_for(step_ms * 2).await?;
     if bench.is_oven() {
         bench.make_due().await?;
     }
     bench.run_for(step_ms / 4).await?;
-    bench.expect_waiting_now(&task.attempt, "orphan_ms had passed when it was due").await?;
+    bench.expect_waiting_now(&task.attempt, "orphan_ms elapsed before the task was due").await?;
     if bench.is_oven() {
         return Ok(());
     }
@@ -119,7 +123,7 @@ pub(super) async fn additional_heartbeats_do_not_count_as_unanswered(bench: &mut
     let moved = bench.seen.conns.len() - from;
     expect(moved == 0, || {
         (
-            "no new connection until three heartbeats, one interval apart, have remained unanswered".to_owned(),
+            "no new connection until three heartbeats, one interval apart, have gone unanswered".to_owned(),
             "a new connection".to_owned(),
         )
     })

@@ -6,25 +6,25 @@ use super::super::{Hand, Stop, expect, skip};
 use brigade_protocol::{Action, CancelClass, CommandResult, Op, TaskState};
 
 impl Bench {
-    /// Checks that the machine is stationary now that the device has sent `report`. Passes if `--still` is missing.
+    /// Checks that the machine is stationary after the device has sent `report`. Always passes if `--still` was not given.
     pub(super) async fn expect_standstill(&mut self, report: &str) -> Result<(), Stop> {
         if matches!(self.hands.still, Hand::Missing) {
             return Ok(());
         }
-        let (lane, expected) = (self.lane(), format!("{report} only once the machine is standing still"));
+        let (lane, expected) = (self.lane(), format!("{report} only after the machine has stopped"));
         self.hands.still.work("still", lane).await.map_err(|came| Stop::Failed { expected, came })
     }
 
-    /// Returns a testable action whose cancel class satisfies `is_so`.
-    fn action_that(&self, is_so: impl Fn(CancelClass) -> bool) -> Option<Action> {
+    /// Returns a testable action whose cancel class satisfies the predicate `is_so`.
+    fn find_action_by_cancel_class(&self, is_so: impl Fn(CancelClass) -> bool) -> Option<Action> {
         let class = |action: &Action| self.facts().action(*action).is_some_and(|facts| is_so(facts.cancel));
         [self.action(), Action::Discard].into_iter().find(class)
     }
 }
 
 pub(super) async fn running_task_is_cancelled_if_class_is_always(bench: &mut Bench) -> Result<(), Stop> {
-    let Some(action) = bench.action_that(|class| class == CancelClass::Always) else {
-        return skip("no action that can be tested on this device has cancel ALWAYS");
+    let Some(action) = bench.find_action_by_cancel_class(|class| class == CancelClass::Always) else {
+        return skip("this device has no testable action with `cancel` set to ALWAYS");
     };
     let task = bench.task_of(action, 4 * LONG_MS);
     bench.run_task(&task).await?;
@@ -37,8 +37,8 @@ pub(super) async fn running_task_is_cancelled_if_class_is_always(bench: &mut Ben
 }
 
 pub(super) async fn waiting_task_is_cancelled(bench: &mut Bench) -> Result<(), Stop> {
-    let Some(action) = bench.action_that(|class| class != CancelClass::Always) else {
-        return skip("no action that can be tested on this device has cancel UNTIL_START or NEVER");
+    let Some(action) = bench.find_action_by_cancel_class(|class| class != CancelClass::Always) else {
+        return skip("this device has no testable action with `cancel` set to UNTIL_START or NEVER");
     };
     let task = bench.task_of(action, LONG_MS);
     bench.accept(&task).await?;
@@ -49,8 +49,8 @@ pub(super) async fn waiting_task_is_cancelled(bench: &mut Bench) -> Result<(), S
 }
 
 pub(super) async fn uncancellable_task_runs_to_its_end(bench: &mut Bench) -> Result<(), Stop> {
-    let Some(action) = bench.action_that(|class| class != CancelClass::Always) else {
-        return skip("no action that can be tested on this device has cancel UNTIL_START or NEVER");
+    let Some(action) = bench.find_action_by_cancel_class(|class| class != CancelClass::Always) else {
+        return skip("this device has no testable action with `cancel` set to UNTIL_START or NEVER");
     };
     let task = bench.task_of(action, LONG_MS);
     bench.run_task(&task).await?;
@@ -58,5 +58,5 @@ pub(super) async fn uncancellable_task_runs_to_its_end(bench: &mut Bench) -> Res
     bench.expect_result(id, CommandResult::RejectedUnsupported).await?;
     let st = bench.wait_for_end(&task.attempt).await?;
     let has_ended = matches!(st, TaskState::Finished | TaskState::Failed);
-    expect(has_ended, || ("FINISHED or FAILED, as without a cancellation".to_owned(), format!("{st:?}")))
+    expect(has_ended, || ("FINISHED or FAILED, as if the task had not been cancelled".to_owned(), format!("{st:?}")))
 }

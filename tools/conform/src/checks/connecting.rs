@@ -1,5 +1,5 @@
-//! Checks the device's connections: topics, client ID, and birth and will messages. Also checks that reconnecting alone does not start a
-//! task (rule 1).
+//! Checks the device's connections: topics, client ID, and birth and will messages. Also checks that the device does not start a task
+//! merely because it has reconnected (rule 1).
 
 use serde_json::json;
 
@@ -10,7 +10,7 @@ use brigade_protocol::{
     Attempt, CommandResult, Condition, ConnState, Epoch, Id, LeaderState, Leaf, Message, Op, TaskStart, ZoneOp,
 };
 
-/// An ID with every kind of allowed character. A digit is appended to reach the maximum length.
+/// An ID that contains every kind of allowed character. The check appends a digit, which brings the ID to the maximum length.
 const ODD_ID: &str = "Z_.:-az09.__..::--0123456789abcdefghijklmnopqrs";
 
 pub(super) async fn unusual_ids_are_accepted(bench: &mut Bench) -> Result<(), Stop> {
@@ -50,17 +50,17 @@ pub(super) async fn device_subscribes_to_all_topics(bench: &mut Bench) -> Result
     let limit_ms = bench.limit_ms();
     let idx = bench.next_idx();
     bench.send_all_cmd(ZoneOp::Hold, idx, None);
-    bench.wait_for("cond HELD after a hold by all/cmd", limit_ms, held).await?;
+    bench.wait_for("cond HELD after a hold via all/cmd", limit_ms, held).await?;
     let idx = bench.next_idx();
     bench.send_all_cmd(ZoneOp::Resume, idx, None);
     let goes_on = |seen: &super::super::seen::Seen| (seen.state.as_ref()?.cond != Condition::Held).then_some(());
-    bench.wait_for("the end of HELD after a resume by all/cmd", limit_ms, goes_on).await?;
+    bench.wait_for("HELD to clear after a resume via all/cmd", limit_ms, goes_on).await?;
     bench.answers.held = true;
     bench.wait_for("cond HELD after a lease with held: true", limit_ms, held).await?;
     bench.answers.held = false;
     let epoch = Epoch(bench.epoch.0 + 1);
     bench.send_leader(LeaderState::Up, epoch);
-    let fenced = bench.wait_for("the epoch of ctl/leader in fence.epoch", limit_ms, |seen| seen.has_fence(epoch)).await;
+    let fenced = bench.wait_for("the ctl/leader epoch in fence.epoch", limit_ms, |seen| seen.has_fence(epoch)).await;
     bench.epoch = epoch;
     fenced
 }

@@ -1,4 +1,4 @@
-//! Checks that instructions, zone commands and leases can hold and resume a device.
+//! Checks that a device can be put on hold and resumed in each of three ways: by an instruction, by a zone command, and by a lease.
 
 use super::super::bench::Bench;
 use super::super::seen::Seen;
@@ -8,7 +8,7 @@ use brigade_protocol::{Condition, Id, Lease, Op, TaskState, ZoneOp};
 
 impl Bench {
     pub(super) async fn expect_hold(&mut self, is_held: bool, why: &str) -> Result<(), Stop> {
-        let expected = format!("{} ({why})", if is_held { "HELD" } else { "the end of HELD" });
+        let expected = format!("{} ({why})", if is_held { "HELD" } else { "HELD to clear" });
         let is_so = |seen: &Seen| ((seen.state.as_ref()?.cond == Condition::Held) == is_held).then_some(());
         self.wait_for(&expected, self.limit_ms(), is_so).await
     }
@@ -34,10 +34,10 @@ pub(super) async fn device_is_held_by_instruction(bench: &mut Bench) -> Result<(
     let may_pause = !bench.is_oven();
     expect(may_pause || st != Some(TaskState::Paused), || ("the heat to stay on".to_owned(), format!("{st:?}")))?;
     bench.instruct(Op::Resume);
-    bench.expect_hold(false, "after a resume by cmd").await?;
+    bench.expect_hold(false, "after a resume via cmd").await?;
     let st = bench.wait_for_end(&task.attempt).await?;
     expect(matches!(st, TaskState::Finished | TaskState::Failed), || {
-        ("the task to continue to its end".to_owned(), format!("{st:?}"))
+        ("the task to run to completion".to_owned(), format!("{st:?}"))
     })
 }
 
@@ -45,14 +45,14 @@ pub(super) async fn device_is_held_by_zone_command(bench: &mut Bench) -> Result<
     let zones = [None, bench.facts().zone.clone()];
     for zone in zones.iter().filter(|zone| zone.is_none() || zones[1].is_some()) {
         bench.send_zone_command(ZoneOp::Hold, zone.clone());
-        bench.expect_hold(true, "after a hold by all/cmd").await?;
+        bench.expect_hold(true, "after a hold via all/cmd").await?;
         bench.send_zone_command(ZoneOp::Resume, zone.clone());
-        bench.expect_hold(false, "after a resume by all/cmd").await?;
+        bench.expect_hold(false, "after a resume via all/cmd").await?;
     }
     bench.answers.is_on = false;
     bench.send_zone_command(ZoneOp::Hold, "a-zone-of-others".parse().ok());
     let cond = bench.fresh_state().await?.cond;
-    expect(cond != Condition::Held, || ("a hold of another zone to be ignored".to_owned(), format!("{cond:?}")))
+    expect(cond != Condition::Held, || ("a hold for another zone to be ignored".to_owned(), format!("{cond:?}")))
 }
 
 pub(super) async fn device_is_held_by_lease(bench: &mut Bench) -> Result<(), Stop> {
@@ -67,7 +67,7 @@ pub(super) async fn later_lease_ends_zone_hold(bench: &mut Bench) -> Result<(), 
     bench.next_beat().await?;
     let earlier_lease: Lease = bench.lease_of_latest(&[]);
     bench.send_zone_command(ZoneOp::Hold, None);
-    bench.expect_hold(true, "after a hold by all/cmd").await?;
+    bench.expect_hold(true, "after a hold via all/cmd").await?;
     bench.lease(earlier_lease);
     bench.run_for(50).await?;
     let cond = bench.fresh_state().await?.cond;
@@ -84,5 +84,5 @@ pub(super) async fn zone_resume_ends_lease_hold(bench: &mut Bench) -> Result<(),
     bench.answers.is_on = false;
     bench.send_zone_command(ZoneOp::Resume, None);
     let cond = bench.fresh_state().await?.cond;
-    expect(cond != Condition::Held, || ("the end of HELD after a resume by all/cmd".to_owned(), format!("{cond:?}")))
+    expect(cond != Condition::Held, || ("HELD to clear after a resume via all/cmd".to_owned(), format!("{cond:?}")))
 }

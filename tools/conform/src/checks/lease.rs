@@ -5,9 +5,9 @@ use super::super::work::LONG_MS;
 use super::super::{Stop, expect};
 use brigade_protocol::{Cmd, Epoch, InstructionId, LeaderState, Lease, Millis, Op, TaskStart, TaskState};
 
-/// Maximum attempts to observe an immediate heartbeat, which a busy machine can delay.
+/// Maximum number of times to check for an immediate heartbeat. Retries are needed because a busy machine may delay the heartbeat.
 const TRIES: u32 = 3;
-/// Lease duration that outlasts any check.
+/// A lease duration that is longer than any check takes to run.
 const FOREVER_MS: Millis = 60_000;
 
 impl Bench {
@@ -20,7 +20,7 @@ impl Bench {
         Ok((task, id))
     }
 
-    /// Creates a task that becomes due later: after `delay_ms`, or when the oven is loaded.
+    /// Creates a task that is not due yet. An oven's task becomes due when its slot is loaded. Any other task becomes due after `delay_ms`.
     pub(super) async fn create_delayed_task(&mut self, delay_ms: Millis) -> Result<(TaskStart, InstructionId), Stop> {
         self.require_loading()?;
         let task = if self.is_oven() { self.task(LONG_MS) } else { self.task_after(delay_ms, LONG_MS) };
@@ -28,7 +28,7 @@ impl Bench {
         Ok((task, id))
     }
 
-    /// Makes a task from `create_delayed_task` due: loads the oven, or waits until the delay has passed.
+    /// Loads the oven or waits for the delay to pass, so that a task from `create_delayed_task` becomes due.
     async fn make_due_after(&mut self, delay_ms: Millis) -> Result<(), Stop> {
         if self.is_oven() { self.make_due().await } else { self.run_for(delay_ms).await }
     }
@@ -40,7 +40,8 @@ impl Bench {
         self.wait_for("the next heartbeat", limit_ms, |seen| (seen.seq() != before).then(|| seen.seq())).await
     }
 
-    /// Calls `say` right after a heartbeat, and checks that the next heartbeat arrives well ahead of schedule.
+    /// Waits for a heartbeat and immediately calls `say`. Then checks that the next heartbeat arrives well before the normal interval has
+    /// passed.
     async fn expect_immediate_heartbeat(&mut self, why: &str, mut say: impl FnMut(&mut Self)) -> Result<(), Stop> {
         let within_ms = self.hb_ms() * 6 / 10;
         let mut asked = Ok(());
@@ -156,12 +157,12 @@ pub(super) async fn higher_epoch_invalidates_leases(bench: &mut Bench) -> Result
     let lease = Lease { l_ms: FOREVER_MS, ..bench.lease_of_latest(&[id]) };
     bench.answers.is_on = false;
     bench.lease(lease);
-    // Leases use QoS 0, so other messages can overtake them. Make sure that the lease arrives before the higher epoch.
+    // Leases use QoS 0, so other messages can overtake them. Make sure that the lease has arrived before announcing the higher epoch.
     bench.fresh_state().await?;
     bench.run_for(50).await?;
     let epoch = bench.next_epoch();
     bench.send_leader(LeaderState::Up, epoch);
-    bench.wait_for("the epoch of this test in fence.epoch", bench.limit_ms(), |seen| seen.has_fence(epoch)).await?;
+    bench.wait_for("this test's epoch in fence.epoch", bench.limit_ms(), |seen| seen.has_fence(epoch)).await?;
     bench.make_due_after(delay_ms).await?;
     bench.run_for(100).await?;
     bench.expect_waiting_now(&task.attempt, "only a lease with a lower epoch listed it").await?;

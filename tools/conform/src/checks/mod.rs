@@ -138,7 +138,7 @@ checks! {
     "R2.11" forgery::unreachable_epoch_is_ignored;
 }
 
-/// Rules that can't be checked from outside, with the reason.
+/// Rules that can't be checked externally, each with the reason.
 pub(super) const NOT_CHECKABLE: &[(&str, &str)] = &[
     ("C1", "only the broker sees how a client connects: check its log"),
     ("C3", "the list is part of the device's configuration; R8.4 checks that the device switches brokers"),
@@ -149,5 +149,5 @@ pub(super) const NOT_CHECKABLE: &[(&str, &str)] = &[
     ("R4.11", "it only matters if clocks are wrong: check the firmware's code"),
     ("R9.6", "no message reports whether the heat is off or the pizza has been ejected: watch the oven"),
     ("R11.1", "hard-wired: test it on the machine, without this program"),
-    ("R11.2", "it needs a person: press the emergency stop, and check that no task starts"),
+    ("R11.2", "requires a manual test: press the emergency stop, and check that no task starts"),
 ];

@@ -9,7 +9,7 @@ use brigade_protocol::{CommandResult, Lane, Op, TaskStart};
 pub(super) const NO_LANE: Lane = 250;
 
 impl Bench {
-    /// Sends the same attempt with a new instruction ID, expects DUPLICATE, and lists the new ID in leases.
+    /// Resends an attempt under a new instruction ID, and expects the result DUPLICATE. Then includes the new ID in subsequent leases.
     async fn repeat_attempt(&mut self, task: &TaskStart) -> Result<(), Stop> {
         let again = self.instruct(Op::TaskStart(task.clone()));
         self.expect_result(again, CommandResult::Duplicate).await?;
@@ -39,7 +39,7 @@ pub(super) async fn refused_attempt_never_runs(bench: &mut Bench) -> Result<(), 
         (format!("a refusal, because lane {NO_LANE} does not exist"), format!("{res:?}"))
     })?;
     bench.repeat_attempt(&task).await?;
-    bench.expect_not_run(&task.attempt, "it was rejected before").await
+    bench.expect_not_run(&task.attempt, "it had already been rejected").await
 }
 
 pub(super) async fn acknowledged_attempt_never_runs_again(bench: &mut Bench) -> Result<(), Stop> {

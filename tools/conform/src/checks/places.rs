@@ -33,12 +33,12 @@ pub(super) async fn occupied_slot_does_not_count_as_loaded(bench: &mut Bench) ->
     let id = bench.instruct(Op::TaskStart(task.clone()));
     bench.result(id).await?;
     bench.allow_start(id);
-    bench.expect_not_run(&task.attempt, "its slot was already occupied, so LOADED can't follow the instruction").await
+    bench.expect_not_run(&task.attempt, "its slot was loaded before the instruction arrived, not after").await
 }
 
 pub(super) async fn gripper_reports_its_pizza(bench: &mut Bench) -> Result<(), Stop> {
     if bench.action() != Action::Prep {
-        return skip("no action that can be tested on this device puts a pizza into its gripper");
+        return skip("this device has no testable action that puts a pizza into its gripper");
     }
     let (task, _) = bench.start_task(LONG_MS).await?;
     bench.fresh_state().await?;
@@ -59,10 +59,12 @@ pub(super) async fn reboot_changes_boot_id(bench: &mut Bench) -> Result<(), Stop
 
 pub(super) async fn machine_stands_still_after_reboot(bench: &mut Bench) -> Result<(), Stop> {
     match bench.reboot().await?.is_still {
-        None => skip("no message reports it: pass --still COMMAND, which exits with 0 if the machine stands still"),
+        None => skip(
+            "no message reports whether the machine has stopped: pass --still COMMAND, which must exit with 0 if it has",
+        ),
         Some(still) => expect(still.is_ok(), || {
             let why = still.clone().err().unwrap_or_default();
-            ("mode STARTUP until the machine is standing still".to_owned(), why)
+            ("mode STARTUP until the machine has stopped".to_owned(), why)
         }),
     }
 }
@@ -76,7 +78,7 @@ pub(super) async fn rebooted_oven_reports_unknown_pizza(bench: &mut Bench) -> Re
 
 pub(super) async fn rebooted_gripper_reports_unknown_pizza(bench: &mut Bench) -> Result<(), Stop> {
     if bench.action() != Action::Prep {
-        return skip("no action that can be tested on this device puts a pizza into its gripper");
+        return skip("this device has no testable action that puts a pizza into its gripper");
     }
     expect_unknown_pizza(bench).await
 }

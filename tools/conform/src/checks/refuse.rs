@@ -10,11 +10,12 @@ use brigade_protocol::{
     Topic, ZoneOp,
 };
 
-/// Maximum number of attempts. An attempt fails if the device reconnects too early and receives the messages live instead of retained.
+/// Maximum number of times to run the retained-message check. If the device reconnects too early, it receives the messages live instead of
+/// as retained messages, so the check must be repeated.
 const TRIES: u32 = 3;
 
 impl Bench {
-    /// Returns an attempt that is unknown to the device.
+    /// Returns an attempt ID that the device has never seen.
     fn unknown_attempt(&mut self) -> Attempt {
         self.task(SHORT_MS).attempt
     }
@@ -30,7 +31,7 @@ impl Bench {
 pub(super) async fn highest_epoch_is_remembered(bench: &mut Bench) -> Result<(), Stop> {
     for way in ["ctl/leader UP", "ctl/leader DOWN", "cmd", "all/cmd", "lease"] {
         let (previous, epoch) = (bench.epoch, Epoch(bench.epoch.0 + 1));
-        // Only this message uses the new epoch. Heartbeats are still answered with the previous one.
+        // Use the new epoch only for the next message. Heartbeats are still answered with the previous epoch.
         bench.epoch = epoch;
         match way {
             "ctl/leader UP" => bench.send_leader(LeaderState::Up, epoch),
@@ -144,7 +145,7 @@ pub(super) async fn unchanged_state_is_republished_after_repeated_instruction(be
     let cmd = bench.cmd(Op::TaskStart(task.clone()));
     bench.send_cmd(&cmd);
     bench.expect_result(cmd.id, CommandResult::Done).await?;
-    for moment in ["while its task is waiting", "after the end of its task"] {
+    for moment in ["while its task is waiting", "after its task has ended"] {
         let before = bench.fresh_state().await?;
         let states = bench.seen.states_live;
         bench.send_cmd(&cmd);
@@ -184,27 +185,27 @@ pub(super) async fn outdated_hold_and_resume_are_ignored(bench: &mut Bench) -> R
     let (second, third) = (bench.next_idx(), bench.next_idx());
     let resume = bench.instruct(Op::Resume);
     bench.expect_result(resume, CommandResult::Done).await?;
-    // Stop sending leases, because a lease would also clear a hold set through `all/cmd`.
+    // Stop sending leases, because a lease would also clear a hold that was set through `all/cmd`.
     bench.answers.is_on = false;
     bench.send_all_cmd(ZoneOp::Hold, second, None);
     bench.fresh_state().await?;
-    bench.expect_held(true, "holds by cmd and all/cmd are independent")?;
+    bench.expect_held(true, "holds sent via cmd and all/cmd are independent")?;
     bench.send_all_cmd(ZoneOp::Resume, first, None);
     bench.fresh_state().await?;
-    bench.expect_held(true, "the resume by all/cmd has a lower idx than the hold")?;
+    bench.expect_held(true, "the resume sent via all/cmd has a lower idx than the hold")?;
     bench.send_all_cmd(ZoneOp::Resume, third, None);
     bench.fresh_state().await?;
-    bench.expect_held(false, "the resume by all/cmd has a higher idx than the hold")
+    bench.expect_held(false, "the resume sent via all/cmd has a higher idx than the hold")
 }
 
 pub(super) async fn task_cancelled_before_arrival_never_starts(bench: &mut Bench) -> Result<(), Stop> {
     let task = bench.task(LONG_MS);
     let cancel = bench.instruct(Op::TaskCancel(task.attempt.clone()));
     bench.expect_result(cancel, CommandResult::Done).await?;
-    let expected = "the unknown attempt in tasks as CANCELLED";
+    let expected = "the unknown attempt to be listed in `tasks` as CANCELLED";
     bench.wait_for(expected, bench.limit_ms(), |seen| seen.task_is(&task.attempt, TaskState::Cancelled)).await?;
     let late = bench.instruct(Op::TaskStart(task.clone()));
     bench.expect_result(late, CommandResult::Duplicate).await?;
     bench.allow_start(late);
-    bench.expect_not_run(&task.attempt, "it was cancelled before").await
+    bench.expect_not_run(&task.attempt, "it had already been cancelled").await
 }

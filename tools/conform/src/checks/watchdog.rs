@@ -1,4 +1,4 @@
-//! Checks watchdogs, bakes, and pizzas that stay in an oven too long (rule 9).
+//! Checks watchdogs, baking, and how a device handles pizzas that stay in an oven too long (rule 9).
 
 use super::super::bench::Bench;
 use super::super::seen::Seen;
@@ -16,7 +16,9 @@ pub(super) async fn watchdog_ends_task(bench: &mut Bench) -> Result<(), Stop> {
 
 pub(super) async fn machine_stands_still_after_watchdog(bench: &mut Bench) -> Result<(), Stop> {
     if !bench.is_oven() && matches!(bench.hands.still, Hand::Missing) {
-        return skip("no message reports it: pass --still COMMAND, which exits with 0 if the machine stands still");
+        return skip(
+            "no message reports whether the machine has stopped: pass --still COMMAND, which must exit with 0 if it has",
+        );
     }
     match expect_watchdog_end(bench, false).await {
         Ok(()) => bench.expect_standstill("WATCHDOG").await,
@@ -29,7 +31,7 @@ pub(super) async fn watchdog_counts_time_on_hold(bench: &mut Bench) -> Result<()
     expect_watchdog_end(bench, true).await
 }
 
-/// Runs a task that would take ten times its limit, and expects the watchdog to end it.
+/// Runs a task that would take ten times its time limit, and expects the watchdog to abort it.
 async fn expect_watchdog_end(bench: &mut Bench, is_held: bool) -> Result<(), Stop> {
     if bench.is_oven() {
         return skip("bakes are exempt: see R9.4");
@@ -40,7 +42,7 @@ async fn expect_watchdog_end(bench: &mut Bench, is_held: bool) -> Result<(), Sto
     if is_held {
         bench.hold().await?;
     }
-    let expected = format!("FAILED with code WATCHDOG {MAX_MS} ms after its start");
+    let expected = format!("FAILED (code WATCHDOG) {MAX_MS} ms after the task started");
     let limit_ms = MAX_MS + bench.limit_ms();
     let over = |seen: &Seen| seen.task(&task.attempt).filter(|st| st.is_over());
     let st = bench.wait_for(&expected, limit_ms, over).await?;
@@ -84,7 +86,7 @@ pub(super) async fn pizza_left_in_oven_is_overdue(bench: &mut Bench) -> Result<(
     expect(!is_overdue(&bench.seen), || ("no OVERDUE within the window".to_owned(), "OVERDUE".to_owned()))?;
     let limit_ms = MAX_MS + bench.limit_ms();
     bench.wait_for("the error OVERDUE with level CRITICAL", limit_ms, |seen| is_overdue(seen).then_some(())).await?;
-    bench.by_hand(|hands| &mut hands.clear, "clear").await?;
+    bench.perform_manual_step(|hands| &mut hands.clear, "clear").await?;
     bench.wait_for("no OVERDUE once the slot is empty", limit_ms, |seen| (!is_overdue(seen)).then_some(())).await
 }
 

@@ -1,5 +1,5 @@
-//! Tests devices that break one rule each. The report must flag that rule, and may flag others only if the same flaw necessarily breaks
-//! them.
+//! Tests devices that break one rule each. The report must flag that rule. It may flag other rules only if the same flaw necessarily breaks
+//! them too.
 
 use std::sync::{Arc, Mutex};
 
@@ -12,7 +12,7 @@ use crate::broken::{DEVICE, FlawedDevice};
 use crate::flaws::Flaw;
 use crate::support::{failures, judge, judge_signed, try_to_judge};
 
-/// Flaw, kind of device, the rule that the flaw breaks, and other rules that it may break.
+/// Test cases. Each consists of a flaw, the kind of device, the rule that the flaw breaks, and other rules that the flaw may also break.
 const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::WrongClientId, DeviceKind::Camera, "C2", &[]),
     (Flaw::NoWill, DeviceKind::Camera, "R1.1", &[]),
@@ -28,13 +28,13 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::IgnoresRepeatedInstructions, DeviceKind::Camera, "R2.6", &[]),
     (Flaw::ObeysOutdatedHolds, DeviceKind::Camera, "R2.8", &[]),
     (Flaw::RunsTasksCancelledBeforeArrival, DeviceKind::Camera, "R2.9", &[]),
-    // A task that has ended runs again.
+    // R6.1 may also fail, because a task that has already ended is run a second time.
     (Flaw::RunsAttemptsTwice, DeviceKind::Camera, "R3.1", &["R6.1"]),
     (Flaw::RunsRejectedAttempts, DeviceKind::Camera, "R3.2", &[]),
     // A device that forgets IDs immediately also fails the ten-second retention check.
     (Flaw::ForgetsAcknowledgedAttempts, DeviceKind::Camera, "R3.3", &["R7.2"]),
     (Flaw::ForgetsAfterFiveSeconds, DeviceKind::Camera, "R7.2", &[]),
-    // Tasks start without a lease, so every rule about waiting tasks is broken, too.
+    // A device that starts tasks without a lease also breaks every rule about waiting tasks.
     (
         Flaw::StartsWithoutLease,
         DeviceKind::BeforeOven,
@@ -47,7 +47,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::TakesAnyLease, DeviceKind::BeforeOven, "R4.1", &[]),
     (Flaw::CountsLeaseFromReceipt, DeviceKind::Camera, "R4.2", &[]),
     (Flaw::IgnoresBootOfLeases, DeviceKind::Camera, "R4.3", &[]),
-    // The device also accepts a delayed lease from a deposed controller.
+    // R4.9 may also fail, because the device accepts a delayed lease from a deposed controller.
     (Flaw::IgnoresEpochOfLeases, DeviceKind::Camera, "R4.4", &["R4.9"]),
     (Flaw::AcceptsOutdatedLeases, DeviceKind::Camera, "R4.5", &[]),
     (Flaw::KeepsOmittedInstructions, DeviceKind::Camera, "R4.6", &[]),
@@ -55,7 +55,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::NoHeartbeatForEpochs, DeviceKind::Camera, "R4.8", &[]),
     (Flaw::KeepsLeasesOfLowerEpochs, DeviceKind::Camera, "R4.9", &[]),
     (Flaw::NeverExpiresTasks, DeviceKind::Camera, "R4.10", &[]),
-    // The delayed task uses another lane instead of waiting.
+    // With this flaw, a task that should wait for its lane to become free runs in another lane instead.
     (Flaw::AcceptsTwoTasksInOneLane, DeviceKind::Camera, "R5.4", &["R5.5", "R7.4"]),
     (Flaw::AcceptsUnknownInstructions, DeviceKind::Camera, "R5.11", &[]),
     // Forgotten tasks are never reported as ended, and no longer count towards the task limit.
@@ -65,30 +65,30 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::StartsOrphanedTasksLate, DeviceKind::Camera, "R8.3", &[]),
     (Flaw::NeverSwitchesBroker, DeviceKind::Camera, "R8.4", &[]),
     (Flaw::CountsAdditionalHeartbeats, DeviceKind::Camera, "R8.5", &[]),
-    // Without a watchdog, time on hold is not limited either.
+    // A device without a watchdog also fails to limit how long a task stays on hold.
     (Flaw::NoWatchdog, DeviceKind::Camera, "R9.1", &["R9.3"]),
     (Flaw::CancelsUncancellableTasks, DeviceKind::AfterOven, "R10.3", &[]),
     (Flaw::ObeysOtherZones, DeviceKind::Camera, "H2", &[]),
     (Flaw::ConstantRev, DeviceKind::Camera, "M7", &[]),
     (Flaw::OldRevInHeartbeats, DeviceKind::Camera, "M12", &[]),
     (Flaw::UnroundedProgress, DeviceKind::Camera, "M10", &[]),
-    // Expired tasks are reported as running again, too.
+    // R4.10 may also fail, because the device reports a task as running after it has expired.
     (Flaw::TasksMoveBackward, DeviceKind::Camera, "R6.1", &["R4.10"]),
     (Flaw::ReusesBootId, DeviceKind::Camera, "R2.10", &[]),
     (Flaw::OmitsPizzaId, DeviceKind::Oven, "O1", &[]),
     (Flaw::OmitsPizzaId, DeviceKind::BeforeOven, "G1", &[]),
-    // The device mistakes a pizza already in the slot for the new task's pizza, so it accepts the task.
+    // If the slot already holds a pizza, the device assumes that the pizza belongs to the new task, and accepts the task.
     (Flaw::TreatsOccupiedSlotAsLoaded, DeviceKind::Oven, "O3", &["R5.6"]),
     (Flaw::RemembersPizzaAfterReboot, DeviceKind::Oven, "O2", &[]),
     (Flaw::RemembersPizzaAfterReboot, DeviceKind::BeforeOven, "G2", &[]),
     (Flaw::WatchdogStopsBakes, DeviceKind::Oven, "R9.4", &[]),
-    // A device that never reports OVERDUE does not report it after a power cut either.
+    // A device that never reports OVERDUE also fails to report it after a power cut.
     (Flaw::NeverReportsOverdue, DeviceKind::Oven, "R9.5", &["R9.7"]),
     (Flaw::NotOverdueAfterReboot, DeviceKind::Oven, "R9.7", &[]),
     (Flaw::RejectsUnusualIds, DeviceKind::Camera, "C5", &[]),
     (Flaw::IgnoresZoneCommands, DeviceKind::Camera, "T1", &["H2", "H4", "H5", "R2.1", "R2.8"]),
     (Flaw::IgnoresEpochOfDownMessages, DeviceKind::Camera, "R2.1", &[]),
-    // Resent instructions keep their old, lower IDs, so they are affected too.
+    // This flaw also affects resent instructions, because they keep their original, lower IDs.
     (Flaw::RequiresAscendingIds, DeviceKind::Camera, "R2.7", &["R2.6", "R2.8"]),
     (Flaw::RejectsDelayedTasks, DeviceKind::Camera, "R5.5", &["R7.4"]),
     (Flaw::IgnoresFactsRequestWhileHeld, DeviceKind::Camera, "R5.8", &[]),
@@ -96,11 +96,12 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::IgnoresHoldByLease, DeviceKind::Camera, "H3", &["T1", "H5"]),
     (Flaw::LeaseNeverEndsZoneHold, DeviceKind::Camera, "H4", &[]),
     (Flaw::ZoneResumeKeepsLeaseHold, DeviceKind::Camera, "H5", &[]),
-    // The device only pretends to be on hold. It still accepts tasks, and ignores the boot ID, epoch and ordering of holds.
+    // The device only pretends to be on hold, and still accepts tasks. It also does not check the boot ID, epoch or ordering of hold
+    // instructions.
     (Flaw::PretendsToBeHeld, DeviceKind::Camera, "H1", &["R2.3", "R2.4", "R2.8", "R5.2", "R5.7", "R8.3"]),
     (Flaw::HoldPausesWatchdog, DeviceKind::Camera, "R9.3", &[]),
     (Flaw::IgnoresCancellation, DeviceKind::BeforeOven, "R10.1", &[]),
-    // The R7.3 check waits for eight cancelled tasks.
+    // The R7.3 check also fails, because it waits for eight tasks to be reported as cancelled.
     (Flaw::ReportsCancelledAsExpired, DeviceKind::AfterOven, "R10.2", &["R7.3"]),
     (Flaw::IgnoresNewHeartbeatInterval, DeviceKind::Camera, "R5.10", &[]),
     (Flaw::ReportsUnsupportedAsInvalid, DeviceKind::Camera, "R5.1", &["R5.7"]),
@@ -114,11 +115,11 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::ReportsFewResults, DeviceKind::Camera, "M9", &[]),
     (Flaw::AlwaysIdle, DeviceKind::Camera, "M8", &[]),
     (Flaw::ConstantUptime, DeviceKind::Camera, "M13", &[]),
-    // Immediate heartbeats are late, too.
+    // This flaw also delays the heartbeats that the device must send immediately.
     (Flaw::SlowHeartbeats, DeviceKind::Camera, "M14", &["R4.7", "R4.8", "R5.10"]),
-    // The extra results change the state without a new `rev`.
+    // M7 may also fail, because the device adds the results of state requests to its state message without incrementing `rev`.
     (Flaw::ReportsResultsOfStateRequests, DeviceKind::Camera, "M17", &["M7"]),
-    // New connections can't be distinguished from old ones.
+    // If the connection counter `n` decreases, new connections can't be distinguished from old ones.
     (Flaw::DecreasesN, DeviceKind::Camera, "M2", &["R1.1", "R8.4"]),
     // The boot ID in the birth message differs from the one in heartbeats.
     (Flaw::WrongBootInConn, DeviceKind::Camera, "M1", &["M3", "R2.10", "R8.4"]),
@@ -128,7 +129,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::IgnoresHeatOff, DeviceKind::Oven, "R9.9", &[]),
 ];
 
-/// Starts a device with the given flaw, and returns callbacks for its manual steps.
+/// Starts a device with the given flaw. Returns callbacks that perform the test steps that normally need a person.
 fn power_up(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str) -> Hands {
     let world = Arc::new(World::new(Record::in_memory()));
     let start = {
@@ -160,12 +161,12 @@ fn power_up(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str) -> Hands 
     }
 }
 
-/// Maximum number of devices tested in parallel. More would slow down a busy machine and fail timing-sensitive checks.
+/// Maximum number of devices tested in parallel. Testing more would slow down a busy machine and cause timing-sensitive checks to fail.
 const PARALLEL_MAX: usize = 27;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes 90 s and may fail on a busy machine; `make conform` runs it"]
-async fn report_lists_the_rule_broken_by_each_flawed_device() {
+async fn report_lists_the_broken_rule_for_each_flawed_device() {
     let broker = AnyBroker::all().remove(0);
     let mut wrong = Vec::new();
     let chosen: Option<Vec<String>> =
@@ -198,14 +199,14 @@ async fn conforming_device_has_no_failures() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn device_without_keys_obeys_signed_messages_and_fails_rule_12() {
+async fn device_without_keys_accepts_signed_messages_but_fails_signature_rules() {
     let broker = AnyBroker::all().remove(0);
     let hands = power_up(Flaw::None, DeviceKind::Camera, "unsigned", &broker.url());
     let report = judge_signed(&broker.url(), "unsigned", DEVICE, hands, &["T1", "R12"]).await;
     assert_eq!(report.failed(), ["R12.1", "R12.2", "R12.3", "R12.4"], "{}", failures(&report));
 }
 
-/// A device whose messages can't be decoded can't be tested at all. The error must say which rule the messages violate.
+/// A device can't be tested at all if its messages can't be decoded. The error must say which rule the messages violate.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn malformed_message_error_includes_rule_and_reason() {
     let broker = AnyBroker::all().remove(0);

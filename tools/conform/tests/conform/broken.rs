@@ -1,5 +1,5 @@
-//! A device that breaks one rule. It runs the real session on a simulated machine, and injects the flaw by altering messages to and from
-//! the broker.
+//! A device that breaks one rule. It runs the device library's real `Session` on a simulated machine. The flaw is injected by altering the
+//! messages that pass between the session and the broker.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +26,8 @@ pub struct FlawedDevice {
     retry_at: Millis,
     pub session: Session,
     machine: Machine,
-    /// Latest event of each attempt: requested, cancelled while waiting, cancelled before it arrived, or acknowledged.
+    /// The latest event for each attempt. The possible events are: requested, cancelled while waiting, cancelled before the task arrived,
+    /// and acknowledged.
     pub fates: BTreeMap<Attempt, &'static str>,
     pub acknowledged_at: BTreeMap<Attempt, Millis>,
     pub over_since: BTreeMap<Attempt, Millis>,
@@ -55,7 +56,7 @@ pub struct FlawedDevice {
 }
 
 impl FlawedDevice {
-    /// Powers up the device. Its pizzas are part of `world`, which survives a power cut.
+    /// Powers up the device. The pizzas that it holds are stored in `world`, so they survive a power cut.
     pub fn new(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str, world: Arc<World>) -> Self {
         let mut facts = facts_of(kind, vec![0], 5_000, HB_MS);
         flaw.change_facts(&mut facts);
@@ -101,7 +102,7 @@ impl FlawedDevice {
         }
     }
 
-    /// Runs until the future is dropped, which acts like a power cut.
+    /// Runs the device until the future is dropped, which simulates a power cut.
     pub async fn run(mut self) {
         loop {
             self.now = clock::boottime_ms();
@@ -198,7 +199,7 @@ impl FlawedDevice {
     }
 
     fn step(&mut self) {
-        self.look();
+        self.poll_machine();
         let outputs = self.session.tick(self.now);
         self.apply(outputs);
         self.at_each_step();
@@ -208,7 +209,7 @@ impl FlawedDevice {
     }
 
     /// Polls the machine, and passes its status to the session.
-    pub fn look(&mut self) {
+    pub fn poll_machine(&mut self) {
         let happenings = self.machine.poll(self.now);
         let mut status = self.machine.status(self.now);
         if let Some(pizza) = &self.assumed_pizza {

@@ -1,4 +1,4 @@
-//! Defines the device flaws, and implements those that affect incoming messages. See `said` for outgoing messages.
+//! Defines the device flaws, and implements those that affect incoming messages. The `said` module handles outgoing messages.
 
 use brigade_protocol::*;
 
@@ -102,7 +102,7 @@ pub enum Flaw {
 }
 
 impl Flaw {
-    /// Applies flaws that affect the device's facts.
+    /// Applies flaws that affect the device's `facts` message.
     pub fn change_facts(self, facts: &mut Facts) {
         match self {
             Self::CancelsUncancellableTasks => {
@@ -114,7 +114,7 @@ impl Flaw {
         }
     }
 
-    /// Applies flaws that affect the device's will.
+    /// Applies flaws that affect the device's MQTT will message.
     pub fn change_will(self, will: Conn) -> Option<Conn> {
         match self {
             Self::NoWill => None,
@@ -241,7 +241,7 @@ impl FlawedDevice {
         self.session.state().tasks.iter().any(is_it)
     }
 
-    /// Redirects an instruction for an attempt to its second execution, if there is one.
+    /// If the attempt is being run a second time, changes `attempt` to refer to that second run.
     fn redirect_to_second_run(&self, attempt: &mut Attempt) {
         let second = Attempt { att: attempt.att.saturating_add(SECOND_RUN_OFFSET), ..attempt.clone() };
         if self.session.state().tasks.iter().any(|line| line.attempt == second) {
@@ -275,7 +275,7 @@ impl FlawedDevice {
         }
         if self.flaw == Flaw::TreatsOccupiedSlotAsLoaded {
             self.assumed_pizza = Some(task.pizza.clone());
-            self.look();
+            self.poll_machine();
         }
         if !self.starts.contains_key(&id) {
             self.fates.insert(task.attempt.clone(), "requested");
@@ -333,7 +333,7 @@ impl FlawedDevice {
         }
     }
 
-    /// Applies flaws that take effect at each step.
+    /// Applies the flaws that act on every iteration of the device's main loop.
     pub fn at_each_step(&mut self) {
         let state = self.session.state();
         if self.flaw == Flaw::HoldPausesWatchdog {
@@ -367,6 +367,6 @@ impl FlawedDevice {
         let seq = self.sent.keys().next_back().copied().unwrap_or(0);
         let (boot, epoch) = (self.session.state().boot, self.session.fence());
         let held = self.session.state().cond == Condition::Held;
-        self.inject(Lease { boot, seq, epoch, l_ms: 60_000, held, open });
+        self.inject(Lease { boot, seq, epoch, l_ms: 60_000, held, open, headline: None });
     }
 }

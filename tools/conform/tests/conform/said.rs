@@ -147,17 +147,18 @@ impl FlawedDevice {
         }
     }
 
-    /// Replaces result `from` with `to` for all `task.start` instructions.
+    /// Changes the reported result of each `task.start` instruction from `from` to `to`.
     fn replace_result(&self, state: &mut State, from: CommandResult, to: CommandResult) {
         let is_meant = |cmd: &&mut InstructionResult| cmd.res == from && self.starts.contains_key(&cmd.id);
         state.cmds.iter_mut().filter(is_meant).for_each(|cmd| cmd.res = to);
     }
 
-    /// Reports a task as running again, one revision after its end was first reported.
+    /// Makes an ended task appear to be running again. If the task's end was first reported in state revision N, the task is reported as
+    /// running in revision N + 1.
     fn report_as_running_again(&mut self, state: &mut State) {
         for line in state.tasks.iter_mut().filter(|line| line.st.is_over()) {
-            let told = *self.ended_at_rev.entry(line.attempt.clone()).or_insert(state.rev);
-            if state.rev == told + 1 {
+            let ended_at = *self.ended_at_rev.entry(line.attempt.clone()).or_insert(state.rev);
+            if state.rev == ended_at + 1 {
                 (line.st, state.cond) = (TaskState::Running, Condition::Execute);
             }
         }
@@ -171,7 +172,7 @@ fn change_json(publication: &mut Publication, change: impl FnOnce(&mut Value)) {
 }
 
 #[test]
-fn list_into_closed_pipe_succeeds() {
+fn list_succeeds_if_stdout_is_closed_pipe() {
     let (_, writer) = std::io::pipe().unwrap();
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_brigade-conform"))
         .arg("--list")

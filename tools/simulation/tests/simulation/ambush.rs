@@ -1,7 +1,7 @@
 //! Ambushes: faults triggered by a specific event.
 //!
-//! A randomly timed fault hits a critical window of a few milliseconds only once in thousands of seeds. An ambush instead waits for an
-//! event that a proof relies on, and injects the fault at that moment.
+//! Some critical time windows last only a few milliseconds, so a randomly timed fault hits them only once in thousands of seeds. An ambush
+//! instead waits for an event that is critical to a safety proof, and injects the fault at that moment.
 
 use std::rc::Rc;
 
@@ -16,20 +16,22 @@ use crate::storm::Fault;
 /// Event that triggers the fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ambush {
-    /// A device starts a task. It is disconnected, and may also lose power, or hang until its watchdog ends the task.
+    /// A device starts a task. The device is then disconnected. It may also lose power, or hang until its watchdog aborts the task.
     Start,
     /// Like `Start`, but only for tasks that move or discard a pizza.
     Transfer,
-    /// A device receives a task. From then on, its outgoing messages are lost until the kitchen declares the device lost. It still
-    /// receives messages.
+    /// A device receives a task. From then on, its outgoing messages are dropped until the kitchen marks the device as lost. The device can
+    /// still receive messages.
     Instruction,
     /// A device reports its tasks. A stale copy of the report is delivered later.
     Report,
-    /// A node is about to record that this device is lost. The device's messages resume while that decision is being committed.
+    /// A node is about to record that this device is lost. The device's messages start arriving again while the log entry that records the
+    /// loss is being committed.
     Verdict(usize),
 }
 
-/// How long disks stay slow while a device is being declared lost, in milliseconds. This is long enough for some heartbeats to arrive.
+/// Duration of the disk slowdown in a `Verdict` ambush, in milliseconds. The slowdown delays the commit that marks the device as lost, so
+/// that some of the device's heartbeats arrive first.
 const SLOW_MS: u64 = 500;
 
 impl Simulation {
@@ -37,7 +39,7 @@ impl Simulation {
     pub fn set_ambush(&mut self) {
         let kinds = [Ambush::Start, Ambush::Transfer, Ambush::Instruction, Ambush::Report];
         self.ambush = Some(kinds[self.chance.below(kinds.len())]);
-        self.trace.note(|| format!("!! fault set for {:?}", self.ambush));
+        self.trace.note(|| format!("!! fault armed for {:?}", self.ambush));
     }
 
     fn trigger_ambush(&mut self, what: &str) {
@@ -46,13 +48,18 @@ impl Simulation {
         self.ambush = None;
     }
 
-    /// Injects a fault if an ambush targets the start of this task.
+    /// Injects a fault if the start of this task triggers the armed ambush.
     pub fn ambush_start(&mut self, device: usize, task: &TaskStart) {
         let is_transfer = matches!(task.act.known(), Some(Action::Load | Action::Unload | Action::Discard));
         match self.ambush {
             Some(Ambush::Start) => self.trigger_ambush("faults at the start of a task"),
             Some(Ambush::Transfer) if is_transfer => self.trigger_ambush("faults at the start of a pizza transfer"),
             Some(Ambush::Transfer | Ambush::Instruction | Ambush::Report | Ambush::Verdict(_)) | None => return,
+        }
+        // Make the camera unreliable, so that it rejects some pizzas. Losing a verdict matters only if that verdict was a rejection.
+        if task.act.known() == Some(Action::Inspect) {
+            self.seen.count("faults at the start of an inspection");
+            self.blur_camera(device);
         }
         match self.chance.below(5) {
             0 => {
@@ -65,7 +72,7 @@ impl Simulation {
         self.cut_off(device, 2_000, 40_000);
     }
 
-    /// Injects a fault if an ambush targets instructions.
+    /// Injects a fault if an `Instruction` ambush is armed.
     pub fn ambush_instruction(&mut self, id: &DeviceId) {
         let device = self.devices.iter().position(|d| d.id == *id);
         let Some(device) = device.filter(|_| self.ambush == Some(Ambush::Instruction)) else { return };
@@ -75,17 +82,17 @@ impl Simulation {
         self.ambush = Some(Ambush::Verdict(device));
     }
 
-    /// Injects a fault if an ambush targets reports and this message is a report.
+    /// Injects a fault if a `Report` ambush is armed and this message reports a device's tasks.
     pub fn ambush_report(&mut self, broker: usize, message: &Message, packet: &Rc<Packet>) {
         let is_at_work = matches!(message, Message::State(state) if !state.tasks.is_empty());
         if is_at_work && self.ambush == Some(Ambush::Report) {
-            self.trigger_ambush("reports repeated when outdated");
+            self.trigger_ambush("stale reports redelivered");
             let (at, process) = (self.now + self.chance.between(200, 20_000), self.brokers[broker].process);
             self.agenda.at(at, Event::AtBroker { broker, process, packet: packet.clone() });
         }
     }
 
-    /// Injects a fault if an ambush targets the decision that this device is lost.
+    /// Injects a fault if a `Verdict` ambush is armed for this device, which is about to be declared lost.
     pub fn ambush_verdict(&mut self, id: &DeviceId) {
         let Some(Ambush::Verdict(device)) = self.ambush else { return };
         if self.devices[device].id != *id {

@@ -1,7 +1,7 @@
-//! The main backend, with its database in memory. It uses the real decision code: `Standing::decide`, `Watch` and `choose_kitchen`.
+//! The main backend, with an in-memory database. It uses the real decision logic: `Standing::decide`, `Watch` and `choose_kitchen`.
 //!
-//! A second kitchen, which never fails, competes for orders. No order may ever be started in both kitchens. See `fleet` for the link to
-//! the simulated kitchen.
+//! A second kitchen, which never fails, competes for orders. No order may ever be started in both kitchens. The `fleet` module simulates
+//! the connection between the backend and the simulated kitchen.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use brigade_protocol::exchange::{
 
 use crate::clock::Clock;
 
-/// Duration of the assignment lease, and the safety margin on each side.
+/// Duration of the assignment lease, and its safety margin. Both the kitchen and the backend apply the margin.
 pub const LEASE_MS: Millis = 60_000;
 pub const MARGIN_MS: Millis = 5_000;
 /// A kitchen that is silent for this long gets no new orders.
@@ -91,12 +91,15 @@ impl Backend {
                 self.decide(order, &Input::News(here(), *assignment, *status));
             }
         }
-        self.report = request.report.clone().unwrap_or_default();
+        if let Some(report) = &request.report {
+            self.report = report.clone();
+        }
         Ok(())
     }
 
     pub fn answer(&mut self, request: &ExchangeRequest, now: Millis) -> Result<ExchangeAnswer, String> {
-        // Record the contact first. Otherwise, a lease renewed by this response could be considered expired.
+        // First, record that the kitchen has made contact. Otherwise, the backend could treat the kitchen's lease as expired while this
+        // response is renewing it.
         self.beat += 1;
         self.heard_at = self.clock.at(now);
         self.absorb(request)?;
@@ -137,7 +140,7 @@ impl Backend {
         })
     }
 
-    /// Chooses the kitchen for an order with the real routing code. The other kitchen always quotes 15 minutes.
+    /// Uses the real routing code to choose a kitchen for an order. The second kitchen always quotes 15 minutes.
     pub fn choose(&self, items: &[Id], returned_by: Option<&Id>, now: Millis) -> Option<Id> {
         let quote = QuoteMs { p50_ms: 800_000, p95_ms: 900_000 };
         let quotes = items.iter().map(|item| (item.clone(), quote)).collect();

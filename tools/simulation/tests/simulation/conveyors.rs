@@ -1,4 +1,5 @@
-//! Runs the simulation with conveyor ovens. The usual checks detect collisions at an entry, and pizzas that were mixed up at an exit.
+//! Runs the simulation with conveyor ovens. The usual checks detect pizzas that collide at a conveyor's entrance or get mixed up at its
+//! exit.
 //!
 //! `SEEDS` and `SEED` work as in the main simulation.
 
@@ -13,7 +14,8 @@ use crate::seen::Seen;
 /// Default number of seeds.
 const SEEDS: u64 = 8;
 
-/// Indexes in `LINE` of the ovens that become conveyors, and their travel times. The other two ovens bake the remaining recipes.
+/// The ovens that are replaced with conveyors, as (index in `LINE`, travel time). If these conveyors can't bake a recipe, its pizzas go to
+/// the other two ovens.
 const BELTS: [(usize, u64); 2] = [(2, 150_000), (3, 180_000)];
 
 fn with_conveyors(seed: u64, is_shown: bool, calm: Option<Rules>) -> Simulation {
@@ -57,7 +59,7 @@ fn pizzas_on_belts_never_collide_or_get_mixed_up_despite_faults() {
 }
 
 #[test]
-fn pizzas_fall_only_during_long_outage() {
+fn pizzas_fall_off_belt_only_during_long_outage() {
     for (outage_ms, is_loss_expected) in [(5_000, false), (240_000, true)] {
         let (mut remade, mut has_fallen) = (0, false);
         for seed in 0..2 {
@@ -76,11 +78,11 @@ fn pizzas_fall_only_during_long_outage() {
 }
 
 #[test]
-fn conveyor_known_as_deck_oven_bakes_only_under_new_rules() {
+fn conveyor_mistaken_for_deck_oven_bakes_only_if_rules_version_supports_conveyors() {
     for rules in [Rules(4), Rules::CONVEYORS] {
         let mut sim = with_conveyors(1, false, Some(rules));
         sim.run_until(2_900);
-        // An older release would record the facts like this.
+        // Record the oven's facts without the `conveyor` field, as an older release would.
         let (oven, node) = (&sim.devices[BELTS[0].0], sim.in_charge().expect("a node is in charge"));
         let facts = Facts { conveyor: None, ..to_facts(&oven.facts) };
         let command = Command::RecordFacts { device: oven.id.clone(), boot: 0, facts };

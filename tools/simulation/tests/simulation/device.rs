@@ -61,14 +61,14 @@ impl SimDevice {
         }
     }
 
-    /// Returns the device's connection if it is connected to the given broker.
+    /// Returns the device's connection if the device is connected to the given broker.
     pub fn connection_to(&self, broker: usize) -> Option<u64> {
         self.connection.filter(|_| self.broker == broker && self.running.is_some())
     }
 }
 
 impl Simulation {
-    /// Switches a device on, with a new boot ID. Any pizzas on it are still there.
+    /// Switches a device on, with a new boot ID. Any pizzas that it held are still in place.
     pub fn power_up(&mut self, device: usize) {
         if self.devices[device].running.is_some() || self.unplugged == Some(device) {
             return;
@@ -88,7 +88,7 @@ impl Simulation {
         self.wake_device(device, 1);
     }
 
-    /// Switches a device off. It loses its memory, and its heat turns off.
+    /// Switches a device off. Its in-memory state is lost, and it stops heating.
     pub fn power_off(&mut self, device: usize) {
         if self.devices[device].running.take().is_none() {
             return;
@@ -96,12 +96,12 @@ impl Simulation {
         let id = Id::from(self.devices[device].id.clone());
         for lane in self.devices[device].facts.lanes.clone() {
             self.world.pass_time(self.now);
-            self.world.cool(&Place::new(id.clone(), lane));
+            self.world.switch_off_heat(&Place::new(id.clone(), lane));
         }
         self.world.drive_belt(&id, false);
         self.trace.note(|| format!("{} has no power", self.devices[device].id));
         self.devices[device].connection = None;
-        // Check the record first, because the device may have started a task at the same moment.
+        // The device may have started a task at this very instant, so check the recorded physical events before marking the device as dead.
         self.check_record();
         self.checks.device_died(device, &self.devices[device].id);
     }
@@ -143,7 +143,7 @@ impl Simulation {
         let (process, packet) = (self.brokers[broker].process, Rc::new(Packet { topic, bytes: will.encode() }));
         self.wills.insert(connection, (broker, process, packet));
         self.send_retained(broker, Sender::Device(device));
-        self.carry_out(device, outputs);
+        self.handle_outputs(device, outputs);
     }
 
     /// Handles an incoming message.
@@ -161,7 +161,7 @@ impl Simulation {
         if let Err(why) = self.checks.check_refusals(device, &self.devices[device].id, &outputs) {
             self.fail(why);
         }
-        self.carry_out(device, outputs);
+        self.handle_outputs(device, outputs);
         self.wake_device(device, 0);
     }
 
@@ -181,7 +181,7 @@ impl Simulation {
         it.occupied = status.holds.iter().map(|h| h.lane).collect();
         let mut outputs = session.observe(shown, status, happenings);
         outputs.extend(session.tick(shown));
-        self.carry_out(device, outputs);
+        self.handle_outputs(device, outputs);
         self.wake_sensors(device);
         let it = &self.devices[device];
         let Some((machine, session)) = &it.running else { return };
@@ -197,7 +197,7 @@ impl Simulation {
         self.agenda.at(self.now + in_ms, Event::DeviceWakes { device, token });
     }
 
-    /// Schedules polls of the other devices whose occupied lanes have changed.
+    /// Schedules a poll for every other device whose lane occupancy has changed.
     fn wake_sensors(&mut self, except: usize) {
         if !self.world.refresh_occupied(&mut self.occupied) {
             return;
@@ -214,7 +214,7 @@ impl Simulation {
         }
     }
 
-    fn carry_out(&mut self, device: usize, outputs: Vec<Output>) {
+    fn handle_outputs(&mut self, device: usize, outputs: Vec<Output>) {
         for output in outputs {
             self.carry_out_one(device, output);
         }
@@ -267,7 +267,7 @@ impl Simulation {
         }
     }
 
-    /// Checks that a timed unload does not start before its bake has run for 98% of its time.
+    /// Checks that a timed unload does not start until 98% of the bake time has elapsed.
     fn check_timer(&mut self, task: &TaskStart) {
         match task.after {
             Some(After::Event { .. }) => {

@@ -1,11 +1,11 @@
-//! Handles messages received by a node: answers heartbeats, and monitors the devices. Also detects whether the node itself misses
-//! heartbeats.
+//! Handles a node's incoming messages: answers heartbeats, and monitors the devices. If heartbeats stop arriving, determines whether the
+//! node or the devices are at fault.
 
 use brigade_controller::leader::heartbeats::{HeartbeatReport, merged};
-use brigade_controller::leader::intake::{self, Meaning};
+use brigade_controller::leader::intake::{self, MessageAction};
 use brigade_controller::leader::lease;
 use brigade_controller::leader::memory::Pulse;
-use brigade_controller::leader::monitor::{MonitorInput, devices_to_judge, judge_one};
+use brigade_controller::leader::monitor::{MonitorInput, devices_to_judge, judge_liveness};
 use brigade_kitchen::{Command, DeviceId, Life, Millis};
 use brigade_protocol::{Heartbeat, LeaderState, Leaf, Topic, decode};
 
@@ -17,7 +17,7 @@ use crate::run::Simulation;
 const HEARTBEAT_REPORT_MS: Millis = 1_000;
 
 impl Simulation {
-    /// Handles an incoming message. A node that is not in charge records only heartbeats.
+    /// Handles an incoming message. A node that is not in charge records heartbeats and ignores all other messages.
     pub fn node_receives(&mut self, node: usize, broker: usize, packet: &Packet, retained: bool) {
         let mono = self.mono(node);
         let it = &mut self.nodes[node];
@@ -35,17 +35,17 @@ impl Simulation {
         let epoch = tenure.epoch;
         match meaning {
             Err(error) => self.fail(format!("a valid message was rejected: {error}")),
-            Ok(Meaning::Nothing) => {}
-            Ok(Meaning::Beat(device, beat)) => {
+            Ok(MessageAction::Nothing) => {}
+            Ok(MessageAction::Beat(device, beat)) => {
                 let pulses = &mut self.nodes[node].pulses;
                 let pulse = Pulse::of(&beat, broker, mono, pulses.get(&device));
                 pulses.insert(device.clone(), pulse);
                 self.answer_beat(node, broker, &device, &beat);
             }
-            Ok(Meaning::Record(command)) => {
+            Ok(MessageAction::Record(command)) => {
                 self.propose(node, command.clone(), Some(epoch), Purpose::Report(command));
             }
-            Ok(Meaning::Leader(said)) => {
+            Ok(MessageAction::Leader(said)) => {
                 if intake::is_outdated_leader_message(&said, epoch) && self.quorum_holds(node) {
                     self.announce(node, LeaderState::Up);
                 }
@@ -97,7 +97,7 @@ impl Simulation {
         let mut verdicts = Vec::new();
         for device in devices {
             if !tenure.judging.contains(&device)
-                && let Some((life, named)) = judge_one(&it.kitchen, &mut tenure.memory, &hearing, &device)
+                && let Some((life, named)) = judge_liveness(&it.kitchen, &mut tenure.memory, &hearing, &device)
             {
                 tenure.judging.insert(device.clone());
                 verdicts.push((device, life, named));
@@ -120,7 +120,7 @@ impl Simulation {
         }
     }
 
-    /// Collects per-device heartbeat ages from the other reachable replicas.
+    /// Asks every other reachable replica how long ago it last received a heartbeat from each device.
     fn heartbeat_reports(&self, node: usize) -> Vec<HeartbeatReport> {
         if !self.nodes[node].hears_peers(self.now) {
             return Vec::new();
@@ -139,7 +139,7 @@ impl Simulation {
             .collect()
     }
 
-    /// Connects a node to a broker, and subscribes.
+    /// Connects a node to a broker, and subscribes the node to its topics.
     pub fn node_connects(&mut self, node: usize, broker: usize) {
         let process = self.nodes[node].process;
         if self.nodes[node].connections[broker].is_some() {

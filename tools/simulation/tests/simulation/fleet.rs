@@ -8,7 +8,7 @@ use brigade_controller::leader::backend_sync::answer::plan;
 use brigade_controller::leader::backend_sync::request::{RequestContent, of, report};
 use brigade_kitchen::{Command, Epoch, Millis, OrderStatus};
 use brigade_protocol::Id;
-use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, Progress};
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, Progress, Report};
 
 use crate::agenda::Event;
 use crate::backend::{LEASE_MS, MARGIN_MS, Row, here, there};
@@ -17,6 +17,10 @@ use crate::run::Simulation;
 
 /// Interval between requests to the backend while no outcomes are pending.
 const ASK_MS: Millis = 2_000;
+
+/// Interval between reports while the kitchen's status is unchanged. Reports are slow to build, because each one needs a quote for every
+/// recipe.
+const REPORT_MS: Millis = 30_000;
 
 impl Simulation {
     /// Places a client's order with the backend.
@@ -49,11 +53,22 @@ impl Simulation {
         let pause_ms = if self.nodes[node].kitchen.feed().next().is_some() { 300 } else { ASK_MS };
         self.agenda.at(self.now + pause_ms, Event::AskBackend { node, process, tenure });
         let now = self.kitchen_now(node);
-        let kitchen = &self.nodes[node].kitchen;
-        let request = ExchangeRequest { report: Some(report(kitchen)), ..of(kitchen, now, RequestContent::Outcomes) };
+        let report = self.report_if_due(node);
+        let request = ExchangeRequest { report, ..of(&self.nodes[node].kitchen, now, RequestContent::Outcomes) };
         if let Some(delay_ms) = self.link_delay() {
             self.agenda.at(self.now + delay_ms, Event::AtBackend { node, epoch, request: Box::new(request) });
         }
+    }
+
+    /// Returns the kitchen's report if its status has changed, or if the last report is `REPORT_MS` old.
+    fn report_if_due(&mut self, node: usize) -> Option<Report> {
+        let it = &mut self.nodes[node];
+        let (tenure, status) = (it.tenure.as_mut()?, it.kitchen.status().text());
+        if tenure.reported.as_ref().is_some_and(|(at, reported)| self.now < at + REPORT_MS && *reported == status) {
+            return None;
+        }
+        tenure.reported = Some((self.now, status));
+        Some(report(&it.kitchen))
     }
 
     /// Returns the transit time of a message, or None if it is lost. A few messages arrive minutes late.
@@ -88,7 +103,7 @@ impl Simulation {
         }
     }
 
-    /// Handles the backend's response. The resulting proposals use the epoch of the request.
+    /// Handles the backend's response. Any resulting commands carry the epoch that was current when the request was sent.
     pub fn backend_answers(&mut self, node: usize, epoch: Epoch, answer: &ExchangeAnswer) {
         if !self.nodes[node].is_up || answer.as_of > self.kitchen_now(node) {
             return;
@@ -102,8 +117,8 @@ impl Simulation {
         }
     }
 
-    /// Performs the backend's periodic work: moves orders whose lease has expired, and assigns waiting orders. Occasionally
-    /// restarts the backend first.
+    /// Performs the backend's periodic work: reassigns orders whose lease has expired, and assigns waiting orders. Occasionally restarts
+    /// the backend first.
     pub fn tick_backend(&mut self) {
         self.agenda.at(self.now + 1_000, Event::BackendTick);
         if self.fault_plan.every_ms > 0 && !self.is_healed && self.chance.happens(50) {
@@ -138,7 +153,7 @@ impl Simulation {
         }
     }
 
-    /// Simulates the other kitchen, which returns some orders and completes the others immediately.
+    /// Simulates the other kitchen. It hands some orders back to the backend, and completes the rest immediately.
     fn other_kitchen_works(&mut self, id: &Id, number: u64) {
         if !self.chance.happens(2_000) {
             return;
@@ -170,7 +185,7 @@ impl Simulation {
         wrong.into_iter().for_each(|why| self.fail(why));
     }
 
-    /// True if no backend order is open.
+    /// True if the backend has no open orders.
     pub fn backend_is_done(&self) -> bool {
         self.backend.orders.values().all(|row| !row.standing.state.is_open())
     }

@@ -1,7 +1,7 @@
-//! Simulates a whole kitchen in virtual time. All random choices are derived from a seed. The state machine, the decision code and the
+//! Simulates a whole kitchen in virtual time. All random choices are derived from a seed. The state machine, the decision logic and the
 //! device sessions are real; the machines are simulated. There are no sockets or threads.
 //!
-//! `make simulate SEEDS=10000` runs many seeds. `SEED=17 make simulate` runs a single one and prints its trace.
+//! `make simulate SEEDS=10000` runs many seeds. `SEED=17 make simulate` runs a single seed and prints its trace.
 
 mod agenda;
 mod ambush;
@@ -34,8 +34,13 @@ mod voice;
 
 use many::{Plan, run_many};
 
-/// Events that must occur at least once in a few hundred seeds. Otherwise, the test has not exercised the faults that it claims to cover.
-const MUST_BE_SEEN: [&str; 68] = [
+/// The same allocator that the program uses. It is faster than the system allocator.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
+/// Events that must occur at least once in a run of a few hundred seeds. If one never occurs, the test has not exercised all the faults
+/// that it claims to cover.
+const MUST_BE_SEEN: [&str; 69] = [
     "leaders killed",
     "orders for later",
     "changes of items",
@@ -66,16 +71,17 @@ const MUST_BE_SEEN: [&str; 68] = [
     "devices cut off",
     "devices with faults",
     "devices switched to the next broker",
-    "periods with a bad network",
+    "periods of network degradation",
     "outages: no link between the controllers",
     "outages: two controllers frozen",
     "outages: two controllers dead",
     "outages: no broker",
     "faults at the start of a task",
     "faults at the start of a pizza transfer",
+    "faults at the start of an inspection",
     "faults after an instruction",
     "faults while a device is being declared lost",
-    "reports repeated when outdated",
+    "stale reports redelivered",
     "refused StaleEpoch",
     "refused StaleBoot",
     "refused Duplicate",
@@ -92,7 +98,7 @@ const MUST_BE_SEEN: [&str; 68] = [
     "menu changes",
     "orders with options",
     "orders for a dish that is sold out",
-    "requests to refill answered",
+    "refill requests answered",
     "rules version raised",
     "pizzas reported as bad",
     "judged FAIL",

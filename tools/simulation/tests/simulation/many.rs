@@ -39,7 +39,7 @@ impl Plan {
         }
     }
 
-    /// True if there are enough seeds to require all events in `MUST_BE_SEEN`.
+    /// True if the plan has enough seeds to expect every event in `MUST_BE_SEEN` to occur.
     pub fn is_usual(&self) -> bool {
         self.count >= SEEDS
     }
@@ -82,7 +82,7 @@ pub fn run_many(plan: &Plan) -> Seen {
     let hours = virtual_ms as f64 / 3_600_000.0;
     let spent = began.elapsed().as_secs_f64();
     println!(
-        "{} seeds, {hours:.0} kitchen-hours in {spent:.0} s: {:.2} kitchen-hours per second and core",
+        "{} seeds, {hours:.0} kitchen-hours in {spent:.0} s: {:.2} kitchen-hours per second per core",
         plan.count,
         hours / spent / threads as f64
     );

@@ -42,7 +42,8 @@ pub struct Node {
     pub tenure: Option<Tenure>,
     pub is_trying: bool,
     pub deadline_token: u64,
-    /// Injected stall for the next outgoing messages, applied after the node has decided to send them.
+    /// Duration of an injected process stall. The stall occurs between the node's decision to send messages and the actual send, so the
+    /// messages go out late.
     pub stall_ms: Millis,
 }
 
@@ -83,7 +84,7 @@ impl Node {
         self.tenure.is_some() || self.is_trying
     }
 
-    /// Returns the time of the latest subscription, like `Links::subscribed_at`.
+    /// Returns the time at which the node last subscribed to a broker, like `Links::subscribed_at`.
     pub fn subscribed_at(&self) -> Option<Millis> {
         self.subscribed_at.iter().flatten().max().copied()
     }
@@ -118,7 +119,7 @@ impl Simulation {
             Command::TakeCharge { gap_measured: false, .. } => Stamp::NewCharge,
             _ => Stamp::Other,
         };
-        let measured = stamp == Stamp::Own && measures_time(&logged.entry);
+        let measured = stamp == Stamp::Own && has_reliable_timestamp(&logged.entry);
         it.kitchen_clock.after_apply(it.kitchen.now(), measured, stamp, mono);
         let brief = || format!("{:?}", logged.entry.command);
         if self.checks.digests.len() < index as usize {
@@ -149,7 +150,7 @@ impl Simulation {
 
     fn check_invariants(&mut self, node: usize, index: u64) {
         let kitchen = &self.nodes[node].kitchen;
-        let due = |name: &str| name != invariants::DEAR || index.is_multiple_of(EXPENSIVE_CHECK_INTERVAL);
+        let due = |name: &str| name != invariants::EXPENSIVE || index.is_multiple_of(EXPENSIVE_CHECK_INTERVAL);
         let broken = invariants::ALL
             .iter()
             .filter(|(name, _)| due(name))
@@ -237,15 +238,15 @@ impl Simulation {
     }
 }
 
-/// Creates a replica clock that follows the leader's time.
+/// Creates a replica's clock. The clock is configured to expect that the leader's messages carry the current time.
 fn clock_at_start(at: Millis, mono: Millis) -> ReplicatedClock {
     let mut clock = ReplicatedClock::at_start(at, mono);
     clock.leader_sends_its_time();
     clock
 }
 
-/// True if the entry was timestamped by a node in charge, as in `raft::state_machine`.
-fn measures_time(entry: &Entry) -> bool {
+/// Returns true if the entry was timestamped by the node in charge. `raft::state_machine` uses the same rule.
+fn has_reliable_timestamp(entry: &Entry) -> bool {
     entry.epoch.is_some() || matches!(entry.command, Command::TakeCharge { .. })
 }
 

@@ -1,4 +1,5 @@
-//! Simulates people: a client who places and retries orders, a cook who inspects the kitchen to resolve incidents, and an operator.
+//! Simulates three people: a client, a cook and an operator. The client places and retries orders, and the cook inspects the kitchen to
+//! resolve incidents.
 
 use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
@@ -22,7 +23,7 @@ pub struct Placed {
 impl Simulation {
     /// Places a new order, or cancels an existing one.
     pub fn client(&mut self) {
-        // At this rate, orders use two thirds of the line's capacity.
+        // With this pause between orders, the line runs at two thirds of its capacity.
         let pause_ms = self.chance.between(40_000, 280_000) / self.speed;
         if !self.is_healed {
             self.agenda.at(self.now + pause_ms, Event::Client);
@@ -55,11 +56,12 @@ impl Simulation {
         self.place(self.orders.len() - 1);
     }
 
-    /// Sends an order to a replica that believes it is the leader, which may be a stale leader in a partition.
+    /// Sends an order to a replica that believes it is the leader. During a partition, this may be a stale leader.
     pub fn place(&mut self, order: usize) {
         let command = Command::PlaceOrder(self.orders[order].new.clone());
         let leader = self.any_leader();
-        // A leader whose clock is far behind would schedule the order after the end of the run.
+        // If this leader's clock is far behind, remove the order's requested ready time. With that clock, the order would not become due
+        // before the end of the run.
         if leader.is_some_and(|node| self.orders[order].new.ready_wall > Some(self.wall(node) + 900_000)) {
             self.orders[order].new.ready_wall = None;
             return self.place(order);
@@ -76,7 +78,7 @@ impl Simulation {
         (!nodes.is_empty()).then(|| nodes[self.chance.below(nodes.len())])
     }
 
-    /// Handles the reply to an order. If there is none, the client retries with the same order ID.
+    /// Handles the reply to an order request. If there is no reply, the client retries with the same order ID.
     pub fn order_answered(&mut self, order: usize, reply: Option<Reply>) {
         match reply {
             Some(Reply::Placed { created, .. }) => {
@@ -87,7 +89,7 @@ impl Simulation {
                 if created && self.orders[order].new.ready_wall.is_some() {
                     self.seen.count("orders for later");
                 }
-                // The client may have missed the reply and retry much later, when the order may already have ended.
+                // Simulate a client that missed the reply and retries much later, possibly after the order has ended.
                 if self.chance.happens(1_000) {
                     self.seen.count("order requests repeated much later");
                     let at = self.now + self.chance.between(60_000, 900_000);
@@ -95,8 +97,8 @@ impl Simulation {
                 }
             }
             Some(Reply::Refused(Refusal::OrderEnded { .. })) => self.orders[order].acknowledged = true,
-            // The requested time can't be met, so the guest places an immediate order instead. An earlier request may still be accepted
-            // first.
+            // The kitchen can't meet the requested ready time, so the guest resubmits the order without one. An earlier request with the
+            // original time may still be in flight, and may be accepted first.
             Some(Reply::Refused(Refusal::Invalid { .. } | Refusal::TooMuchAhead { .. } | Refusal::FullyBooked))
                 if self.orders[order].new.ready_wall.is_some() =>
             {
@@ -183,7 +185,7 @@ impl Simulation {
                 Decision::Resolved
             }
             Question::Refill(_) => {
-                self.seen.count("requests to refill answered");
+                self.seen.count("refill requests answered");
                 Decision::Resolved
             }
             Question::ObeysAnotherController { .. }
@@ -219,7 +221,8 @@ impl Simulation {
         }
     }
 
-    /// Performs a random operator action on a device or the whole kitchen. `release_all` reverts holds, drains and maintenance later.
+    /// Performs a random operator action on a device or the whole kitchen. Any holds, drains and maintenance are undone later by
+    /// `release_all`.
     pub fn operator(&mut self) {
         let at = self.now + self.chance.between(20_000, 120_000);
         self.agenda.at(at, Event::Operator);
@@ -250,7 +253,7 @@ impl Simulation {
         self.propose(node, command, None, Purpose::Other);
     }
 
-    /// Reports that a random pizza is bad, wherever it is.
+    /// Reports a random pizza as bad, regardless of its location.
     fn bad_pizza(&mut self, node: usize) -> Option<Command> {
         let begun = |p: &&brigade_kitchen::Pizza| p.state != brigade_kitchen::PizzaState::Queued;
         let pizzas: Vec<PizzaId> = self.nodes[node].kitchen.pizzas().filter(begun).map(|p| p.id).collect();

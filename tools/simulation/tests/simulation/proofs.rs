@@ -1,11 +1,11 @@
-//! Checks that an attempt is not running when the log declares it over, and that it never starts again. Later attempts, remakes and the
-//! reuse of lanes depend on this.
+//! Checks that once the log records an attempt as ended, the attempt is not running and never starts again. The kitchen relies on this when
+//! it starts another attempt, remakes a pizza or reuses a lane.
 
 use std::collections::BTreeMap;
 
 use brigade_kitchen::{AttemptId, Event};
 
-/// Attempts that are over according to the log, with the reason.
+/// Attempts that the log records as ended, each with the reason.
 #[derive(Default)]
 pub struct Proofs(BTreeMap<(String, u32), String>);
 
@@ -26,6 +26,8 @@ impl Proofs {
     /// Checks that an attempt may start on a device.
     pub fn may_start(&self, key: &(String, u32)) -> Result<(), String> {
         let over = self.0.get(key);
-        over.map_or(Ok(()), |why| Err(format!("{}#{} started after its end according to the log: {why}", key.0, key.1)))
+        over.map_or(Ok(()), |why| {
+            Err(format!("{}#{} started, but the log says that it had already ended: {why}", key.0, key.1))
+        })
     }
 }

@@ -34,7 +34,7 @@ pub enum Purpose {
     Deadlines,
     /// Place a client's order, which is identified by its index.
     Order(usize),
-    /// Any other proposal. The reply is ignored, because the command is proposed again if necessary.
+    /// Any other proposal. The reply is ignored, because the command will be proposed again if it is still needed.
     Other,
 }
 
@@ -60,7 +60,7 @@ pub struct Raft {
     pub log: Vec<Logged>,
     pub term: u64,
     pub leader: Option<usize>,
-    /// Epoch, node and time of the takeover with the highest epoch.
+    /// The takeover with the highest epoch so far, as (epoch, node, time).
     pub last_in_charge: Option<(brigade_kitchen::Epoch, usize, Millis)>,
     pending: VecDeque<Proposal>,
     waiting: std::collections::BTreeMap<u64, (usize, u32, Purpose)>,
@@ -73,7 +73,7 @@ pub struct Raft {
 }
 
 impl Raft {
-    /// True if the given node process made the proposal and is still waiting for the reply.
+    /// Returns true if the proposal was made by this process on this node, and the process is still waiting for the reply.
     pub fn is_waited_for(&self, proposal: u64, node: usize, process: u32) -> bool {
         self.waiting.get(&proposal).is_some_and(|(proposer, its, _)| (*proposer, *its) == (node, process))
     }
@@ -96,7 +96,7 @@ impl Simulation {
         self.raft.leader.is_some_and(leads) && self.is_majority(&connected)
     }
 
-    /// Checks the leader: renews its quorum lease, holds elections, and informs nodes about a new leader.
+    /// Checks the leader's health. Renews its quorum lease, holds an election if needed, and informs nodes about a new leader.
     pub fn raft_watch(&mut self) {
         self.agenda.at(self.now + WATCH_MS, Event::RaftWatch);
         let connected = self.connected();
@@ -107,8 +107,8 @@ impl Simulation {
             self.send_time(leader, &connected);
         } else if self.raft.silent_since.is_none() {
             self.raft.silent_since = Some(self.now);
-            // The lease does not always delay an election: restarted voters no longer know about it, and others may consider the leader
-            // dead.
+            // An election may begin before the leader's quorum lease has expired. For example, one voter may have restarted and lost track
+            // of the lease, and other voters may consider the leader dead.
             let at_once = self.chance.happens(5_000);
             self.raft.patience_ms = self.chance.between(if at_once { 0 } else { QUORUM_LEASE_MS }, 500);
         } else if self.raft.silent_since.is_some_and(|at| at + self.raft.patience_ms <= self.now) {
@@ -160,13 +160,14 @@ impl Simulation {
         let term = self.raft.term;
         self.nodes[leader].leading_term = Some(term);
         self.nodes[leader].acked_at = self.now;
-        self.trace.note(|| format!("node {} leads in term {term}", leader + 1));
+        self.trace.note(|| format!("node {} is leader in term {term}", leader + 1));
         self.seen.count("elections");
         self.apply_all(leader);
         self.try_to_take_charge(leader);
     }
 
-    /// Resolves the previous leader's uncommitted proposals: the next leader commits a random prefix, and the others are lost.
+    /// Resolves the previous leader's uncommitted proposals: the next leader commits a prefix of random length, and the remaining proposals
+    /// are lost.
     fn settle_pending(&mut self) {
         let kept = self.chance.below(self.raft.pending.len() + 1);
         let pending: Vec<Proposal> = self.raft.pending.drain(..).collect();
@@ -203,7 +204,7 @@ impl Simulation {
         self.agenda.at(self.raft.committed_at, Event::Commit { proposal: id });
     }
 
-    /// Commits all proposals up to `id` in order, provided that the proposer is still the leader and has a quorum.
+    /// Commits all proposals up to `id`, in the order they were made, provided that the proposer is still the leader and has a quorum.
     pub fn commit(&mut self, id: u64) {
         let Some(first) = self.raft.pending.front() else { return };
         if first.id > id {
@@ -215,7 +216,7 @@ impl Simulation {
             return self.agenda.at(self.now + WATCH_MS, Event::Commit { proposal: id });
         }
         while self.raft.pending.front().is_some_and(|p| p.id <= id) {
-            let proposal = self.raft.pending.pop_front().expect("the queue has a first proposal");
+            let proposal = self.raft.pending.pop_front().expect("the queue is not empty");
             self.raft.log.push(Logged { entry: proposal.entry, proposal: proposal.id });
         }
         self.apply_all(node);
@@ -225,7 +226,7 @@ impl Simulation {
         }
     }
 
-    /// Delivers the reply to the proposer once it has applied the entry locally.
+    /// Delivers the reply to the proposer once the proposer has applied the entry locally.
     pub fn reply_to_proposer(&mut self, node: usize, proposal: u64, reply: &Reply) {
         if self.raft.is_waited_for(proposal, node, self.nodes[node].process) {
             let (_, _, purpose) = self.raft.waiting.remove(&proposal).expect("a reply is awaited");

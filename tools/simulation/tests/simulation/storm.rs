@@ -36,9 +36,10 @@ pub enum Fault {
 /// Frequency and kinds of faults in a run.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultPlan {
-    /// Approximate mean time between faults, in milliseconds. 0 disables faults.
+    /// Approximate mean time between faults, in milliseconds. Zero disables faults.
     pub every_ms: Millis,
-    /// Enabled groups of faults: controllers, brokers, devices, network, ambushes, outages.
+    /// Whether each group of faults is enabled, in this order: controllers, brokers, devices, network, ambushes (faults triggered by a
+    /// specific event), outages.
     pub groups: [bool; 6],
 }
 
@@ -120,7 +121,7 @@ impl Simulation {
         }
     }
 
-    /// Starts an outage in which the controllers can't make decisions, or can't be reached. Bakes continue in the meantime.
+    /// Starts an outage during which the controllers either can't make decisions or can't be reached. Baking continues in the meantime.
     fn begin_outage(&mut self) {
         let span_ms = [5_000, 20_000, 60_000, 120_000][self.chance.below(4)];
         let spared = self.chance.below(self.nodes.len());
@@ -191,7 +192,7 @@ impl Simulation {
         self.repair_later(Fault::Cut(device), from_ms, to_ms);
     }
 
-    /// Makes a device's tasks hang until its watchdog ends them.
+    /// Makes a device's tasks hang until its watchdog aborts them.
     pub fn hang(&mut self, device: usize) {
         self.devices[device].knobs.change(|f| f.stuck = true);
         self.repair_later(Fault::Bad(device), 20_000, 60_000);
@@ -221,8 +222,8 @@ impl Simulation {
         }
     }
 
-    /// Makes a camera give wrong and unsure verdicts, for long enough that several pizzas pass it.
-    fn blur_camera(&mut self, device: usize) {
+    /// Makes a camera return wrong or UNSURE verdicts for long enough to affect several pizzas.
+    pub fn blur_camera(&mut self, device: usize) {
         self.trace.note(|| format!("!! {} is blurred", self.devices[device].id));
         self.devices[device].knobs.change(|f| (f.wrong_verdict_pct, f.unsure_pct) = (30, 30));
         self.repair_later(Fault::Bad(device), 60_000, 300_000);
@@ -233,7 +234,8 @@ impl Simulation {
         self.power_off(device);
     }
 
-    /// Schedules a device's will with a delay, because brokers take time to detect a broken connection.
+    /// Schedules the publication of a device's will message. Publication is delayed because brokers take time to detect a broken
+    /// connection.
     pub fn schedule_will(&mut self, device: usize) {
         let will = self.devices[device].connection.and_then(|c| self.wills.remove(&c));
         if let Some((broker, process, packet)) = will {
@@ -264,7 +266,7 @@ impl Simulation {
             delayed: self.chance.between(0, 2_000),
             delay_ms_max,
         };
-        self.seen.count("periods with a bad network");
+        self.seen.count("periods of network degradation");
         self.repair_later(Fault::NetworkFaults, 1_000, 60_000);
     }
 
@@ -294,7 +296,7 @@ impl Simulation {
         }
     }
 
-    /// Sometimes sends a returning replica a snapshot instead of the log entries that it has missed.
+    /// Occasionally makes a rejoining replica catch up from a snapshot instead of from the log.
     fn maybe_snapshot(&mut self, node: usize) {
         if let Some(leader) = self.raft.leader.filter(|l| *l != node && self.chance.happens(5_000)) {
             self.install_snapshot(node, leader);

@@ -1,5 +1,5 @@
-//! Starts and ends a node's tenure, and runs its periodic work. All decisions are made by the real controller code. This file, `ears`,
-//! `voice` and `deadlines` use events where `leader::serve` uses async tasks.
+//! Starts and ends a node's tenure, and runs its periodic work. All decisions are made by the real controller code. The async tasks in
+//! `leader::serve` are replaced by simulation events, which are handled here and in `ears`, `voice` and `deadlines`.
 
 use std::collections::BTreeSet;
 
@@ -28,6 +28,8 @@ pub struct Tenure {
     pub deadlines_proposed: bool,
     pub last_deadline: Option<Millis>,
     pub repeats: u32,
+    /// Time and kitchen status of the last report to the backend.
+    pub reported: Option<(Millis, String)>,
 }
 
 impl Simulation {
@@ -45,7 +47,7 @@ impl Simulation {
         match (purpose, reply) {
             (Purpose::Charge, reply) => self.charge_answered(node, reply),
             (Purpose::Order(order), reply) => self.order_answered(order, reply),
-            (Purpose::Report(_), None) => self.end_tenure(node, "its entries are no longer committed"),
+            (Purpose::Report(_), None) => self.end_tenure(node, "its entries are no longer being committed"),
             (Purpose::Report(command), Some(Reply::Refused(_))) => {
                 if let Some(tenure) = &mut self.nodes[node].tenure {
                     tenure.memory.refuse(command);
@@ -59,7 +61,7 @@ impl Simulation {
                     }
                 }
             }
-            (Purpose::Deadlines, None) => self.end_tenure(node, "its entries are no longer committed"),
+            (Purpose::Deadlines, None) => self.end_tenure(node, "its entries are no longer being committed"),
             (Purpose::Deadlines, Some(_)) => {
                 self.continue_after_deadlines(node);
             }
@@ -74,7 +76,8 @@ impl Simulation {
             return;
         }
         self.tenures += 1;
-        // A deposed node can learn of its own takeover after its successor has taken charge.
+        // Keep the highest epoch, because replies can arrive late. By the time a node learns that its takeover succeeded, another node may
+        // already have replaced it.
         self.raft.last_in_charge = self.raft.last_in_charge.max(Some((epoch, node, self.now)));
         let memory = Memory { pulses: self.nodes[node].pulses.clone(), ..Memory::default() };
         let (number, since_ms) = (self.tenures, self.mono(node));
@@ -92,6 +95,7 @@ impl Simulation {
             deadlines_proposed,
             last_deadline,
             repeats,
+            reported: None,
         };
         self.nodes[node].tenure = Some(tenure);
         self.trace.note(|| format!("node {} is in charge: epoch {epoch}", node + 1));

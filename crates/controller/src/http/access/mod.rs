@@ -39,7 +39,7 @@ pub use uses::RecordedUses;
 /// Name given to callers that authenticate with the token in `access.admin_token_file`.
 pub const CONFIGURED_ADMIN: &str = "admin";
 
-/// The caller of a request.
+/// The caller that sent a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caller {
     /// Any caller when authentication is disabled. The name that the caller supplies is not verified.
@@ -87,23 +87,25 @@ impl Caller {
         }
     }
 
-    /// Returns true if the caller has a root token: the first or the configured admin token.
+    /// Returns true if the caller has a root token: either the kitchen's first token or the admin token from the configuration. Also
+    /// returns true if authentication is disabled.
     pub fn is_root(&self) -> bool {
         matches!(self, Self::Unrestricted | Self::Configured | Self::Holder { is_root: true, .. })
     }
 
-    /// Returns true if the caller is among the permitted callers of a route.
-    pub fn is_among(&self, who: Who) -> bool {
+    /// Returns true if `who`, a route's access rule, permits this caller.
+    pub fn is_permitted_by(&self, who: Who) -> bool {
         self.is_root() || self.role().is_some_and(|role| who.has(role))
     }
 
-    /// Returns false if the caller is a shop and the order is not its own.
+    /// Returns false if the caller is a shop that does not own the order.
     pub fn may_see(&self, order: &Order) -> bool {
         self.role() != Some(Role::Shop) || self.name().is_some_and(|shop| order.belongs_to(shop))
     }
 
-    /// Returns the actor for the audit log: the token's name, followed by a colon and the name that the caller gave. Token names contain no
-    /// colons, so the part before the first colon can be trusted. If the API requires no tokens, the whole name is unverified.
+    /// Returns the actor for the audit log: the token's name, followed by a colon and the name that the caller supplied. Token names
+    /// contain no colons, so the part before the first colon can be trusted. If authentication is disabled, the whole actor string is
+    /// unverified.
     pub fn actor(&self, claimed: Option<&str>) -> String {
         let claimed = claimed.map(str::trim).filter(|claimed| !claimed.is_empty());
         match (self.name(), claimed) {
@@ -118,14 +120,14 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
-        // `guard` has set the caller. On a route without `guard`, the caller is unknown.
+        // The `guard` middleware stores the caller in the request. On a route without `guard`, the caller is unknown.
         Ok(parts.extensions.get().cloned().unwrap_or(Self::Unknown))
     }
 }
 
 /// Checks a request's token before the request is handled or forwarded to the leader. Runs for every route.
 pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
-    // Marks the header as sensitive, so that debug output does not show the token.
+    // Mark the Authorization header as sensitive, so that debug output does not show the token.
     request
         .headers_mut()
         .iter_mut()
@@ -140,7 +142,7 @@ pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
                 true => next.run(request).await,
                 false => forward::to_leader(api, request, next).await,
             };
-            // `edge` adds the cluster headers only if the caller is known.
+            // Attach the caller to the response, because the `edge` middleware adds the cluster headers only for known callers.
             response.extensions_mut().insert(caller);
             response
         }
@@ -163,13 +165,19 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     if options.mode == Mode::Open {
         return Ok(Caller::Unrestricted);
     }
+    let authenticate = || api.0.gate.admit(api.identify(request.headers()), peer(request), boottime_ms(), wall_ms());
+    // A token is optional for `/readyz`. If the token is valid, the response includes the headline (a summary of the kitchen's state). An
+    // invalid token is recorded as a failed login, but the probe is still answered.
+    if path == Some("/readyz") && bearer(request.headers()).is_some() {
+        return Ok(authenticate().unwrap_or(Caller::Unknown));
+    }
     if path.is_some_and(|path| page::is_file(path) || who(request.method(), path) == Who::Anyone) {
         return Ok(Caller::Unknown);
     }
-    let caller = api.0.gate.admit(api.identify(request.headers()), peer(request), boottime_ms(), wall_ms())?;
+    let caller = authenticate()?;
     api.note_use(&caller, request.headers());
-    // Unknown paths need no role check, because they only return an error.
-    let allowed = path.is_none_or(|path| caller.is_among(who(request.method(), path)));
+    // Skip the role check for an unknown path, because the request will fail anyway.
+    let allowed = path.is_none_or(|path| caller.is_permitted_by(who(request.method(), path)));
     if allowed { Ok(caller) } else { Err(forbidden(request, &caller)) }
 }
 

@@ -1,6 +1,6 @@
-//! Returns the food-safety records of packed and discarded pizzas, as JSON pages or as one CSV file.
+//! Serves the food-safety records of packed and discarded pizzas, as JSON pages or as one CSV file.
 //!
-//! Records are returned exactly as the kitchen wrote them, so anyone who has them can verify their hash chain independently
+//! Records are returned exactly as the kitchen wrote them, so clients can verify the hash chain independently
 //! (docs/operate/food-safety.md).
 
 pub mod production;
@@ -31,11 +31,11 @@ const PAGE_MAX: usize = 500;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct FoodQuery {
-    /// Return only records written at or after this time. A date stands for the start of that business day.
+    /// Return only records written at or after this time. A date without a time means the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Return only records written before this time. A date stands for the start of that business day.
+    /// Return only records written before this time. A date without a time means the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
@@ -69,7 +69,8 @@ enum Format {
 /// A page of food-safety records.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct FoodPage {
-    /// Records on this page. Each has one field per non-empty column, plus `line`, the exact text covered by the hash chain.
+    /// The records on this page. Each record has a field for every non-empty column, plus a `line` field that contains the exact text that
+    /// was hashed.
     #[schema(value_type = Vec<std::collections::BTreeMap<String, String>>)]
     items: Vec<Map<String, Value>>,
     /// Value of `cursor` for the next page. Null on the last page.
@@ -80,7 +81,7 @@ pub struct FoodPage {
     chain: ChainView,
 }
 
-/// Head of the hash chain over all records.
+/// Head of the hash chain that links all records.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ChainView {
     /// Number of records written so far, including those that have since been deleted.

@@ -20,7 +20,7 @@ use crate::http::Api;
 use crate::http::extract::{Consistency, Query};
 use crate::http::problems::{Kind, Problem};
 
-/// Maximum number of records per request: about half a year of a busy kitchen.
+/// Maximum number of records per request: about six months' worth for a busy kitchen.
 const RECORDS_MAX: u64 = 200_000;
 const QUARTER_HOUR_MS: u64 = 900_000;
 const DEVICE_COLUMNS: [&str; 5] = ["prep_device", "load_device", "oven", "unload_device", "finish_device"];
@@ -34,11 +34,11 @@ pub struct ProductionQuery {
     #[serde(default)]
     #[param(inline)]
     by: Grouping,
-    /// Count only orders closed at or after this time. A date stands for the start of that business day. Default: yesterday.
+    /// Count only orders closed at or after this time. A date without a time means the start of that business day. Default: yesterday.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Count only orders closed before this time. A date stands for the start of that business day.
+    /// Count only orders closed before this time. A date without a time means the start of that business day.
     #[serde(default)]
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
@@ -52,7 +52,7 @@ pub struct ProductionQuery {
     consistency: Consistency,
 }
 
-/// How pizzas are grouped within each business day. With `device`, a pizza counts once for every device that handled it.
+/// How pizzas are grouped within each business day. With `device`, a pizza is counted once for every device that handled it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum Grouping {
@@ -72,12 +72,12 @@ pub struct Production {
     items: Vec<ProductionRow>,
 }
 
-/// Pizzas of one group on one business day.
+/// Pizza counts for one group on one business day.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
 pub struct ProductionRow {
     /// Date of the business day.
     day: String,
-    /// Start of the quarter hour (RFC 3339, UTC), recipe ID or device ID. Empty if grouped by day.
+    /// The group: a recipe ID, a device ID, or the start of a quarter hour (RFC 3339, UTC). Empty if pizzas are grouped by day.
     group: String,
     packed: u64,
     /// Pizzas that were started and thrown away, including burnt ones.
@@ -161,7 +161,7 @@ fn add(totals: &mut Totals, line: &str, by: Grouping, site: &SiteConfig) {
 }
 
 fn to_csv(rows: &[ProductionRow]) -> String {
-    // Dates and IDs contain no commas or quotes.
+    // No escaping is needed, because dates and IDs contain no commas or quotes.
     let line = |r: &ProductionRow| format!("{},{},{},{},{}\r\n", r.day, r.group, r.packed, r.discarded, r.burnt);
     "day,group,packed,discarded,burnt\r\n".to_owned() + &rows.iter().map(line).collect::<String>()
 }
@@ -174,7 +174,7 @@ mod tests {
         let site =
             SiteConfig { time_zone: "America/Chicago".into(), day_starts_at: "04:00".into(), ..Default::default() };
         let mut totals = Totals::new();
-        // Local times: 03:59 and 04:00.
+        // The first two times are 03:59 and 04:00 local time, just before and exactly at the start of the business day.
         for (time, ended, reason) in [("08:59", "PACKED", ""), ("09:00", "PACKED", ""), ("09:14", "DISCARDED", "BURNT")]
         {
             let at = format!("2026-07-04T{time}:00.000Z");

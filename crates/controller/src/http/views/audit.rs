@@ -12,9 +12,9 @@ use super::words::{AuditOutcomeWord, TokenRoleWord};
 /// A page of the audit log, newest record first.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AuditPage {
-    /// Records on this page.
+    /// The records on this page.
     pub items: Vec<AuditView>,
-    /// Value of `cursor` for the next page. Null on the last page. A page can be short or empty even if more records follow.
+    /// Value of `cursor` for the next page. Null on the last page. A page can be short or empty even if there are more records after it.
     pub next: Option<u64>,
 }
 
@@ -32,7 +32,7 @@ pub struct AuditView {
     /// Role of the token. Null if the API requires no tokens, in which case `actor` is unverified.
     #[schema(value_type = Option<TokenRoleWord>)]
     pub role: Option<&'static str>,
-    /// Requested operation, given by its `operationId` in this description, such as `hold_device`.
+    /// Requested operation, identified by its OpenAPI `operationId`, such as `hold_device`.
     pub action: String,
     /// Target of the request: its path without `/v1/`, such as `devices/oven1`.
     pub object: String,
@@ -40,7 +40,7 @@ pub struct AuditView {
     pub detail: String,
     /// Reason supplied by the caller, or an empty string.
     pub reason: String,
-    /// Owners whose holds the caller asked to end.
+    /// Names of the people whose holds the caller asked to override.
     pub overrides: Vec<String>,
     /// Outcome of the request.
     #[schema(value_type = AuditOutcomeWord)]

@@ -32,7 +32,7 @@ pub struct ClusterView {
     pub log: LogView,
     /// Milliseconds since a majority of the voters last acknowledged the leader. Only known to the leader.
     pub quorum_age_ms: Option<u64>,
-    /// Tenure status and counters of this replica.
+    /// Whether this replica is in charge of the devices. Also includes related counters.
     pub tenure: TenureView,
     /// Disk space of the replica that served the request.
     pub storage: StorageView,
@@ -41,7 +41,7 @@ pub struct ClusterView {
 /// Disk space of the replica that served the request.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct StorageView {
-    /// Whether the disk is nearly full. New orders are then refused.
+    /// Whether the disk is nearly full. If so, new orders are refused.
     pub low: bool,
     /// Free space that the controller can use, in bytes. Null if the file system does not report it.
     pub free_bytes: Option<u64>,
@@ -72,7 +72,7 @@ pub struct MemberView {
     pub api: Option<String>,
     /// Peer address, used by other replicas: `host:port`.
     pub peer: String,
-    /// Newest version of the replicated rules that the node supports. Null if unknown.
+    /// Newest rules version that the node supports. Null if unknown.
     pub rules: Option<u32>,
     /// Log index of the last entry that the member has stored. Only known to the leader.
     pub stored: Option<u64>,
@@ -93,13 +93,12 @@ pub struct LogView {
     pub snapshot: Option<u64>,
 }
 
-/// Tenure status of a replica. The counters reset when its process restarts.
+/// Whether a replica is in charge of the devices. Also includes related counters, which reset when the replica's process restarts.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TenureView {
     /// Whether this replica is in charge and sends instructions to the devices.
     pub in_charge: bool,
-    /// Epoch of the replica's current or most recent tenure. Null if the replica has not taken charge since its process
-    /// started.
+    /// Epoch in which this replica most recently took charge of the devices. Null if it has not taken charge since its process started.
     pub epoch: Option<u64>,
     /// Number of times that the replica has taken charge.
     pub tenures: u64,
@@ -140,7 +139,8 @@ pub struct ReadyView {
     pub reasons: Vec<String>,
     /// Problems that need attention soon. The replica can still handle requests.
     pub warnings: Vec<String>,
-    /// Text of `/v1/headline`. If the API requires tokens, it is present only while this replica has no majority, and names no ovens.
+    /// The status summary from `/v1/headline`. If the caller has no access to that route, this field is normally omitted. However, if this
+    /// replica has no quorum, the field contains a generic summary without device or staff names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub headline: Option<String>,
 }

@@ -29,12 +29,13 @@ pub struct DeviceView {
     /// Whether the device belongs to the kitchen. PENDING devices are waiting for an operator to adopt them.
     #[schema(value_type = StandingWord)]
     pub standing: String,
-    /// Connection state. SUSPECT devices have missed heartbeats, LOST ones no longer send any or are UNCONTROLLED, and STUCK ones respond but make no progress.
+    /// Connection state. SUSPECT: the device has missed heartbeats. LOST: it has stopped sending heartbeats, or is UNCONTROLLED. STUCK: it
+    /// responds but makes no progress.
     #[schema(value_type = LifeWord)]
     pub life: String,
     /// Whether the device is on hold, either individually or as part of its zone.
     pub held: bool,
-    /// People who have put this device on hold or into maintenance. `/v1/kitchen` lists the holds on zones.
+    /// The people who have put this device on hold or into maintenance. Holds that apply to a whole zone are listed at `/v1/kitchen`.
     pub holds: Vec<HoldView>,
     /// The device's zone in the kitchen.
     pub zone: String,
@@ -57,7 +58,7 @@ pub struct DeviceView {
     /// Tasks that the device can perform.
     #[schema(value_type = Vec<ActionWord>)]
     pub actions: Vec<&'static str>,
-    /// Lanes, each of which holds one pizza: a robot's grippers, an oven's slots or a camera's views.
+    /// The device's lanes: a robot's grippers, an oven's slots or a camera's views. Each lane holds one pizza.
     pub lanes: Vec<LaneView>,
     /// Belt of a conveyor oven. Null for all other devices.
     pub conveyor: Option<ConveyorView>,
@@ -81,15 +82,15 @@ pub struct DeviceView {
 /// The belt of a conveyor oven.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ConveyorView {
-    /// Milliseconds from the entry to the exit. The oven bakes only recipes whose `bake_ms` is within 5% of this time.
+    /// Travel time from entry to exit, in milliseconds. The oven bakes only recipes whose `bake_ms` is within 5% of this time.
     pub travel_ms: u64,
-    /// Minimum milliseconds between two pizzas.
+    /// Minimum interval between two pizzas, in milliseconds.
     pub spacing_ms: u64,
-    /// Milliseconds for which a pizza stays within reach at the exit.
+    /// How long a pizza stays within a robot's reach at the end of the belt, in milliseconds.
     pub exit_ms: u64,
 }
 
-/// A quarantine: a period in which a device gets no work because it has failed too often.
+/// A quarantine: a period during which a device is given no work because it has failed too often.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct QuarantineView {
     /// Milliseconds until the quarantine ends. Null if it lasts until an operator releases the device.
@@ -110,10 +111,11 @@ pub struct LaneView {
     pub attempts: Vec<String>,
     /// ID of the incident that asks an operator to clear the lane, if any.
     pub incident: Option<u64>,
-    /// Milliseconds until the watchdog ends the task on this lane, and its pizza is remade. The time keeps running during a hold.
+    /// Milliseconds until the watchdog aborts the task on this lane. If that happens, the pizza is remade. The timer keeps running while
+    /// the device is on hold.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub times_out_in_ms: Option<i64>,
-    /// On a conveyor: milliseconds until the pizza can fall off the belt. Absent if its position is unknown.
+    /// Milliseconds until the pizza may fall off the belt (conveyors only). Absent if the pizza's position is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub falls_in_ms: Option<i64>,
 }

@@ -1,4 +1,5 @@
-//! Events for streams and polls. Each log entry is one message, so a stream can resume after any message ID.
+//! Events for streams and polls. All events from one log entry are sent in a single message, so a client can resume after any message
+//! without missing events.
 
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use super::time::rfc3339;
 use super::word;
 use super::words::EventWord;
 
-/// All events of one log entry.
+/// All events produced by one log entry.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct EntryView {
     /// Log index of the entry.
@@ -22,7 +23,7 @@ pub struct EntryView {
     pub at: String,
     /// Kitchen time of the entry, in milliseconds. Use this value to compute the exact time between two entries.
     pub kitchen_ms: u64,
-    /// Events of the entry.
+    /// Events that the entry produced.
     pub events: Vec<EventView>,
 }
 
@@ -155,7 +156,7 @@ impl EventView {
     }
 }
 
-/// One message of the event stream, as a browser's `EventSource` delivers it. Used only in the OpenAPI description.
+/// One message in the event stream, as delivered by a browser's `EventSource`. Used only in the OpenAPI description.
 pub enum EventMessage {}
 
 impl PartialSchema for EventMessage {

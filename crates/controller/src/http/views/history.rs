@@ -20,7 +20,7 @@ pub struct HistoryView {
     pub status: &'static str,
     /// Time when the order was placed (RFC 3339, UTC).
     pub placed_at: String,
-    /// When the order was closed. Missing while the order is open.
+    /// Milliseconds from placing the order to closing it. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ended_after_ms: Option<i64>,
     /// All pizzas in the order, with discarded ones listed first.
@@ -34,13 +34,13 @@ pub struct PizzaHistory {
     pub pizza: String,
     /// Production state. For discarded pizzas, `DISCARDED` and the reason.
     pub state: String,
-    /// Attempts, oldest first. Attempts in progress have no `ended_after_ms`. Of the finished attempts, only the last 64 are kept.
+    /// Attempts, oldest first. Attempts in progress have no `ended_after_ms`. Only the last 64 finished attempts are kept.
     pub attempts: Vec<AttemptView>,
     /// Results of the inspections.
     pub judgements: Vec<TimedJudgement>,
 }
 
-/// One attempt at a step on one device.
+/// A single attempt by one device to carry out a step.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AttemptView {
     /// Step that was attempted, such as `prep`, `load`, `bake`, `unload` or an inspection.
@@ -51,7 +51,7 @@ pub struct AttemptView {
     pub device: String,
     /// When the kitchen planned the attempt.
     pub opened_after_ms: i64,
-    /// When the device reported that it had started. Missing if the device has not reported it.
+    /// When the device reported starting the attempt. Missing if no start has been reported.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub started_after_ms: Option<i64>,
     /// When the end of the attempt was recorded. Missing while the attempt is in progress.

@@ -8,9 +8,9 @@ use brigade_kitchen::{Decision, DeviceId, Escalation, Kitchen, Lane, Millis, Pla
 use brigade_protocol::Id;
 use brigade_web::Message;
 
-use super::question::word_question;
 use super::time::{rfc3339, until};
 use super::words::QuestionWord;
+use crate::headline::question::{blocks_device, describe_question};
 
 /// An incident: a situation that needs an operator's decision.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -24,6 +24,8 @@ pub struct IncidentView {
     pub question: String,
     /// Short instruction for kitchen staff, which the web page shows in their language.
     pub message: Message,
+    /// True if a device is blocked until the incident is resolved. The headline and the web page show blocking incidents first.
+    pub blocks_device: bool,
     /// Possible decisions.
     #[schema(value_type = Vec<DecisionWord>)]
     pub decisions: &'static [&'static str],
@@ -39,7 +41,7 @@ pub struct IncidentView {
     /// ID of the ingredient to refill.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ingredient: Option<String>,
-    /// IDs of the devices that can't be instructed.
+    /// IDs of the devices that the kitchen can't control.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub devices: Vec<String>,
@@ -51,8 +53,8 @@ pub struct IncidentView {
     pub raised_at: String,
     /// Milliseconds since the incident was raised.
     pub raised_ago_ms: i64,
-    /// Milliseconds until the kitchen resolves the incident with the safe default. Missing if it must be resolved
-    /// manually.
+    /// Milliseconds until the kitchen resolves the incident automatically by choosing the safe default. Missing if the incident must be
+    /// resolved manually.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub decides_itself_in_ms: Option<i64>,
     /// Whether the incident is still open.
@@ -64,7 +66,7 @@ pub struct IncidentView {
 /// The resolution of an incident.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct AnswerView {
-    /// The decision, or why a decision is no longer needed.
+    /// The decision that was made, or the reason why a decision is no longer needed.
     pub decision: String,
     /// Name of the person who made the decision. Empty if the kitchen closed the incident itself.
     pub actor: String,
@@ -79,7 +81,8 @@ impl IncidentView {
             id: incident.id,
             kind,
             question: incident.question.text(),
-            message: word_question(&incident.question, kitchen),
+            message: describe_question(&incident.question, kitchen),
+            blocks_device: blocks_device(&incident.question),
             decisions,
             pizza: None,
             order: None,
@@ -179,7 +182,7 @@ pub struct DecisionBody {
 pub enum DecisionWord {
     /// The pizza is gone and will be remade.
     PizzaGone,
-    /// The pizza is at `place` and in good condition.
+    /// The pizza is at `place` and is in good condition.
     OnDevice,
     /// The lane is empty.
     LaneClear,
@@ -193,7 +196,7 @@ pub enum DecisionWord {
     GiveUp,
     /// The requested action has been taken.
     Resolved,
-    /// Transfers the devices to this cluster from another cluster, which then stops cooking.
+    /// Take over the devices from another cluster. The other cluster then stops making pizzas.
     TakeOver,
 }
 
@@ -230,7 +233,7 @@ impl DecisionBody {
     }
 }
 
-/// An escalation: a device that has failed too often.
+/// An escalation, which reports that a device has failed too often.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct EscalationView {
     /// Escalation ID.

@@ -32,20 +32,20 @@ pub struct KitchenView {
     pub demo_url: Option<String>,
     /// Random ID that distinguishes this cluster from others with the same kitchen name. Null before rules version 5.
     pub cluster_id: Option<String>,
-    /// Human-readable status: the state, with the affected stages in parentheses.
+    /// Human-readable status: the kitchen's state, followed in parentheses by any stages that have a problem.
     pub status: String,
     /// Machine-readable status keyword.
     #[schema(value_type = KitchenStateWord)]
     pub state: String,
-    /// Available and total devices, oven slots and camera views for each stage.
+    /// Available and total capacity of each production stage, counted in devices, oven slots or camera views.
     pub capacity: CapacityView,
     /// Whether the kitchen is draining: it finishes its orders and accepts no new ones.
     pub draining: bool,
-    /// Whether all devices have stopped sending heartbeats. Check the brokers, and empty the ovens by hand.
+    /// Whether all devices have stopped sending heartbeats. If so, check the brokers and empty the ovens by hand.
     pub devices_silent: bool,
-    /// Zones that are on hold. An empty name stands for the whole kitchen.
+    /// Zones that are on hold. An empty name means the whole kitchen.
     pub held_zones: Vec<String>,
-    /// People who have put a zone or the whole kitchen on hold. Always empty for the role `shop`.
+    /// People who have put a zone or the whole kitchen on hold. Always empty for callers with the `shop` role.
     pub holds: Vec<HoldView>,
     /// Controller node that is in charge of the devices.
     pub in_charge: Option<InChargeView>,
@@ -53,7 +53,7 @@ pub struct KitchenView {
     pub open_orders: usize,
     /// Number of pizzas that are not packed yet.
     pub open_pizzas: u32,
-    /// Number of orders for later that are not yet due to start. The other counts exclude them.
+    /// Number of scheduled orders that are not yet due to start. They are excluded from the other counts.
     pub scheduled_orders: usize,
     /// Number of pizzas in each state.
     pub pizzas: BTreeMap<String, u32>,
@@ -63,7 +63,7 @@ pub struct KitchenView {
     pub rate: Option<RateView>,
     /// Number of unresolved incidents.
     pub open_incidents: usize,
-    /// Number of instructions that devices have not reported on yet.
+    /// Number of instructions that devices have not yet confirmed in a report.
     pub instructions_open: usize,
     /// Number of outcomes awaiting acknowledgement by the main backend.
     pub feed_waiting: usize,
@@ -82,8 +82,8 @@ pub struct BackendView {
     pub configuration: u64,
     /// Why part of the backend's configuration was refused. Null if all of it was accepted.
     pub configuration_refused: Option<String>,
-    /// Number of status changes and escalations dropped because the queue to the backend was full. If this number grows, check the
-    /// connection.
+    /// Number of status changes and escalations that were dropped because the outgoing queue to the backend was full. If this number grows,
+    /// check the connection.
     pub outcomes_dropped: u64,
 }
 
@@ -103,9 +103,9 @@ pub struct CapacityView {
 /// Available and total capacity of one stage.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct UpOf {
-    /// Units currently available, including busy ones.
+    /// Number of devices, oven slots or camera views that are in service, including busy ones.
     pub up: u32,
-    /// Total units in the kitchen.
+    /// Total number of devices, oven slots or camera views in this stage.
     pub of: u32,
 }
 
@@ -114,7 +114,7 @@ pub struct UpOf {
 pub struct InChargeView {
     /// Node ID.
     pub node: u64,
-    /// Epoch of the node's current tenure. It increases each time a node takes charge.
+    /// Epoch in which the node took charge. The epoch increases each time any node takes charge.
     pub epoch: u64,
     /// Milliseconds since the node took charge.
     pub since_ms: i64,
@@ -128,7 +128,7 @@ pub struct LimitView {
     /// Minimum time to make the queued pizzas, in milliseconds. No schedule can be faster.
     #[schema(value_type = u64)]
     pub lower_bound_ms: Millis,
-    /// Limiting factor: the capacity of a stage, or the pizza that takes longest.
+    /// The factor that determines the lower bound. This is either the capacity of a stage, or the time needed to make the slowest pizza.
     #[schema(value_type = BottleneckWord)]
     pub bounded_by: &'static str,
 }
@@ -138,8 +138,8 @@ pub struct LimitView {
 pub struct RateView {
     /// Current rate, measured over the last few pizzas.
     pub pizzas_per_hour: f64,
-    /// Maximum rate that the line can sustain for the queued pizzas. If no pizzas are queued, this is the rate for an even mix of all recipes on the
-    /// menu.
+    /// Maximum rate that the line can sustain for the current mix of queued pizzas. If no pizzas are queued, an even mix of all recipes on
+    /// the menu is assumed.
     pub limit_per_hour: f64,
     /// Current rate as a percentage of the maximum.
     pub efficiency_percent: f64,
@@ -150,13 +150,14 @@ pub struct RateView {
     pub one_more_gives_percent: f64,
 }
 
-/// Inputs for computing `limit` and `rate`. They are copied while the kitchen is locked, so that the computation can run after the lock is released.
+/// Inputs for computing `limit` and `rate`. They are copied while the kitchen is locked, so that the computation can run without holding
+/// the lock.
 pub struct Backlog {
     queued: Vec<RecipeId>,
     recipes: BTreeMap<RecipeId, Recipe>,
     line: Line,
     belts: Vec<Belt>,
-    present_rate: u64,
+    current_rate: u64,
 }
 
 impl Backlog {
@@ -169,7 +170,7 @@ impl Backlog {
             recipes: recipes.collect(),
             line: kitchen.line(),
             belts: kitchen.list_belts(),
-            present_rate: kitchen.present_rate(now),
+            current_rate: kitchen.current_rate(now),
         }
     }
 
@@ -186,9 +187,9 @@ impl Backlog {
         let limit = steady_rate_with_belts(&mix, self.line, &self.belts)?;
         let per_hour = |milli: u64| milli as f64 / 1_000.0;
         Some(RateView {
-            pizzas_per_hour: per_hour(self.present_rate),
+            pizzas_per_hour: per_hour(self.current_rate),
             limit_per_hour: per_hour(limit.milli_per_hour),
-            efficiency_percent: (self.present_rate * 1_000 / limit.milli_per_hour) as f64 / 10.0,
+            efficiency_percent: (self.current_rate * 1_000 / limit.milli_per_hour) as f64 / 10.0,
             bottleneck: limit.bottleneck.as_str(),
             one_more_gives_percent: limit.gain_permille as f64 / 10.0,
         })
@@ -263,9 +264,10 @@ pub struct StatisticsView {
     pub orders_open: usize,
     /// Number of closed orders, by result.
     pub orders_ended: EndedView,
-    /// Number of orders completed on time and late.
+    /// Counts of on-time and late orders.
     pub promises: PromisesView,
-    /// Number of orders that were ready by the 95th percentile quoted on their arrival, and later. At most one order per second is counted.
+    /// Counts of orders that were ready by the quoted time, and of those that were not. The quoted time is the 95th-percentile estimate
+    /// that was made when the order arrived. These counts are based on a sample of at most one order per second.
     pub quotes: PromisesView,
     /// Number of pizzas packed.
     pub pizzas_packed: u64,
@@ -285,7 +287,7 @@ pub struct StatisticsView {
     pub feed_outcomes: u64,
 }
 
-/// Number of orders completed on time and late.
+/// Counts of on-time and late orders.
 #[derive(Clone, Copy, Debug, Serialize, ToSchema)]
 pub struct PromisesView {
     /// Orders that were ready by the promised time.

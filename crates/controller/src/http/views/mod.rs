@@ -1,8 +1,9 @@
-//! The JSON types of the API. They are separate from the kitchen's internal types, so that the internal types can change without affecting the API.
+//! The JSON types of the API. They are separate from the kitchen's internal types, so that the internal types can change without affecting
+//! the API.
 //!
-//! Durations are in milliseconds and their names end in `_ms`. Points in time are given as durations in kitchen time, relative to now or to when the
-//! order was placed. Where the wall-clock time is known, it is also given in RFC 3339 format (UTC). These modules do not read the clock: the handlers
-//! pass in `now`.
+//! Durations are in milliseconds, and their field names end in `_ms`. Points in time are given as offsets, relative either to now or to
+//! when the order was placed. The offsets are measured in kitchen time. Where the wall-clock time is known, it is also given in RFC 3339
+//! format (UTC). These modules do not read the clock: the handlers pass in `now`.
 
 pub mod audit;
 pub mod cluster;
@@ -16,7 +17,6 @@ pub mod log;
 pub mod menu;
 pub mod order;
 pub mod pizza;
-pub mod question;
 pub mod quote;
 pub mod recipe;
 pub mod time;
@@ -24,14 +24,8 @@ pub mod token;
 pub mod words;
 
 use serde::Serialize;
-use utoipa::ToSchema;
 
-/// A complete, unpaginated list.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Items<T> {
-    /// The entries of the list.
-    pub items: Vec<T>,
-}
+pub use brigade_web::Items;
 
 /// Returns the name of an enum variant as the kitchen serializes it.
 pub(super) fn word<T: Serialize>(value: &T) -> String {

@@ -7,10 +7,10 @@ use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::changes::UNDO_MS;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus};
 
-use crate::http::forecasts::Forecast;
+use crate::forecasts::Forecast;
 
 use super::pizza::PizzaView;
-use super::time::{rfc3339, until, wall_ms_of, wall_of};
+use super::time::{rfc3339, until, wall_of};
 use super::word;
 use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
 
@@ -29,7 +29,7 @@ pub struct OrderView {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 100)]
     pub guest_name: String,
-    /// The shop's own name for the order, in any format, such as `Shop/0042`.
+    /// The shop's own reference for the order, in any format, such as `Shop/0042`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 255)]
     pub reference: String,
@@ -46,29 +46,30 @@ pub struct OrderView {
     pub priority: i8,
     /// Items, one for each pizza.
     pub items: Vec<Item>,
-    /// The guest's note for the whole order. It is untrusted text.
+    /// The guest's note for the whole order. Treat it as untrusted input.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// Time when the order was placed (RFC 3339, UTC).
     pub placed_at: String,
     /// Promised completion time (RFC 3339, UTC).
     pub promised_at: String,
-    /// Requested time of an order for later (RFC 3339, UTC).
+    /// Requested completion time of a scheduled order (RFC 3339, UTC).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_at: Option<String>,
-    /// True if this is an order for later that is not yet due to start. Its status is ACCEPTED, but it is not in the queue.
+    /// True if this is a scheduled order that is not yet due to start. Its status is ACCEPTED, but it is not in the queue.
     pub scheduled: bool,
-    /// Time until which the hand-out can be undone (RFC 3339, UTC). Present only if the order is COLLECTED.
+    /// Deadline for changing a COLLECTED order back to READY (RFC 3339, UTC). Present only if the order is COLLECTED.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undo_until: Option<String>,
     /// Milliseconds until the promised time. Negative if the order is late. Present only while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promised_in_ms: Option<i64>,
-    /// Expected completion time (median; RFC 3339, UTC). Present while the kitchen can work on the order. In lists and for new
-    /// orders, it can be up to 30 s old, or missing under heavy load.
+    /// Median estimate of the completion time (RFC 3339, UTC). Present while the kitchen is able to work on the order. When you list orders
+    /// or place a new order, the estimate may be up to 30 s old. In those responses, it may also be missing if the kitchen is under heavy
+    /// load.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_at_p50: Option<String>,
-    /// 95th percentile of the completion time (RFC 3339, UTC). Present together with `ready_at_p50`.
+    /// 95th-percentile estimate of the completion time (RFC 3339, UTC). Present whenever `ready_at_p50` is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_at_p95: Option<String>,
     /// Time when the order was closed (RFC 3339, UTC). Missing while the order is open.
@@ -80,10 +81,10 @@ pub struct OrderView {
     /// How late the order was when it was closed, in milliseconds. Negative if it was early. Missing while the order is open.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub late_ms: Option<i64>,
-    /// Why the order was cancelled, failed or returned.
+    /// Why the order failed, or was cancelled or returned.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The current pizza for each item. A remade pizza replaces the discarded one.
+    /// The current pizza for each item. If an item was remade, this is the replacement pizza.
     pub pizzas: Vec<PizzaView>,
     /// Pizzas that were discarded and will not be delivered.
     pub discarded: Vec<DiscardedView>,
@@ -97,7 +98,7 @@ pub struct DiscardedView {
     /// Why the pizza was discarded.
     #[schema(value_type = SpoiledWord)]
     pub reason: String,
-    /// True if the pizza was lost because its device was on hold for too long.
+    /// True if the pizza had to be discarded because its device was on hold for too long.
     pub held_too_long: bool,
     /// State of the pizza before it was discarded.
     #[schema(value_type = PizzaStateWord)]
@@ -122,15 +123,15 @@ impl OrderView {
         now: Millis,
         forecast: Option<Forecast>,
     ) -> Self {
-        let wall = |at: Millis| rfc3339(wall_ms_of(now.max(at), kitchen));
-        let (ready_at_p50, ready_at_p95) = forecast.map(|times| (wall(times.p50_at), wall(times.p95_at))).unzip();
+        let walls = forecast.map(|times| times.to_wall(kitchen, now));
+        let (ready_at_p50, ready_at_p95) = walls.map(|(p50, p95)| (rfc3339(p50), rfc3339(p95))).unzip();
         Self { ready_at_p50, ready_at_p95, ..Self::open(order, kitchen, now) }
     }
 
     /// Builds the view of a closed order from the archive.
     pub fn archived(archived: &ArchivedOrder) -> Self {
         let order = &archived.order;
-        // Durations stop counting when the order is closed.
+        // Use the closing time as `now`, so that the durations of a closed order stop growing.
         let now = order.ended_at.unwrap_or(order.placed_at);
         let mut view = Self::of(order, archived.pizzas.iter().map(|p| PizzaView::of(p, now)).collect());
         view.took_ms = order.ended_at.map(|at| until(at, order.placed_at));
@@ -171,10 +172,12 @@ impl OrderView {
     }
 }
 
-/// Returns the order's wall-clock closing time, computed as its placement time plus the elapsed kitchen time. The wall clock can be set back, so
-/// reading it directly could make an order appear to close before it was placed.
+/// Returns the wall-clock time at which the order was closed. This is computed from the wall-clock time at which the order was placed, by
+/// adding the kitchen time that elapsed while the order was open. The wall clock is not read directly, because it can be set back. An order
+/// could then appear to have been closed before it was placed.
 fn ended_at(order: &Order) -> Option<String> {
-    // An order for later may have waited through an outage, during which kitchen time stood still.
+    // For a scheduled order, measure from the requested completion time instead of the placement time. There may have been an outage while
+    // the order was waiting, and kitchen time does not advance during outages.
     let (known, known_wall) =
         order.ready_wall.map_or((order.placed_at, order.placed_wall), |wall| (order.promised_at, wall));
     order.ended_at.map(|at| wall_of(at, known, known_wall))
@@ -201,7 +204,7 @@ pub struct OrderPage {
     pub next: Option<String>,
 }
 
-/// Filter for the orders in a list.
+/// Filter that selects which orders to list.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum StatusFilter {
     #[default]
@@ -210,7 +213,7 @@ pub enum StatusFilter {
     Open,
     /// Open orders that are queued or in progress.
     Active,
-    /// Orders for later that are not yet due to start.
+    /// Scheduled orders that are not yet due to start.
     Scheduled,
     /// Closed orders.
     Ended,
@@ -221,7 +224,7 @@ pub enum StatusFilter {
 }
 
 impl StatusFilter {
-    /// Accepted values, for the error message.
+    /// List of accepted filter values, used in the error message for an invalid filter.
     pub const WORDS: &str = "all, open, active, scheduled, ended, accepted, in_progress, ready, collected, cancelled, failed, returned, new or completed";
 
     /// Returns true if the order passes the filter.

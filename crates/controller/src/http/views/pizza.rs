@@ -20,10 +20,10 @@ pub struct PizzaView {
     pub order: String,
     /// Recipe ID.
     pub recipe: String,
-    /// Size and options as text, such as `large, olives (left half)`. The order's `items` contain them as data.
+    /// Size and options as text, such as `large, olives (left half)`. The order's `items` contain the same information in structured form.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub extras: Option<String>,
-    /// The guest's note for this pizza. It is untrusted text.
+    /// The guest's note for this pizza. Treat it as untrusted input.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// Declared allergens of the recipe and the options. Empty for a discarded pizza.
@@ -31,9 +31,9 @@ pub struct PizzaView {
     /// Production state. QUEUED pizzas have not been started, and PACKED ones are done.
     #[schema(value_type = PizzaStateWord)]
     pub state: String,
-    /// Milliseconds since the pizza entered this state. Stops counting when the order is closed.
+    /// Milliseconds since the pizza entered its current state. The value stops increasing when the order is closed.
     pub since_ms: i64,
-    /// Holder of the pizza: `nobody` (not started or discarded), `device`, `between` (being moved), `counter` (packed) or `unknown`.
+    /// Where the pizza is: `nobody` (not started, or discarded), `device`, `between` (being moved), `counter` (packed) or `unknown`.
     #[schema(value_type = CustodyWord)]
     pub custody: &'static str,
     /// Device and lane that hold the pizza, such as `robot1/0`. During a transfer, this is the source.
@@ -48,7 +48,7 @@ pub struct PizzaView {
     /// ID of the robot that will take the pizza out of the oven.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit: Option<String>,
-    /// Milliseconds until the pizza is baked. Negative if it is already baked.
+    /// Milliseconds until the pizza finishes baking. Negative if it has already finished.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub baked_in_ms: Option<i64>,
     /// Milliseconds until the pizza burns. Present only while the pizza has an oven slot.
@@ -57,7 +57,7 @@ pub struct PizzaView {
     /// Milliseconds until the dough becomes stale.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stale_in_ms: Option<i64>,
-    /// Pending inspection that the pizza is waiting for.
+    /// Inspection that the pizza is waiting for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub waits_for: Option<String>,
     /// ID of the incident that is blocking work on the pizza, if any.
@@ -67,7 +67,7 @@ pub struct PizzaView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<SpoiledWord>)]
     pub discarded: Option<String>,
-    /// Manual rejection of the pizza, if any.
+    /// Details of the rejection, if a person has rejected the pizza.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub word: Option<WordView>,
     /// Results of camera and manual inspections.
@@ -94,7 +94,7 @@ pub struct JudgementView {
 }
 
 impl PizzaView {
-    /// Builds the view of an item's current pizza, or of its last pizza if the order is closed.
+    /// Builds the view of an item's current pizza. If the order is closed, this is the item's last pizza.
     pub fn of(pizza: &Pizza, now: Millis) -> Self {
         let span = |moment: Option<Millis>| moment.map(|m| until(m, now));
         let (custody, place, to) = custody(&pizza.custody);

@@ -1,4 +1,5 @@
-//! API representation of recipes and settings. Clients update them with a read-modify-write of the whole object.
+//! API representation of recipes and settings. To update a recipe or the settings, a client reads the whole object, modifies it and writes
+//! it back.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -34,10 +35,10 @@ pub struct RecipeBody {
     /// Display name.
     #[schema(max_length = 200)]
     pub title: String,
-    /// Time to prepare the pizza on a before-oven robot, from dough to topping, in milliseconds.
+    /// Time that a before-oven robot needs to prepare the pizza, including dough and toppings, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub prep_ms: Millis,
-    /// Time to put the pizza into the oven or take it out, in milliseconds.
+    /// Time needed to put the pizza into the oven or take it out, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     pub transfer_ms: Millis,
     /// Baking time, in milliseconds.
@@ -58,7 +59,7 @@ pub struct RecipeBody {
     /// Steps after which a camera inspects the pizza. Default: none.
     #[serde(default)]
     pub gates: GatesBody,
-    /// Allergen tags of the pizza without options, such as `gluten`.
+    /// Allergens in the base pizza, excluding options. Each is a tag such as `gluten`.
     #[serde(default)]
     #[schema(value_type = Vec<AllergenId>, max_items = 48)]
     pub allergens: Allergens,
@@ -66,22 +67,22 @@ pub struct RecipeBody {
     #[serde(default)]
     #[schema(value_type = BTreeMap<IngredientId, u64>)]
     pub uses: Amounts,
-    /// At most 48 sizes by ID. All sizes have the recipe's times.
+    /// Available sizes, keyed by ID (at most 48). The recipe's durations apply to all sizes.
     #[serde(default)]
     pub sizes: BTreeMap<OptionId, RecipeSize>,
-    /// At most 48 options by ID. List only options that all of the kitchen's robots can make.
+    /// Available options, keyed by ID (at most 48). List only options that all of the kitchen's robots support.
     #[serde(default)]
     pub options: BTreeMap<OptionId, RecipeOption>,
-    /// Any JSON object of at most 1,024 bytes and 8 levels. Devices receive it as `recipe_params`.
+    /// An arbitrary JSON object, up to 1,024 bytes and 8 levels deep. Devices receive it as `recipe_params`.
     #[serde(default)]
     #[schema(value_type = Object)]
     pub params: FreeParams,
-    /// Price for the menu.
+    /// Price shown on the menu.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
 }
 
-/// Camera inspections, for each step.
+/// Camera inspection settings for each step.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct GatesBody {
@@ -102,7 +103,7 @@ pub enum GateBody {
     None,
     /// Optional inspection. If there is no result, work on the pizza continues, and the pizza is marked as unverified.
     Wanted,
-    /// Required inspection. If there is no result, a person decides.
+    /// Required inspection. If the camera gives no result, a person must decide whether the pizza is good.
     Required,
 }
 
@@ -209,7 +210,7 @@ impl From<GateBody> for Gate {
 fn shelves() -> Schema {
     let slots = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(1)).maximum(Some(16));
     let shelves = ObjectBuilder::new().property_names(Some(Id::schema())).additional_properties(Some(slots));
-    let what = "Number of slots on each shelf where robots after the oven can put down pizzas. At most 8 shelves.";
+    let what = "Number of slots on each shelf. After-oven robots can put pizzas on these shelves. At most 8 shelves.";
     shelves.max_properties(Some(8)).description(Some(what)).into()
 }
 
@@ -219,7 +220,7 @@ fn get_default_burn_price() -> u32 {
 
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
-        /// The kitchen's settings. A write must contain all of them, except `burn_price`.
+        /// The kitchen's settings. An update must include every setting except `burn_price`, which is optional.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         pub struct SettingsBody { $($(#[$about])* pub $name: $type,)* }
@@ -241,37 +242,38 @@ macro_rules! settings {
 settings! {
     /// Whether new devices join the kitchen automatically. Otherwise an operator must adopt them.
     adopt_at_once: bool,
-    /// Failure threshold. A device that reaches it within `failure_window_ms` is quarantined and reported to the main backend.
+    /// Failure threshold. A device that fails this many times within `failure_window_ms` is quarantined and reported to the main backend.
     #[schema(minimum = 1, maximum = 1_000)]
     failures_max: u32,
     /// Time window for `failures_max`, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     failure_window_ms: Millis,
-    /// Length of a device's first quarantine, in milliseconds. Each further quarantine lasts twice as long as the previous one, up to 32 times this
-    /// length.
+    /// Length of a device's first quarantine, in milliseconds. The length doubles with each further quarantine, up to 32 times the initial
+    /// value.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     quarantine_ms: Millis,
-    /// How long an out-of-order kitchen keeps unstarted backend orders before returning them to the backend, in milliseconds.
+    /// How long a kitchen that is out of order waits before it returns unstarted orders to the backend, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     return_after_ms: Millis,
-    /// Number of closed orders to keep: at least 100, or 0 to keep all. Values other than 0 require version 2 of the replicated rules.
+    /// Number of closed orders to keep: at least 100, or 0 to keep all. Non-zero values require rules version 2.
     archive_orders_max: u32,
-    /// Number of food-safety records to keep: at least 100, or 0 to keep all. Values other than 0 require version 2 of the replicated rules.
+    /// Number of food-safety records to keep: at least 100, or 0 to keep all. Non-zero values require rules version 2.
     food_safety_records_max: u32,
     /// Length of a start lease, in milliseconds. Without a valid lease, devices start no new tasks.
     #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
     lease_ms: Millis,
-    /// Grace period after a device's last start lease expires, in milliseconds. During it, the device may still start tasks that are waiting for a
-    /// condition.
+    /// Grace period after a device's last start lease expires, in milliseconds. If an accepted task was waiting for a condition, the device
+    /// may still start it during this period.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     orphan_ms: Millis,
-    /// Maximum election timeout of the replicas, in milliseconds.
+    /// Maximum Raft election timeout used by the replicas, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
     election_max_ms: Millis,
-    /// How long a device has to start an instruction before the instruction expires, in milliseconds.
+    /// Time within which a device must start executing an instruction, in milliseconds. After that, the instruction expires.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     start_within_ms: Millis,
-    /// Grace period for reporting the end of a task that has reached its time limit, in milliseconds. After that, the device is considered stuck.
+    /// Grace period after a task's time limit, in milliseconds. A device is considered stuck if it has not reported the end of the task
+    /// when this period expires.
     #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
     stuck_grace_ms: Millis,
     /// Maximum time that a pizza waits for a camera's inspection result, in milliseconds.
@@ -280,24 +282,25 @@ settings! {
     /// How long staff have to find a missing pizza before it is remade, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
     uncertain_ms: Millis,
-    /// Capacity that the kitchen reserves in case an after-oven robot fails. `off`: none. `shelf`: all pizzas can still be taken out of the ovens in
-    /// time, and put on a shelf if necessary. `strict`: they can also be packed. `priced`: as much as `burn_price` justifies at the
-    /// observed failure rate. `priced` requires version 6 of the replicated rules.
+    /// How much spare capacity to reserve in case an after-oven robot fails. `off` reserves none. `shelf` reserves enough to take all
+    /// pizzas out of the ovens in time, putting them on a shelf if necessary. `strict` reserves enough to pack them as well. `priced`
+    /// weighs the cost of burnt pizzas (`burn_price`) against the output that is lost by reserving capacity, based on the observed failure
+    /// rate. `priced` requires rules version 6.
     #[schema(value_type = NMinusOneWord)]
     n_minus_one: NMinusOne,
-    /// Output that the kitchen gives up to avoid one burnt pizza, in pizzas. `shelf` and `strict` use the maximum instead. Values other than the
-    /// default require version 6 of the replicated rules.
+    /// Cost of one burnt pizza, measured in pizzas of lost output. The kitchen gives up at most this much output to avoid burning one
+    /// pizza. The `shelf` and `strict` policies always use the maximum value. Non-default values require rules version 6.
     #[serde(default = "get_default_burn_price")]
     #[schema(minimum = 1, maximum = 1_000)]
     burn_price: u32,
-    /// Number of slots (1 to 16) on each shelf where after-oven robots can put down pizzas. At most 8 shelves.
+    /// Shelves where after-oven robots can put pizzas, with the number of slots on each (1 to 16). There can be at most 8 shelves.
     #[schema(schema_with = shelves)]
     shelves: BTreeMap<DeviceId, u8>,
-    /// Reordering window, in milliseconds. A pizza may overtake a more urgent one of the same priority if their promised times are within
-    /// this window.
+    /// Reordering window, in milliseconds. A pizza may overtake a more urgent one of the same priority if their due times differ by no more
+    /// than this.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     overtake_ms: Millis,
-    /// Default promised lead time for an order, in milliseconds.
+    /// Default time from placing an order to its promised completion, in milliseconds.
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     promise_ms: Millis,
     /// Maximum acceptable lateness, in milliseconds. New orders are refused if they are expected to miss their promised

@@ -86,7 +86,7 @@ pub struct AccessView {
 impl AccessView {
     pub fn of(caller: &Caller, open: bool) -> Self {
         let role = caller.role();
-        let rules = OPEN.iter().chain(&RULES).filter(|(_, _, who)| caller.is_among(*who));
+        let rules = OPEN.iter().chain(&RULES).filter(|(_, _, who)| caller.is_permitted_by(*who));
         let ends_wall = match caller {
             Caller::Holder { ends_wall, .. } => *ends_wall,
             Caller::Unrestricted | Caller::Unknown | Caller::Configured => None,

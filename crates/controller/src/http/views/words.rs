@@ -43,16 +43,16 @@ words! {
     OrderStatusWord: "ACCEPTED" "IN_PROGRESS" "READY" "COLLECTED" "CANCELLED" "FAILED" "RETURNED";
     /// Simplified status of an order, with only four values.
     ClassicStatusWord: "new" "in_progress" "completed" "failed";
-    /// Filter for orders: all, open, ended, one status, or one of the four classic values.
+    /// Filter for orders: all, open, active, scheduled, ended, a single status, or one of the four classic statuses.
     StatusFilterWord: "all" "open" "active" "scheduled" "ended" "accepted" "in_progress" "ready" "collected" "cancelled" "failed" "returned" "new" "completed";
     /// Origin of an order: placed at this kitchen, or assigned by the main backend.
     SourceWord: "local" "backend";
     /// Production state of a pizza.
     PizzaStateWord: "QUEUED" "PREPPING" "PREPPED" "LOADING" "BAKING" "BAKED" "UNLOADING" "UNLOADED" "SHELVED" "FINISHING" "FINISHED" "PACKED" "UNCERTAIN" "DISCARDED";
-    /// Holder of a pizza. `between` means that it is being moved from one device to another.
+    /// Where a pizza is. `between` means that it is being moved from one device to another.
     CustodyWord: "nobody" "device" "between" "counter" "unknown";
     /// Why a pizza was discarded.
-    SpoiledWord: "BURNT" "DROPPED" "JUDGED_BAD" "STALE" "BAKE_FAILED" "LOST" "CANCELLED";
+    SpoiledWord: "BURNT" "DROPPED" "JUDGED_BAD" "STALE" "BAKE_FAILED" "LOST" "CANCELLED" "VERDICT_LOST";
     /// Result of an inspection by a camera or a person.
     VerdictWord: "PASS" "FAIL" "UNSURE";
     /// Role of a token. It determines which requests are allowed.
@@ -77,15 +77,15 @@ words! {
     ActionWord: "prep" "load" "bake" "unload" "finish" "discard" "shelve" "inspect";
     /// State of a kitchen.
     KitchenStateWord: "NORMAL" "DEGRADED" "DRAINING" "OUT_OF_ORDER";
-    /// Limiting factor of the kitchen's production.
+    /// The factor that limits the kitchen's output.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
     /// Kind of incident.
     QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell" "refill";
-    /// Capacity reserved in case a robot fails: none (off), enough to take all pizzas out of the ovens (shelf), or also enough to pack them (strict).
+    /// How much spare capacity the kitchen keeps in case an after-oven robot fails. See docs/plan/scheduling.md for the four policies.
     NMinusOneWord: "off" "shelf" "strict" "priced";
     /// Role of a replica in the Raft cluster.
     RoleWord: "learner" "follower" "candidate" "leader" "stopped";
-    /// Why a replica can't be in charge: a witness never can, and a replica in maintenance can't until maintenance ends.
+    /// Why a replica can't take charge: either it is a witness, or it is temporarily in maintenance.
     SidelineWord: "witness" "maintenance";
     /// Kind of event.
     EventWord: "in_charge" "rules_raised" "order_accepted" "order_changed" "order_amended" "order_released" "pizza_changed" "pizza_discarded" "attempt_opened" "attempt_started" "attempt_unknown" "attempt_ended" "unverified" "device_announced" "device_changed" "device_failed" "escalated" "incident_raised" "incident_closed" "kitchen_changed" "recipe_changed" "menu_changed" "token_added" "token_revoked";
@@ -104,10 +104,10 @@ mod tests {
     use brigade_kitchen::recipe::NMinusOne;
     use brigade_kitchen::status::KitchenState;
     use brigade_kitchen::{
-        Action, Condition, DeviceKind, Event, Life, Mode, OrderStatus, PizzaState, Source, Spoiled, Verdict,
+        Action, Condition, DeviceKind, DiscardReason, Event, Life, Mode, OrderStatus, PizzaState, Source, Verdict,
     };
 
-    /// Lists the variants of a kitchen enum by parsing the error message for an invalid value.
+    /// Lists the variants of a kitchen enum. It deserializes an invalid value, then extracts the variant names from the error message.
     fn values_of_enum<T: DeserializeOwned>(nonsense: Value) -> Vec<String> {
         let refused = serde_json::from_value::<T>(nonsense).err().expect("the value is invalid").to_string();
         refused.split('`').skip(3).step_by(2).map(ToOwned::to_owned).collect()
@@ -125,7 +125,7 @@ mod tests {
     fn api_values_match_kitchen_enums() {
         assert_enum_has_values::<OrderStatus>(OrderStatusWord::ALL);
         assert_enum_has_values::<Source>(SourceWord::ALL);
-        assert_enum_has_values::<Spoiled>(SpoiledWord::ALL);
+        assert_enum_has_values::<DiscardReason>(SpoiledWord::ALL);
         assert_enum_has_values::<Verdict>(VerdictWord::ALL);
         assert_enum_has_values::<Role>(TokenRoleWord::ALL);
         assert_enum_has_values::<DeviceKind>(DeviceKindWord::ALL);

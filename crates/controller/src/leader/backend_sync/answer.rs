@@ -20,9 +20,10 @@ use brigade_replica::RaftNode;
 /// Commands to propose.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Plan {
-    /// Recipe and settings updates. Each name is paired with its command, or with a parse error.
+    /// Recipe and settings updates. Each item is a name, paired with either the command to propose or a parse error.
     pub configuration: Vec<(String, Result<Command, String>)>,
-    /// Changes to items. They are applied first, because an acknowledgement may start the order that they change.
+    /// Commands that change an order's items. They are applied before the acknowledgements, because an acknowledgement can allow an order
+    /// to start, and the order's items must be up to date by then.
     pub changes: Vec<Command>,
     /// Everything else in the response, such as the lease and acknowledgements. None if nothing has changed.
     pub follow: Option<BackendAnswer>,
@@ -34,7 +35,7 @@ pub struct Plan {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The response's `as_of` timestamp is in the future.
-    #[error("it belongs to a request from {as_of} ms, but the kitchen's time is only {now} ms")]
+    #[error("it answers a request sent at {as_of} ms, which is ahead of the kitchen's clock ({now} ms)")]
     FromTheFuture {
         /// Request timestamp echoed in the response.
         as_of: Millis,
@@ -42,7 +43,7 @@ pub enum Error {
         now: Millis,
     },
     /// An acknowledgement or version in the response is impossibly high.
-    #[error("{what} is {said}, but the kitchen is only at {known}: the answer was ignored")]
+    #[error("{what} is {said}, but the kitchen has only reached {known}: the answer was ignored")]
     Ahead {
         /// Name of the field.
         what: &'static str,
@@ -51,7 +52,7 @@ pub enum Error {
         /// The highest number that the kitchen has sent or applied.
         known: u64,
     },
-    /// An entry was not confirmed in time. The next exchange proposes it again.
+    /// A proposed log entry was not confirmed in time. It is proposed again after the next response from the backend.
     #[error("an entry was not confirmed: {0}")]
     Log(#[from] brigade_replica::ProposeError),
 }
@@ -59,15 +60,15 @@ pub enum Error {
 /// Limits on what the main backend may change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ChangeLimits {
-    /// Safety margin at the end of the assignment lease, in milliseconds. During this time, the kitchen starts no
-    /// backend orders.
+    /// Safety margin for the assignment lease, in milliseconds. The kitchen stops starting backend orders this long before the lease
+    /// expires.
     pub margin_ms: Millis,
     /// Whether the backend may change recipes and settings.
     pub accept_configuration: bool,
 }
 
-/// Applies a response under the epoch of the node in charge. `asked` identifies the author of the changes for the audit
-/// log.
+/// Applies a response from the backend. `epoch` is the epoch of the node in charge. The `asked` parameter identifies the requester in the
+/// audit log.
 pub async fn follow_answer(
     node: &RaftNode,
     epoch: Epoch,
@@ -114,11 +115,12 @@ pub async fn follow_answer(
     Ok(())
 }
 
-/// Maximum jump in the configuration version between two exchanges. Accepting an excessively high version would make
-/// the kitchen ignore all later configurations.
+/// Maximum increase in the configuration version from one backend response to the next. If the kitchen accepted a version that was far too
+/// high, it would treat all later configurations as outdated.
 const VERSIONS_MAX: u64 = 10_000;
 
-/// Maximum assignment lease: one day. A lease is never shortened, so one excessive value would otherwise apply forever.
+/// Maximum length of an assignment lease: one day. Leases are never shortened, so without this cap a single huge value would stay in effect
+/// forever.
 const LEASE_MS_MAX: Millis = 86_400_000;
 
 /// Rejects a response if it acknowledges data that was never sent, or if its configuration version is impossibly high.
@@ -137,13 +139,13 @@ fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
     }
 }
 
-/// Returns the commands that apply a response to this kitchen.
+/// Returns the commands needed to apply a backend response to this kitchen.
 pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Plan {
     let is_here = |order: &Id, assignment: u64| {
         order_id(order).and_then(|id| kitchen.order(&id)).is_some_and(|o| o.is_assigned(assignment))
     };
-    // Checks whether an update for this assignment is still unacknowledged. If so, the backend may resend an order that
-    // this kitchen has already closed or returned.
+    // Returns true if the backend has not yet acknowledged one of the kitchen's updates about this assignment. In that case, the backend
+    // may resend the order even though this kitchen has already closed or returned it.
     let has_pending_news = |order: &Id, number: u64| {
         let same = |news: &News| match news {
             News::Order { order: id, assignment, .. } => id.as_str() == order.as_str() && *assignment == number,
@@ -163,7 +165,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
                 note,
                 priority: a.priority,
                 promise_ms: a.promise_ms,
-                // During an upgrade, the order is still made, but its ticket details are dropped.
+                // If some replicas have not been upgraded yet, accept the order but drop its ticket details.
                 ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
                 ready_wall: a.ready_wall,
             })
@@ -183,19 +185,23 @@ fn supports_changes(kitchen: &Kitchen) -> bool {
     kitchen.rules() >= brigade_kitchen::Rules::ORDER_CHANGES
 }
 
-/// Returns None if the order has not arrived yet, or if the request has already been answered.
+/// Returns the command that changes an order's items. Returns None if the order has not arrived yet, or if the change request has already
+/// been answered.
 fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
     let ItemChange { order, assignment, number, items, previous } = change.clone();
     let order =
         kitchen.order(&order_id(&order)?).filter(|o| o.is_assigned(assignment) && o.changes.answered < number)?;
-    // The lists could exceed the size of a log entry, so they are compared here. No order has revision 0.
+    // The command must take effect only if the order's items match one of the lists in `previous`. Those lists may be too large for a log
+    // entry, so compare them here, and put only the order's revision number in the command. If no list matches, use revision 0, which never
+    // matches an order's revision.
     let is_current = previous.iter().any(|list| brigade_kitchen::ticket::are_same_items(list, &order.items));
     let revision = if is_current { Some(order.count_edits()) } else { (!previous.is_empty()).then_some(0) };
     let change = brigade_kitchen::OrderChange::BackendItems { assignment, number, items, revision };
     supports_changes(kitchen).then(|| Command::ChangeOrder { order: order.id.clone(), change })
 }
 
-/// Returns None if nothing would change, so that exchanges add no entries to the log of an idle kitchen.
+/// Builds the update for the lease, acknowledgements, revocations and cancellations. Returns None if nothing would change, so that polling
+/// the backend does not grow an idle kitchen's log.
 fn follow(
     kitchen: &Kitchen,
     answer: &ExchangeAnswer,
@@ -232,7 +238,7 @@ fn order_id(id: &Id) -> Option<OrderId> {
     id.to_string().try_into().ok()
 }
 
-/// Converts a configuration into commands. Items that can't be parsed change nothing and are reported to the backend.
+/// Converts a configuration into commands. Items that can't be parsed are skipped and reported to the backend.
 fn commands(kitchen: &Kitchen, configuration: &Configuration) -> Vec<(String, Result<Command, String>)> {
     let mut commands: Vec<_> = configuration
         .recipes
@@ -246,7 +252,8 @@ fn commands(kitchen: &Kitchen, configuration: &Configuration) -> Vec<(String, Re
     commands
 }
 
-/// A null `body` removes the recipe. Returns None if the recipe to remove is not on the menu.
+/// Returns the command that updates a recipe, or removes the recipe if `body` is null. Returns None if asked to remove a recipe that is not
+/// on the menu.
 fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Result<Option<Command>, String> {
     let command = if body.is_null() {
         let Some(known) = kitchen.recipes().find(|recipe| recipe.id.as_str() == name.as_str()) else { return Ok(None) };
@@ -254,11 +261,13 @@ fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Resu
     } else {
         Command::PutRecipe { recipe: recipe(name, body)? }
     };
-    // Proposing an unsupported command would fail the whole exchange, which would block all orders until the upgrade is complete.
+    // Reject the command if some replicas don't support it yet. Proposing it would fail, and the rest of the backend's response would not
+    // be applied. That would block all orders until the upgrade is complete.
     if command.since() > kitchen.rules() {
         return Err(format!("it needs rules version {}: upgrade all replicas, then send it again", command.since()));
     }
-    // A recipe that is too large for a log entry would also fail the whole exchange.
+    // Reject a recipe that is too large for a log entry. Proposing it would fail, and the rest of the backend's response would not be
+    // applied.
     if brigade_kitchen::rows::encode(&command).len() + 2_048 > brigade_replica::Options::COMMAND_BYTES_MAX {
         return Err("it is too large: remove options or ingredients".to_owned());
     }

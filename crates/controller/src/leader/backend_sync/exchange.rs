@@ -1,4 +1,4 @@
-//! Performs exchanges with the backend over HTTP, without interpreting their content.
+//! Sends requests to the backend over HTTP and returns the responses. This module does not interpret their contents.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
@@ -10,13 +10,13 @@ use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeReque
 
 use super::Options;
 
-/// Response timeout, on top of the long-poll duration. Leaves the backend ample time to access its database.
+/// Response timeout, in addition to the long-poll duration. It gives the backend ample time to access its database.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum size of a response, in bytes. This is enough for several thousand orders.
 const ANSWER_BYTES_MAX: usize = 8 << 20;
 
-/// Why an exchange failed.
+/// Why a request to the backend failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The backend did not respond.
@@ -35,7 +35,7 @@ pub enum Error {
     Unreadable(String),
 }
 
-/// HTTP client for the instances of the backend.
+/// HTTP client for the backend. It can switch between several backend instances.
 pub struct BackendClient {
     client: reqwest::Client,
     urls: Vec<String>,
@@ -45,7 +45,7 @@ pub struct BackendClient {
 }
 
 impl BackendClient {
-    /// Creates a client that starts with the first instance.
+    /// Creates a client that initially uses the first backend instance.
     pub fn new(options: &Options, kitchen: &str) -> Self {
         let builder = options.dialer.http().redirect(reqwest::redirect::Policy::none());
         let builder = builder.pool_idle_timeout(Duration::from_secs(30));
@@ -54,12 +54,12 @@ impl BackendClient {
         Self { client, urls, present: AtomicUsize::new(0), kitchen: kitchen.to_owned(), token: options.token.clone() }
     }
 
-    /// Returns the URL of the current instance.
+    /// Returns the URL of the backend instance currently in use.
     pub fn url(&self) -> &str {
         &self.urls[self.present.load(Relaxed) % self.urls.len()]
     }
 
-    /// Switches to the next instance.
+    /// Switches to the next backend instance.
     pub fn next_url(&self) {
         self.present.fetch_add(1, Relaxed);
     }
@@ -73,7 +73,7 @@ impl BackendClient {
             sent.timeout(RESPONSE_TIMEOUT + Duration::from_millis(wait_ms)).send().await.map_err(unreachable)?;
         let status = response.status();
         if response.content_length().is_some_and(|bytes| bytes > ANSWER_BYTES_MAX as u64) {
-            return Err(Error::Unreadable(format!("it has more than {ANSWER_BYTES_MAX} bytes")));
+            return Err(Error::Unreadable(format!("it is larger than {ANSWER_BYTES_MAX} bytes")));
         }
         let body = response.bytes().await.map_err(unreachable)?;
         if !status.is_success() {
@@ -83,14 +83,15 @@ impl BackendClient {
         let answer: ExchangeAnswer =
             serde_json::from_slice(&body).map_err(|error| Error::Unreadable(error.to_string()))?;
         if answer.v != EXCHANGE_VERSION {
-            let what = format!("it has version {}, but this release reads version {EXCHANGE_VERSION}", answer.v);
+            let what = format!("it uses version {}, but this release supports version {EXCHANGE_VERSION}", answer.v);
             return Err(Error::Unreadable(what));
         }
         Ok(answer)
     }
 }
 
-/// Returns the innermost cause of an error. It is the most specific, and reqwest's own message would repeat the URL.
+/// Returns the message of an error's root cause. That message is the most specific one, and unlike reqwest's top-level message, it does not
+/// repeat the URL.
 fn innermost(error: &reqwest::Error) -> String {
     let mut cause: &dyn std::error::Error = error;
     while let Some(next) = cause.source() {

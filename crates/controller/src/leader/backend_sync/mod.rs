@@ -1,12 +1,12 @@
-//! Synchronizes the kitchen with the main backend. This worker runs only during a tenure, so only the node in charge
-//! communicates with the backend.
+//! Synchronizes the kitchen with the main backend. This worker runs only during a tenure, so only the node in charge communicates with the
+//! backend.
 //!
-//! Two loops use the same exchange (`protocol::exchange`). `pull` long-polls the backend for orders and renews the
-//! assignment lease. `push` sends new outcomes, state and logs. Each loop retries until the backend responds.
+//! There are two loops, and both use the request and response types in `protocol::exchange`. `pull` long-polls the backend for orders and
+//! renews the assignment lease. `push` sends new outcomes, state and logs. Each loop retries until the backend responds.
 //!
-//! The replicated state holds everything that the next node in charge needs: unacknowledged outcomes, the log cursor,
-//! and the lease. If the backend is unreachable, the kitchen keeps working. In poll mode, the backend calls the
-//! kitchen's API instead (`http::backend`), with the same `request` and `answer`.
+//! The replicated state holds everything that the next node in charge needs: unacknowledged outcomes, the log cursor, and the lease. If the
+//! backend is unreachable, the kitchen keeps working. In poll mode, the backend calls the kitchen's API instead (`http::backend`). That
+//! mode also uses the `request` and `answer` modules.
 
 pub mod answer;
 mod exchange;
@@ -64,7 +64,8 @@ impl std::fmt::Debug for Options {
 const RETRY_MS_MIN: Millis = 100;
 const RETRY_MS_MAX: Millis = 5_000;
 
-/// Minimum interval between reports. If the state is unchanged, `REPORT_UNCHANGED` applies instead.
+/// Minimum interval between the state reports that the kitchen sends to the backend. If the state is unchanged, `REPORT_UNCHANGED` applies
+/// instead.
 const REPORT_CHANGED: Duration = Duration::from_secs(1);
 const REPORT_UNCHANGED: Duration = Duration::from_secs(30);
 
@@ -77,7 +78,8 @@ pub(super) async fn run(shared: Arc<Shared>) {
         return std::future::pending().await;
     };
     let client = BackendClient::new(&options, shared.options.kitchen.as_str());
-    // A cluster started from a copy of the configuration also has the backend token, but must not receive the kitchen's orders.
+    // Contact the backend only while this cluster claims control of the devices. A second cluster that is started from a copy of the
+    // configuration has the same backend token, but must not receive this kitchen's orders.
     loop {
         shared.links.presence.wait_for_claiming(true).await;
         tokio::select! {
@@ -133,9 +135,8 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient) {
     }
 }
 
-/// Schedule for reports of the kitchen's state. A report is due after each change, and at least every
-/// `REPORT_UNCHANGED`. The state is computed at most once a second, because the kitchen is locked while quotes are
-/// being computed.
+/// Tracks when to report the kitchen's state to the backend. A report is due after each change, and at least every `REPORT_UNCHANGED`.
+/// Reports are built at most once a second, because the kitchen's state must stay locked while their time estimates are computed.
 #[derive(Default)]
 struct Reports {
     computed_at: Option<Instant>,
@@ -149,7 +150,9 @@ impl Reports {
             return None;
         }
         self.computed_at = Some(Instant::now());
-        let report = shared.node.with_kitchen(request::report);
+        let now = shared.node.now();
+        let report =
+            shared.node.with_kitchen(|kitchen| request::report_with_forecasts(kitchen, now, &shared.forecasts));
         let is_known = |(received, at): &(Report, Instant)| *received == report && at.elapsed() < REPORT_UNCHANGED;
         (!self.received.as_ref().is_some_and(is_known)).then_some(report)
     }
@@ -167,20 +170,20 @@ fn backend_audit_context() -> AuditContext {
     AuditContext { actor: "backend".to_owned(), role: Some(Role::Backend), ..AuditContext::default() }
 }
 
-/// Applies a response if it matches `request`. Any other response is ignored, because its lease would expire at the
-/// wrong time.
+/// Applies the backend's response if it matches `request`. A response to any other request is ignored, because applying it would give the
+/// assignment lease the wrong expiry time.
 async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) {
     let change_limits = shared.options.backend.as_ref().map(|o| o.change_limits).unwrap_or_default();
     if answer.as_of != request.as_of {
         return warn!("Ignored an answer from the backend, because it belongs to another request");
     }
     if let Err(why) = follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await {
-        warn!(%why, "Did not apply the backend's answer in full: {why}");
+        warn!(%why, "Could not fully apply the backend's answer: {why}");
     }
 }
 
-/// Updates the status for the API and metrics, and logs when the backend becomes unavailable or recovers. Returns true
-/// if another instance should be tried.
+/// Updates the backend's status for the API and metrics. Logs a message when the backend becomes unavailable or recovers. Returns true if
+/// another backend instance should be tried.
 fn update_backend_status(
     shared: &Shared,
     client: &BackendClient,

@@ -2,31 +2,35 @@
 
 use std::collections::BTreeMap;
 
+use crate::forecasts::{Forecast, Forecasts, find_step};
 use crate::leader::tenure::Shared;
 use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::status::Capacity;
-use brigade_kitchen::{Kitchen, OrderId, OrderStatus, Rules};
+use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus, Rules};
 use brigade_protocol::exchange::{
-    Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Held, ItemReport, News, Outcome, Progress, QuoteMs,
-    Report, UpOf,
+    Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
+    Progress, QuoteMs, Report, UpOf,
 };
 use brigade_protocol::{Id, Millis};
 
-/// Maximum size of the outcomes in a request. The backend accepts 2 MiB, and the largest outcome has about 64 KiB.
+/// Maximum total size of the outcomes in a request. The backend accepts up to 2 MiB, and a single outcome is at most about 64 KiB.
 const OUTCOMES_BYTES_MAX: usize = 512 << 10;
+
+/// Maximum number of forecasts in a report. The backend stores each report, and a forecast adds about 100 bytes.
+const FORECASTS_MAX: usize = 100;
 
 /// Content of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestContent {
-    /// The orders that the kitchen holds.
+    /// The orders currently assigned to this kitchen.
     Held,
-    /// The orders that the kitchen holds, plus any unacknowledged outcomes.
+    /// The orders currently assigned to this kitchen, plus any unacknowledged outcomes.
     Outcomes,
 }
 
 /// Builds a request from the current state and time.
 pub(super) fn build(shared: &Shared, what: RequestContent) -> ExchangeRequest {
-    // Read the time first: the state may be newer than `as_of`, but never older.
+    // Read the time before the state, so that the state is never older than the request's `as_of` timestamp.
     let now = shared.node.now();
     shared.node.with_kitchen(|kitchen| of(kitchen, now, what))
 }
@@ -58,8 +62,8 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
     }
 }
 
-/// Returns the ID of the current series of outcome numbers. It changes when the kitchen's state is created from scratch
-/// or restored from a backup.
+/// Returns an ID for the current series of outcomes. Each series has its own sequence numbers. A new series begins when the kitchen's state
+/// is created from scratch or restored from a backup.
 fn series(kitchen: &Kitchen) -> Id {
     let name = format!("{:x}-{}", kitchen.meta().born_wall, kitchen.epoch().incarnation());
     name.parse().expect("hexadecimal digits, a dash and a number form a valid ID")
@@ -109,11 +113,11 @@ fn progress(status: OrderStatus) -> Progress {
     }
 }
 
-/// Returns the kitchen's state for the backend. Times are rounded up to whole seconds, so that the report of an idle
-/// kitchen does not change.
+/// Returns a report of the kitchen's state for the backend. Times are rounded up to whole seconds, so that an idle kitchen always produces
+/// the same report.
 pub fn report(kitchen: &Kitchen) -> Report {
     let (meta, status) = (kitchen.meta(), kitchen.status());
-    let limit = kitchen.present_limit();
+    let limit = kitchen.current_limit();
     let stages = [("prep", status.prep), ("bake", status.bake), ("finish", status.finish), ("inspect", status.inspect)];
     let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
     let state = status.text();
@@ -125,16 +129,32 @@ pub fn report(kitchen: &Kitchen) -> Report {
         bookings: list_bookings(kitchen),
         open_pizzas: u64::from(meta.open_pizzas),
         limit_milli_per_hour: limit.as_ref().map(|l| l.milli_per_hour),
-        rate_milli_per_hour: Some(kitchen.present_rate(meta.now)),
+        rate_milli_per_hour: Some(kitchen.current_rate(meta.now)),
         bottleneck: limit.map(|l| l.bottleneck.as_str().to_owned()),
         quotes: quotes(kitchen),
         menu: if kitchen.rules() >= Rules::MENU { crate::offers::list_offers(kitchen) } else { BTreeMap::new() },
+        forecasts: BTreeMap::new(),
         open_incidents: kitchen.incidents().filter(|i| i.answer.is_none()).count() as u64,
         feed_waiting: kitchen.feed().count() as u64,
         statistics: statistics(kitchen),
         in_charge: kitchen.in_charge().map(|c| c.node),
         version: env!("CARGO_PKG_VERSION").to_owned(),
     }
+}
+
+/// Returns the report, including forecasts for the oldest active orders that came from the backend.
+pub(crate) fn report_with_forecasts(kitchen: &Kitchen, now: Millis, forecasts: &Forecasts) -> Report {
+    let mut orders: Vec<_> = kitchen.active_orders().filter(|order| order.assignment.is_some()).collect();
+    orders.sort_unstable_by_key(|order| order.number);
+    orders.truncate(FORECASTS_MAX);
+    let describe = |(order, times): (&&Order, Option<Forecast>)| {
+        let round = |wall: u64| wall.next_multiple_of(1_000);
+        let walls = times.map(|times| times.to_wall(kitchen, now));
+        let (p50_wall, p95_wall) = walls.map(|(p50, p95)| (round(p50), round(p95))).unzip();
+        (id(&order.id), OrderForecast { step: find_step(order, kitchen), p50_wall, p95_wall })
+    };
+    let forecasts = orders.iter().zip(forecasts.list(&orders, kitchen, now)).map(describe).collect();
+    Report { forecasts, ..report(kitchen) }
 }
 
 fn quotes(kitchen: &Kitchen) -> BTreeMap<Id, QuoteMs> {

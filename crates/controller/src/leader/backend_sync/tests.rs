@@ -70,7 +70,7 @@ fn plan_for_duplicate_response_is_empty() {
     let first = plan(&scene.kitchen, &answer(vec![assignment("o1", 1)]), 0);
     scene.follow(first);
     let again = plan(&scene.kitchen, &answer(vec![assignment("o1", 1)]), 0);
-    assert_eq!(again, Plan::default(), "the same answer twice");
+    assert_eq!(again, Plan::default(), "a duplicate answer changes nothing");
     let later = ExchangeAnswer { as_of: 2_000, ..answer(vec![]) };
     assert!(plan(&scene.kitchen, &later, 0).follow.is_some(), "a later answer renews the lease for the waiting order");
 }
@@ -79,7 +79,7 @@ fn plan_for_duplicate_response_is_empty() {
 fn plan_for_idle_kitchen_is_empty() {
     let mut scene = Scene::new();
     let first = plan(&scene.kitchen, &answer(vec![]), 0);
-    assert!(first.follow.is_some(), "the first answer makes the backend known to the kitchen");
+    assert!(first.follow.is_some(), "the kitchen learns about the backend from the first answer");
     scene.follow(first);
     assert_eq!(plan(&scene.kitchen, &ExchangeAnswer { as_of: 5_000, ..answer(vec![]) }, 0), Plan::default());
 }
@@ -96,6 +96,14 @@ fn request_contains_held_orders_and_outcomes() {
     assert!(accepted(&request.outcomes[0].news));
     assert!(of(&scene.kitchen, 2_000, RequestContent::Held).outcomes.is_empty());
     assert_eq!(scene.kitchen.orders().next().map(|o| o.status), Some(OrderStatus::Accepted));
+}
+
+#[test]
+fn report_lists_order_that_has_no_forecast() {
+    let mut scene = Scene::new();
+    scene.follow(plan(&scene.kitchen, &answer(vec![assignment("o1", 4)]), 0));
+    let report = super::request::report_with_forecasts(&scene.kitchen, 2_000, &Default::default());
+    assert_eq!(report.forecasts, [("o1".parse().unwrap(), Default::default())].into());
 }
 
 #[test]
@@ -125,7 +133,7 @@ fn plan_reports_invalid_configuration_as_error() {
 }
 
 #[test]
-fn request_with_large_outcomes_leaves_some_for_later() {
+fn large_outcomes_are_split_across_requests() {
     let mut scene = Scene::new();
     scene.apply(Command::RaiseRules { to: brigade_kitchen::Rules::NEWEST });
     let item = serde_json::json!({ "recipe": "margherita", "note": "x".repeat(500) });

@@ -37,8 +37,8 @@ const LIMIT: Duration = Duration::from_secs(5);
 pub struct Options {
     /// OTLP/HTTP URL of the collector, for example `http://host:4318`.
     pub endpoint: String,
-    /// CA certificate (PEM) for verifying the collector's certificate, if `endpoint` begins with `https://`. None: the
-    /// system's trust store is used.
+    /// CA certificate (PEM) for verifying the collector's certificate if `endpoint` begins with `https://`. If None, the system's trust
+    /// store is used.
     #[serde(default)]
     pub ca: Option<PathBuf>,
 }
@@ -54,7 +54,7 @@ impl Options {
     }
 
     fn dialer(&self) -> Result<Dialer, brigade_net::tls::Error> {
-        Dialer::towards([self.endpoint.as_str()], self.ca.as_deref())
+        Dialer::for_urls([self.endpoint.as_str()], self.ca.as_deref())
     }
 }
 
@@ -75,7 +75,7 @@ pub async fn follow(node: RaftNode, kitchen: String, options: Options, stop: Can
             Err(RecvError::Lagged(entries)) => {
                 warn!(
                     entries,
-                    "Traces fell behind: {entries} log entries were skipped, and orders closed in them have no traces"
+                    "Trace export fell behind and skipped {entries} log entries. Orders closed by those entries have no traces"
                 );
                 continue;
             }
@@ -91,8 +91,8 @@ pub async fn follow(node: RaftNode, kitchen: String, options: Options, stop: Can
     }
 }
 
-/// Returns the orders that these events report as closed. Orders that have just been collected are omitted, because
-/// they were already closed when they became ready.
+/// Returns the orders that were closed, according to `events`. Collection events are ignored, because an order is closed when it becomes
+/// ready, before it is collected.
 fn closed_orders(events: &[Event]) -> BTreeSet<OrderId> {
     let closed = |event: &Event| match event {
         Event::OrderChanged { order, status }

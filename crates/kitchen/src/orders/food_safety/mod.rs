@@ -1,12 +1,11 @@
-//! Food-safety records: one line for every pizza that was packed or discarded. Each line contains the SHA-256 hash of the
-//! previous line.
+//! Food-safety records: one line for every pizza that was packed or discarded. Each line contains the SHA-256 hash of the previous line.
 //!
-//! The entry that moves an order to the archive also writes the lines for its pizzas, so all replicas write the same bytes. The
-//! head of the chain is part of the replicated state. Lines are never changed. If `food_safety_records_max` is set, the oldest
-//! are deleted (see `retention`).
+//! The lines for an order's pizzas are written while applying the log entry that archives the order, so all replicas write the same bytes.
+//! The head of the hash chain is part of the replicated state. Lines are never changed. If `food_safety_records_max` is set, the oldest
+//! lines are deleted (see `retention`).
 //!
-//! `record` defines the content of a line, and `text` defines its format. See docs/operate/food-safety.md. SHA-256 is a pure
-//! function, so `apply` may use it.
+//! `record` defines the content of a line, and `text` defines its format. See docs/operate/food-safety.md. SHA-256 is a pure function, so
+//! `apply` may use it.
 
 mod record;
 pub mod text;
@@ -19,7 +18,7 @@ use crate::{Kitchen, Millis, is_zero};
 
 pub use record::{COLUMNS, FORMAT};
 
-/// Placeholder for the previous hash in the first record.
+/// The value that the first record stores as the hash of its predecessor.
 pub const GENESIS: &str = "0000000000000000000000000000000000000000000000000000000000000000";
 
 /// Head of the chain. Part of the replicated state.
@@ -31,7 +30,7 @@ pub struct Chain {
     pub records: u64,
     /// Hash of the last record. Empty if there is none.
     pub last: String,
-    /// Records up to and including this sequence number have been deleted.
+    /// All records up to and including this sequence number have been deleted.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub let_go: u64,
 }
@@ -70,10 +69,10 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
 }
 
 impl Kitchen {
-    /// Writes a record for each pizza of a closed order. Discarded pizzas come first, in the order in which they were
-    /// discarded. A pizza that was never started gets no record, because there was no food.
+    /// Writes a record for each pizza of a closed order. Discarded pizzas come first, in the order in which they were discarded. Pizzas
+    /// that were never started are skipped, because no food was produced.
     pub(crate) fn record_pizzas(&mut self, ended: &ArchivedOrder) {
-        let format = if self.errs_on_the_safe_side() { FORMAT } else { 1 };
+        let format = if self.has_safe_food_rules() { FORMAT } else { 1 };
         for pizza in record::recorded_pizzas(ended, format) {
             let incidents: Vec<_> = self.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
             let chain = &self.meta.food;

@@ -1,26 +1,26 @@
-//! Builds the food-safety record of a packed or discarded pizza. A record lists the device, times and temperature of each step,
-//! and all verdicts.
+//! Builds the food-safety record of a packed or discarded pizza. A record lists the device, times and temperature of each step, and all
+//! verdicts.
 //!
-//! The content comes from the archived order and from the incidents about the pizza. Times are wall-clock times. Each one is
-//! computed from the wall-clock time recorded at the end of the attempt, so a later outage of the kitchen does not shift it.
+//! The content comes from the archived order and from the incidents about the pizza. All times are wall-clock times. An attempt's times are
+//! computed from the wall-clock time that was recorded when the attempt ended, so a later outage of the kitchen does not shift them.
 
 use super::text::{celsius, rfc3339, seconds};
 use super::{Chain, wall_of};
 use crate::ids::{Millis, PizzaId, RecipeId};
 use crate::incident::{Incident, Question};
 use crate::order::{ArchivedOrder, Order};
-use crate::pizza::{Judgement, OVERTAKEN, PastAttempt, PizzaState, Spoiled};
+use crate::pizza::{DiscardReason, Judgement, OVERTAKEN, PastAttempt, PizzaState};
 use crate::report::Job;
 use crate::vocabulary::Verdict;
 
-/// Version of the line format. Increase it when a column is added or the meaning of a column changes. Format 1, used before rules
-/// version 3, records the time of the report if a step was reported late. Format 2 records `unknown` instead.
+/// Version of the record format. Increase it when a column is added or the meaning of a column changes. For a step that was reported late,
+/// format 1 (used before rules version 3) records the time of the report. Format 2 records `unknown` instead.
 pub const FORMAT: u32 = 2;
 
 /// Placeholder for a time that was not measured.
 const UNKNOWN: &str = "unknown";
 
-/// Columns of a line, in order.
+/// Columns of a record, in order.
 pub const COLUMNS: [&str; 36] = [
     "format",
     "seq",
@@ -66,7 +66,7 @@ pub(super) struct RecordedPizza<'a> {
     recipe: &'a RecipeId,
     recipe_version: u32,
     /// Discard reason. None if the pizza was packed.
-    reason: Option<Spoiled>,
+    reason: Option<DiscardReason>,
     wall: u64,
     history: &'a [PastAttempt],
     judgements: &'a [Judgement],
@@ -143,7 +143,7 @@ impl RecordedPizza<'_> {
             self.recipe.to_string(),
             if self.recipe_version == 0 { String::new() } else { self.recipe_version.to_string() },
             if self.reason.is_some() { "DISCARDED" } else { "PACKED" }.to_owned(),
-            self.reason.map_or("", Spoiled::as_str).to_owned(),
+            self.reason.map_or("", DiscardReason::as_str).to_owned(),
             rfc3339(self.wall),
         ];
         for job in [Job::Prep, Job::Load] {
@@ -166,13 +166,13 @@ impl RecordedPizza<'_> {
         tries().find(|a| a.outcome.starts_with("SUCCEEDED")).or_else(|| tries().next())
     }
 
-    /// Returns the device, start and end of a step.
+    /// Returns the device, start time and end time of a step.
     fn step(&self, job: Job) -> [String; 3] {
         let Some(attempt) = self.decisive_attempt(job) else { return [String::new(), String::new(), String::new()] };
         [attempt.device.to_string(), self.start(attempt), self.end(attempt)]
     }
 
-    /// Returns the duration of the bake, its temperature, and the time from its end until the pizza was out of the oven.
+    /// Returns the bake's duration, its temperature, and how long the pizza stayed in the oven afterwards.
     fn bake(&self) -> [String; 3] {
         let bake = self.decisive_attempt(Job::Bake);
         let baked_ms = bake.and_then(|b| Some(b.ended_at.saturating_sub(b.started_at?)));
@@ -216,8 +216,8 @@ impl RecordedPizza<'_> {
     }
 }
 
-/// Returns a reference point as (kitchen time, wall-clock time). Uses the end of the attempt, falling back to the order's
-/// placement time for records from earlier releases.
+/// Returns a reference point for converting kitchen time to wall-clock time, as (kitchen time, wall-clock time). The reference point is
+/// normally the end of the attempt. For records from earlier releases, it is the time when the order was placed.
 fn known(past: &PastAttempt, placed: (Millis, u64)) -> (Millis, u64) {
     if past.ended_wall == 0 { placed } else { (past.ended_at, past.ended_wall) }
 }

@@ -1,11 +1,12 @@
-//! Starts loads and preparations as the `planner` crate decides, and stores its plan. Since rules version 6.
+//! Starts the loads and preparations chosen by the `planner` crate, and stores the planner's plan. Since rules version 6.
 //!
-//! The plan is replicated state, so a new leader continues with it. It is only advice: each decision checks it against the state.
+//! The plan is part of the replicated state, so a new leader can continue to follow it. The plan is only advisory: it is checked against
+//! the current state before each decision.
 //!
 //! Files:
 //! - `survey`, `stations`, `times`: translate pizzas, devices and recipes for the planner
 //! - `quotes`: forecasts, and their calibration
-//! - `reasons`: explanations from the stored plan
+//! - `reasons`: explanations based on the stored plan
 //! - `shelf`: whether a robot has time to finish a pizza
 
 mod quotes;
@@ -28,12 +29,14 @@ pub use quotes::Calibration;
 use reasons::Reason;
 use survey::Survey;
 
-/// Number of queued pizzas in a plan. Half as many are added to complete the last order.
+/// Number of queued pizzas in a plan. Up to 50% more may be added to avoid splitting the last order.
 const PLANNED: usize = 20;
-/// Limits for the effort of one decision, in bookings.
+/// Lower and upper limits on the search budget for one decision. The budget is measured in bookings. A booking is one attempt by the
+/// planner to place a step on its timeline.
 const EFFORT_MIN: u64 = 200;
 const EFFORT_MAX: u64 = 5_000;
-/// The search earns one booking every `EFFORT_MS`, and can save up this many. A burst of entries therefore can't slow down the log.
+/// Maximum search budget that can accumulate. The budget refills by one booking every `EFFORT_MS`. The cap limits the search work during a
+/// burst of log entries, so that applying the log does not slow down.
 const EFFORT_SAVED_MAX: u64 = 4 * EFFORT_MAX;
 const EFFORT_MS: Millis = 2;
 
@@ -41,22 +44,22 @@ const EFFORT_MS: Millis = 2;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Outlook {
     steps: Vec<PlannedStep>,
-    /// Hash of the situation after the last decision. The next one is due when it changes, or at `review_at`.
+    /// Hash of the planner's inputs after the last decision. The next decision is due when the hash changes, or at `review_at`.
     situation: u64,
     review_at: Option<Millis>,
-    /// Time at which the effort spent so far will have been earned.
+    /// Time at which the search budget will be full again, if no more of it is spent.
     effort_earned_at: Millis,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct PlannedStep {
     pizza: PizzaId,
-    /// Start of the pizza's next task.
+    /// Planned start time of the pizza's next task.
     at: Millis,
     reason: Reason,
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     hold_until: Millis,
-    /// Number of less urgent pizzas that were started first.
+    /// Number of less urgent pizzas that were started before this one.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     overtaken: i64,
 }
@@ -98,7 +101,7 @@ impl Kitchen {
             self.pizzas.queue().iter().len() + self.pizzas.unannounced().iter().len() > queued.len();
         let owed = self.outlook.get(&0).map_or(0, |outlook| outlook.effort_earned_at.saturating_sub(now) / EFFORT_MS);
         let effort = EFFORT_SAVED_MAX.saturating_sub(owed).clamp(EFFORT_MIN, EFFORT_MAX);
-        let plan = survey.recall_plan();
+        let plan = survey.steps_in_stored_order();
         let decision = decide(std::mem::take(&mut survey.line), plan, effort, mix(self.meta.index, now));
 
         let steps = self.list_steps(&survey, &decision);
@@ -108,7 +111,8 @@ impl Kitchen {
         entries.into_iter().for_each(|entry| self.reserve(entry));
         preps.iter().for_each(|(pizza, gripper)| self.begin_prep(*pizza, gripper.clone()));
 
-        // A preparation does not start if another one has just taken its ingredients.
+        // The plan is out of date if a planned preparation was skipped. This can happen when another preparation has just used the same
+        // ingredients.
         let is_outdated = preps.iter().any(|(pizza, _)| !self.pizzas.active().contains_key(pizza));
         let review_at = is_outdated.then_some(now).or(decision.review_at.map(|ms| self.resolve_time(ms)));
         let effort_earned_at = now + (owed + decision.effort).min(EFFORT_SAVED_MAX) * EFFORT_MS;
@@ -122,7 +126,7 @@ impl Kitchen {
         let mut next: Vec<&Pizza> = waiting.by_ref().take(count).collect();
         let last = next.last().map(|pizza| pizza.id.order);
         next.extend(waiting.by_ref().take(PLANNED / 2).take_while(|pizza| Some(pizza.id.order) == last));
-        // A belt that suits none of these pizzas would stand idle.
+        // If an oven can't bake any of the selected pizzas, add some that it can bake, so that it does not sit idle.
         for oven in self.devices.values().filter(|d| d.facts.can(Action::Bake) && d.is_up()) {
             let suits = |pizza: &&Pizza| self.recipes.get(&pizza.recipe).is_some_and(|r| self.may_bake(oven, r));
             if next.len() >= count && !next.iter().any(suits) {
@@ -134,7 +138,7 @@ impl Kitchen {
         next
     }
 
-    /// Removes the pizzas that could take the last portions from more urgent ones.
+    /// Removes a pizza from the list if making it could leave too little of an ingredient for more urgent pizzas.
     fn ration_ingredients(&self, pizzas: &mut Vec<&Pizza>) {
         let mut claimed = std::collections::BTreeMap::new();
         pizzas.retain(|pizza| {
@@ -148,7 +152,7 @@ impl Kitchen {
         });
     }
 
-    /// Hashes everything that can allow or prevent a start. Most reports change none of it.
+    /// Hashes all state that determines whether a task can start. Most device reports leave the hash unchanged.
     fn hash_situation(&self, ready: &[PizzaId]) -> u64 {
         let hash_id = |id: PizzaId| mix(id.order, u64::from(id.item) << 16 | u64::from(id.generation));
         let active = self.pizzas.active().iter().map(|(id, state)| {
@@ -200,12 +204,12 @@ impl Kitchen {
         self.list_planned_steps().iter().find(|step| step.pizza == pizza)
     }
 
-    /// Converts a time of the planner to kitchen time.
+    /// Converts planner time to kitchen time.
     fn resolve_time(&self, ms: Ms) -> Millis {
         self.meta.now.saturating_add_signed(ms)
     }
 
-    /// Converts kitchen time to a time of the planner.
+    /// Converts kitchen time to planner time.
     fn measure_until(&self, at: Millis) -> Ms {
         at as Ms - self.meta.now as Ms
     }

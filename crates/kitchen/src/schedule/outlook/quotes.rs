@@ -1,7 +1,7 @@
-//! Forecasts when orders will be ready, and compares the forecasts with the results.
+//! Forecasts when orders will be ready, and compares the forecasts with the actual times.
 //!
-//! The futures contain neither long outages nor orders that have yet to arrive. A learned margin covers these: it grows with each
-//! order that misses its 95th percentile, and shrinks with each one that meets it.
+//! The sampled scenarios do not include long outages or orders that have yet to arrive. An adaptive margin accounts for both. It grows
+//! whenever an order misses its quoted 95th percentile, and shrinks whenever an order meets it.
 
 use brigade_planner as planner;
 use serde::{Deserialize, Serialize};
@@ -12,26 +12,27 @@ use crate::{Kitchen, Millis, Order, OrderId, PizzaId, PizzaState, Recipe};
 
 use super::survey::{Survey, average_work};
 
-/// At most one order in this period is quoted on arrival, so that a burst of orders does not slow down the log.
+/// Minimum interval between two orders that are sampled to check the accuracy of forecasts. Each sample requires a forecast. Without this
+/// limit, a burst of orders would slow down the processing of log entries.
 const SAMPLING_MS: Millis = 1_000;
-/// The margin, in thousandths of the median.
+/// Initial safety margin, in thousandths of the forecast median.
 const MARGIN_INITIAL: i64 = 140;
 const MARGIN_MIN: i64 = 10;
 const MARGIN_MAX: i64 = 1_000;
-/// These steps are in balance if 96.5% of the orders are in time.
+/// Step sizes for raising and lowering the safety margin. The increases and decreases cancel out when 96.5% of orders are on time.
 const MARGIN_UP: i64 = 84;
 const MARGIN_DOWN: i64 = 3;
-/// Number of orders over which the share of remakes is averaged.
+/// Number of orders over which the remake rate is averaged.
 const REMAKE_WINDOW: usize = 32;
 
-/// How well the forecasts have matched the results.
+/// Tracks how accurate past forecasts have been.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Calibration {
-    /// Orders that were ready by the 95th percentile that was quoted on their arrival.
+    /// Number of orders that were ready by their quoted 95th-percentile time.
     pub kept: u64,
-    /// Orders that were ready later.
+    /// Number of orders that missed their quoted 95th-percentile time.
     pub missed: u64,
-    /// Difference from `MARGIN_INITIAL`.
+    /// Current margin, stored as an offset from `MARGIN_INITIAL`.
     margin: i64,
     remake_ppm: usize,
     next_sample_at: Millis,
@@ -42,7 +43,8 @@ impl Calibration {
         self.remake_ppm / 1_000
     }
 
-    /// Remakes are an early sign of outages, so they raise the margin before orders are late.
+    /// Returns the current margin. Remakes are an early sign of an outage, so the margin grows with the remake rate, even before any order
+    /// is late.
     fn compute_margin(&self) -> i64 {
         MARGIN_INITIAL + self.margin + 6 * self.remake_permille() as i64
     }
@@ -52,14 +54,14 @@ impl Calibration {
         *(if is_kept { &mut self.kept } else { &mut self.missed }) += 1;
         let margin = MARGIN_INITIAL + self.margin + if is_kept { -MARGIN_DOWN } else { MARGIN_UP };
         self.margin = margin.clamp(MARGIN_MIN, MARGIN_MAX) - MARGIN_INITIAL;
-        let remade = order.discarded.iter().filter(|pizza| pizza.reason != crate::Spoiled::Cancelled).count();
+        let remade = order.discarded.iter().filter(|pizza| pizza.reason != crate::DiscardReason::Cancelled).count();
         let ppm = 1_000_000 * remade / (remade + order.pizzas.len()).max(1);
         self.remake_ppm = (self.remake_ppm * (REMAKE_WINDOW - 1) + ppm) / REMAKE_WINDOW;
     }
 }
 
 impl Kitchen {
-    /// Returns the quoted 95th percentile for an order that is about to be added, if the order is part of the sample.
+    /// Returns the quoted 95th-percentile completion time for a new order, or None if the order is not sampled for calibration.
     pub(crate) fn sample_quote(&mut self, order: &Order) -> Option<Millis> {
         let now = self.meta.now;
         if !self.plans_with_futures() || order.is_scheduled || now < self.meta.calibration.next_sample_at {
@@ -90,6 +92,7 @@ impl Kitchen {
         survey.line.orders.push(planner::Order {
             due: self.rank_order(priority, promised_at),
             target: self.measure_until(promised_at),
+            is_timed: false,
             size: recipes.len() as i64,
             work_ms: average_work(recipes.iter().copied()),
             packed_at: Vec::new(),
@@ -103,7 +106,8 @@ impl Kitchen {
         self.run_forecast(&survey, order, ahead)
     }
 
-    /// Returns the time until an open order is ready. Returns None if it is waiting for a person, a device or its release.
+    /// Estimates the time until an open order is ready. Returns None if the order is waiting for a person or a device, or is scheduled for
+    /// later.
     pub fn forecast_order(&self, id: &OrderId) -> Option<Quote> {
         let pizzas =
             || self.orders.get(id).into_iter().flat_map(|order| &order.pizzas).filter_map(|id| self.pizzas.get(id));
@@ -119,20 +123,25 @@ impl Kitchen {
         self.run_forecast(&survey, order, ahead).filter(|_| is_planned)
     }
 
-    /// Adds the waiting pizzas before `last`, or an even sample of them. Returns their total number.
+    /// Adds the pizzas that are queued ahead of `last` to `survey`. If there are too many, adds an evenly spaced sample instead. Returns
+    /// the total number of pizzas ahead of `last`.
     fn add_pizzas_ahead<'k>(&'k self, survey: &mut Survey<'k>, last: QueueKey) -> usize {
         let queues = [self.pizzas.queue().iter(), self.pizzas.announced().iter(), self.pizzas.unannounced().iter()];
         let keys: Vec<&QueueKey> = queues.into_iter().flat_map(|keys| keys.take_while(|key| **key < last)).collect();
         let count = keys.len().min(LOOK_AHEAD);
-        // Runs of neighbours keep the sample from matching a repeating pattern of recipes.
+        // Pick groups of consecutive pizzas rather than single ones, so that a repeating pattern of recipes does not bias the sample.
         let sample = (0..count).map(|n| keys[n / 8 * 8 * keys.len() / count + n % 8]);
         sample.filter_map(|key| self.pizzas.get(&key.2)).for_each(|pizza| survey.add_queued(pizza));
         keys.len()
     }
 
     fn run_forecast(&self, survey: &Survey<'_>, order: usize, pizzas_ahead: usize) -> Option<Quote> {
-        let forecast =
-            planner::forecast(&survey.line, &survey.recall_plan(), order, pizzas_ahead.saturating_sub(LOOK_AHEAD))?;
+        let forecast = planner::forecast(
+            &survey.line,
+            &survey.steps_in_stored_order(),
+            order,
+            pizzas_ahead.saturating_sub(LOOK_AHEAD),
+        )?;
         let margin_ms = forecast.p50 * self.meta.calibration.compute_margin() / 1_000;
         Some(Quote { p50_ms: forecast.p50 as Millis, p95_ms: (forecast.p95 + margin_ms) as Millis, pizzas_ahead })
     }

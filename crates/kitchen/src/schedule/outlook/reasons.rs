@@ -1,4 +1,5 @@
-//! Explains waiting pizzas and robots from the stored plan, so that an explanation always matches the decision.
+//! Explains why pizzas and robots are waiting. Explanations are derived from the stored plan, so they always match the scheduler's
+//! decisions.
 
 use brigade_planner::Wait;
 use serde::{Deserialize, Serialize};
@@ -29,14 +30,14 @@ impl From<Wait> for Reason {
 }
 
 impl Kitchen {
-    /// Explains why a pizza is not loaded yet. Returns None if it is not in the plan.
+    /// Explains why a pizza has not been loaded yet. Returns None if it is not in the plan.
     pub(in crate::schedule) fn explain_planned_load(&self, pizza: &Pizza) -> Option<Explanation> {
         let step = self.find_planned_step(pizza.id)?;
         let (reason, text) = match step.reason {
             Reason::Slot => ("slots-taken", "the oven slots are occupied or planned for other pizzas"),
             Reason::Exit => ("exit-taken", "no robot could take it out in time if it were loaded now"),
             Reason::Together => ("together", "it would otherwise get cold before the rest of its order is ready"),
-            Reason::Risk => ("burn-risk", "times vary, and the risk of a burnt pizza costs more than the delay"),
+            Reason::Risk => ("burn-risk", "timings vary, and the risk of burning a pizza outweighs the delay"),
             Reason::Reserve => {
                 ("n-1", "if it were loaded now, the loss of an after-oven robot could burn a pizza (n-1)")
             }
@@ -44,7 +45,8 @@ impl Kitchen {
         Some(why(reason, format!("{} is waiting: {text}", pizza.id), Some(step.at.saturating_sub(self.meta.now))))
     }
 
-    /// Explains when a queued pizza starts, and why a later order goes first. Returns None if the pizza is not in the plan.
+    /// Explains when a queued pizza will start. If a newer order is planned ahead of the pizza, also explains why that order goes first.
+    /// Returns None if the pizza is not in the plan.
     pub(in crate::schedule) fn explain_planned_start(&self, pizza: &Pizza) -> Option<Explanation> {
         let (id, step) = (pizza.id, self.find_planned_step(pizza.id)?);
         let left = step.at.saturating_sub(self.meta.now);
@@ -75,7 +77,7 @@ impl Kitchen {
         } else if winner.state == PizzaState::Queued && self.is_begun(winner) {
             "its other pizzas have been started, and would get cold"
         } else {
-            "its times fit the free ovens and robots better, so that devices and packed pizzas wait less"
+            "its timings suit the free ovens and robots better, which reduces waiting for devices and packed pizzas"
         }
     }
 

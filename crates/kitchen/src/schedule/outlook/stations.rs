@@ -1,4 +1,4 @@
-//! Adds the working devices to a survey. A lane is free at time 0 only if a task may start there now.
+//! Adds the available devices to a `Survey`. A lane's `free_at` time is set to 0 only if a task can start in that lane immediately.
 
 use brigade_planner::{Belt, Gripper, Ms, Slot, Time};
 
@@ -10,7 +10,7 @@ use crate::{Action, Content, Device, Place};
 use super::survey::Survey;
 use super::times::Station;
 
-/// Assumed wait for a device that is up, but can't be given work now.
+/// Assumed delay until a device can accept work again, if it is up but temporarily unavailable.
 const RETURN_MS: Ms = 5_000;
 
 impl<'k> Survey<'k> {
@@ -19,7 +19,7 @@ impl<'k> Survey<'k> {
         if device.facts.can(Action::Prep) {
             self.add_grippers(device);
         }
-        if device.facts.can(Action::Bake) && device.is_up() && !kitchen.carries_stray(device) {
+        if device.facts.can(Action::Bake) && device.is_up() && !kitchen.may_have_untracked_object(device) {
             self.add_oven(device);
         }
         if kitchen.may_take_exits(device) {
@@ -28,7 +28,8 @@ impl<'k> Survey<'k> {
         }
     }
 
-    /// Includes robots that are being drained, because they still load their pizzas.
+    /// Adds a robot's grippers to the planner's input. A robot that is being drained is included, because it still loads the pizzas that it
+    /// holds.
     fn add_grippers(&mut self, robot: &'k Device) {
         for (lane, state) in robot.lanes.iter().filter(|(_, state)| robot.is_up() || !state.is_free()) {
             self.line.grippers.push(Gripper { free_at: self.estimate_wait(robot, state) });
@@ -57,7 +58,7 @@ impl<'k> Survey<'k> {
         self.ovens.push(Station::new(self.kitchen, oven, Action::Bake, None));
     }
 
-    /// Returns the minimum time until a lane is free. The pizzas that use it postpone this time later.
+    /// Returns the minimum time until a lane is free, ignoring any pizzas that occupy it. The time needed for those pizzas is added later.
     fn estimate_wait(&self, device: &Device, lane: &LaneState) -> Ms {
         let is_known = |content| matches!(content, Content::Pizza(id) if self.kitchen.pizzas.contains(&id));
         let needs_person = lane.blocked.is_some() || self.kitchen.zone_held(&device.facts.zone);

@@ -7,10 +7,11 @@ use crate::{Action, Job, Kitchen, Pizza, PizzaId, PizzaState, Place, Recipe};
 
 use super::times::Station;
 
-/// One level of priority outweighs any difference between promised times.
+/// Time offset per priority level, in milliseconds. It is large enough to outweigh any difference between promised times.
 const PRIORITY_MS: Ms = 1 << 50;
 
-/// Each list is parallel to one in `line` or in its recipes.
+/// The planner's input, plus lists that map the planner's indexes back to the kitchen's objects. Each list is in the same order as the
+/// corresponding list in `line` or in `line.recipes`.
 pub(super) struct Survey<'k> {
     pub kitchen: &'k Kitchen,
     pub line: Line,
@@ -27,7 +28,7 @@ pub(super) struct Survey<'k> {
 }
 
 impl<'k> Survey<'k> {
-    /// Surveys the devices and the pizzas in progress. Only the pizzas in `ready` can be loaded now.
+    /// Collects the state of the devices and of the pizzas in progress. Only the pizzas in `ready` can be loaded now.
     pub fn new(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
         let line =
             Line { overtake_ms: kitchen.settings().overtake_ms as Ms, risk: kitchen.assess_risk(), ..Line::default() };
@@ -40,7 +41,7 @@ impl<'k> Survey<'k> {
         survey
     }
 
-    /// Returns None if the pizza can't be planned.
+    /// Adds a pizza that is in progress. Returns None if the pizza can't be planned.
     fn add_active(&mut self, pizza: &'k Pizza, is_ready: bool) -> Option<()> {
         let recipe = self.kitchen.recipes.get(&pizza.recipe)?;
         match pizza.state {
@@ -62,14 +63,14 @@ impl<'k> Survey<'k> {
         let gripper = find_place(&self.grippers, pizza.place())?;
         let elapsed = -self.kitchen.measure_until(pizza.since);
         let prep = self.loaders[gripper].estimate_prep(recipe).time;
-        // The longer a pizza has been held up, the longer that is expected to continue.
+        // If preparation is overdue, assume that the longer it has been overdue, the more time it still needs.
         let remaining = prep.deduct(elapsed).mean.max(elapsed - 2 * prep.mean);
         let ready_at =
             if pizza.state == PizzaState::Prepping { remaining } else { Ms::from(!is_ready) * (1 + elapsed) };
         let stale_at = pizza.stale_at.map(|at| self.kitchen.measure_until(at));
         let allowed =
             self.loaders.iter().enumerate().map(|(n, loader)| n == gripper || loader.device.is_up()).collect();
-        // This time applies only if no oven suits the pizza.
+        // The planner uses this `free_at` time only if no oven can bake the pizza.
         self.line.grippers[gripper].free_at = recipe.stale_ms as Ms;
         self.add_job(
             pizza,
@@ -80,7 +81,7 @@ impl<'k> Survey<'k> {
         Some(())
     }
 
-    /// Adds a queued pizza. It avoids the robots that have failed on it, unless no other one can work.
+    /// Adds a queued pizza. A robot that has already failed to make this pizza is excluded, unless no other robot is available.
     pub fn add_queued(&mut self, pizza: &'k Pizza) {
         let kitchen = self.kitchen;
         let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { return };
@@ -124,7 +125,7 @@ impl<'k> Survey<'k> {
         Some(())
     }
 
-    /// Occupies the gripper of a pizza that is being loaded, and returns the end of the load.
+    /// Marks the gripper as busy while it loads its pizza into an oven. Returns the time at which loading ends.
     fn add_load(&mut self, pizza: &Pizza, recipe: &Recipe) -> Ms {
         let load = self.kitchen.attempts.latest(pizza.id, Job::Load);
         let Some(gripper) = find_place(&self.grippers, load.map(|load| load.lane()).or(pizza.place())) else {
@@ -168,7 +169,8 @@ impl<'k> Survey<'k> {
         self.loaders.iter().filter(|_| has_belt).map(|loader| loader.estimate_prep(recipe).load_ms).max().unwrap_or(0)
     }
 
-    /// `allowed` has an element for each gripper. It is empty for a pizza that needs only an exit.
+    /// Returns the recipe's index in the planner's input, adding the recipe if necessary. `allowed` specifies which grippers may be used,
+    /// with one element per gripper. It is empty for a pizza that only needs an after-oven robot.
     pub fn index_recipe(&mut self, recipe: &'k Recipe, allowed: Vec<bool>) -> usize {
         if let Some(n) = self.recipes.iter().position(|known| std::ptr::eq(known.0, recipe) && known.1 == allowed) {
             return n;
@@ -203,6 +205,8 @@ impl<'k> Survey<'k> {
         self.line.orders.push(planner::Order {
             due: kitchen.rank_order(pizza.priority, pizza.promised_at),
             target: kitchen.measure_until(target),
+            is_timed: kitchen.rules() >= crate::Rules::TIMED_ORDERS
+                && order.is_some_and(|order| order.ready_wall.is_some()),
             size: order.map_or(1, |order| order.pizzas.len() as i64),
             work_ms: average_work(recipes),
             packed_at: packed.map(|pizza| kitchen.measure_until(pizza.since)).collect(),
@@ -211,8 +215,8 @@ impl<'k> Survey<'k> {
         self.orders.len() - 1
     }
 
-    /// Returns the jobs in the order of the stored plan. New jobs come last.
-    pub fn recall_plan(&self) -> Vec<Step> {
+    /// Returns the jobs in the same sequence as in the stored plan. New jobs come last.
+    pub fn steps_in_stored_order(&self) -> Vec<Step> {
         let stored = self.kitchen.list_planned_steps();
         let recall = |job: usize| {
             let position = self.jobs.get(job).and_then(|pizza| stored.iter().position(|step| step.pizza == pizza.id));
@@ -239,7 +243,8 @@ impl Kitchen {
         self.measure_until(promised_at) - Ms::from(priority) * PRIORITY_MS
     }
 
-    /// The N−1 policies of earlier versions are the extremes of one policy: a robot never fails, or it fails for certain.
+    /// Converts the N−1 policy (spare capacity for a robot failure) to the planner's risk model. The older policies correspond to the
+    /// model's two extremes: a robot either never fails or is certain to fail.
     fn assess_risk(&self) -> Risk {
         let (price, shelf_slots) = (self.settings().burn_price, self.free_shelf_slots().len());
         let (price, mtbf_ms, shelf_slots) = match self.settings().n_minus_one {

@@ -1,10 +1,10 @@
-//! Words an incident for kitchen staff: one instruction, with the names of dishes instead of IDs, and without API terms.
+//! Turns an incident into a single instruction for kitchen staff. The text uses dish names instead of IDs, and avoids API terms.
 
 use brigade_kitchen::incident::Question;
-use brigade_kitchen::{Kitchen, PizzaId, Place, Uncontrolled};
+use brigade_kitchen::{Kitchen, Order, PizzaId, Place, Uncontrolled};
 use brigade_web::Message;
 
-pub fn word_question(question: &Question, kitchen: &Kitchen) -> Message {
+pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
     let about = |key, pizza: &PizzaId| Message::new(key).with("pizza", name_pizza(*pizza, kitchen));
     let name = |place| name_place(place, kitchen);
     match question {
@@ -38,23 +38,50 @@ pub fn word_question(question: &Question, kitchen: &Kitchen) -> Message {
     }
 }
 
+/// Returns the first question that blocks a device, because that question explains why work has stopped. If no question blocks a device,
+/// returns the first question.
+pub fn find_most_urgent<'a>(questions: impl Iterator<Item = &'a Question>) -> Option<&'a Question> {
+    questions.min_by_key(|question| !blocks_device(question))
+}
+
+/// Returns true if a device can't work until the question is answered.
+pub fn blocks_device(question: &Question) -> bool {
+    match question {
+        Question::WhereIsPizza { .. }
+        | Question::JudgePizza { .. }
+        | Question::ItemFails { .. }
+        | Question::RemoveFromCounter { .. }
+        | Question::Refill(_) => false,
+        Question::RemoveFromOven { .. }
+        | Question::ClearLane { .. }
+        | Question::SlotDisputed { .. }
+        | Question::TwinDevices { .. }
+        | Question::EmergencyStop { .. }
+        | Question::PizzaFell { .. }
+        | Question::ObeysAnotherController { .. }
+        | Question::DevicesUncontrolled { .. }
+        | Question::AnotherCluster { .. } => true,
+    }
+}
+
 /// Returns a list such as `oven1, oven2`.
 pub fn join(names: impl IntoIterator<Item = impl ToString>) -> String {
     names.into_iter().map(|name| name.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns the dish and the order, such as `Funghi (7)`. Returns the ID if the order is closed.
+/// Returns the dish name and the order number, such as `Funghi (7)`. Falls back to the pizza's ID if the order is closed.
 fn name_pizza(id: PizzaId, kitchen: &Kitchen) -> String {
     let name = || {
         let order = kitchen.orders().find(|order| order.number == id.order)?;
-        let number = Some(order.ticket.display_number.as_str()).filter(|number| !number.is_empty());
-        Some(format!(
-            "{} ({})",
-            name_recipe(&order.find_item(id)?.recipe, kitchen),
-            number.unwrap_or(order.id.as_str())
-        ))
+        Some(format!("{} ({})", name_recipe(&order.find_item(id)?.recipe, kitchen), name_order(order)))
     };
     name().unwrap_or_else(|| id.to_string())
+}
+
+/// Returns the display number of an order, or its ID if it has none.
+pub fn name_order(order: &Order) -> String {
+    let number = &order.ticket.display_number;
+    if number.is_empty() { order.id.to_string() } else { number.clone() }
 }
 
 /// Returns the title of a recipe, or its ID if it has none.
@@ -63,7 +90,7 @@ pub fn name_recipe(id: &brigade_kitchen::RecipeId, kitchen: &Kitchen) -> String 
     title.filter(|title| !title.is_empty()).unwrap_or_else(|| id.to_string())
 }
 
-/// Omits the lane of a device that has only one.
+/// Formats a place. The lane is omitted if the device has only one.
 fn name_place(place: &Place, kitchen: &Kitchen) -> String {
     let has_one_lane = kitchen.devices().any(|device| device.id == place.device && device.lanes.len() == 1);
     if has_one_lane { place.device.to_string() } else { place.to_string() }

@@ -1,23 +1,25 @@
 //! Caches the forecasts of open orders.
 //!
-//! A forecast samples many futures while the kitchen is locked. Lists and new orders therefore share a budget, so that they can't slow
-//! down the log. If the budget is used up, an order keeps its previous forecast, or has none.
+//! Computing a forecast simulates many random scenarios while holding the lock on the kitchen, which slows down log processing. The number
+//! of computations is therefore limited by a budget. All requests that list or place orders share this budget. Once it is used up, each
+//! order shows its previous forecast, if any.
 
 use std::collections::BTreeMap;
 
 use parking_lot::Mutex;
 
-use brigade_kitchen::{Kitchen, Millis, Order};
+use brigade_kitchen::{Kitchen, Millis, Order, OrderStatus, PizzaState};
+use brigade_protocol::exchange::Step;
 
-/// Age at which a forecast is computed again.
+/// Age at which a forecast is recomputed.
 const REFRESH_MS: Millis = 5_000;
 /// Age at which a forecast is no longer shown.
 const EXPIRY_MS: Millis = 30_000;
-/// The budget grows by one forecast in this time, up to `BURST`.
+/// Refill interval of the forecast budget. The budget grows by one forecast per interval, up to a maximum of `BURST`.
 const INTERVAL_MS: Millis = 50;
 const BURST: u64 = 40;
 
-/// Expected completion of an order, in kitchen time.
+/// Expected completion time of an order, on the kitchen's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Forecast {
     pub p50_at: Millis,
@@ -25,11 +27,30 @@ pub struct Forecast {
 }
 
 impl Forecast {
-    /// Computes a forecast without the cache. Returns None if the order is waiting for a person, a device or its release.
+    /// Computes a forecast, bypassing the cache. Returns None if the order is waiting for a person or a device, or has not been released
+    /// yet.
     pub fn compute(order: &Order, kitchen: &Kitchen) -> Option<Self> {
         let quote = kitchen.forecast_order(&order.id)?;
         Some(Self { p50_at: kitchen.now() + quote.p50_ms, p95_at: kitchen.now() + quote.p95_ms })
     }
+
+    /// Returns the median and the 95th percentile in milliseconds since 1970. Neither value is ever in the past.
+    pub fn to_wall(self, kitchen: &Kitchen, now: Millis) -> (u64, u64) {
+        let convert = |at: Millis| (kitchen.meta().wall + at.max(now)).saturating_sub(kitchen.meta().now);
+        (convert(self.p50_at), convert(self.p95_at))
+    }
+}
+
+/// Returns the step to show to the guest, or None if the order is not in progress.
+pub fn find_step(order: &Order, kitchen: &Kitchen) -> Option<Step> {
+    let states = || order.pizzas.iter().filter_map(|id| kitchen.pizza(*id)).map(|pizza| pizza.state);
+    let is_in_oven = |state| matches!(state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
+    let is_raw = |state| matches!(state, PizzaState::Queued | PizzaState::Prepping | PizzaState::Prepped);
+    (order.status == OrderStatus::InProgress).then(|| match (states().any(is_in_oven), states().any(is_raw)) {
+        (true, _) => Step::Baking,
+        (false, true) => Step::Preparing,
+        (false, false) => Step::Packing,
+    })
 }
 
 #[derive(Default)]
@@ -37,9 +58,9 @@ pub struct Forecasts(Mutex<Cache>);
 
 #[derive(Default)]
 struct Cache {
-    /// Time of the computation and its result, by order number.
+    /// Cached forecasts, keyed by order number. Each forecast is stored with the time at which it was computed.
     entries: BTreeMap<u64, (Millis, Option<Forecast>)>,
-    /// The budget is full again at this time.
+    /// Time at which the budget will be fully refilled.
     full_at: Millis,
 }
 
@@ -56,7 +77,8 @@ impl Forecasts {
 }
 
 impl Cache {
-    /// Refreshes the oldest forecasts first. `compute` receives a position in `numbers`.
+    /// Returns the forecasts for the orders in `numbers`, refreshing the oldest ones first. `compute` is called with an index into
+    /// `numbers`.
     fn list(
         &mut self,
         numbers: &[u64],
@@ -76,7 +98,7 @@ impl Cache {
         numbers.iter().map(find).collect()
     }
 
-    /// Returns how many of the wanted forecasts may be computed now.
+    /// Reserves budget for computing up to `wanted` forecasts. Returns how many may be computed.
     fn take_budget(&mut self, wanted: usize, now: Millis) -> usize {
         let used_ms = self.full_at.saturating_sub(now).min(BURST * INTERVAL_MS);
         let granted = (BURST - used_ms.div_ceil(INTERVAL_MS)).min(wanted as u64);
@@ -90,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_list_is_forecast_in_turns_within_budget() {
+    fn forecasts_for_long_list_are_computed_in_batches_within_budget() {
         let (mut cache, numbers): (_, Vec<u64>) = (Cache::default(), (0..100).collect());
         let mut count = |now| {
             let mut computed = 0;

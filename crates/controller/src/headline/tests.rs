@@ -11,32 +11,35 @@ fn dinner() -> Facts {
 
 #[track_caller]
 fn assert_headline(facts: &Facts, level: Level, text: &str) {
-    let headline = facts.clone().sum_up();
+    let headline = facts.clone().into_headline();
     assert_eq!((headline.level, headline.text.as_str()), (level, text));
 }
 
 #[test]
-fn each_worse_condition_replaces_previous_headline() {
+fn more_severe_condition_takes_precedence_in_headline() {
     let mut facts = dinner();
     assert_headline(&facts, Level::Ok, "All well. Next order at 19:04.");
-    facts.late_orders = 1;
-    assert_headline(&facts, Level::Warning, "1 order is late.");
+    facts.late_orders = vec!["7".to_owned()];
+    assert_headline(&facts, Level::Warning, "Order 7 is late.");
     facts.devices_out = vec!["robot2".to_owned()];
     facts.question = Some(Message::new("question.clear_lane").with("place", "robot2"));
-    assert_headline(&facts, Level::Warning, "Slower: robot2 is not working. Something is left in robot2: take it out.");
+    assert_headline(&facts, Level::Warning, "Something was left in robot2. Remove it. Slower: robot2 is not working.");
     (facts.stalled, facts.question) = (vec![Action::Finish], None);
     let text = "No robot can empty the ovens. Take the pizzas out of oven1, oven3 by hand.";
+    assert_headline(&facts, Level::Alarm, text);
+    facts.stalled = STAGES.to_vec();
+    let text = "The kitchen can't cook: no device is working. Take the pizzas out of oven1, oven3 by hand.";
     assert_headline(&facts, Level::Alarm, text);
     facts.holds = Some(vec![Hold { owner: "Maria".to_owned(), reason: "strange noise".to_owned(), since_wall: 0 }]);
     assert_headline(&facts, Level::Alarm, "Stopped by Maria: strange noise. Pizzas keep baking in oven1, oven3.");
     facts.has_controller = false;
-    let text = "Nobody controls the kitchen. Take the pizzas out of oven1, oven3 by hand. Stop robots at the machine.";
+    let text = "Nobody controls the kitchen. Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand.";
     assert_headline(&facts, Level::Alarm, text);
 }
 
 #[test]
-fn no_single_problem_is_shown_as_all_well() {
-    let problems: [fn(&mut Facts); 8] = [
+fn headline_level_is_not_ok_if_there_is_any_problem() {
+    let problems: [fn(&mut Facts); 9] = [
         |facts| facts.are_devices_silent = true,
         |facts| facts.holds = Some(Vec::new()),
         |facts| facts.stalled = vec![Action::Prep],
@@ -44,12 +47,33 @@ fn no_single_problem_is_shown_as_all_well() {
         |facts| facts.question = Some(Message::new("question.another_cluster")),
         |facts| facts.is_draining = true,
         |facts| facts.is_disk_low = true,
+        |facts| facts.is_replica_missing = true,
         |facts| facts.has_lost_backend = true,
     ];
     for problem in problems {
         let mut facts = dinner();
         problem(&mut facts);
-        let headline = facts.sum_up();
+        let headline = facts.into_headline();
         assert!(headline.level != Level::Ok && !headline.text.contains("headline."), "{headline:?}");
     }
+}
+
+#[test]
+fn headline_with_many_ovens_is_shortened_for_tablet() {
+    let ovens_in_use = (0..100).map(|n| format!("{n:048}")).collect();
+    let short = Facts { has_controller: false, ovens_in_use, ..dinner() }.into_headline().shorten_for_tablet();
+    assert_eq!(
+        (&short["level"], &short["messages"]),
+        (&json!("alarm"), &json!(["headline.nobody", "headline.stop_robots"].map(Message::new)))
+    );
+}
+
+#[test]
+fn device_incident_takes_precedence_over_older_pizza_incident() {
+    use brigade_kitchen::incident::Question;
+
+    let pizza = Question::RemoveFromCounter { pizza: "1.0.0".parse().unwrap() };
+    let twin = |name: &str| Question::TwinDevices { device: name.parse().unwrap() };
+    let questions = [pizza, twin("oven1"), twin("oven2")];
+    assert_eq!(find_most_urgent(questions.iter()), Some(&questions[1]));
 }
