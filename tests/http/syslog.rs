@@ -1,5 +1,6 @@
 //! Tests that the audit log reaches a syslog server without gaps, even if the server or the leader fails.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use brigade::node::syslog;
@@ -30,6 +31,16 @@ async fn receive(server: &TcpListener) -> Vec<u64> {
     numbers
 }
 
+/// Accepts connections until record `last` has arrived, and returns the distinct numbers received. A new leader may split the records
+/// into several batches, because it can start sending before it has applied the last entry of its predecessor.
+async fn receive_through(server: &TcpListener, last: u64) -> Vec<u64> {
+    let mut numbers = BTreeSet::new();
+    while !numbers.contains(&last) {
+        numbers.extend(receive(server).await);
+    }
+    numbers.into_iter().collect()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn delivery_resumes_after_server_outage_and_failover() {
     let mut kitchen = Kitchen::without_menu(3).await;
@@ -45,7 +56,7 @@ async fn delivery_resumes_after_server_outage_and_failover() {
     });
     // The server dies before it has read the whole batch.
     accept(&server).await.read_u8().await.unwrap();
-    assert_eq!(receive(&server).await, [1, 2, 3]);
+    assert_eq!(receive_through(&server, 3).await, [1, 2, 3]);
     let is_noted = || kitchen.members.values().all(|m| m.node.with_kitchen(|k| k.meta().audit_sent == 3));
     wait_for("the position to be replicated", || is_noted().then_some(())).await;
 
@@ -55,6 +66,6 @@ async fn delivery_resumes_after_server_outage_and_failover() {
     let leader = kitchen.leader().await;
     stops[leader as usize - 1].cancel();
     kitchen.stop(leader).await;
-    assert_eq!(receive(&server).await, [4, 5]);
+    assert_eq!(receive_through(&server, 5).await, [4, 5]);
     stops.iter().for_each(CancellationToken::cancel);
 }
