@@ -47,6 +47,7 @@ pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
 pub use devices::control::Uncontrolled;
+pub use devices::escalations::Escalation;
 pub use event::Event;
 pub use holds::{Hold, HoldTarget};
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
@@ -66,13 +67,6 @@ pub use rows::{Archive, BadRow, Row};
 pub use rules::Rules;
 pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};
-
-use backend::feed::Feed;
-use devices::Devices;
-use orders::{Orders, Pizzas};
-use people::{Incidents, Tokens};
-use table::Table;
-use work::{Attempts, Outbox};
 
 /// The effects of one entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -189,79 +183,41 @@ fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
 
-/// The output that is collected while an entry is being applied. Not part of the state.
-#[derive(Clone, Debug, Default)]
+/// The output that is collected while an entry is being applied. Empty between entries.
+#[derive(Clone, Debug, Default, PartialEq)]
 struct Scratch {
     events: Vec<Event>,
     archive: Vec<Row>,
     instructions: u32,
 }
 
-/// A record of a device that has failed too often.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Escalation {
-    pub device: DeviceId,
-    /// Number of failures within `within_ms`.
-    pub failures: u32,
-    pub within_ms: Millis,
-    /// Kitchen time of the escalation.
-    pub at: Millis,
-    /// Wall-clock time of the escalation, for display.
-    pub wall: u64,
-}
-
 /// The state machine. Change it only through `apply`.
-#[derive(Clone, Debug, Default)]
+///
+/// Each field between `meta` and `scratch` is a part that owns a table. Any code can read a table, but only the part's module can change it.
+/// The methods of `Kitchen` are the steps that involve several parts.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Kitchen {
     meta: Meta,
-    settings: Table<u8, Settings>,
-    recipes: Table<RecipeId, Recipe>,
-    marks: Table<menu::Article, menu::Mark>,
-    stock: Table<ids::IngredientId, menu::Stock>,
-    refills: Table<menu::Refill, menu::Warning>,
-    orders: Orders,
-    early_cancellations: Table<(Option<String>, OrderId), orders::EarlyCancellation>,
-    pizzas: Pizzas,
-    attempts: Attempts,
-    devices: Devices,
-    learned: Table<(Option<DeviceId>, Action), learned::Learned>,
-    outlook: Table<u8, schedule::outlook::Outlook>,
-    outbox: Outbox,
-    incidents: Incidents,
-    escalations: Table<u64, Escalation>,
-    feed: Feed,
-    webhooks: Table<String, webhooks::WebhookRow>,
-    deliveries: Table<webhooks::DeliveryKey, webhooks::Delivery>,
-    tokens: Tokens,
-    holds: Table<HoldTarget, Vec<Hold>>,
+    settings: state::settings::StoredSettings,
+    recipes: menu::Recipes,
+    marks: menu::Marks,
+    stock: menu::Inventory,
+    refills: menu::Refills,
+    orders: orders::Orders,
+    early_cancellations: orders::EarlyCancellations,
+    pizzas: orders::Pizzas,
+    attempts: work::Attempts,
+    outbox: work::Outbox,
+    devices: devices::Devices,
+    learned: devices::learned::Paces,
+    escalations: devices::escalations::Escalations,
+    outlook: schedule::outlook::StoredOutlook,
+    incidents: people::Incidents,
+    tokens: people::access::Tokens,
+    holds: people::holds::Holds,
+    feed: backend::feed::Feed,
+    webhooks: webhooks::Webhooks,
     scratch: Scratch,
-}
-
-/// Compares the rows and everything derived from them, but not `scratch`.
-impl PartialEq for Kitchen {
-    fn eq(&self, other: &Self) -> bool {
-        self.meta == other.meta
-            && self.settings == other.settings
-            && self.recipes == other.recipes
-            && self.marks == other.marks
-            && self.stock == other.stock
-            && self.refills == other.refills
-            && self.orders == other.orders
-            && self.early_cancellations == other.early_cancellations
-            && self.pizzas == other.pizzas
-            && self.attempts == other.attempts
-            && self.devices == other.devices
-            && self.learned == other.learned
-            && self.outlook == other.outlook
-            && self.outbox == other.outbox
-            && self.incidents == other.incidents
-            && self.escalations == other.escalations
-            && self.feed == other.feed
-            && self.webhooks == other.webhooks
-            && self.deliveries == other.deliveries
-            && self.tokens == other.tokens
-            && self.holds == other.holds
-    }
 }
 
 impl Eq for Kitchen {}
@@ -306,11 +262,15 @@ impl Kitchen {
                 self.decide_incident(*incident, decision, actor, reason)
             }
             Command::RemakePizza { pizza, actor, reason } => self.remake_pizza(*pizza, actor, reason, archive),
-            Command::AddToken { new, first, actor } => self.add_token(new, *first, actor),
-            Command::RevokeToken { token, even_last, actor } => self.revoke_token(token, *even_last, actor),
-            Command::NoteTokenUse { token, hour } => self.note_token_use(token, *hour),
+            Command::AddToken { new, first, actor } => {
+                self.tokens.add(new, *first, actor, entry.wall).map(|event| self.report_change(event))
+            }
+            Command::RevokeToken { token, even_last, actor } => {
+                self.tokens.revoke(token, *even_last, actor).map(|event| self.report_change(Some(event)))
+            }
+            Command::NoteTokenUse { token, hour } => self.tokens.note_use(token, *hour),
             Command::NoteAuditSent { upto } => Ok(self.note_audit_sent(*upto)),
-            Command::ChangeWebhook(change) => self.change_webhook(change),
+            Command::ChangeWebhook(change) => self.webhooks.change(change, &self.meta),
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
                 self.name_kitchen(kitchen);
@@ -333,23 +293,6 @@ impl Kitchen {
         }
     }
 
-    fn put_recipe(&mut self, recipe: &Recipe) -> Result<Reply, Refusal> {
-        recipe.check()?;
-        self.check_new_id(recipe.id.as_str())?;
-        self.check_bake(recipe)?;
-        self.check_ordered_options(recipe)?;
-        let before = self.recipes.get(&recipe.id);
-        let version = before.map_or(1, |r| r.version + 1);
-        if before.is_some_and(|r| Recipe { version: 0, ..r.clone() } == Recipe { version: 0, ..recipe.clone() }) {
-            return Ok(Reply::Unchanged);
-        }
-        self.recipes.insert(recipe.id.clone(), Recipe { version, ..recipe.clone() });
-        self.pizzas.recipes_changed();
-        self.update_contents(&recipe.id);
-        self.event(Event::RecipeChanged { recipe: recipe.id.to_string(), version });
-        Ok(Reply::Done)
-    }
-
     fn configure(&mut self, settings: &Settings) -> Result<Reply, Refusal> {
         settings.check()?;
         settings.shelves.keys().try_for_each(|shelf| self.check_new_id(shelf.as_str()))?;
@@ -357,7 +300,7 @@ impl Kitchen {
             return Ok(Reply::Unchanged);
         }
         self.meta.lease_ms_max = self.meta.lease_ms_max.max(self.settings().lease_ms);
-        self.settings.insert(0, settings.clone());
+        self.settings.replace(settings.clone());
         Ok(Reply::Done)
     }
 
@@ -385,12 +328,18 @@ impl Kitchen {
 
     /// Returns the site's settings.
     pub fn settings(&self) -> &Settings {
-        static DEFAULT: std::sync::OnceLock<Settings> = std::sync::OnceLock::new();
-        self.settings.get(&0).unwrap_or_else(|| DEFAULT.get_or_init(|| Settings::default().under(Rules::FIRST)))
+        self.settings.current()
     }
 
     fn event(&mut self, event: Event) {
         self.scratch.events.push(event);
+    }
+
+    /// Emits the event with which a part reports a change, and returns the matching reply.
+    fn report_change(&mut self, event: Option<Event>) -> Reply {
+        let Some(event) = event else { return Reply::Unchanged };
+        self.event(event);
+        Reply::Done
     }
 
     /// Returns a new instruction ID: the index of this entry and a sequence number.

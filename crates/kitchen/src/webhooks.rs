@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 
 pub use brigade_types::webhook::{Delivery, DeliveryState, FAILURES_MAX, Notice, Secret, SendResult, Webhook};
 
-use crate::{Kitchen, Millis, Order, Refusal, Reply};
+use crate::table::{Table, owns_rows};
+use crate::{Meta, Millis, Order, Refusal, Reply};
 
 /// Maximum number of webhooks. Every status change costs one extra log entry per webhook.
 pub const WEBHOOKS_MAX: usize = 16;
@@ -57,13 +58,26 @@ pub struct WebhookRow {
 /// The webhook's ID, and the delivery's state and number.
 pub(crate) type DeliveryKey = (String, DeliveryState, u64);
 
-impl Kitchen {
-    pub fn webhooks(&self) -> impl Iterator<Item = &WebhookRow> {
-        self.webhooks.values()
-    }
+/// The webhooks and their deliveries.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Webhooks {
+    rows: Table<String, WebhookRow>,
+    pub(crate) deliveries: Deliveries,
+}
 
-    pub fn find_webhook(&self, id: &str) -> Result<&WebhookRow, Refusal> {
-        self.webhooks.get(&id.to_owned()).ok_or_else(|| Refusal::UnknownWebhook { webhook: id.to_owned() })
+owns_rows!(Webhooks, String, WebhookRow);
+
+/// The deliveries of all webhooks.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Deliveries {
+    rows: Table<DeliveryKey, Delivery>,
+}
+
+owns_rows!(Deliveries, DeliveryKey, Delivery);
+
+impl Webhooks {
+    pub fn find(&self, id: &str) -> Result<&WebhookRow, Refusal> {
+        self.rows.get(&id.to_owned()).ok_or_else(|| Refusal::UnknownWebhook { webhook: id.to_owned() })
     }
 
     /// Returns a webhook's deliveries in one state, oldest first.
@@ -83,38 +97,37 @@ impl Kitchen {
     }
 
     /// Queues one delivery for each webhook that is allowed to see the order. The delivery reports the order's status.
-    pub(crate) fn queue_deliveries(&mut self, order: &Order) {
-        let receivers =
-            self.webhooks().map(|row| &row.webhook).filter(|w| w.shop.is_none() || w.shop == order.placed_by);
+    pub(crate) fn queue_deliveries(&mut self, order: &Order, meta: &mut Meta) {
+        let receivers = self.values().map(|row| &row.webhook).filter(|w| w.shop.is_none() || w.shop == order.placed_by);
         for id in receivers.map(|webhook| webhook.id.clone()).collect::<Vec<_>>() {
             let notice = Notice {
                 order: order.id.to_string(),
                 status: order.status.as_str().to_owned(),
-                wall: self.meta.wall,
+                wall: meta.wall,
                 reason: order.reason.clone(),
                 kitchen: None,
                 display_number: order.ticket.display_number.clone(),
                 reference: order.ticket.reference.clone(),
             };
-            self.meta.deliveries += 1;
-            self.store_delivery(&id, Delivery { number: self.meta.deliveries, notice, ..Delivery::default() });
+            meta.deliveries += 1;
+            self.store_delivery(&id, Delivery { number: meta.deliveries, notice, ..Delivery::default() }, meta.wall);
         }
     }
 
-    pub(crate) fn change_webhook(&mut self, change: &WebhookChange) -> Result<Reply, Refusal> {
+    pub(crate) fn change(&mut self, change: &WebhookChange, meta: &Meta) -> Result<Reply, Refusal> {
         match change {
-            WebhookChange::Put { webhook, rotate_secret } => self.put_webhook(webhook.clone(), *rotate_secret),
-            WebhookChange::Remove { id } => self.remove_webhook(id),
-            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number),
+            WebhookChange::Put { webhook, rotate_secret } => self.put(webhook.clone(), *rotate_secret),
+            WebhookChange::Remove { id } => self.remove(id),
+            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, meta.wall),
             WebhookChange::RecordAttempt { id, number, attempts, result } => {
-                Ok(self.record_delivery(id, *number, *attempts, result).unwrap_or(Reply::Unchanged))
+                Ok(self.record_delivery(id, *number, *attempts, result, meta).unwrap_or(Reply::Unchanged))
             }
         }
     }
 
-    fn put_webhook(&mut self, mut webhook: Webhook, rotate_secret: bool) -> Result<Reply, Refusal> {
-        let known = self.webhooks.get(&webhook.id);
-        if known.is_none() && self.webhooks.len() >= WEBHOOKS_MAX {
+    fn put(&mut self, mut webhook: Webhook, rotate_secret: bool) -> Result<Reply, Refusal> {
+        let known = self.rows.get(&webhook.id);
+        if known.is_none() && self.rows.len() >= WEBHOOKS_MAX {
             return Err(Refusal::Invalid {
                 what: format!("there are already {WEBHOOKS_MAX} webhooks: remove one first"),
             });
@@ -127,24 +140,24 @@ impl Kitchen {
         }
         if known.is_some_and(|row| row.webhook.shop != webhook.shop) {
             // The webhook now belongs to a different shop, which must not receive deliveries that were meant for the old one.
-            self.remove_webhook(&webhook.id)?;
+            self.remove(&webhook.id)?;
         }
-        let counts = self.webhooks.get(&webhook.id).map_or([0; 3], |row| row.counts);
-        self.webhooks.insert(webhook.id.clone(), WebhookRow { webhook, counts });
+        let counts = self.rows.get(&webhook.id).map_or([0; 3], |row| row.counts);
+        self.rows.insert(webhook.id.clone(), WebhookRow { webhook, counts });
         Ok(Reply::Done)
     }
 
-    fn remove_webhook(&mut self, id: &str) -> Result<Reply, Refusal> {
-        self.find_webhook(id)?;
+    fn remove(&mut self, id: &str) -> Result<Reply, Refusal> {
+        self.find(id)?;
         for number in self.list_delivery_numbers(id, &DeliveryState::ALL) {
             self.take_delivery(id, number);
         }
-        self.webhooks.remove(&id.to_owned());
+        self.rows.remove(&id.to_owned());
         Ok(Reply::Done)
     }
 
-    fn redeliver(&mut self, id: &str, number: Option<u64>) -> Result<Reply, Refusal> {
-        self.find_webhook(id)?;
+    fn redeliver(&mut self, id: &str, number: Option<u64>, wall: u64) -> Result<Reply, Refusal> {
+        self.find(id)?;
         let numbers = match number {
             Some(number) if self.find_delivery(id, number).is_none() => {
                 return Err(Refusal::UnknownDelivery { number });
@@ -154,16 +167,27 @@ impl Kitchen {
         };
         for number in numbers {
             let Some(delivery) = self.take_delivery(id, number) else { continue };
-            self.store_delivery(id, Delivery { state: DeliveryState::Pending, failures: 0, due_at: 0, ..delivery });
+            self.store_delivery(
+                id,
+                Delivery { state: DeliveryState::Pending, failures: 0, due_at: 0, ..delivery },
+                wall,
+            );
         }
         Ok(Reply::Done)
     }
 
-    fn record_delivery(&mut self, id: &str, number: u64, attempts: u32, result: &SendResult) -> Option<Reply> {
+    fn record_delivery(
+        &mut self,
+        id: &str,
+        number: u64,
+        attempts: u32,
+        result: &SendResult,
+        meta: &Meta,
+    ) -> Option<Reply> {
         self.find_delivery(id, number).filter(|d| d.state == DeliveryState::Pending && d.attempts == attempts)?;
         let mut delivery = self.take_delivery(id, number)?;
-        delivery.record_attempt(result.clone(), self.meta.now);
-        self.store_delivery(id, delivery);
+        delivery.record_attempt(result.clone(), meta.now);
+        self.store_delivery(id, delivery, meta.wall);
         Some(Reply::Done)
     }
 
@@ -173,26 +197,26 @@ impl Kitchen {
 
     fn take_delivery(&mut self, id: &str, number: u64) -> Option<Delivery> {
         let key = (id.to_owned(), self.find_delivery(id, number)?.state, number);
-        self.webhooks.get_mut(&key.0)?.counts[key.1 as usize] -= 1;
-        self.deliveries.remove(&key)
+        self.rows.get_mut(&key.0)?.counts[key.1 as usize] -= 1;
+        self.deliveries.rows.remove(&key)
     }
 
-    fn store_delivery(&mut self, id: &str, delivery: Delivery) {
+    fn store_delivery(&mut self, id: &str, delivery: Delivery, wall: u64) {
         let state = delivery.state;
-        let Some(row) = self.webhooks.get_mut(&id.to_owned()) else { return };
+        let Some(row) = self.rows.get_mut(&id.to_owned()) else { return };
         row.counts[state as usize] += 1;
-        self.deliveries.insert((id.to_owned(), state, delivery.number), delivery);
+        self.deliveries.rows.insert((id.to_owned(), state, delivery.number), delivery);
         if row.counts[state as usize] > count_max(state) {
-            self.evict_delivery(id, state);
+            self.evict_delivery(id, state, wall);
         }
     }
 
-    fn evict_delivery(&mut self, id: &str, state: DeliveryState) {
+    fn evict_delivery(&mut self, id: &str, state: DeliveryState, wall: u64) {
         let oldest = self.list_deliveries(id, state).next().map(|d| d.number);
         let evicted = oldest.and_then(|number| self.take_delivery(id, number));
         if let Some(delivery) = evicted.filter(|_| state == DeliveryState::Pending) {
-            let last = SendResult { wall: self.meta.wall, is_delivered: false, text: "the queue was full".to_owned() };
-            self.store_delivery(id, Delivery { state: DeliveryState::Failed, last: Some(last), ..delivery });
+            let last = SendResult { wall, is_delivered: false, text: "the queue was full".to_owned() };
+            self.store_delivery(id, Delivery { state: DeliveryState::Failed, last: Some(last), ..delivery }, wall);
         }
     }
 }
@@ -202,13 +226,18 @@ fn count_max(state: DeliveryState) -> u64 {
 }
 
 /// Checks that every delivery belongs to a webhook and is included in that webhook's counts.
-pub(crate) fn check_deliveries(kitchen: &Kitchen) -> Result<(), String> {
-    for WebhookRow { webhook, counts } in kitchen.webhooks() {
-        let stored = DeliveryState::ALL.map(|state| kitchen.list_deliveries(&webhook.id, state).count() as u64);
+pub(crate) fn check_deliveries(kitchen: &crate::Kitchen) -> Result<(), String> {
+    for WebhookRow { webhook, counts } in kitchen.webhooks.values() {
+        let stored =
+            DeliveryState::ALL.map(|state| kitchen.webhooks.list_deliveries(&webhook.id, state).count() as u64);
         if stored != *counts {
             return Err(format!("webhook {} counts {counts:?}, but has {stored:?}", webhook.id));
         }
     }
-    let counted: u64 = kitchen.webhooks().flat_map(|row| row.counts).sum();
-    if counted == kitchen.deliveries.len() as u64 { Ok(()) } else { Err("a delivery has no webhook".to_owned()) }
+    let counted: u64 = kitchen.webhooks.values().flat_map(|row| row.counts).sum();
+    if counted == kitchen.webhooks.deliveries.len() as u64 {
+        Ok(())
+    } else {
+        Err("a delivery has no webhook".to_owned())
+    }
 }

@@ -68,7 +68,7 @@ pub async fn back_up(State(api): State<Api>, caller: Caller) -> Result<Response,
 }
 
 fn may_read(api: &Api, caller: &Caller) -> bool {
-    caller.is_root() || api.node().with_kitchen(|kitchen| kitchen.webhooks().next().is_none())
+    caller.is_root() || api.node().with_kitchen(|kitchen| kitchen.webhooks().is_empty())
 }
 
 type Piece = io::Result<Bytes>;

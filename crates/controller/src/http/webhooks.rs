@@ -30,7 +30,7 @@ use super::requester::Requester;
 )]
 pub async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     let read = api.read(Consistency::Linearizable, |kitchen, _| {
-        kitchen.webhooks().map(|row| WebhookView::of(&row.webhook, row.counts, None)).collect()
+        kitchen.webhooks().values().map(|row| WebhookView::of(&row.webhook, row.counts, None)).collect()
     });
     Ok(read.await?.map(|items| Webhooks { items }))
 }
@@ -105,8 +105,10 @@ pub async fn list_deliveries(
 ) -> Result<Answer<WebhookDeliveries>, Problem> {
     let limit = query.check_limit()?;
     let read = api.read(Consistency::Linearizable, |kitchen, now| {
-        kitchen.find_webhook(id.as_str())?;
-        let newest = |state| kitchen.list_deliveries(id.as_str(), state).rev().filter(|d| query.selects(d)).take(limit);
+        kitchen.webhooks().find(id.as_str())?;
+        let newest = |state| {
+            kitchen.webhooks().list_deliveries(id.as_str(), state).rev().filter(|d| query.selects(d)).take(limit)
+        };
         let mut found: Vec<_> = DeliveryState::ALL.into_iter().flat_map(newest).collect();
         found.sort_by_key(|delivery| Reverse(delivery.number));
         Ok(WebhookDeliveries { items: found.into_iter().take(limit).map(|d| WebhookDelivery::of(d, now)).collect() })
@@ -137,6 +139,6 @@ pub async fn redeliver(
 }
 
 fn read_webhook(api: &Api, id: &IdText, generated: Option<&Secret>) -> Result<Answer<WebhookView>, Problem> {
-    let row = api.read_now(|kitchen, _| Ok(kitchen.find_webhook(id.as_str())?.clone())).transpose()?;
+    let row = api.read_now(|kitchen, _| Ok(kitchen.webhooks().find(id.as_str())?.clone())).transpose()?;
     Ok(row.map(|row| WebhookView::of(&row.webhook, row.counts, generated)))
 }

@@ -29,7 +29,7 @@ impl ReplicatedQueue {
     fn list_jobs(&self, webhook: &Webhook) -> Vec<Job> {
         let now = self.0.now();
         self.0.with_kitchen(|kitchen| {
-            let due = kitchen.list_due_deliveries(&webhook.id, now).take(IN_FLIGHT_MAX);
+            let due = kitchen.webhooks().list_due_deliveries(&webhook.id, now).take(IN_FLIGHT_MAX);
             due.map(|delivery| Job { webhook: webhook.clone(), delivery: delivery.clone() }).collect()
         })
     }
@@ -39,7 +39,8 @@ impl Queue for ReplicatedQueue {
     type Error = anyhow::Error;
 
     async fn list_due(&self) -> Result<Vec<Job>> {
-        let webhooks: Vec<Webhook> = self.0.with_kitchen(|k| k.webhooks().map(|row| row.webhook.clone()).collect());
+        let webhooks: Vec<Webhook> =
+            self.0.with_kitchen(|k| k.webhooks().values().map(|row| row.webhook.clone()).collect());
         Ok(webhooks.iter().filter(|_| self.may_send()).flat_map(|webhook| self.list_jobs(webhook)).collect())
     }
 
@@ -47,8 +48,8 @@ impl Queue for ReplicatedQueue {
     async fn claim_job(&self, Job { webhook, delivery }: &Job) -> Result<bool> {
         self.0.read_barrier().await?;
         let is_current = self.0.with_kitchen(|kitchen| {
-            kitchen.find_webhook(&webhook.id).is_ok_and(|row| row.webhook == *webhook)
-                && kitchen.find_delivery(&webhook.id, delivery.number) == Some(delivery)
+            kitchen.webhooks().find(&webhook.id).is_ok_and(|row| row.webhook == *webhook)
+                && kitchen.webhooks().find_delivery(&webhook.id, delivery.number) == Some(delivery)
         });
         Ok(is_current && self.may_send())
     }

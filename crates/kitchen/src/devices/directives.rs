@@ -21,7 +21,7 @@ impl Kitchen {
         check(device, directive, self.rules())?;
         let before = device.clone();
         let target = HoldTarget::Device(id.clone());
-        if directive == Directive::Resume && self.leave_shared_hold(&target, caller) {
+        if directive == Directive::Resume && self.holds.leave_shared(&target, caller) {
             self.device_changed(id, &format!("{actor} ended their hold, but others remain"));
             return Ok(Reply::Done);
         }
@@ -60,9 +60,9 @@ impl Kitchen {
         caller: &AuditContext,
     ) -> Result<bool, Refusal> {
         match directive {
-            Directive::Hold | Directive::Maintain => self.add_hold(target, caller),
+            Directive::Hold | Directive::Maintain => self.holds.add(target, caller, &self.meta),
             // Retiring a device releases its holds, so that they don't carry over if it is adopted again.
-            Directive::Resume | Directive::Retire => Ok(self.end_holds(target, caller)? == Reply::Done),
+            Directive::Resume | Directive::Retire => Ok(self.holds.end_all(target, caller)? == Reply::Done),
             Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),
         }
     }
@@ -74,10 +74,10 @@ impl Kitchen {
         let zone = HoldTarget::Zone(device.facts.zone.clone());
         // An empty zone name stands for the whole kitchen. A hold on the whole kitchen also covers the new zone, so it does not need to be
         // copied.
-        if device.facts.zone.is_empty() || self.holds_on(&zone).is_empty() {
+        if device.facts.zone.is_empty() || self.holds.on(&zone).is_empty() {
             return;
         }
-        self.copy_holds(&zone, HoldTarget::Device(id.clone()));
+        self.holds.copy(&zone, HoldTarget::Device(id.clone()));
         self.devices.get_mut(id).expect("it was looked up above").held = true;
         self.device_changed(id, &format!("it left {zone} during a hold"));
     }

@@ -57,14 +57,8 @@ impl Kitchen {
     }
 
     fn escalate(&mut self, id: &DeviceId, failures: u32, within_ms: u64) {
-        let number = self.escalations.keys().next_back().map_or(1, |n| n + 1);
-        let escalation =
-            Escalation { device: id.clone(), failures, within_ms, at: self.meta.now, wall: self.meta.wall };
-        self.escalations.insert(number, escalation);
-        let oldest: Vec<u64> = self.escalations.keys().copied().take_while(|n| n + 100 <= number).collect();
-        for number in oldest {
-            self.escalations.remove(&number);
-        }
+        let (at, wall) = (self.meta.now, self.meta.wall);
+        self.escalations.record(Escalation { device: id.clone(), failures, within_ms, at, wall });
         self.queue_backend_news(News::Escalation { device: id.clone(), failures, within_ms });
         self.event(Event::Escalated { device: id.clone(), failures });
     }

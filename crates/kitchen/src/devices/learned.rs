@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::variation::Variation;
 use crate::ids::{DeviceId, Millis, RecipeId};
+use crate::table::{Table, owns_rows};
 use crate::vocabulary::Action;
 use crate::{Attempt, Kitchen};
 
@@ -105,6 +106,14 @@ impl Learned {
     }
 }
 
+/// The learned times of each action, by device. The key None stands for all devices.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Paces {
+    rows: Table<(Option<DeviceId>, Action), Learned>,
+}
+
+owns_rows!(Paces, (Option<DeviceId>, Action), Learned);
+
 impl Kitchen {
     /// Updates the pace estimates from a successful attempt.
     pub(crate) fn learn_from_attempt(&mut self, attempt: &Attempt) {
@@ -132,7 +141,7 @@ impl Kitchen {
                 learned.learn_variation(recipe.as_ref(), permille);
             }
             if before != Some(&learned) {
-                self.learned.insert(key, learned);
+                self.learned.rows.insert(key, learned);
             }
         }
     }

@@ -7,6 +7,7 @@ pub mod control;
 pub mod device;
 mod directives;
 mod discipline;
+pub mod escalations;
 pub mod learned;
 mod liveness;
 mod reports;

@@ -4,7 +4,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::Article;
-use crate::{Event, Kitchen, Millis, Refusal};
+use crate::table::{Table, owns_rows};
+use crate::{Millis, Refusal};
 
 /// Maximum duration of a temporary mark (one year).
 const MARK_MS_MAX: Millis = 366 * 86_400_000;
@@ -21,32 +22,42 @@ impl Mark {
     }
 }
 
-impl Kitchen {
-    pub fn marks(&self) -> impl Iterator<Item = (&Article, &Mark)> {
-        self.marks.iter()
-    }
+/// The articles that staff have marked as sold out.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Marks {
+    rows: Table<Article, Mark>,
+}
 
-    /// Sets a sold-out mark. Returns true if the mark is new or has changed.
-    pub(super) fn mark_sold_out(&mut self, article: &Article, mark: Mark) -> Result<bool, Refusal> {
-        if mark.until_wall.is_some_and(|until| !(1..=MARK_MS_MAX).contains(&until.saturating_sub(self.meta.wall))) {
+owns_rows!(Marks, Article, Mark);
+
+impl Marks {
+    /// Sets a mark at wall-clock time `wall`. Returns true if the mark is new or has changed.
+    pub(super) fn set(&mut self, article: &Article, mark: Mark, wall: u64) -> Result<bool, Refusal> {
+        if mark.until_wall.is_some_and(|until| !(1..=MARK_MS_MAX).contains(&until.saturating_sub(wall))) {
             let what = "until is in the past or more than a year ahead: correct it, or leave it out".to_owned();
             return Err(Refusal::Invalid { what });
         }
-        let is_changed = self.marks.get(article) != Some(&mark);
-        self.marks.insert(article.clone(), mark);
+        let is_changed = self.rows.get(article) != Some(&mark);
+        self.rows.insert(article.clone(), mark);
         Ok(is_changed)
     }
 
-    /// Removes expired marks, and sets a timer for the next expiry.
-    pub(crate) fn expire_marks(&mut self) {
-        let wall = self.meta.wall;
-        let ended: Vec<_> = self.marks().filter(|(_, mark)| !mark.holds_at(wall)).map(|(a, _)| a.clone()).collect();
-        for article in ended {
-            self.marks.remove(&article);
-            self.event(Event::MenuChanged { article: article.to_string(), change: "available".to_owned() });
+    /// Removes a mark. Returns true if there was one.
+    pub(super) fn remove(&mut self, article: &Article) -> bool {
+        self.rows.remove(article).is_some()
+    }
+
+    /// Removes the marks that have expired at wall-clock time `wall`, and returns their articles.
+    pub(super) fn expire(&mut self, wall: u64) -> Vec<Article> {
+        let ended: Vec<_> = self.iter().filter(|(_, mark)| !mark.holds_at(wall)).map(|(a, _)| a.clone()).collect();
+        for article in &ended {
+            self.rows.remove(article);
         }
-        if let Some(next) = self.marks.values().filter_map(|mark| mark.until_wall).min() {
-            self.replan_in(next - wall);
-        }
+        ended
+    }
+
+    /// Returns the wall-clock time at which the next mark expires.
+    pub(super) fn next_expiry(&self) -> Option<u64> {
+        self.values().filter_map(|mark| mark.until_wall).min()
     }
 }

@@ -10,6 +10,7 @@ mod demand;
 mod invariants;
 mod marks;
 mod outlook;
+mod recipes;
 mod refills;
 mod stock;
 mod supply;
@@ -26,10 +27,12 @@ pub use contents::Details;
 pub(crate) use demand::Demand;
 pub(crate) use invariants::{demand_matches_pizzas, pizzas_match_items, shortages_are_reported};
 pub use marks::Mark;
+pub(crate) use marks::Marks;
 pub use outlook::Outlook;
-pub(crate) use refills::Warning;
+pub(crate) use recipes::Recipes;
+pub(crate) use refills::Refills;
 pub use refills::{Refill, Urgency};
-pub(crate) use stock::Stock;
+pub(crate) use stock::Inventory;
 
 /// A manual change to the menu or the stock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -133,13 +136,13 @@ impl Kitchen {
             return Err(Refusal::NotOnMenu { article });
         }
         let is_changed = match change {
-            MenuChange::MarkSoldOut { article, mark } => self.mark_sold_out(article, *mark)?,
-            MenuChange::MarkAvailable { article } => self.marks.remove(article).is_some(),
+            MenuChange::MarkSoldOut { article, mark } => self.marks.set(article, *mark, self.meta.wall)?,
+            MenuChange::MarkAvailable { article } => self.marks.remove(article),
             MenuChange::RemoveRecipe { recipe } => self.remove_recipe(recipe),
-            MenuChange::CountStock { ingredient, level, low } => self.count_stock(ingredient, *level, *low)?,
-            MenuChange::ForgetCount { ingredient } => self.stock.remove(ingredient).is_some(),
+            MenuChange::CountStock { ingredient, level, low } => self.stock.count(ingredient, *level, *low)?,
+            MenuChange::ForgetCount { ingredient } => self.stock.forget(ingredient),
             MenuChange::AddDelivery { ingredient, delivery, amount } => {
-                self.add_delivery(ingredient, delivery, *amount)?
+                self.stock.add_delivery(ingredient, delivery, *amount, self.find_level(ingredient))?
             }
         };
         if !is_changed {
@@ -156,10 +159,33 @@ impl Kitchen {
         is_counted || self.marks.contains(article) || self.recipes.values().any(|recipe| article.is_part_of(recipe))
     }
 
+    pub(crate) fn put_recipe(&mut self, recipe: &Recipe) -> Result<Reply, Refusal> {
+        recipe.check()?;
+        self.check_new_id(recipe.id.as_str())?;
+        self.check_bake(recipe)?;
+        self.check_ordered_options(recipe)?;
+        let Some(version) = self.recipes.put(recipe) else { return Ok(Reply::Unchanged) };
+        self.pizzas.recipes_changed();
+        self.update_contents(&recipe.id);
+        self.event(Event::RecipeChanged { recipe: recipe.id.to_string(), version });
+        Ok(Reply::Done)
+    }
+
     fn remove_recipe(&mut self, id: &RecipeId) -> bool {
-        let Some(recipe) = self.recipe(id).cloned() else { return false };
-        self.recipes.insert(id.clone(), Recipe { is_removed: true, ..recipe });
-        self.marks.remove(&Article::Recipe(id.clone()));
-        true
+        let is_removed = self.recipes.remove(id);
+        if is_removed {
+            self.marks.remove(&Article::Recipe(id.clone()));
+        }
+        is_removed
+    }
+
+    /// Removes expired marks, and sets a timer for the next expiry.
+    pub(crate) fn expire_marks(&mut self) {
+        for article in self.marks.expire(self.meta.wall) {
+            self.event(Event::MenuChanged { article: article.to_string(), change: "available".to_owned() });
+        }
+        if let Some(next) = self.marks.next_expiry() {
+            self.replan_in(next - self.meta.wall);
+        }
     }
 }

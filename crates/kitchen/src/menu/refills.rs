@@ -11,6 +11,7 @@ use super::demand::amount_of;
 use crate::dish::RESERVE_AHEAD_MS;
 use crate::ids::IngredientId;
 use crate::schedule::LOOK_AHEAD;
+use crate::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe};
 
 /// Default warning level, in portions. A robot uses this many portions in about five minutes.
@@ -43,6 +44,21 @@ pub(crate) struct Warning {
     since: Millis,
 }
 
+/// The refill requests that have been raised.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Refills {
+    rows: Table<Refill, Warning>,
+}
+
+owns_rows!(Refills, Refill, Warning);
+
+impl Refills {
+    /// Removes all requests. Used when restoring from a backup.
+    pub(crate) fn clear(&mut self) {
+        self.rows.clear();
+    }
+}
+
 impl Refill {
     pub(crate) fn describe(&self) -> String {
         let id = &self.ingredient;
@@ -63,13 +79,13 @@ impl Kitchen {
         self.return_unsupplied_orders();
         let due = self.list_due_refills();
         for refill in self.refills.keys().filter(|refill| !due.contains(refill)).cloned().collect::<Vec<_>>() {
-            let warning = self.refills.remove(&refill).expect("it was listed above");
+            let warning = self.refills.rows.remove(&refill).expect("it was listed above");
             self.close_incident(warning.incident, "the level has changed", "", "");
         }
         for refill in due {
             if !self.refills.contains(&refill) {
                 let incident = self.raise_incident(Question::Refill(refill.clone()), None);
-                self.refills.insert(refill, Warning { incident, since: self.meta.now });
+                self.refills.rows.insert(refill, Warning { incident, since: self.meta.now });
             }
         }
         if let Some(at) = self.list_shortages().map(|(_, at)| at).filter(|at| *at > self.meta.now).min() {

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::demand::{add_amounts, amount_of};
 use crate::dish::{AMOUNT_MAX, Amounts, RESERVE_AHEAD_MS};
 use crate::ids::{DeliveryId, IngredientId};
+use crate::table::{Table, owns_rows};
 use crate::{Action, Device, Kitchen, Life, Pizza, PizzaId, PizzaState, Refusal, Standing};
 
 /// Number of recent deliveries to remember for each ingredient, so that retries can be detected.
@@ -24,27 +25,36 @@ pub(crate) struct Stock {
     deliveries: VecDeque<(DeliveryId, u64)>,
 }
 
-impl Kitchen {
+/// The ingredients that staff have counted.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Inventory {
+    rows: Table<IngredientId, Stock>,
+}
+
+owns_rows!(Inventory, IngredientId, Stock);
+
+impl Inventory {
     /// Records a stock count. Returns true if the count is new or has changed.
-    pub(super) fn count_stock(&mut self, id: &IngredientId, level: u64, low: Option<u64>) -> Result<bool, Refusal> {
+    pub(super) fn count(&mut self, id: &IngredientId, level: u64, low: Option<u64>) -> Result<bool, Refusal> {
         if level.max(low.unwrap_or(0)) > AMOUNT_MAX {
             return Err(Refusal::Invalid { what: format!("level or low is too high: use at most {AMOUNT_MAX}") });
         }
-        let before = self.stock.get(id).cloned().unwrap_or_default();
+        let before = self.rows.get(id).cloned().unwrap_or_default();
         let stock = Stock { level, low: low.or(before.low), ..before };
-        let is_changed = self.stock.get(id) != Some(&stock);
-        self.stock.insert(id.clone(), stock);
+        let is_changed = self.rows.get(id) != Some(&stock);
+        self.rows.insert(id.clone(), stock);
         Ok(is_changed)
     }
 
-    /// Adds a delivery to the stock. Returns false if it has already been added.
+    /// Adds a delivery to `level`, which is the amount in the kitchen before the delivery. Returns false if it has already been added.
     pub(super) fn add_delivery(
         &mut self,
         id: &IngredientId,
         delivery: &DeliveryId,
         amount: u64,
+        level: Option<u64>,
     ) -> Result<bool, Refusal> {
-        let mut stock = self.stock.get(id).cloned().unwrap_or_default();
+        let mut stock = self.rows.get(id).cloned().unwrap_or_default();
         if let Some((_, known)) = stock.deliveries.iter().find(|(known, _)| known == delivery) {
             return if *known == amount {
                 Ok(false)
@@ -52,24 +62,36 @@ impl Kitchen {
                 Err(Refusal::DeliveryKeyReused { delivery: delivery.clone() })
             };
         }
-        stock.level = self.find_level(id).unwrap_or(0).saturating_add(amount);
+        stock.level = level.unwrap_or(0).saturating_add(amount);
         if amount == 0 || stock.level > AMOUNT_MAX {
             let what = format!("amount is {amount}: use at least 1, and keep the level within {AMOUNT_MAX}");
             return Err(Refusal::Invalid { what });
         }
         stock.deliveries.push_front((delivery.clone(), amount));
         stock.deliveries.truncate(DELIVERIES_MAX);
-        self.stock.insert(id.clone(), stock);
+        self.rows.insert(id.clone(), stock);
         Ok(true)
     }
 
-    /// Deducts a pizza's ingredients from the stock. Called when the preparation ends, whether it succeeded or failed.
-    pub(crate) fn consume_ingredients(&mut self, id: PizzaId) {
-        let Some(pizza) = self.pizzas.get(&id).filter(|pizza| pizza.state == PizzaState::Prepping) else { return };
-        for (ingredient, amount) in &pizza.uses {
-            if let Some(stock) = self.stock.get_mut(ingredient) {
+    /// Stops counting an ingredient. Returns false if it was not counted.
+    pub(super) fn forget(&mut self, id: &IngredientId) -> bool {
+        self.rows.remove(id).is_some()
+    }
+
+    fn deduct(&mut self, uses: &Amounts) {
+        for (ingredient, amount) in uses {
+            if let Some(stock) = self.rows.get_mut(ingredient) {
                 stock.level = stock.level.saturating_sub(*amount);
             }
+        }
+    }
+}
+
+impl Kitchen {
+    /// Deducts a pizza's ingredients from the stock. Called when the preparation ends, whether it succeeded or failed.
+    pub(crate) fn consume_ingredients(&mut self, id: PizzaId) {
+        if let Some(pizza) = self.pizzas.get(&id).filter(|pizza| pizza.state == PizzaState::Prepping) {
+            self.stock.deduct(&pizza.uses);
         }
     }
 

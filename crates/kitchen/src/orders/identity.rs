@@ -2,16 +2,25 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::table::{Table, owns_rows};
 use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
 use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Rules};
 
-/// A cancellation that arrived before its order. It is keyed by shop name (None for staff) and order ID.
+/// A cancellation that arrived before its order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct EarlyCancellation {
     at: Millis,
     wall: u64,
     reason: String,
 }
+
+/// The early cancellations, by shop name (None for staff) and order ID.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct EarlyCancellations {
+    rows: Table<(Option<String>, OrderId), EarlyCancellation>,
+}
+
+owns_rows!(EarlyCancellations, (Option<String>, OrderId), EarlyCancellation);
 
 impl Kitchen {
     /// Returns an error unless `new` is a retry of the request that placed the order `known`.
@@ -53,7 +62,7 @@ impl Kitchen {
         }
         let shop = self.find_shop(entry);
         let (at, wall, reason) = (self.meta.now, self.meta.wall, reason.chars().take(200).collect());
-        self.early_cancellations.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
+        self.early_cancellations.rows.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
         self.forget_early_cancellations(&shop);
         // Reply `Unchanged`, because no order has changed. This reply also keeps early cancellations out of the audit log's `Orders`
         // section, so that a flood of them can't push other records out of that section.
@@ -67,14 +76,14 @@ impl Kitchen {
         let surplus = own().min_by_key(|(_, early)| early.at).filter(|_| own().count() > EARLY_CANCELLATIONS_MAX);
         let expired = self.early_cancellations.iter().filter(|(_, early)| self.has_expired(early));
         for key in expired.chain(surplus).map(|(key, _)| key.clone()).collect::<Vec<_>>() {
-            self.early_cancellations.remove(&key);
+            self.early_cancellations.rows.remove(&key);
         }
     }
 
     /// Returns the cancellation reason if a cancellation arrived before the order did. The cancellation must have come from staff or from
     /// the order's owner.
     pub(super) fn take_early_cancellation(&mut self, id: &OrderId, owner: Option<String>) -> Option<String> {
-        let found = [owner, None].map(|shop| self.early_cancellations.remove(&(shop, id.clone())));
+        let found = [owner, None].map(|shop| self.early_cancellations.rows.remove(&(shop, id.clone())));
         found.into_iter().flatten().find(|early| !self.has_expired(early)).map(|early| early.reason)
     }
 

@@ -22,7 +22,7 @@ use crate::schedule::{QueueKey, queue_key};
 use crate::table::{Table, owns_rows};
 use crate::{OrderId, PizzaId};
 
-pub(crate) use identity::EarlyCancellation;
+pub(crate) use identity::EarlyCancellations;
 use order::{Order, Waiting};
 use pizza::{Pizza, PizzaState};
 pub(crate) use queue::Queue;

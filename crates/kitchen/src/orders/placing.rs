@@ -258,7 +258,7 @@ impl Kitchen {
 
     /// Reports the order's status to the webhooks, and to the backend if the order came from there.
     fn report_order_status(&mut self, order: &Order) {
-        self.queue_deliveries(order);
+        self.webhooks.queue_deliveries(order, &mut self.meta);
         let Some(assignment) = order.assignment else { return };
         let (order, status, reason) = (order.id.clone(), order.status, order.reason.clone());
         self.queue_backend_news(News::Order { order, assignment: assignment.number, status, reason });

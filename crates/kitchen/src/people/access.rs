@@ -5,10 +5,11 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::Reply;
 use crate::event::Event;
 use crate::ids::{Millis, TokenId};
 use crate::refusal::Refusal;
-use crate::{Kitchen, Reply};
+use crate::table::{Table, owns_rows};
 
 /// Maximum number of tokens. The limit is needed because each request's token is compared with every stored token.
 pub const TOKENS_MAX: usize = 1_000;
@@ -158,64 +159,76 @@ impl NewToken {
     }
 }
 
-impl Kitchen {
+/// The API tokens.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Tokens {
+    rows: Table<TokenId, Token>,
+}
+
+owns_rows!(Tokens, TokenId, Token);
+
+impl Tokens {
     /// Adds a token. The request is idempotent. If `first` is true, the token is added only if the kitchen has no permanent admin
-    /// token yet.
-    pub(crate) fn add_token(&mut self, new: &NewToken, first: bool, actor: &str) -> Result<Reply, Refusal> {
+    /// token yet. Returns None if nothing has changed.
+    pub(crate) fn add(
+        &mut self,
+        new: &NewToken,
+        first: bool,
+        actor: &str,
+        wall: u64,
+    ) -> Result<Option<Event>, Refusal> {
         new.check()?;
         if first && self.has_lasting_admin() {
-            return Ok(Reply::Unchanged);
+            return Ok(None);
         }
-        match self.tokens.get(&new.id) {
-            Some(known) if new.is_repeat_of(&known.new) => return Ok(Reply::Unchanged),
+        match self.rows.get(&new.id) {
+            Some(known) if new.is_repeat_of(&known.new) => return Ok(None),
             Some(_) => return Err(Refusal::TokenKeyReused { token: new.id.clone() }),
             None => self.check_room_for(new)?,
         }
-        let token = Token { new: new.clone(), added_wall: self.meta.wall, added_by: actor.to_owned(), used_hour: None };
-        self.tokens.insert(token);
+        let token = Token { new: new.clone(), added_wall: wall, added_by: actor.to_owned(), used_hour: None };
+        self.rows.insert(new.id.clone(), token);
         let (token, name, role) = (new.id.clone(), new.name.clone(), new.role);
-        self.event(Event::TokenAdded { token, name, role, actor: actor.to_owned() });
-        Ok(Reply::Done)
+        Ok(Some(Event::TokenAdded { token, name, role, actor: actor.to_owned() }))
     }
 
     fn check_room_for(&self, new: &NewToken) -> Result<(), Refusal> {
         let invalid = |what: String| Err(Refusal::Invalid { what });
-        if self.tokens.len() >= TOKENS_MAX {
+        if self.rows.len() >= TOKENS_MAX {
             return invalid(format!("the kitchen keeps at most {TOKENS_MAX} tokens: revoke some"));
         }
-        if self.tokens.values().any(|known| known.new.hash == new.hash) {
+        if self.rows.values().any(|known| known.new.hash == new.hash) {
             return invalid("this token already exists with another ID: generate a new one".to_owned());
         }
         Ok(())
     }
 
     /// Revokes a token. The last permanent admin token can be revoked only if `even_last` is true.
-    pub(crate) fn revoke_token(&mut self, id: &TokenId, even_last: bool, actor: &str) -> Result<Reply, Refusal> {
-        let token = self.tokens.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
-        let others = self.tokens.values().filter(|t| t.new.id != *id && t.is_lasting_admin()).count();
+    pub(crate) fn revoke(&mut self, id: &TokenId, even_last: bool, actor: &str) -> Result<Event, Refusal> {
+        let token = self.rows.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
+        let others = self.rows.values().filter(|t| t.new.id != *id && t.is_lasting_admin()).count();
         if token.is_lasting_admin() && others == 0 && !even_last {
             return Err(Refusal::LastAdmin { token: id.clone() });
         }
         let name = token.new.name.clone();
-        self.tokens.remove(id);
-        self.event(Event::TokenRevoked { token: id.clone(), name, actor: actor.to_owned() });
-        Ok(Reply::Done)
+        self.rows.remove(id);
+        Ok(Event::TokenRevoked { token: id.clone(), name, actor: actor.to_owned() })
     }
 
     /// Records the last hour in which a token was used. Stale updates are ignored.
-    pub(crate) fn note_token_use(&mut self, id: &TokenId, hour: u64) -> Result<Reply, Refusal> {
-        let known = self.tokens.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
+    pub(crate) fn note_use(&mut self, id: &TokenId, hour: u64) -> Result<Reply, Refusal> {
+        let known = self.rows.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
         if known.used_hour >= Some(hour) {
             return Ok(Reply::Unchanged);
         }
-        if let Some(token) = self.tokens.get_mut(id) {
+        if let Some(token) = self.rows.get_mut(id) {
             token.used_hour = Some(hour);
         }
         Ok(Reply::Done)
     }
 
     /// Returns true if there is an admin token that never expires.
-    pub fn has_lasting_admin(&self) -> bool {
-        self.tokens.values().any(Token::is_lasting_admin)
+    pub(crate) fn has_lasting_admin(&self) -> bool {
+        self.rows.values().any(Token::is_lasting_admin)
     }
 }

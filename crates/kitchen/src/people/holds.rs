@@ -8,7 +8,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{AuditContext, DeviceId, Kitchen, Refusal, Reply, Rules};
+use crate::table::{Table, owns_rows};
+use crate::{AuditContext, DeviceId, Meta, Refusal, Reply, Rules};
 
 /// Maximum number of holds on one device or zone. Without a limit, a caller could add any number of holds under different names.
 pub const HOLDS_MAX: usize = 8;
@@ -42,16 +43,24 @@ impl fmt::Display for HoldTarget {
     }
 }
 
-impl Kitchen {
+/// The holds that have an owner.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Holds {
+    rows: Table<HoldTarget, Vec<Hold>>,
+}
+
+owns_rows!(Holds, HoldTarget, Vec<Hold>);
+
+impl Holds {
     /// Returns the holds on a device or zone, oldest first.
-    pub fn holds_on(&self, target: &HoldTarget) -> &[Hold] {
-        self.holds.get(target).map_or(&[], Vec::as_slice)
+    pub(crate) fn on(&self, target: &HoldTarget) -> &[Hold] {
+        self.rows.get(target).map_or(&[], Vec::as_slice)
     }
 
     /// Adds a hold for the caller, unless they already have one. Returns true if it was added.
-    pub(crate) fn add_hold(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<bool, Refusal> {
-        let mut holds = self.holds_on(target).to_vec();
-        if self.rules() < Rules::OWNED_HOLDS || holds.iter().any(|hold| hold.owner == caller.actor) {
+    pub(crate) fn add(&mut self, target: &HoldTarget, caller: &AuditContext, meta: &Meta) -> Result<bool, Refusal> {
+        let mut holds = self.on(target).to_vec();
+        if meta.rules < Rules::OWNED_HOLDS || holds.iter().any(|hold| hold.owner == caller.actor) {
             return Ok(false);
         }
         if holds.len() >= HOLDS_MAX {
@@ -59,39 +68,39 @@ impl Kitchen {
                 format!("{target} already has {HOLDS_MAX} holds, so yours was not added: ask an owner to end theirs");
             return Err(Refusal::Invalid { what });
         }
-        holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: self.meta.wall });
-        self.holds.insert(target.clone(), holds);
+        holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: meta.wall });
+        self.rows.insert(target.clone(), holds);
         Ok(true)
     }
 
     /// Releases only the caller's own hold, leaving other people's holds in place. Does nothing and returns false if the caller has no
     /// hold, if nobody else has one, or if the caller is overriding other people's holds.
-    pub(crate) fn leave_shared_hold(&mut self, target: &HoldTarget, caller: &AuditContext) -> bool {
+    pub(crate) fn leave_shared(&mut self, target: &HoldTarget, caller: &AuditContext) -> bool {
         let (own, others): (Vec<Hold>, Vec<Hold>) =
-            self.holds_on(target).iter().cloned().partition(|hold| hold.owner == caller.actor);
+            self.on(target).iter().cloned().partition(|hold| hold.owner == caller.actor);
         let leaves = !own.is_empty() && !others.is_empty() && caller.overrides.is_empty();
         if leaves {
-            self.holds.insert(target.clone(), others);
+            self.rows.insert(target.clone(), others);
         }
         leaves
     }
 
     /// Releases all holds. Fails unless the caller has named every other owner and given a reason.
-    pub(crate) fn end_holds(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<Reply, Refusal> {
-        let owners = self.holds_on(target).iter().map(|hold| hold.owner.clone());
+    pub(crate) fn end_all(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<Reply, Refusal> {
+        let owners = self.on(target).iter().map(|hold| hold.owner.clone());
         let owners: Vec<String> = owners.filter(|owner| *owner != caller.actor).collect();
         let has_reason = !caller.reason.trim().is_empty();
         if !owners.iter().all(|owner| has_reason && caller.overrides.contains(owner)) {
             return Err(Refusal::HeldByOther { target: target.to_string(), owners });
         }
-        Ok(self.holds.remove(target).map_or(Reply::Unchanged, |_| Reply::Done))
+        Ok(self.rows.remove(target).map_or(Reply::Unchanged, |_| Reply::Done))
     }
 
     /// Copies the holds on `from` to `to`, keeping their owners.
-    pub(crate) fn copy_holds(&mut self, from: &HoldTarget, to: HoldTarget) {
-        let present = self.holds_on(&to);
-        let new = self.holds_on(from).iter().filter(|hold| present.iter().all(|other| other.owner != hold.owner));
+    pub(crate) fn copy(&mut self, from: &HoldTarget, to: HoldTarget) {
+        let present = self.on(&to);
+        let new = self.on(from).iter().filter(|hold| present.iter().all(|other| other.owner != hold.owner));
         let holds = present.iter().chain(new).take(HOLDS_MAX).cloned().collect();
-        self.holds.insert(to, holds);
+        self.rows.insert(to, holds);
     }
 }

@@ -8,10 +8,8 @@ pub mod incident;
 mod incidents;
 mod zones;
 
-use crate::TokenId;
 use crate::table::{Table, owns_rows};
 
-use access::Token;
 use incident::Incident;
 
 /// The incidents that are open or were recently closed.
@@ -42,28 +40,6 @@ impl Incidents {
     }
 
     fn remove(&mut self, id: &u64) {
-        self.rows.remove(id);
-    }
-}
-
-/// API tokens.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Tokens {
-    rows: Table<TokenId, Token>,
-}
-
-owns_rows!(Tokens, TokenId, Token);
-
-impl Tokens {
-    fn insert(&mut self, token: Token) {
-        self.rows.insert(token.new.id.clone(), token);
-    }
-
-    fn get_mut(&mut self, id: &TokenId) -> Option<&mut Token> {
-        self.rows.get_mut(id)
-    }
-
-    fn remove(&mut self, id: &TokenId) {
         self.rows.remove(id);
     }
 }

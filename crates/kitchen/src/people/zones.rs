@@ -11,7 +11,7 @@ impl Kitchen {
         if !held {
             return self.resume_zone(zone, caller);
         }
-        let has_new_owner = self.add_hold(&HoldTarget::Zone(zone.to_owned()), caller)?;
+        let has_new_owner = self.holds.add(&HoldTarget::Zone(zone.to_owned()), caller, &self.meta)?;
         let is_new = self.meta.held_zones.insert(zone.to_owned());
         self.mark_held_attempts();
         Ok(if is_new || has_new_owner { Reply::Done } else { Reply::Unchanged })
@@ -22,10 +22,10 @@ impl Kitchen {
         if !self.meta.held_zones.contains(zone) {
             return Ok(Reply::Unchanged);
         }
-        if self.leave_shared_hold(&target, caller) {
+        if self.holds.leave_shared(&target, caller) {
             return Ok(Reply::Done);
         }
-        let had_owner = self.end_holds(&target, caller)? == Reply::Done;
+        let had_owner = self.holds.end_all(&target, caller)? == Reply::Done;
         match self.find_emergency_stop(zone) {
             None => self.release_unowned_zone(zone),
             Some(_) if had_owner => {}
@@ -39,7 +39,7 @@ impl Kitchen {
 
     /// Resumes a zone, unless a person has it on hold.
     pub(super) fn release_unowned_zone(&mut self, zone: &str) {
-        if self.holds_on(&HoldTarget::Zone(zone.to_owned())).is_empty() {
+        if self.holds.on(&HoldTarget::Zone(zone.to_owned())).is_empty() {
             self.meta.held_zones.remove(zone);
         }
     }

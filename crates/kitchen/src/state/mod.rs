@@ -4,5 +4,6 @@ pub mod invariants;
 pub mod restored;
 pub mod retention;
 pub mod rows;
+pub(crate) mod settings;
 pub mod table;
 pub mod view;

@@ -30,7 +30,7 @@ impl Kitchen {
         // The original cluster may still be running, so this one needs its own ID.
         self.meta.cluster = Default::default();
         self.meta.discards = self.meta.discards.saturating_add(DISCARDS_AHEAD);
-        if self.webhooks().next().is_some() {
+        if !self.webhooks.is_empty() {
             self.meta.deliveries = self.meta.deliveries.saturating_add(DELIVERIES_AHEAD);
         }
         self.forget_work();

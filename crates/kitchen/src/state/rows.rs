@@ -212,7 +212,7 @@ macro_rules! each_table {
         $do!(Escalation, escalations);
         $do!(Feed, feed);
         $do!(Webhook, webhooks);
-        $do!(Delivery, deliveries);
+        $do!(Delivery, webhooks.deliveries);
         $do!(Token, tokens);
         $do!(Hold, holds);
     };
@@ -229,8 +229,8 @@ impl Kitchen {
     pub(crate) fn drain_rows(&mut self) -> Vec<Row> {
         let mut rows = Vec::new();
         macro_rules! drain {
-            ($table:ident, $field:ident) => {
-                for (k, row) in self.$field.stored().drain_touched() {
+            ($table:ident, $($field:ident).+) => {
+                for (k, row) in self.$($field).+.stored().drain_touched() {
                     rows.push(Row { key: key(RowKey::$table, &k), value: row.map(encode) });
                 }
             };
@@ -243,8 +243,8 @@ impl Kitchen {
     pub fn rows(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
         let mut rows = vec![(meta_key(), encode(&self.meta))];
         macro_rules! list {
-            ($table:ident, $field:ident) => {
-                rows.extend(self.$field.iter().map(|(k, row)| (key(RowKey::$table, k), encode(row))));
+            ($table:ident, $($field:ident).+) => {
+                rows.extend(self.$($field).+.iter().map(|(k, row)| (key(RowKey::$table, k), encode(row))));
             };
         }
         each_table!(list);
@@ -268,10 +268,10 @@ impl Kitchen {
         let (first, rest) = row_key.split_first().ok_or("its key is empty")?;
         let table = RowKey::ALL.into_iter().find(|t| t.byte() == *first).ok_or("no table has this key")?;
         macro_rules! load {
-            ($table:ident, $field:ident) => {
+            ($table:ident, $($field:ident).+) => {
                 if table == RowKey::$table {
                     let k = from_message_pack(rest).map_err(|e| e.to_string())?;
-                    self.$field.stored().load(k, decode(value)?);
+                    self.$($field).+.stored().load(k, decode(value)?);
                 }
             };
         }

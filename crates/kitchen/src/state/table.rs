@@ -111,15 +111,7 @@ pub(crate) trait Stored {
     fn stored(&mut self) -> &mut Table<Self::Key, Self::Row>;
 }
 
-impl<K, V> Stored for Table<K, V> {
-    type Key = K;
-    type Row = V;
-    fn stored(&mut self) -> &mut Self {
-        self
-    }
-}
-
-/// Makes a struct the owner of the table in its `rows` field. Any code can read the table, but only the struct's methods can change it.
+/// Makes a struct the owner of the table in its `rows` field. Any code can read the table, but only the struct's module can change it.
 macro_rules! owns_rows {
     ($part:ident, $key:ty, $row:ty) => {
         impl std::ops::Deref for $part {

@@ -1,9 +1,11 @@
 //! Read-only accessors for the kitchen's state, used by the leader and the API.
 
 use crate::feed::Outcome as FeedOutcome;
+use crate::menu::{Article, Mark};
+use crate::webhooks::Webhooks;
 use crate::{
-    Attempt, AttemptId, Device, DeviceId, Escalation, Incident, Instruction, InstructionId, Kitchen, Meta, Order,
-    OrderId, Pizza, PizzaId, Recipe, RecipeId, Token, TokenId,
+    Attempt, AttemptId, Device, DeviceId, Escalation, Hold, HoldTarget, Incident, Instruction, InstructionId, Kitchen,
+    Meta, Order, OrderId, Pizza, PizzaId, Recipe, RecipeId, Token, TokenId,
 };
 
 impl Kitchen {
@@ -95,6 +97,26 @@ impl Kitchen {
     /// Returns an API token, even if it has expired.
     pub fn token(&self, id: &TokenId) -> Option<&Token> {
         self.tokens.get(id)
+    }
+
+    /// Returns true if there is an admin token that never expires.
+    pub fn has_lasting_admin(&self) -> bool {
+        self.tokens.has_lasting_admin()
+    }
+
+    /// Returns the webhooks and their deliveries.
+    pub fn webhooks(&self) -> &Webhooks {
+        &self.webhooks
+    }
+
+    /// Returns the sold-out marks that staff have set.
+    pub fn marks(&self) -> impl Iterator<Item = (&Article, &Mark)> {
+        self.marks.iter()
+    }
+
+    /// Returns the holds on a device or zone, oldest first.
+    pub fn holds_on(&self, target: &HoldTarget) -> &[Hold] {
+        self.holds.on(target)
     }
 
     /// Returns true if the device, its zone or the whole kitchen is on hold.

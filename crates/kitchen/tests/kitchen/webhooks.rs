@@ -51,7 +51,7 @@ impl Queue {
     }
 
     fn list_due(&self) -> Vec<u64> {
-        self.kitchen.list_due_deliveries("w", self.now).map(|delivery| delivery.number).collect()
+        self.kitchen.webhooks().list_due_deliveries("w", self.now).map(|delivery| delivery.number).collect()
     }
 }
 
@@ -59,7 +59,7 @@ impl Queue {
 fn failing_delivery_is_retried_for_three_days_without_blocking_other_orders() {
     let mut queue = Queue::with_orders(2);
     for attempts in 0..FAILURES_MAX {
-        queue.now = queue.kitchen.find_delivery("w", 1).unwrap().due_at;
+        queue.now = queue.kitchen.webhooks().find_delivery("w", 1).unwrap().due_at;
         assert_eq!(queue.list_due(), [1, 3]);
         queue.record(1, attempts, false);
         assert!(!queue.list_due().contains(&1));
@@ -80,7 +80,7 @@ fn stale_result_does_not_complete_redelivery() {
 #[test]
 fn oldest_deliveries_are_dropped_if_queue_is_full() {
     let mut queue = Queue::with_orders((PENDING_MAX + LOGGED_MAX) / 2 + 1);
-    assert_eq!(queue.kitchen.find_webhook("w").unwrap().counts, [PENDING_MAX, 0, LOGGED_MAX]);
+    assert_eq!(queue.kitchen.webhooks().find("w").unwrap().counts, [PENDING_MAX, 0, LOGGED_MAX]);
     assert_eq!(queue.list_due()[0], LOGGED_MAX + 3);
     assert_eq!(queue.change(WebhookChange::Remove { id: "w".into() }), Reply::Done);
 }
@@ -92,7 +92,7 @@ fn changed_shop_drops_deliveries() {
     for (shop, counts) in [(None, [1, 1, 0]), (Some("other".to_owned()), [0; 3])] {
         let webhook = Webhook { id: "w".into(), url: "new".into(), shop, secret: Secret([7; 32]) };
         queue.change(WebhookChange::Put { webhook, rotate_secret: false });
-        assert_eq!(queue.kitchen.find_webhook("w").unwrap().counts, counts);
+        assert_eq!(queue.kitchen.webhooks().find("w").unwrap().counts, counts);
     }
 }
 

@@ -20,6 +20,7 @@ use brigade_planner::{Decision, Load, Ms, decide, mix};
 use serde::{Deserialize, Serialize};
 
 use crate::pizza::Exit;
+use crate::table::{Table, owns_rows};
 use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, Rules};
 
 use super::conveyor::adapt_recipe;
@@ -64,6 +65,28 @@ struct PlannedStep {
     overtaken: i64,
 }
 
+/// The row that holds the plan. It exists only while there are pizzas to plan.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct StoredOutlook {
+    rows: Table<u8, Outlook>,
+}
+
+owns_rows!(StoredOutlook, u8, Outlook);
+
+impl StoredOutlook {
+    pub(crate) fn clear(&mut self) {
+        self.rows.clear();
+    }
+
+    fn current(&self) -> Option<&Outlook> {
+        self.rows.get(&0)
+    }
+
+    fn replace(&mut self, outlook: Outlook) {
+        self.rows.insert(0, outlook);
+    }
+}
+
 impl Kitchen {
     pub(crate) fn plans_with_futures(&self) -> bool {
         self.rules() >= Rules::FUTURES
@@ -78,10 +101,10 @@ impl Kitchen {
         let is_current = |outlook: &Outlook| {
             outlook.review_at.is_none_or(|at| at > self.meta.now) && outlook.situation == self.hash_situation(&ready)
         };
-        if !self.outlook.get(&0).is_some_and(is_current) {
+        if !self.outlook.current().is_some_and(is_current) {
             self.renew_outlook(&ready);
         }
-        if let Some(at) = self.outlook.get(&0).and_then(|outlook| outlook.review_at) {
+        if let Some(at) = self.outlook.current().and_then(|outlook| outlook.review_at) {
             self.replan_in(at - self.meta.now);
         }
         if !ready.is_empty() {
@@ -99,7 +122,7 @@ impl Kitchen {
         queued.iter().for_each(|pizza| survey.add_queued(pizza));
         survey.line.has_backlog =
             self.pizzas.queue().iter().len() + self.pizzas.unannounced().iter().len() > queued.len();
-        let owed = self.outlook.get(&0).map_or(0, |outlook| outlook.effort_earned_at.saturating_sub(now) / EFFORT_MS);
+        let owed = self.outlook.current().map_or(0, |outlook| outlook.effort_earned_at.saturating_sub(now) / EFFORT_MS);
         let effort = EFFORT_SAVED_MAX.saturating_sub(owed).clamp(EFFORT_MIN, EFFORT_MAX);
         let plan = survey.steps_in_stored_order();
         let decision = decide(std::mem::take(&mut survey.line), plan, effort, mix(self.meta.index, now));
@@ -116,7 +139,7 @@ impl Kitchen {
         let is_outdated = preps.iter().any(|(pizza, _)| !self.pizzas.active().contains_key(pizza));
         let review_at = is_outdated.then_some(now).or(decision.review_at.map(|ms| self.resolve_time(ms)));
         let effort_earned_at = now + (owed + decision.effort).min(EFFORT_SAVED_MAX) * EFFORT_MS;
-        self.outlook.insert(0, Outlook { steps, situation: self.hash_situation(ready), review_at, effort_earned_at });
+        self.outlook.replace(Outlook { steps, situation: self.hash_situation(ready), review_at, effort_earned_at });
     }
 
     /// Returns the most urgent pizzas that can be started.
@@ -197,7 +220,7 @@ impl Kitchen {
     }
 
     fn list_planned_steps(&self) -> &[PlannedStep] {
-        self.outlook.get(&0).map_or(&[], |outlook| &outlook.steps)
+        self.outlook.current().map_or(&[], |outlook| &outlook.steps)
     }
 
     fn find_planned_step(&self, pizza: PizzaId) -> Option<&PlannedStep> {
