@@ -40,8 +40,10 @@ fn default_keep() -> usize {
     14
 }
 
-/// Retry delay after a failed backup. Also the minimum interval between checks.
+/// Retry delay after a failed backup. Also the minimum interval between checks while no backup is due.
 const RETRY: Duration = Duration::from_secs(60);
+/// Interval between checks while a backup is due, but no leader is known.
+const LEADER_WAIT: Duration = Duration::from_secs(1);
 
 impl Options {
     /// Returns all errors in these options.
@@ -97,9 +99,12 @@ impl BackupDirectory {
         let newest = mine.last().map(|path| fs::metadata(path)?.modified()).transpose()?;
         update_backup_metric(newest);
         let left = time_until_due(newest, now, self.options.every());
-        // A replica with no known leader may be partitioned, so its backup could be stale.
-        if !left.is_zero() || self.node.leader().is_none() {
+        if !left.is_zero() {
             return Ok(left.max(RETRY).min(self.options.every()));
+        }
+        // A replica with no known leader may be partitioned, so its backup could be stale.
+        if self.node.leader().is_none() {
+            return Ok(LEADER_WAIT);
         }
         let (path, summary) = self.write_backup(now)?;
         update_backup_metric(Some(now));
