@@ -17,22 +17,29 @@ const OPEN: [&str; 2] = ["table-4", "table-5"];
 
 #[test]
 fn controller_opens_data_directories_from_all_releases() {
-    for release in releases() {
-        let dir = tempfile::tempdir().expect("a temporary directory can be created");
-        let data = dir.path().join("data");
-        let archive = File::open(release.join("data.tar.gz")).expect("the archived data directory exists");
-        tar::Archive::new(GzDecoder::new(archive)).unpack(&data).expect("the archive can be unpacked");
-        let kitchen = Kitchen::open_with(|node| node.data_dir = data).with_devices();
-        for order in READY.into_iter().chain(OPEN) {
-            kitchen.wait_until_ready(order);
-        }
-        kitchen.order("table-6");
-        kitchen.wait_until_ready("table-6");
-        let records = kitchen.get("/v1/food-safety").body;
-        assert!(records["items"].as_array().is_some_and(|items| items.len() >= 6), "{records}");
-        let rules = kitchen.get("/v1/cluster").body["rules"].clone();
-        assert_eq!(rules, brigade::kitchen::Rules::NEWEST.0, "a single node must switch to the newest rules version");
+    // The kitchens spend most of their time waiting for devices, so two run at once.
+    for batch in releases().chunks(2) {
+        std::thread::scope(|scope| {
+            batch.iter().for_each(|release| drop(scope.spawn(|| cook_in_directory_of(release))))
+        });
     }
+}
+
+fn cook_in_directory_of(release: &Path) {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let data = dir.path().join("data");
+    let archive = File::open(release.join("data.tar.gz")).expect("the archived data directory exists");
+    tar::Archive::new(GzDecoder::new(archive)).unpack(&data).expect("the archive can be unpacked");
+    let kitchen = Kitchen::open_with(|node| node.data_dir = data).with_devices();
+    for order in READY.into_iter().chain(OPEN) {
+        kitchen.wait_until_ready(order);
+    }
+    kitchen.order("table-6");
+    kitchen.wait_until_ready("table-6");
+    let records = kitchen.get("/v1/food-safety").body;
+    assert!(records["items"].as_array().is_some_and(|items| items.len() >= 6), "{records}");
+    let rules = kitchen.get("/v1/cluster").body["rules"].clone();
+    assert_eq!(rules, brigade::kitchen::Rules::NEWEST.0, "a single node must switch to the newest rules version");
 }
 
 #[test]
