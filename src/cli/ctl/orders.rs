@@ -182,12 +182,15 @@ fn list(page: &Value) -> String {
             describe_status(o),
             count.to_string(),
             time(o, "/placed_at"),
+            time(o, "/ready_at_p50"),
             due,
             describe_guest(o),
         ]
     };
-    let rows =
-        table(["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "DUE/ENDED", "GUEST"], items(page).iter().map(row));
+    let rows = table(
+        ["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "EXPECTED", "DUE/ENDED", "GUEST"],
+        items(page).iter().map(row),
+    );
     match page["next"].as_str() {
         Some(next) => format!("{rows}Next page: --cursor {next}\n"),
         None => rows,
