@@ -25,6 +25,7 @@ pub struct ItemsBody {
     items: Vec<Item>,
     /// The list of items that the caller last saw or requested. If the order's items have changed since then, the request is refused.
     #[serde(default)]
+    #[schema(min_items = 1, max_items = 100)]
     previous_items: Option<Vec<Item>>,
 }
 
@@ -49,7 +50,9 @@ pub async fn replace_items(
     Id(id): Id<protocol::Id>,
     Json(body): Json<ItemsBody>,
 ) -> Result<(StatusCode, JsonBody<OrderView>), Problem> {
-    if let Some(fault) = NewOrder::find_item_fault(&body.items) {
+    if let Some(fault) =
+        [&body.items].into_iter().chain(&body.previous_items).find_map(|list| NewOrder::find_item_fault(list))
+    {
         return Err(Problem::new(Kind::Invalid, fault));
     }
     let row = find(&backend, &client, &id).await?;

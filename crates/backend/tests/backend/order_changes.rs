@@ -130,6 +130,15 @@ both! {
         assert_eq!(json!([change.number, change.items]), json!([2, ["funghi"]]));
     }
 
+    async fn invalid_previous_items_are_rejected(site: Site) {
+        register(&site, "k1", &[]).await;
+        site.first.place("o1").await;
+        let options = vec![json!({ "id": "olives" }); 13];
+        for previous in [json!([]), json!(vec!["funghi"; 101]), json!([{ "recipe": "funghi", "options": options }])] {
+            assert_eq!(put(&site, "o1/items", json!({ "items": ["funghi"], "previous_items": previous })).await.0, 422);
+        }
+    }
+
     async fn previous_items_reach_kitchen(site: Site) {
         let mut line = register(&site, "k1", &[]).await;
         site.first.place("o1").await;
