@@ -34,15 +34,21 @@ function overview() {
   const list = (title, heads, rows) => [h("h2", {}, t(title)), h("div.panel.scroll", { tabindex: 0 }, table(heads, rows))];
   return [h("h2", {}, t("view.kitchens")), h("div.cards", {}, data.kitchens.items.map(kitchen)),
     failing.length > 0 && list("backend.failing", ["column.time", "column.kitchen", "column.device", "column.status"], failing.map(escalation)),
-    list("orders.title", ["column.order", "column.status", "column.kitchen", "column.pizzas", "column.promised", "column.client"], data.orders.items.map(order))];
+    list("orders.title", ["column.order", "column.status", "column.ready", "column.kitchen", "column.pizzas", "column.promised", "column.client"], data.orders.items.map(order))];
 }
 
 const nameKitchen = id => data.kitchens.items.find(k => k.id === id)?.name ?? id;
 const nameDish = item => data.menu.items.find(offer => offer.recipe === (item.recipe ?? item))?.title || (item.recipe ?? item);
 
+/** Returns a kitchen's open orders and pizzas. Its last report may be older than the orders that the backend has since sent to it. */
+function countWork(k) {
+  const sent = data.orders.items.filter(o => o.kitchen === k.id && !o.scheduled && ["ASSIGNED", "ACCEPTED", "STARTING", "IN_PROGRESS"].includes(o.status));
+  return sent.length > k.report.open_orders ? { open_orders: sent.length, open_pizzas: sent.flatMap(o => o.items).length } : k.report;
+}
+
 const kitchen = k => h("article.card", { key: k.id, "data-tone": tone(k.status) },
   h("div.row", {}, h("b", { title: k.id }, k.name), h("b.end", { class: tone(k.status) }, translate("kitchen", k.status))),
-  k.report && h("p", {}, t("orders.summary", k.report)),
+  k.report && h("p", {}, t("orders.summary", countWork(k))),
   Object.entries(k.report?.capacity ?? {}).filter(([, c]) => c.up < c.of).map(([stage, c]) => h("p.bad", {}, `${translate("stage", stage)}: ${t("line.capacity", c)}`)),
   k.configuration_refused && h("p.warn", {}, t("cluster.refused", { reason: k.configuration_refused })),
   h("p.soft", {}, k.last_contact_at ? t("backend.contact", { time: formatTime(k.last_contact_at) }) : t("backend.no_contact")));
@@ -55,7 +61,7 @@ const escalation = e => h("tr", { key: e.id }, [formatTime(e.at), nameKitchen(e.
 
 const order = o => h("tr", { key: o.id }, h("td", { title: o.id }, nameOrder(o)),
   h("td", { class: tone(o.status) }, translate("order", o.cancel_requested ? "cancelling" : o.requested_items ? "changing" : o.scheduled ? "scheduled" : o.status)),
-  [nameKitchen(o.kitchen), o.items.map(nameDish).join(", "), formatTime(o.promised_at), o.client].map(cell => h("td", {}, cell)));
+  [o.ready_at_p50 ? formatTime(o.ready_at_p50) : "–", nameKitchen(o.kitchen), o.items.map(nameDish).join(", "), formatTime(o.promised_at), o.client?.replace(/^operator:/, "")].map(cell => h("td", {}, cell)));
 
 addEventListener("hashchange", draw);
 for (draw(); ; draw()) {

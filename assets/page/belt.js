@@ -1,6 +1,7 @@
 // A conveyor oven: the pizzas on its belt, and the countdown for the one that is closest to the exit.
 
 import { h } from "./dom.js";
+import { needsHands } from "./headline.js";
 import { left, nameDish } from "./store.js";
 import { t } from "./text.js";
 import { clock } from "./words.js";
@@ -16,8 +17,12 @@ export function riders(d, pizzas) {
   }).sort((a, b) => a.falls - b.falls);
 }
 
-/** Returns the colour, the countdown and its label for a pizza on the belt. */
-export const describeRider = r => (r.arrives > 0 ? ["busy", clock(r.arrives), t("belt.to_exit")] : ["bad", clock(r.falls), t(r.falls > 0 ? "belt.until_fall" : "belt.fallen")]);
+/** Returns the colour, the countdown and its label for a pizza on the belt. If no robot will come, the label tells staff to take the pizza. */
+export function describeRider(r) {
+  if (r.arrives > 0) return needsHands() ? ["warn", clock(r.arrives), t("belt.take_later")] : ["busy", clock(r.arrives), t("belt.to_exit")];
+  if (r.falls > 0 && needsHands()) return ["bad act", t("line.now"), t("belt.take")];
+  return ["bad", clock(r.falls), t(r.falls > 0 ? "belt.until_fall" : "belt.fallen")];
+}
 
 export function belt(d, pizzas) {
   const all = riders(d, pizzas), length = d.conveyor.travel_ms + d.conveyor.exit_ms;

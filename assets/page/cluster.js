@@ -3,7 +3,7 @@
 import { may } from "./access.js";
 import { transfer } from "./actions.js";
 import { h } from "./dom.js";
-import { isLeaderless, isLost, isOld } from "./headline.js";
+import { isLeaderless, isLost, isOld, isStopped } from "./headline.js";
 import { isMember, link } from "./link.js";
 import { left, since, store } from "./store.js";
 import { t } from "./text.js";
@@ -33,13 +33,13 @@ function listEvents() {
 
 function member(m) {
   const ready = store.ready.get(m.node), lag = store.led?.members?.find(other => other.node === m.node)?.lag;
-  const [level, state] = ready ? (lag > LAG_MAX ? ["warn", "behind"] : ["good", "ready"]) : ready === false ? ["warn", "not_ready"] : ready === null && isMember() ? ["bad", "silent"] : ["soft", "unknown"];
+  const [level, state] = ready ? (lag > LAG_MAX ? ["warn", "behind"] : ["good", "ready"]) : ready === false ? ["warn", "not_ready"] : ready === null && isMember() && isReplicaMissing() ? ["bad", "silent"] : ["soft", "unknown"];
   return h("tr", { key: m.node }, h("td", {}, h("b", {}, String(m.node)), " ", h("small.soft", {}, m.api ?? "")),
     h("td", {}, h("div.row", {}, h("span", { class: level }, t(`cluster.${state}`)),
       store.cluster.leader !== m.node && ready && may("/v1/cluster/transfer") && h("button.quiet.end", { onclick: () => transfer(m.node) }, t("action.transfer")))));
 }
 
-/** Returns the state of the message brokers. Only the replica in charge reports it. */
+/** Only the replica in charge reports on the brokers. */
 function brokers() {
   const all = store.led?.tenure?.brokers ?? [], away = all.filter(b => !b.connected).map(b => b.url);
   return all.length > 0 && h("p", { class: away.length ? "bad" : "soft", title: away.join(", ") }, t("cluster.brokers", { up: all.length - away.length, of: all.length }));
@@ -54,10 +54,13 @@ function backend() {
     b.outcomes_dropped > 0 && h("p.bad", {}, t("cluster.dropped", { count: b.outcomes_dropped }))];
 }
 
-/** Returns the state of the page's connection. A failed probe is shown only once the headline reports a problem too. */
+/** A failed probe may only mean that the browser is busy, so the headline must confirm it. */
+const isReplicaMissing = () => isStopped() || store.headline?.messages.some(m => m.key === "headline.replica");
+
+/** Returns the state of the page's connection. Like the headline, it ignores a short interruption. */
 export function linked() {
   const count = { up: [...store.ready.values()].filter(Boolean).length, of: store.ready.size };
-  const isLive = link.state === "live" && !isOld(), isShort = isMember() && count.up < count.of && (isLost() || store.headline?.messages.some(m => m.key === "headline.replica") || store.headline?.level === "alarm");
+  const isLive = !isOld(), isShort = isMember() && count.up < count.of && isReplicaMissing();
   return h("span.pill", { key: "link", title: link.at, class: isLost() || !isLive ? "bad" : isShort ? "warn" : "soft" },
     !isLive ? t("link.connecting") : isShort ? t("link.replicas", count) : t("link.live"));
 }

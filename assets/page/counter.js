@@ -46,7 +46,7 @@ export function createCounter(ask, changed) {
       sessionStorage.removeItem(PENDING);
       const base = encodeURIComponent(new URL(".", location.href)), link = await ask(`${path}/guest-link?base=${base}`).catch(() => ({}));
       localStorage.setItem("number", body.display_number);
-      [draft, receipt] = [start(), { order, link: link.json }];
+      [draft, receipt] = [start(), { order, link: link.json, total: formatTotal(draft.lines) }];
     } catch (error) {
       Object.assign(draft, { fault: await explain(error, path), busy: false });
     }
@@ -88,18 +88,18 @@ function formatTotal(lines) {
   return formatPrice(lines.flatMap(amounts).reduce((sum, amount) => sum + amount), currency);
 }
 
-const showReceipt = ({ order, link }) => h("div.panel.receipt", { key: order.id, role: "status" },
-  h("p.good", {}, t("counter.placed", { count: order.items.length })), h("h3.wish", {}, nameOrder(order)),
+const showReceipt = ({ order, link, total }) => h("div.panel.receipt", { key: order.id, role: "status" },
+  h("p.good", {}, t("counter.placed", { count: order.items.length })), h("h3.wish", {}, nameOrder(order)), total && h("b", {}, total),
   h("p", {}, order.ready_at_p50 ? t("orders.ready_at", { time: formatTime(order.ready_at_p50) }) : t("orders.promised", { time: formatTime(order.promised_at) })),
   link && [h("svg", { viewBox: `-4 -4 ${link.qr_size + 8} ${link.qr_size + 8}`, "shape-rendering": "crispEdges", role: "img", "aria-label": t("counter.link") }, h("path", { d: link.qr_path })),
     h("a", { href: link.url, target: "_blank" }, t("counter.link"))],
   h("p.soft", {}, t("counter.next")));
 
-const TOPPINGS = ["#c8352b", "#3f8f3a", "#fff6e0", "#6b4a32", "#2c2a3a"];
+/** Topping colours for well-known names. Other pizzas are drawn plain, because a guess would mislead. */
+const TOPPINGS = [[/margh/i, "#3f8f3a"], [/fungh|mushroom/i, "#6b4a32"], [/diavola|salami|pepperoni/i, "#c8352b"], [/formaggi|cheese|marinara/i, "#fff6e0"]];
 
-/** Returns a drawing of a pizza. It is the same for the same recipe, so that staff can find the button at a glance. */
 function picture(recipe) {
-  const seed = [...recipe].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, 7);
-  const topping = n => h("circle", { cx: 5.6 * Math.sqrt(n + 1) * Math.cos(n * 2.4 + seed), cy: 5.6 * Math.sqrt(n + 1) * Math.sin(n * 2.4 + seed), r: 2.4 + (n % 2), fill: TOPPINGS[(n % 2 ? seed : seed >> 3) % 5] });
-  return h("svg", { viewBox: "-26 -26 52 52", "aria-hidden": "true" }, [[26, "#d9a05b"], [23, "#cf4a2e"], [21.5, "#f6cf6b"]].map(([r, fill]) => h("circle", { r, fill })), Array.from({ length: 10 }, (_, n) => topping(n)));
+  const fill = TOPPINGS.find(([name]) => name.test(recipe))?.[1] ?? "none", base = /marinara/i.test(recipe) ? "#cf4a2e" : "#f6cf6b";
+  const topping = n => h("circle", { cx: 5.6 * Math.sqrt(n + 1) * Math.cos(n * 2.4), cy: 5.6 * Math.sqrt(n + 1) * Math.sin(n * 2.4), r: 2.4 + (n % 2), fill });
+  return h("svg", { viewBox: "-26 -26 52 52", "aria-hidden": "true" }, [[26, "#d9a05b"], [23, "#cf4a2e"], [21.5, base]].map(([r, fill]) => h("circle", { r, fill })), Array.from({ length: 10 }, (_, n) => topping(n)));
 }

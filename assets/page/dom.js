@@ -32,7 +32,22 @@ export function patch(parent, wanted) {
 /** Shows a headline in the page's banner: the first sentence in large type, and the others below it. */
 export function drawHeadline([level, first, ...others]) {
   document.getElementById("banner").dataset.level = level;
-  patch(document.getElementById("headline"), [first, others.length > 0 && h("small", {}, ` ${others.join(" ")}`)].filter(Boolean));
+  const headline = document.getElementById("headline");
+  patch(headline, [first, others.length > 0 && h("small", {}, ` ${others.join(" ")}`)].filter(Boolean));
+  shrinkToFit(headline);
+}
+
+let fitted = "";
+
+/** Shrinks text to fit its fixed height, because nobody can scroll a wall screen. Measuring is slow, so it is done only after a change. */
+function shrinkToFit(node) {
+  const state = [node.textContent, innerWidth, location.hash].join();
+  if (state === fitted) return;
+  fitted = state;
+  for (let percent = 100; percent >= 60; percent -= 5) {
+    node.style.setProperty("--fit", percent / 100);
+    if (node.scrollHeight <= node.clientHeight + 1) return;
+  }
 }
 
 /** Returns the existing node for this description, or null. */

@@ -26,9 +26,14 @@ export const isLeaderless = () => isLost() && !hasLeader;
 /** Returns true if staff must empty the ovens, because no robot will. */
 export const needsHands = () => isLost() || Boolean(store.headline?.messages.some(m => m.key === "headline.empty_ovens"));
 
+/** An order is shown as late only once the headline agrees that something is wrong. */
+export const isLate = promisedInMs => promisedInMs < 0 && store.headline?.level !== "ok";
+
+export const isStopped = () => isLost() || store.headline?.level === "alarm";
+
 export const isOld = () => !access.in || performance.now() - Math.min(store.readAt, store.headlineAt ?? Infinity) >= OLD_MS;
 
-const reportsNobody = () => store.headline?.messages[0].key === "headline.nobody";
+const reportsNobody = () => ["headline.nobody", "headline.silent"].includes(store.headline?.messages[0].key);
 
 /** Asks every replica once a second whether it is ready. Never returns. */
 export async function watch() {

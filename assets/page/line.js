@@ -14,14 +14,17 @@ export function line() {
   if (!store.devices) return [];
   const pizzas = idPizzas(), here = store.devices.filter(d => d.standing !== "RETIRED");
   const stage = ([kind, name]) => here.some(d => d.kind === kind) && h("div.stage", { key: kind, class: kind.replace(".", "-") },
-    h("h3.one-line", {}, t(`stage.${name}`), " ", capacity(store.kitchen?.capacity[name])),
+    h("h3.one-line", {}, t(`stage.${name}`), " ", noteFailed(here.filter(d => d.kind === kind))),
     h("div.devices", {}, here.filter(d => d.kind === kind).map(d => device(d, pizzas))));
   return [h("div.line", {}, Object.entries(STAGES).map(stage)), retired()].filter(Boolean);
 }
 
-const capacity = c => c && c.up < c.of && h("small.bad", {}, t("line.capacity", c));
+function noteFailed(devices) {
+  const count = devices.filter(d => tone(d.state) === "bad").length;
+  return count > 0 && !isLost() && h("small.bad", {}, t("line.down", { count }));
+}
 
-/** Lists the retired devices, so that an operator can adopt them again. */
+/** Retired devices are listed so that they can be adopted again. */
 function retired() {
   const devices = store.devices.filter(d => d.standing === "RETIRED");
   return devices.length > 0 && h("p.row", { key: "retired" }, h("span.soft", {}, t("line.retired")), devices.map(d => h("button.quiet", { key: d.id, onclick: () => aboutDevice(d) }, d.id)));
@@ -41,35 +44,38 @@ function device(d, pizzas) {
 /** Returns all slots of an oven, but only the busiest lane of a robot. */
 const listLanes = d => (d.kind === "oven" ? d.lanes : [d.lanes.find(l => l.attempts.length) ?? d.lanes.find(l => l.content) ?? d.lanes[0]]);
 
-/** Returns the colour and the text of a device's most important problem. */
 function findProblem(d) {
   const ends = d.quarantine?.ends_in_ms;
   if (d.lanes.some(l => l.incident)) return ["bad", t("line.blocked")];
   if (d.lanes.some(l => l.content === "unknown" || (d.conveyor && l.content && !isRiding(l)))) return ["warn", t("line.unknown")];
   if (d.errors.length) return ["bad", d.errors.join(", ")];
-  if (d.holds.length) return ["warn", d.holds.map(describeHold).join(" · ")];
   if (d.quarantine && store.incidents?.some(i => i.device === d.id && i.message.key === "question.twin_devices")) return ["bad", t("line.twin")];
+  if (d.holds.length) return ["warn", d.holds.map(describeHold).join(" · ")];
   if (d.quarantine) return ["bad", ends === null ? t("line.quarantine") : t("line.quarantine_until", { time: formatTime(Date.now() + left(ends, "devices")) })];
   return d.recovery === "READY" ? null : ["warn", t("line.recovering")];
 }
 
-/** Returns the pizza on a lane, and the name of the current step. */
+/** Returns the pizza on a lane, the action of the lane's current attempt, and the name of that step. */
 export function readLane(l, pizzas) {
-  const attempt = /^(\S+?)-([a-z]+).*#/.exec(l.attempts[0] ?? "");
-  return { pizza: pizzas.get(l.content ?? attempt?.[1]), step: translate("step", attempt?.[2] ?? "hold") };
+  const [, id, action = "hold"] = /^(\S+?)-([a-z]+).*#/.exec(l.attempts[0] ?? "") ?? [];
+  return { pizza: pizzas.get(l.content ?? id), action, step: translate("step", action) };
 }
 
 function lane(d, l, pizzas) {
-  const { pizza, step } = readLane(l, pizzas), order = store.open?.find(o => o.id === pizza?.order);
-  const bake = d.kind === "oven" && describeSlot(l, pizza);
-  return [pizza ? h("p.one-line", { title: pizza.id }, h("b", {}, nameDish(pizza.recipe)), " ", h("small.soft", {}, order ? nameOrder(order) : pizza.order)) : l.content && h("p.warn", {}, t("line.occupied")),
-    bake ? countdown(bake) : (pizza || d.held) && work(d, pizza && step)];
+  const { pizza, step } = readLane(l, pizzas), bake = d.kind === "oven" && describeSlot(l, pizza);
+  return [content(l, pizza), bake ? countdown(bake) : (pizza || d.held) && work(d, pizza && step)];
+}
+
+function content(l, pizza) {
+  if (!pizza) return l.content && h("p.warn", {}, t("line.occupied"));
+  const order = store.open?.find(o => o.id === pizza.order);
+  return h("p.one-line", { title: pizza.id }, h("b", {}, nameDish(pizza.recipe)), " ", h("small.soft", {}, order ? nameOrder(order) : pizza.order));
 }
 
 /** Returns a robot's current step. During a hold, returns the time until its pizza is lost. */
 function work(d, step) {
   const limit = d.held ? findHoldLimit(d) : null;
-  return limit === null ? h("p.soft", {}, isLost() ? "" : step) : h("div.row.bad", {}, h("span.count", {}, clock(limit)), h("small", {}, t("line.until_lost")));
+  return limit === null ? h("p.soft", {}, isLost() ? "" : tone(d.state) === "bad" ? t("line.interrupted") : step) : h("div.row.bad", {}, h("span.count", {}, clock(limit)), h("small", {}, t("line.until_lost")));
 }
 
 /** Returns the colour, the time and the label for a pizza in an oven, and the filled share of its bar. The label says who takes the pizza out. */
@@ -87,11 +93,13 @@ function describeBake(pizza) {
 export function describeSlot(l, pizza) {
   if (pizza?.baked_in_ms !== undefined) return describeBake(pizza);
   if (!needsHands() || !isInUse(l)) return null;
-  return l.content ? ["bad act", t("line.now"), t("line.take_out"), 0] : ["bad act", t("line.look"), t("line.no_timer"), 0];
+  return l.content ? ["bad act", t("line.now"), t(l.incident ? "line.take_burnt" : "line.take_out"), 0] : ["bad act", t("line.look"), t("line.no_timer"), 0];
 }
 
-const isBeingUnloaded = pizza => pizza.state === "UNLOADING" &&
-  store.devices.some(d => findState(d) === "BUSY" && d.lanes.some(l => l.attempts.some(id => id.startsWith(`${pizza.id}-unload`))));
+function isBeingUnloaded(pizza) {
+  const lanes = store.devices.filter(d => findState(d) === "BUSY").flatMap(d => d.lanes), only = new Map([[pizza.id, pizza]]);
+  return lanes.map(l => readLane(l, only)).some(lane => lane.pizza && lane.action === "unload");
+}
 
 export const isInUse = l => Boolean(l.content || l.attempts.length);
 

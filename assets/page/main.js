@@ -6,7 +6,7 @@ import { cluster, linked } from "./cluster.js";
 import { createCounter } from "./counter.js";
 import { demo } from "./demo.js";
 import { drawHeadline, h, patch } from "./dom.js";
-import { alertButton, headline, isLeaderless, isLost, isOld, watch } from "./headline.js";
+import { alertButton, headline, isLost, isOld, watch } from "./headline.js";
 import { history } from "./history.js";
 import { line } from "./line.js";
 import { ask, follow, link } from "./link.js";
@@ -58,7 +58,7 @@ function drawTop() {
   const views = Object.keys(VIEWS).filter(name => name !== "counter" || may("/v1/orders"));
   patch(at("head"), header(store.kitchen?.title ?? "Brigade", views, view(), [linked(), who(), alertButton()]));
   drawHeadline(headline());
-  patch(at("controls"), store.kitchen && may("/v1/kitchen/hold") && !isLeaderless() ? controls(store.kitchen) : []);
+  patch(at("controls"), store.kitchen && may("/v1/kitchen/hold") && !isLost() ? controls(store.kitchen) : []);
   at("demo").hidden = !store.kitchen?.demo_url;
   if (store.kitchen?.demo_url) patch(at("demo"), demo());
   document.body.classList.toggle("lost", isLost());

@@ -25,7 +25,6 @@ const status = (lack, id, otherwise) => h("td", { class: lack && "bad" }, lack ?
 const offerRow = o => h("tr", { key: o.recipe }, button("recipe", o.recipe, o.title),
   status(o.sold_out, o.recipe, o.left !== undefined && t("menu.left", { count: o.left })), h("td", {}, listAllergens(o.allergens) || t("menu.undeclared")));
 
-/** Returns each size and option once, with its offers in all recipes. */
 function listOptions() {
   const all = store.menu.items.flatMap(o => [...Object.entries(o.sizes), ...Object.entries(o.options)]);
   return [...new Set(all.map(([id]) => id))].map(id => [id, all.filter(([other]) => other === id).map(([, offer]) => offer)]);

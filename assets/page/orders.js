@@ -3,6 +3,7 @@
 import { may } from "./access.js";
 import { addPizza, cancelOrder, changePizza, describeWishes, remake } from "./actions.js";
 import { h } from "./dom.js";
+import { isLate, isStopped } from "./headline.js";
 import { left, nameDish, store } from "./store.js";
 import { t, translate } from "./text.js";
 import { formatTime, minutes, nameOrder, table, tone } from "./words.js";
@@ -27,12 +28,13 @@ function order(o) {
     remade.length > 0 && h("small.warn", {}, t("orders.remade", { reasons: remade.join(", ") })));
 }
 
-/** Returns the colour and the text for an order's time. It turns amber as soon as the forecast exceeds the promise. */
+/** Returns the colour and the text for an order's time. A stopped kitchen has no forecast. */
 function describeTime(o) {
   const promise = left(o.promised_in_ms, o.scheduled ? "later" : "open");
-  if (promise < 0) return ["bad", t("orders.late", { time: minutes(promise) })];
-  if (o.scheduled || !o.ready_at_p50) return ["", t("orders.promised", { time: formatTime(o.promised_at) })];
-  return [o.ready_at_p50 > o.promised_at ? "warn" : "", t("orders.ready_at", { time: formatTime(o.ready_at_p50) })];
+  if (isLate(promise)) return ["bad", t("orders.late", { time: minutes(promise) })];
+  if (o.scheduled || !o.ready_at_p50 || isStopped()) return ["", t("orders.promised", { time: formatTime(o.promised_at) })];
+  const time = formatTime(o.ready_at_p50);
+  return o.ready_at_p50 > o.promised_at ? ["warn", t("orders.will_be_late", { time })] : ["", t("orders.ready_at", { time })];
 }
 
 /** Returns the element for a pizza. If the pizza has been started and the role permits it, its name is a button that reports it as bad. */
@@ -41,13 +43,11 @@ const chip = (p, o) => h("li.chip", { key: p.id, "data-tone": tone(p.state), "da
   p.state !== "QUEUED" && ` ${translate("pizza", p.state)}`, describeWishes(p) && h("i.wish", {}, ` · ${describeWishes(p)}`),
   may(`/v1/pizzas/${p.id}/cancellation`) && h("button.edit", { onclick: () => changePizza(p, o), title: t("orders.change") }, "…"));
 
-/** Returns the next orders for later. */
 export function later() {
   const next = [...(store.later ?? [])].sort((a, b) => a.promised_in_ms - b.promised_in_ms).slice(0, 40);
   return next.length ? [h("h3", {}, t("orders.later", { count: store.kitchen?.scheduled_orders ?? next.length })), h("ul", {}, next.map(order))] : [];
 }
 
-/** Returns the recently closed orders. */
 export function ended() {
   const isLate = o => o.classic_status === "completed" && o.late_ms > 0;
   const row = o => h("tr", { key: o.id }, h("td.wish", { title: o.id }, nameOrder(o)), h("td", { class: tone(o.status), title: o.reason }, translate("order", o.status)),

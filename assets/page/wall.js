@@ -2,18 +2,17 @@
 
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
-import { isLost } from "./headline.js";
+import { isLate, isLost } from "./headline.js";
 import { describeSlot, findState, isInUse, readLane } from "./line.js";
 import { idPizzas, left, nameDish, store } from "./store.js";
 import { formatHour, t, translate } from "./text.js";
-import { tone } from "./words.js";
+import { listSteps } from "./todo.js";
+import { nameBriefly, tone } from "./words.js";
 
 const KINDS = ["robot.before_oven", "oven", "robot.after_oven", "human", "camera"];
 const TILES_MAX = 20, READY_MAX = 4;
 /** Number of text lines that fit into the orders column on a screen with 1280 x 800 pixels. */
 const LINES = 7;
-
-const shortName = o => o.display_number ?? o.guest_name ?? o.id;
 
 export function wall() {
   if (!store.devices) return [];
@@ -21,31 +20,31 @@ export function wall() {
   const here = store.devices.filter(d => d.standing !== "RETIRED").sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
   // Cameras are shown only if they are not working.
   const shown = here.filter(d => d.kind !== "camera" || ["bad", "warn"].includes(tone(d.state)));
-  const columns = shown.length > 12 ? 4 : shown.length > 4 ? 3 : 2;
+  const tiles = isLost() ? listSteps().map(stepTile) : shown.map(d => tile(d, pizzas));
+  const columns = tiles.length > 12 ? 4 : tiles.length > (isLost() ? 6 : 4) ? 3 : 2;
   return [
-    h("section.wall-line", { "aria-label": t("line.title"), class: `columns-${columns}` }, shown.slice(0, TILES_MAX).map(d => tile(d, pizzas)),
-      shown.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: shown.length - TILES_MAX }))),
+    h("section.wall-line", { "aria-label": t("line.title"), class: `columns-${columns}` }, tiles.slice(0, TILES_MAX),
+      tiles.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: tiles.length - TILES_MAX }))),
     h("section.wall-orders", { "aria-label": t("orders.title") }, ready(), !isLost() && next()),
   ];
 }
 
-/** Returns the tile for a device: its name, and the most important fact about it. */
 function tile(d, pizzas) {
   const state = findState(d), [first] = riders(d, pizzas), slots = d.lanes.filter(isInUse).slice(0, 2);
-  // An oven keeps baking during a hold or an outage, so its countdown matters more than its state.
-  const showsState = ["bad", "warn"].includes(tone(state)) && !((state === "HELD" || isLost()) && d.kind === "oven" && slots.length);
+  // An oven keeps baking during a hold, so its countdown matters more than its state.
+  const showsState = ["bad", "warn"].includes(tone(state)) && !(state === "HELD" && d.kind === "oven" && slots.length);
   return h("article.tile", { key: d.id, class: tone(state) }, h("span.tile-name", {}, d.id),
-    isLost() && d.kind.startsWith("robot") ? fact("stop", "bad act", "word", t("todo.stop"), t("wall.stop_first"))
-      : showsState ? h("b.tile-word", { key: "state" }, translate("state", state)) : first ? arrival(first)
+    showsState ? h("b.tile-word", { key: "state" }, translate("state", state)) : first ? arrival(first)
       : slots.length ? slots.map(l => doing(d, l, pizzas)) : h("b.tile-word.soft", { key: "state" }, translate("state", "IDLE")));
 }
 
+const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.bad", { key }, h("span.tile-name", {}, name), fact(key, level, "count", time, text));
+
 const fact = (key, level, kind, big, small) => h("div", { key, class: level }, h(`b.tile-${kind}`, {}, big), h("span.tile-what", {}, small));
 
-/** Returns the countdown for the first pizza on a conveyor. */
 function arrival(rider) {
   const [level, time, text] = describeRider(rider);
-  return fact("belt", level, "count", time, rider.arrives > 0 ? rider.name : text);
+  return fact("belt", level, "count", time, level === "busy" ? rider.name : text);
 }
 
 function doing(d, l, pizzas) {
@@ -60,20 +59,19 @@ function doing(d, l, pizzas) {
 function ready() {
   const all = store.handout ?? [];
   return h("div", { key: "ready" }, h("h2", {}, t("wall.ready"), all.length > READY_MAX && ` · ${t("wall.first", { count: READY_MAX, of: all.length })}`),
-    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, shortName(o)))) : h("p.wall-word.soft", {}, "–"));
+    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, nameBriefly(o)))) : h("p.wall-word.soft", {}, "–"));
 }
 
 /** Returns the number of text lines left for open orders. Ready orders with short IDs take half a line each. */
 function lines() {
-  const ready = (store.handout ?? []).slice(0, READY_MAX), side = ready.some(o => shortName(o).length > 8) ? 1 : 2;
+  const ready = (store.handout ?? []).slice(0, READY_MAX), side = ready.some(o => nameBriefly(o).length > 8) ? 1 : 2;
   return LINES - Math.max(1, Math.ceil(ready.length / side));
 }
 
-/** Returns the open orders by expected time, late ones first. */
 function next() {
-  const isLate = o => left(o.promised_in_ms, "open") < 0, expected = o => o.ready_at_p50 ?? o.promised_at;
-  const open = [...(store.open ?? [])].sort((a, b) => isLate(b) - isLate(a) || expected(a).localeCompare(expected(b)));
+  const late = o => isLate(left(o.promised_in_ms, "open")), expected = o => o.ready_at_p50 ?? o.promised_at;
+  const open = [...(store.open ?? [])].sort((a, b) => late(b) - late(a) || expected(a).localeCompare(expected(b)));
   const more = (store.kitchen?.open_orders ?? open.length) - Math.min(open.length, lines());
-  const row = o => h("li", { key: o.id, class: isLate(o) && "bad" }, h("b", {}, shortName(o)), isLate(o) && h("small", {}, t("wall.late")), h("span.due", {}, formatHour(expected(o))));
+  const row = o => h("li", { key: o.id, class: late(o) && "bad" }, h("b", {}, nameBriefly(o)), late(o) && h("small", {}, t("wall.late")), h("span.due", {}, formatHour(expected(o))));
   return h("div", { key: "next" }, h("h2", {}, t("wall.next")), h("ul.wall-next", {}, open.slice(0, lines()).map(row)), more > 0 && h("p.soft", {}, t("page.more", { count: more })));
 }

@@ -32,8 +32,10 @@ export const tone = state => TONE.get(state) ?? "";
 
 export const listAllergens = tags => [...new Set(tags)].filter(Boolean).map(tag => translate("allergen", tag)).join(", ");
 
-/** Returns the name by which staff call out an order. */
-export const nameOrder = o => [o.display_number, o.guest_name].filter(Boolean).join(" · ") || o.id;
+export const nameOrder = o => (o.guest_name ? [o.display_number, o.guest_name].filter(Boolean).join(" · ") : nameBriefly(o));
+
+/** Returns an order's shortest name. A bare number would read as a count. */
+export const nameBriefly = o => o.display_number?.replace(/^\d+$/, "#$&") ?? o.guest_name ?? o.id;
 
 /** Returns a table. `heads` are keys of texts. */
 export const table = (heads, rows) => h("table", {}, h("thead", {}, h("tr", {}, heads.map(key => h("th", { scope: "col" }, t(key))))), h("tbody", {}, rows));

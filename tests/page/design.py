@@ -27,6 +27,8 @@ def inspect(browser, folder, name):
         browser.shoot(f"{folder}/{name}-{width}-{scheme}.png")
         if browser.run("document.documentElement.scrollWidth") > width:
             findings.append(f"{name}, {width} px, {scheme}: wider than the screen")
+        if browser.run("(e => e && e.scrollHeight - e.clientHeight > 1)(document.querySelector('.banner > p'))"):
+            findings.append(f"{name}, {width} px, {scheme}: the headline is cut off")
     # axe-core blocks the page for seconds, so it runs after the screenshots. The layout does not change above 1280 pixels.
     with open(os.environ["AXE_CORE"], encoding="utf-8") as file:
         browser.run(file.read())

@@ -26,8 +26,8 @@ class Kitchen:
     The demo places only one order, and this class places the others. Killed replicas stay dead.
     """
 
-    def __init__(self, program, orders=40, speed=10, closed=True):
-        command = [program, "demo", "--random-ports", "--no-restart", "--orders", "1", "--speed", str(speed)] + ["--closed"] * closed
+    def __init__(self, program, orders=40, speed=10, closed=True, options=()):
+        command = [program, "demo", "--random-ports", "--no-restart", "--orders", "1", "--speed", str(speed), *options] + ["--closed"] * closed
         self.process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
         # The demo suggests this command once its own order is done.
         found = next(filter(None, (re.search(r"--api (\S+)(?: --token-file (\S+))?", line) for line in self.process.stderr)), None)

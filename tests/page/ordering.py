@@ -42,6 +42,7 @@ def check_counter_and_guest(browser, kitchen, folder):
     design.inspect(browser, folder, "counter")
     browser.run("document.querySelector('.counter .main').click()")
     browser.wait_for("the receipt", "document.querySelector('.receipt a') !== null")
+    assert "25.00" in browser.run("document.querySelector('.receipt').textContent")
     browser.shoot(f"{folder}/receipt.png")
     order = kitchen.get("/v1/orders?limit=1")["items"][0]
     assert (order["guest_name"], order["items"][0]["size"], len(order["items"])) == ("Zoë", "large", 2), order

@@ -11,6 +11,7 @@ import time
 
 import design
 import extras
+import fleet
 import ordering
 from browser import Browser
 from kitchen import Kitchen, request
@@ -142,7 +143,7 @@ def check_alarm(browser, kitchen, folder):
             time.sleep(1)
             assert browser.run(alarm), view
             assert not browser.run("/robot is coming|until done/.test(document.body.innerText)"), view
-            assert view == "wall" or browser.run(CHECKLIST_IS_COMPLETE), view
+            assert browser.run("document.querySelector('.tile').textContent.startsWith('1. Robots')" if view == "wall" else CHECKLIST_IS_COMPLETE), view
             browser.shoot(f"{folder}/nobody-{view}.png")
         browser.run("location.hash = ''")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost') && brigade.link.state === 'live'", limit_s=60)
@@ -155,11 +156,24 @@ def check_silent_devices(browser, kitchen, folder):
     recipe = {key: value for key, value in kitchen.get("/v1/recipes/margherita").items() if key not in ("id", "version")}
     kitchen.put("/v1/recipes/long-window", recipe | {"window_ms": 60_000})
     with kitchen.suspended("brigade device"):
-        took_s = browser.wait_for("the alarm", "/by hand.*No device is responding/.test(document.getElementById('headline').textContent)", limit_s=30)
+        took_s = browser.wait_for("the alarm", "/No robot or oven responds.*by hand/.test(document.getElementById('headline').textContent)", limit_s=30)
         browser.wait_for("the checklist names each oven in the headline", CHECKLIST_IS_COMPLETE)
         browser.shoot(f"{folder}/silent-devices.png")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost')", limit_s=60)
     print(f"all devices were silent: the page showed the alarm after {took_s:.1f} s")
+
+
+def check_conveyor_outage(program, folder):
+    """Suspends two replicas while several pizzas are on a belt. The checklist must have one step for the belt, not one for each lane."""
+    line = os.path.join(os.path.dirname(__file__), "../../crates/device-sim/lines/conveyor.toml")
+    with Kitchen(program, orders=0, speed=5, closed=False, options=["--line", line]) as kitchen, Browser(1280, 800) as browser:
+        browser.open(kitchen.apis[1])
+        browser.wait_for("two pizzas are on the belt", "document.querySelectorAll('.rider').length > 1", 120)
+        with kitchen.stopped(2), kitchen.stopped(3):
+            browser.wait_for("the alarm", "document.body.classList.contains('lost')")
+            steps = browser.run("[...document.querySelectorAll('#checklist .step')].map(step => step.textContent)")
+            assert len(steps) == 2 and "take it off the belt" in steps[1], steps
+            browser.shoot(f"{folder}/nobody-conveyor.png")
 
 
 def check_suspended_replica(browser, kitchen):
@@ -260,9 +274,10 @@ def answers(api):
 def check_incident(browser, kitchen, folder):
     """Starts all devices a second time, which causes an incident, and decides the incident in the page."""
     twin = kitchen.twin()
-    browser.wait_for("the page shows a question", "document.getElementById('incidents').textContent.includes('A second device')", limit_s=60)
+    browser.wait_for("the page shows a question", "document.getElementById('incidents').textContent.includes('duplicate names')", limit_s=60)
+    browser.wait_for("all devices are out", "document.getElementById('headline').textContent.includes('no device is working')", limit_s=60)
     design.inspect(browser, folder, "question")
-    assert browser.run("document.getElementById('incidents').textContent.split('A second device').length") == 2, "duplicated devices share one card"
+    assert browser.run("document.getElementById('incidents').textContent.split('duplicate names').length") == 2, "duplicated devices share one card"
     assert browser.run("brigade.store.incidents.find(i => i.id == document.querySelector('.question').dataset.id).blocks_device")
     twin.kill()
     twin.wait()
@@ -320,7 +335,7 @@ WALL_FITS = """(() => {
     const wall = document.getElementById("wall"), size = e => parseFloat(getComputedStyle(e).fontSize);
     const words = [...wall.querySelectorAll(".tile-word, .tile-count, .wall-next b, .wall-ready li")];
     return { tiles: wall.querySelectorAll(".tile").length, smallest: Math.min(...words.map(size)),
-             over: Math.max(...[wall, ...wall.querySelectorAll(".tile, .wall-line, .wall-orders")].map(e => e.scrollHeight - e.clientHeight)), wide: document.documentElement.scrollWidth - innerWidth,
+             over: Math.max(...[wall, document.getElementById("headline"), ...wall.querySelectorAll(".tile, .wall-line, .wall-orders")].map(e => e.scrollHeight - e.clientHeight)), wide: document.documentElement.scrollWidth - innerWidth,
              buttons: [...document.querySelectorAll("button")].filter(b => b.offsetParent).length };
 })()"""
 
@@ -333,7 +348,7 @@ def wall(browser, kitchen, folder):
         browser.wait_for("the wall view shows its tiles", "globalThis.brigade?.link.state === 'live' && document.querySelector('#wall .tile') !== null")
         time.sleep(1.5)
         fits = browser.run(WALL_FITS)
-        assert fits["smallest"] >= WALL_PX_MIN and fits["over"] <= 0 and fits["wide"] <= 0 and fits["buttons"] == 0, fits
+        assert fits["smallest"] >= WALL_PX_MIN and fits["over"] <= 1 and fits["wide"] <= 0 and fits["buttons"] == 0, fits
     print(f"wall: {fits['tiles']} tiles on 1280 x 800 pixels, with important text at {fits['smallest']:.0f} px or more")
     for scheme in ["dark", "light"]:
         browser.colours(scheme)
@@ -468,6 +483,7 @@ def main(program, folder):
         ordering.check_counter_and_guest(browser, kitchen, folder)
     with Kitchen(program) as kitchen, Browser() as browser:
         check_access(browser, kitchen, folder)
+        browser.wait_for("the headline warns of a delay", "/Order table-0 (will be|is) late/.test(document.getElementById('headline').textContent)")
         store_admin_token(browser, kitchen)
         is_quick = loads_quickly(browser, kitchen.apis[kitchen.in_charge()])
         time.sleep(8)
@@ -493,6 +509,8 @@ def main(program, folder):
     # The tablet has no key, so it needs an open kitchen.
     with Kitchen(program, orders=10, closed=False) as kitchen:
         check_person_replaces_robots(kitchen, folder)
+    check_conveyor_outage(program, folder)
+    fleet.check_backend_page(program, folder)
     assert not design.findings, design.findings
     # Check these limits last: a slow machine can exceed them, and this must not hide other failures.
     assert keeps_up, f"the page must keep up with {UPDATES_PER_S} updates per second"

@@ -25,8 +25,7 @@ use question::{describe_question, find_most_urgent, join, name_order};
 /// limited to 4,096 bytes.
 const TABLET_BYTES_MAX: usize = 2_000;
 
-/// Maximum number of orders that are examined to estimate when the next order will be ready. The oldest in-progress orders are examined
-/// first.
+/// Maximum number of orders whose forecasts are examined, both for the next order to be ready and for a delayed order.
 const NEXT_ORDERS: usize = 4;
 
 /// The steps that every pizza needs. If several steps are stalled, the headline reports the one that comes first in this list.
@@ -76,6 +75,8 @@ struct Facts {
     has_lost_backend: bool,
     /// Names of the orders that are late.
     late_orders: Vec<String>,
+    /// Name of an order that is not late yet, but is forecast to be.
+    delayed_order: Option<String>,
     /// Local time at which the next order is expected to be ready.
     next_order: Option<String>,
 }
@@ -100,6 +101,7 @@ impl Headline {
         let mut facts = Facts::of(kitchen, now);
         (facts.is_disk_low, facts.is_replica_missing) = (replica.is_disk_low, replica.is_member_missing);
         facts.has_controller &= !replica.is_cut_off;
+        facts.delayed_order = find_delayed_order(forecasts, kitchen, now);
         facts.next_order = next_at.map(|wall| site.format_time(wall));
         let mut headline = facts.into_headline();
         headline.next_order_at = next_at.filter(|_| headline.level == Level::Ok).map(brigade_web::rfc3339);
@@ -126,6 +128,20 @@ fn find_next_order(forecasts: &Forecasts, kitchen: &Kitchen, now: Millis) -> Opt
     orders.truncate(NEXT_ORDERS);
     let times = forecasts.list(&orders, kitchen, now).into_iter().flatten();
     times.map(|forecast| forecast.to_wall(kitchen, now).0).min()
+}
+
+/// Returns the name of an order that is forecast to miss its promise. Forecasts are costly, so only the orders due first are examined.
+fn find_delayed_order(forecasts: &Forecasts, kitchen: &Kitchen, now: Millis) -> Option<String> {
+    let mut orders: Vec<_> = kitchen.active_orders().filter(|order| order.promised_at >= now).collect();
+    if orders.len() > NEXT_ORDERS {
+        orders.select_nth_unstable_by_key(NEXT_ORDERS, |order| (order.promised_at, order.number));
+        orders.truncate(NEXT_ORDERS);
+    }
+    // Orders for later are planned to be ready close to their time, so a forecast just after that time is normal.
+    orders.retain(|order| order.ready_wall.is_none());
+    let forecasts = orders.iter().zip(forecasts.list(&orders, kitchen, now));
+    let delayed = forecasts.filter(|(order, forecast)| forecast.is_some_and(|f| f.p50_at > order.promised_at));
+    delayed.min_by_key(|(order, _)| order.promised_at).map(|(order, _)| name_order(order))
 }
 
 impl Facts {
@@ -169,10 +185,11 @@ impl Facts {
             .then(|| Message::new("headline.empty_ovens").with("ovens", join(&self.ovens_in_use)));
         if !self.has_controller || self.are_devices_silent {
             let ovens = ovens.unwrap_or_else(|| Message::new("headline.check_ovens"));
-            let cause = self.are_devices_silent.then(|| Message::new("headline.silent"));
+            let cause = Message::new(if self.are_devices_silent { "headline.silent" } else { "headline.nobody" });
+            let remedy = self.are_devices_silent.then(|| Message::new("headline.network"));
             // A robot may still be moving, so people must stop it before they reach into an oven.
-            let messages = [Message::new("headline.nobody"), Message::new("headline.stop_robots"), ovens];
-            return Some(messages.into_iter().chain(cause).collect());
+            let messages = [cause, Message::new("headline.stop_robots"), ovens];
+            return Some(messages.into_iter().chain(remedy).collect());
         }
         if let Some(holds) = &self.holds {
             let risk = ovens.map(|message| Message { key: "headline.ovens_bake".to_owned(), ..message });
@@ -191,13 +208,16 @@ impl Facts {
         let when = |holds: bool, key| holds.then(|| Message::new(key));
         let slower =
             count("headline.slower", self.devices_out.len()).map(|m| m.with("devices", join(&self.devices_out)));
+        let late = count("headline.late", self.late_orders.len()).map(|m| m.with("order", &self.late_orders[0]));
+        let delayed =
+            self.delayed_order.as_ref().map(|order| Message::new("headline.will_be_late").with("order", order));
         let warnings = [
             when(self.is_disk_low, "headline.disk"),
             self.question.clone(),
             slower,
             when(self.has_lost_backend, "headline.backend"),
             when(self.is_draining, "headline.draining"),
-            count("headline.late", self.late_orders.len()).map(|m| m.with("order", &self.late_orders[0])),
+            late.or(delayed),
         ];
         // Always show the warning about a missing replica. The problem has no visible effect on cooking, so it would otherwise go
         // unnoticed.

@@ -19,7 +19,9 @@ pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
         Question::SlotDisputed { robot, place, .. } => {
             Message::new("question.slot_disputed").with("device", robot).with("place", name(place))
         }
-        Question::TwinDevices { device } => Message::new("question.twin_devices").with("device", device),
+        Question::TwinDevices { device } => {
+            Message::new("question.twin_devices").with("device", device).with("count", count_twins(kitchen).max(1))
+        }
         Question::EmergencyStop { device, .. } => Message::new("question.emergency_stop").with("device", device),
         Question::PizzaFell { device } => Message::new("question.pizza_fell").with("device", device),
         Question::ObeysAnotherController { device, .. } => Message::new("question.foreign").with("devices", device),
@@ -36,6 +38,11 @@ pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
         }
         .with("ingredient", &refill.ingredient),
     }
+}
+
+/// Returns the number of devices with a duplicate name. A copied configuration duplicates many at once, and naming only one would mislead.
+fn count_twins(kitchen: &Kitchen) -> usize {
+    kitchen.incidents().filter(|i| i.answer.is_none() && matches!(i.question, Question::TwinDevices { .. })).count()
 }
 
 /// Returns the first question that blocks a device, because that question explains why work has stopped. If no question blocks a device,
@@ -69,11 +76,14 @@ pub fn join(names: impl IntoIterator<Item = impl ToString>) -> String {
     names.into_iter().map(|name| name.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns the dish name and the order number, such as `Funghi (7)`. Falls back to the pizza's ID if the order is closed.
+/// Returns the dish name and the order number, such as `Funghi (7)`. If the order has several pizzas, adds the position that is on the
+/// pizza's label: `Funghi (7, 2/4)`. Falls back to the pizza's ID if the order is closed.
 fn name_pizza(id: PizzaId, kitchen: &Kitchen) -> String {
     let name = || {
         let order = kitchen.orders().find(|order| order.number == id.order)?;
-        Some(format!("{} ({})", name_recipe(&order.find_item(id)?.recipe, kitchen), name_order(order)))
+        let position = order.pizzas.iter().position(|pizza| pizza.item == id.item).filter(|_| order.pizzas.len() > 1);
+        let position = position.map(|n| format!(", {}/{}", n + 1, order.pizzas.len())).unwrap_or_default();
+        Some(format!("{} ({}{position})", name_recipe(&order.find_item(id)?.recipe, kitchen), name_order(order)))
     };
     name().unwrap_or_else(|| id.to_string())
 }

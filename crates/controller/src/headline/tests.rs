@@ -18,14 +18,16 @@ fn assert_headline(facts: &Facts, level: Level, text: &str) {
 #[test]
 fn more_severe_condition_takes_precedence_in_headline() {
     let mut facts = dinner();
-    assert_headline(&facts, Level::Ok, "All well. Next order at 19:04.");
+    assert_headline(&facts, Level::Ok, "All well. Next order ready at 19:04.");
+    facts.delayed_order = Some("8".to_owned());
+    assert_headline(&facts, Level::Warning, "Order 8 will be late.");
     facts.late_orders = vec!["7".to_owned()];
     assert_headline(&facts, Level::Warning, "Order 7 is late.");
     facts.devices_out = vec!["robot2".to_owned()];
     facts.question = Some(Message::new("question.clear_lane").with("place", "robot2"));
     assert_headline(&facts, Level::Warning, "Something was left in robot2. Remove it. Slower: robot2 is not working.");
     (facts.stalled, facts.question) = (vec![Action::Finish], None);
-    let text = "No robot can empty the ovens. Take the pizzas out of oven1, oven3 by hand.";
+    let text = "The kitchen can't cook: no robot can pack pizzas. Take the pizzas out of oven1, oven3 by hand.";
     assert_headline(&facts, Level::Alarm, text);
     facts.stalled = STAGES.to_vec();
     let text = "The kitchen can't cook: no device is working. Take the pizzas out of oven1, oven3 by hand.";
