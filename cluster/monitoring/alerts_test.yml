@@ -157,12 +157,13 @@ tests:
               action: "Renew it with brigade certs issue. If it expires, clients or other replicas can't connect"
 
   - name: BrigadeBackupLate fires when the last backup is older than two intervals
-    interval: 1h
+    # Prometheus treats a series as missing five minutes after its last sample.
+    interval: 4m
     input_series:
       - series: 'brigade_backup_last_success_timestamp_seconds{instance="a", kitchen="k1"}'
-        values: "0x60"
+        values: "0x900"
       - series: 'brigade_backup_interval_seconds{instance="a", kitchen="k1"}'
-        values: "86400x60"
+        values: "86400x900"
     alert_rule_test:
       - eval_time: 47h
         alertname: BrigadeBackupLate
