@@ -83,7 +83,7 @@ function describeBake(pizza) {
   const window = store.recipes?.find(r => r.id === pizza.recipe)?.window_ms ?? 1;
   const done = ahead(pizza, pizza.baked_in_ms), burns = ahead(pizza, pizza.burns_in_ms ?? pizza.baked_in_ms + window);
   if (done > 0) return [needsHands() ? "warn" : "busy", clock(done), t(needsHands() ? "line.take_later" : "line.until_done"), 1 - done / Math.max(1, pizza.since_ms + pizza.baked_in_ms)];
-  if (needsHands()) return ["bad act", t("line.now"), t(burns > 0 ? "line.take_out" : "line.take_burnt"), burns / window];
+  if (needsHands()) return ["bad act", t("line.now"), t(burns > 0 ? "line.take_out" : "line.take_burnt"), 1];
   if (burns <= 0) return ["bad", clock(0), t("line.burnt"), 0];
   const isAtRisk = (burns < window / 3 && !isBeingUnloaded(pizza)) || isOld() || store.headline?.level === "alarm";
   return isAtRisk ? ["bad", clock(burns), t("line.until_burnt"), burns / window] : ["good", t("line.done"), t("line.robot_comes"), 1];
@@ -93,7 +93,7 @@ function describeBake(pizza) {
 export function describeSlot(l, pizza) {
   if (pizza?.baked_in_ms !== undefined) return describeBake(pizza);
   if (!needsHands() || !isInUse(l)) return null;
-  return l.content ? ["bad act", t("line.now"), t(l.incident ? "line.take_burnt" : "line.take_out"), 0] : ["bad act", t("line.look"), t("line.no_timer"), 0];
+  return l.content ? ["bad act", t("line.now"), t(l.incident ? "line.take_burnt" : "line.take_out"), 1] : ["bad act", t("line.look"), t("line.no_timer"), 0];
 }
 
 function isBeingUnloaded(pizza) {

@@ -25,7 +25,7 @@ function order(o) {
     h("ul.chips", {}, o.pizzas.map(p => chip(p, o)),
       may(`/v1/orders/${o.id}/items`, "PUT") && h("li.chip", { key: "add" }, h("button.edit", { onclick: () => addPizza(o) }, t("orders.add")))),
     o.note && h("p.wish", {}, `“${o.note}”`),
-    remade.length > 0 && h("small.warn", {}, t("orders.remade", { reasons: remade.join(", ") })));
+    remade.length > 0 && h("small.warn", {}, t("orders.remade", { reasons: [...new Set(remade)].join(", ") })));
 }
 
 /** Returns the colour and the text for an order's time. A stopped kitchen has no forecast. */

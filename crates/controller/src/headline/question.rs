@@ -77,12 +77,12 @@ pub fn join(names: impl IntoIterator<Item = impl ToString>) -> String {
 }
 
 /// Returns the dish name and the order number, such as `Funghi (7)`. If the order has several pizzas, adds the position that is on the
-/// pizza's label: `Funghi (7, 2/4)`. Falls back to the pizza's ID if the order is closed.
+/// pizza's label: `Funghi (7, № 2)`. Falls back to the pizza's ID if the order is closed.
 fn name_pizza(id: PizzaId, kitchen: &Kitchen) -> String {
     let name = || {
         let order = kitchen.orders().find(|order| order.number == id.order)?;
         let position = order.pizzas.iter().position(|pizza| pizza.item == id.item).filter(|_| order.pizzas.len() > 1);
-        let position = position.map(|n| format!(", {}/{}", n + 1, order.pizzas.len())).unwrap_or_default();
+        let position = position.map(|n| format!(", № {}", n + 1)).unwrap_or_default();
         Some(format!("{} ({}{position})", name_recipe(&order.find_item(id)?.recipe, kitchen), name_order(order)))
     };
     name().unwrap_or_else(|| id.to_string())

@@ -25,7 +25,7 @@ fn more_severe_condition_takes_precedence_in_headline() {
     assert_headline(&facts, Level::Warning, "Order 7 is late.");
     facts.devices_out = vec!["robot2".to_owned()];
     facts.question = Some(Message::new("question.clear_lane").with("place", "robot2"));
-    assert_headline(&facts, Level::Warning, "Something was left in robot2. Remove it. Slower: robot2 is not working.");
+    assert_headline(&facts, Level::Warning, "Something was left in robot2. Remove it. Slower: cooking without robot2.");
     (facts.stalled, facts.question) = (vec![Action::Finish], None);
     let text = "The kitchen can't cook: no robot can pack pizzas. Take the pizzas out of oven1, oven3 by hand.";
     assert_headline(&facts, Level::Alarm, text);
