@@ -1,4 +1,4 @@
-// The order form for the counter. Kitchens and the main backend have the same routes for it, so both pages use this module.
+// The order form for the counter. The pages of kitchens and of the main backend both use it.
 
 import { h } from "./dom.js";
 import { describeProblem, t } from "./text.js";
@@ -16,7 +16,7 @@ export function createCounter(ask, changed) {
   const change = edit => event => { edit(event.target); changed(); };
 
   const dish = offer => h("button.dish", { key: offer.recipe, disabled: draft.busy || Boolean(offer.sold_out), onclick: change(() => { receipt = null; draft.lines.push({ key: draft.added++, offer, options: {} }); }) },
-    picture(offer.recipe), chosen(draft.lines.filter(line => line.offer.recipe === offer.recipe).length), offer.title || offer.recipe,
+    picture(offer.recipe), chosen(draft.lines.filter(line => line.offer.recipe === offer.recipe)), offer.title || offer.recipe,
     h("small", {}, offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency)),
     h("small.soft", {}, listAllergens(offer.allergens)));
 
@@ -67,7 +67,11 @@ export function createCounter(ask, changed) {
     h("div", {}, h("h2", {}, t("counter.order")), receipt ? showReceipt(receipt) : form()))];
 }
 
-const chosen = count => h("span.chosen", { hidden: !count }, `${count} ×`);
+function chosen(lines) {
+  const sizes = lines.map(l => l.offer.sizes[l.size]?.title || l.size || "");
+  const counts = [...new Set(sizes)].map(size => `${sizes.filter(s => s === size).length} × ${size}`.trim());
+  return h("span.chosen", { hidden: !lines.length }, counts.join(", "));
+}
 
 const listSizes = offer => [h("option", { value: "" }, t("counter.regular")), Object.entries(offer.sizes).map(([id, size]) => h("option", { value: id, disabled: Boolean(size.sold_out) }, size.title || id))];
 
@@ -80,7 +84,7 @@ const listChoices = line => Object.entries(line.options).filter(([, value]) => v
 
 const toItem = line => ({ recipe: line.offer.recipe, size: line.size || undefined, options: listChoices(line), note: line.note?.trim() || undefined });
 
-/** Returns the total price. It is empty unless all lines have prices in the same currency. */
+/** The total is empty unless all prices have the same currency. */
 function formatTotal(lines) {
   const currency = lines[0]?.offer.price?.currency;
   if (!currency || lines.some(line => line.offer.price?.currency !== currency)) return "";
@@ -95,7 +99,7 @@ const showReceipt = ({ order, link, total }) => h("div.panel.receipt", { key: or
     h("a", { href: link.url, target: "_blank" }, t("counter.link"))],
   h("p.soft", {}, t("counter.next")));
 
-/** Topping colours for well-known names. Other pizzas are drawn plain, because a guess would mislead. */
+/** Other pizzas are drawn plain, because a guess would mislead. */
 const TOPPINGS = [[/margh/i, "#3f8f3a"], [/fungh|mushroom/i, "#6b4a32"], [/diavola|salami|pepperoni/i, "#c8352b"], [/formaggi|cheese|marinara/i, "#fff6e0"]];
 
 function picture(recipe) {
