@@ -99,7 +99,7 @@ const showReceipt = ({ order, link, total }) => h("div.panel.receipt", { key: or
     h("a", { href: link.url, target: "_blank" }, t("counter.link"))],
   h("p.soft", {}, t("counter.next")));
 
-/** Other pizzas are drawn plain, because a guess would mislead. */
+/** Topping colours by recipe name. Unknown recipes are drawn plain. */
 const TOPPINGS = [[/margh/i, "#3f8f3a"], [/fungh|mushroom/i, "#6b4a32"], [/diavola|salami|pepperoni/i, "#c8352b"], [/formaggi|cheese|marinara/i, "#fff6e0"]];
 
 function picture(recipe) {

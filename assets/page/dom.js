@@ -39,7 +39,7 @@ export function drawHeadline([level, first, ...others]) {
 
 let fitted = "";
 
-/** Shrinks text to fit its fixed height, because nobody can scroll a wall screen. Measuring is slow, so it is done only after a change. */
+/** Shrinks text to fit, because a wall screen can't be scrolled. Measuring is slow, so unchanged text is skipped. */
 function shrinkToFit(node) {
   const state = [node.textContent, innerWidth, location.hash].join();
   if (state === fitted) return;
