@@ -8,11 +8,10 @@
 //! starts next), `outcome` and `steps` (the effects of a report), `liveness` (lost, stuck and rebooted devices).
 
 pub mod backend;
-pub mod cluster;
 pub mod command;
 pub mod devices;
 pub mod event;
-pub mod in_charge;
+pub mod leadership;
 pub mod menu;
 pub mod orders;
 pub mod people;
@@ -31,6 +30,7 @@ use serde::{Deserialize, Serialize};
 
 pub use backend::{assignment, feed};
 pub use devices::{ceiling, device, learned};
+pub use leadership::{cluster, in_charge};
 pub use orders::{food_safety, order, pizza, placing};
 pub use people::{access, audit, holds, incident};
 pub use schedule::limit;

@@ -11,6 +11,7 @@ pub mod pizza;
 pub mod placing;
 mod queue;
 mod remake;
+mod retention;
 mod shops;
 mod spoil;
 

@@ -2,7 +2,6 @@
 
 pub mod invariants;
 pub mod restored;
-pub mod retention;
 pub mod rows;
 pub(crate) mod settings;
 pub mod table;

@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::command::{Entry, Reply};
-use super::event::Event;
-use super::ids::{Epoch, Millis, NodeId};
-use super::pizza::{Custody, DiscardReason, PizzaState};
-use super::refusal::Refusal;
-use super::report::Job;
-use super::{Command, Kitchen, Rules};
+use crate::command::{Entry, Reply};
+use crate::event::Event;
+use crate::ids::{Epoch, Millis, NodeId};
+use crate::pizza::{Custody, DiscardReason, PizzaState};
+use crate::refusal::Refusal;
+use crate::report::Job;
+use crate::{Command, Kitchen, Rules};
 
 /// The node in charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +21,7 @@ pub struct InCharge {
 
 impl Kitchen {
     /// Rejects entries from a tenure that has ended. Requests from clients and operators are exempt, because they have no epoch.
-    pub(super) fn check_epoch(&self, entry: &Entry) -> Result<(), Refusal> {
+    pub(crate) fn check_epoch(&self, entry: &Entry) -> Result<(), Refusal> {
         let needs_epoch = match entry.command {
             Command::RaiseRules { .. }
             | Command::LimitBakes { .. }
@@ -74,7 +74,7 @@ impl Kitchen {
         self.meta.in_charge
     }
 
-    pub(super) fn take_charge(&mut self, node: NodeId, incarnation: u32, gap_measured: bool) -> Result<Reply, Refusal> {
+    pub(crate) fn take_charge(&mut self, node: NodeId, incarnation: u32, gap_measured: bool) -> Result<Reply, Refusal> {
         let incarnation = incarnation.max(self.incarnation());
         let epoch = Epoch::new(incarnation, self.meta.index);
         self.meta.in_charge = Some(InCharge { node, epoch, since: self.meta.now });
