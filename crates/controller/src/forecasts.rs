@@ -36,7 +36,7 @@ impl Forecast {
 
     /// Returns the median and the 95th percentile in milliseconds since 1970. Neither value is ever in the past.
     pub fn to_wall(self, kitchen: &Kitchen, now: Millis) -> (u64, u64) {
-        let convert = |at: Millis| (kitchen.meta().wall + at.max(now)).saturating_sub(kitchen.meta().now);
+        let convert = |at: Millis| (kitchen.wall() + at.max(now)).saturating_sub(kitchen.now());
         (convert(self.p50_at), convert(self.p95_at))
     }
 }

@@ -24,10 +24,6 @@ pub mod status;
 pub mod webhooks;
 pub mod work;
 
-use std::collections::BTreeSet;
-
-use serde::{Deserialize, Serialize};
-
 pub use backend::{assignment, feed};
 pub use devices::{ceiling, device, learned};
 pub use leadership::{cluster, in_charge};
@@ -65,6 +61,7 @@ pub use report::{
 };
 pub use rows::{Archive, BadRow, Row};
 pub use rules::Rules;
+pub use state::meta::Meta;
 pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};
 
@@ -79,102 +76,6 @@ pub struct Applied {
     pub rows: Vec<Row>,
     /// The archive rows that changed.
     pub archive: Vec<Row>,
-}
-
-/// All state that is not in a table, stored as the first row. Every entry rewrites this row, so it must stay small.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Meta {
-    /// Rules version that `apply` follows.
-    #[serde(default)]
-    pub rules: Rules,
-    /// Replicated time of the last entry.
-    pub now: Millis,
-    /// Wall-clock time of the last entry.
-    pub wall: u64,
-    /// Log index of the last entry.
-    pub index: u64,
-    pub in_charge: Option<InCharge>,
-    /// True while the kitchen accepts no new orders.
-    pub draining: bool,
-    /// Zones on hold. An empty name means the whole kitchen.
-    pub held_zones: BTreeSet<String>,
-    /// Status after the last entry.
-    pub status: KitchenStatus,
-    /// Start of the current outage. None while the kitchen can cook.
-    #[serde(default)]
-    pub out_of_order_since: Option<Millis>,
-    /// Longest duration that has ever been configured for start leases. A device may still hold a lease of that length.
-    #[serde(default)]
-    pub lease_ms_max: Millis,
-    /// Number of open pizzas, excluding those that are scheduled for later.
-    pub open_pizzas: u32,
-    /// Earliest time at which a postponed step can start.
-    pub replan_at: Option<Millis>,
-    /// Time at which scheduled orders are next reviewed. Since rules version 6.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub review_at: Option<Millis>,
-    /// Kitchen time at which the kitchen last recovered from an outage of unknown length. Since rules version 6.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub outage_at: Option<Millis>,
-    /// Sequence number of the latest attempt at a discard job. Attempts at other jobs are counted per pizza. That is not possible for
-    /// discard jobs, because the pizza has already been removed from the state, so they all share this counter.
-    pub discards: u32,
-    /// ID of the most recent incident.
-    pub incidents: u64,
-    /// The kitchen's view of the main backend.
-    #[serde(default)]
-    pub backend: BackendStanding,
-    /// Wall-clock time at which a node first took charge of this kitchen. The backend uses it to detect that outcome numbering
-    /// has restarted from 1.
-    #[serde(default)]
-    pub born_wall: u64,
-    /// Sequence number of the last outcome queued for the main backend.
-    pub feed_last: u64,
-    /// Number of closed orders, by result: ready, cancelled, failed, returned.
-    pub ended: [u64; 4],
-    /// Number of completed orders, as `[on time, late]`.
-    #[serde(default)]
-    pub promises: [u64; 2],
-    /// Accuracy of past forecasts. Since rules version 6.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub calibration: schedule::outlook::Calibration,
-    /// Failure statistics for the after-oven robots. Since rules version 6.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub reliability: devices::variation::Reliability,
-    /// Times at which the most recent pizzas were packed, oldest first.
-    #[serde(default)]
-    pub packed_at: Vec<Millis>,
-    /// Number of packed pizzas.
-    pub packed: u64,
-    /// Number of discarded pizzas.
-    pub discarded: u64,
-    /// Head of the chain of food-safety records.
-    #[serde(default)]
-    pub food: food_safety::Chain,
-    /// Sequence number of the last record in the audit log.
-    #[serde(default)]
-    pub audited: u64,
-    /// Sizes of the audit log's sections. Since rules version 4.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub audit_sections: [audit::SectionSize; audit::Section::ALL.len()],
-    /// Number of the last audit record that was delivered to the syslog server. Since rules version 4.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub audit_sent: u64,
-    /// Number of the last webhook delivery. Since rules version 6.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub deliveries: u64,
-    /// Maximum duration of a bake in any oven. Since rules version 3.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bake_ms_max: Option<Millis>,
-    /// Number of orders deleted from the archive.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub orders_let_go: u64,
-    /// The `Order::number` of the last order that was deleted from the archive.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub orders_let_go_upto: u64,
-    /// This cluster's identity and its claim to the devices. Since rules version 5.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub cluster: cluster::Cluster,
 }
 
 /// Returns true if the value is its type's default. Used to omit such fields when serializing, so that adding a field does not change the
@@ -193,11 +94,12 @@ struct Scratch {
 
 /// The state machine. Change it only through `apply`.
 ///
-/// Each field between `meta` and `scratch` is a part that owns a table. Any code can read a table, but only the part's module can change it.
-/// The methods of `Kitchen` are the steps that involve several parts.
+/// Each field except `scratch` is a part that owns its table and counters. Any code can read a part, but its fields are private to its
+/// folder. Code in other folders must change the part through its methods.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Kitchen {
-    meta: Meta,
+    clock: state::clock::Clock,
+    leadership: leadership::Leadership,
     settings: state::settings::StoredSettings,
     recipes: menu::Recipes,
     marks: menu::Marks,
@@ -212,9 +114,12 @@ pub struct Kitchen {
     learned: devices::learned::Paces,
     escalations: devices::escalations::Escalations,
     outlook: schedule::outlook::StoredOutlook,
+    replan: schedule::Replan,
+    status: status::StoredStatus,
     incidents: people::Incidents,
     tokens: people::access::Tokens,
     holds: people::holds::Holds,
+    audit: people::AuditLog,
     feed: backend::feed::Feed,
     webhooks: webhooks::Webhooks,
     scratch: Scratch,
@@ -225,16 +130,14 @@ impl Eq for Kitchen {}
 impl Kitchen {
     /// Applies a committed entry. This never fails: a refused command changes nothing, and the reply contains the reason.
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
-        self.meta.now = self.meta.now.max(entry.at);
-        self.meta.wall = entry.wall;
-        self.meta.index = index;
+        self.clock.advance(index, entry);
         self.scratch = Scratch::default();
         let reply = match self.check_epoch(entry) {
             Ok(()) => self.execute(entry, archive).unwrap_or_else(Reply::Refused),
             Err(refusal) => Reply::Refused(refusal),
         };
         if let Some(asked) = &entry.asked {
-            self.audit(entry, asked, &reply, archive);
+            self.record_request(entry, asked, &reply, archive);
         }
         self.apply_retention_limits(archive);
         self.settle();
@@ -269,15 +172,15 @@ impl Kitchen {
                 self.tokens.revoke(token, *even_last, actor).map(|event| self.report_change(Some(event)))
             }
             Command::NoteTokenUse { token, hour } => self.tokens.note_use(token, *hour),
-            Command::NoteAuditSent { upto } => Ok(self.note_audit_sent(*upto)),
-            Command::ChangeWebhook(change) => self.webhooks.change(change, &self.meta),
+            Command::NoteAuditSent { upto } => Ok(self.audit.note_sent(*upto)),
+            Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock),
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
                 self.name_kitchen(kitchen);
                 self.take_charge(*node, *incarnation, *gap_measured)
             }
             Command::RaiseRules { to } => Ok(self.raise_rules(*to)),
-            Command::LimitBakes { bake_ms_max } => Ok(self.limit_bakes(*bake_ms_max)),
+            Command::LimitBakes { bake_ms_max } => Ok(self.settings.limit_bakes(*bake_ms_max)),
             Command::RecordFacts { device, boot: _, facts } => self.record_facts(device, facts),
             Command::RecordReport { device, report } => self.record_report(device, report, None),
             Command::RecordForeignReport { device, report, cluster } => {
@@ -299,7 +202,6 @@ impl Kitchen {
         if self.settings() == settings {
             return Ok(Reply::Unchanged);
         }
-        self.meta.lease_ms_max = self.meta.lease_ms_max.max(self.settings().lease_ms);
         self.settings.replace(settings.clone());
         Ok(Reply::Done)
     }
@@ -313,17 +215,9 @@ impl Kitchen {
         Ok(())
     }
 
-    fn drain(&mut self, draining: bool) -> Result<Reply, Refusal> {
-        if self.meta.draining == draining && self.rules() >= Rules::OWNED_HOLDS {
-            return Ok(Reply::Unchanged);
-        }
-        self.meta.draining = draining;
-        Ok(Reply::Done)
-    }
-
     /// Returns the replicated time of the last entry.
     pub fn now(&self) -> Millis {
-        self.meta.now
+        self.clock.now()
     }
 
     /// Returns the site's settings.
@@ -344,12 +238,8 @@ impl Kitchen {
 
     /// Returns a new instruction ID: the index of this entry and a sequence number.
     fn next_instruction(&mut self) -> InstructionId {
-        let id = InstructionId { index: self.meta.index, n: self.scratch.instructions };
+        let id = InstructionId { index: self.index(), n: self.scratch.instructions };
         self.scratch.instructions += 1;
         id
-    }
-
-    fn zone_held(&self, zone: &str) -> bool {
-        self.meta.held_zones.contains("") || self.meta.held_zones.contains(zone)
     }
 }

@@ -12,10 +12,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::Kitchen;
 use super::access::Role;
-use super::command::{Command, Directive, Reply};
-use super::event::Event;
+use super::command::{Command, Directive};
 use super::item::is_plain_order;
 
 /// Version of the state machine's behaviour.
@@ -125,26 +123,5 @@ impl Command {
             | Self::FollowBackend(_)
             | Self::TakeAssignment(_) => Rules::FIRST,
         }
-    }
-}
-
-impl Kitchen {
-    /// Returns the rules version that is in force.
-    pub fn rules(&self) -> Rules {
-        self.meta.rules
-    }
-
-    /// Switches to a newer rules version. This can't be undone, because entries may already have been applied under the new
-    /// version.
-    pub(super) fn raise_rules(&mut self, to: Rules) -> Reply {
-        if to <= self.meta.rules {
-            return Reply::Unchanged;
-        }
-        if self.meta.rules < Rules::OWNED_HOLDS && to >= Rules::OWNED_HOLDS {
-            self.begin_audit_sections();
-        }
-        self.meta.rules = to;
-        self.event(Event::RulesRaised { rules: to });
-        Reply::Done
     }
 }

@@ -6,7 +6,8 @@ use super::device::Standing;
 use super::event::Event;
 use super::feed::News;
 use super::recipe::NMinusOne;
-use super::{Action, Device, Kitchen};
+use super::state::meta::keeps_in_meta;
+use super::{Action, Device, Kitchen, Millis};
 
 /// Capacity of a stage: how many of its devices are up. For ovens and cameras, lanes are counted instead of devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -74,25 +75,45 @@ impl KitchenStatus {
     }
 }
 
+/// The status after the last entry.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct StoredStatus {
+    current: KitchenStatus,
+    out_of_order_since: Option<Millis>,
+}
+
+keeps_in_meta!(StoredStatus { current: status, out_of_order_since: out_of_order_since });
+
+impl StoredStatus {
+    pub(crate) fn current(&self) -> KitchenStatus {
+        self.current
+    }
+
+    /// Returns the start of the current outage, or None while the kitchen can cook.
+    pub(crate) fn out_of_order_since(&self) -> Option<Millis> {
+        self.out_of_order_since
+    }
+}
+
 impl Kitchen {
     /// Returns the status after the last entry.
     pub fn status(&self) -> KitchenStatus {
-        self.meta.status
+        self.status.current()
     }
 
     pub(super) fn refresh_status(&mut self) {
         let status = self.compute_status();
-        if status == self.meta.status {
+        if status == self.status.current {
             return;
         }
-        self.meta.status = status;
+        self.status.current = status;
         if status.state == KitchenState::OutOfOrder {
-            self.meta.out_of_order_since.get_or_insert(self.meta.now);
+            self.status.out_of_order_since.get_or_insert(self.now());
         } else {
-            self.meta.out_of_order_since = None;
+            self.status.out_of_order_since = None;
         }
         let status = status.text();
-        self.queue_backend_news(News::Kitchen { status: status.clone() });
+        self.feed.push(News::Kitchen { status: status.clone() }, &self.clock);
         self.event(Event::KitchenChanged { status });
     }
 
@@ -111,7 +132,7 @@ impl Kitchen {
         let all = [status.prep, status.bake, status.finish, status.inspect];
         status.state = if must.iter().any(|c| c.up == 0) {
             KitchenState::OutOfOrder
-        } else if self.meta.draining {
+        } else if self.orders.is_draining() {
             KitchenState::Draining
         } else if status.without_spare || all.iter().any(|c| c.up < c.of) {
             KitchenState::Degraded

@@ -10,8 +10,10 @@ use serde::{Deserialize, Serialize};
 
 pub use brigade_types::webhook::{Delivery, DeliveryState, FAILURES_MAX, Notice, Secret, SendResult, Webhook};
 
+use crate::state::clock::Clock;
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{Meta, Millis, Order, Refusal, Reply};
+use crate::{Millis, Order, Refusal, Reply};
 
 /// Maximum number of webhooks. Every status change costs one extra log entry per webhook.
 pub const WEBHOOKS_MAX: usize = 16;
@@ -55,6 +57,10 @@ pub struct WebhookRow {
     pub counts: [u64; 3],
 }
 
+/// Amount by which a restore advances webhook delivery numbers. The numbers must never go backwards, because a receiver may ignore any
+/// delivery whose number is lower than one it has already seen.
+const DELIVERIES_AHEAD: u64 = 1 << 32;
+
 /// The webhook's ID, and the delivery's state and number.
 pub(crate) type DeliveryKey = (String, DeliveryState, u64);
 
@@ -63,9 +69,11 @@ pub(crate) type DeliveryKey = (String, DeliveryState, u64);
 pub struct Webhooks {
     rows: Table<String, WebhookRow>,
     pub(crate) deliveries: Deliveries,
+    last_delivery: u64,
 }
 
 owns_rows!(Webhooks, String, WebhookRow);
+keeps_in_meta!(Webhooks { last_delivery: deliveries });
 
 /// The deliveries of all webhooks.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -97,30 +105,37 @@ impl Webhooks {
     }
 
     /// Queues one delivery for each webhook that is allowed to see the order. The delivery reports the order's status.
-    pub(crate) fn queue_deliveries(&mut self, order: &Order, meta: &mut Meta) {
+    pub(crate) fn queue_deliveries(&mut self, order: &Order, wall: u64) {
         let receivers = self.values().map(|row| &row.webhook).filter(|w| w.shop.is_none() || w.shop == order.placed_by);
         for id in receivers.map(|webhook| webhook.id.clone()).collect::<Vec<_>>() {
             let notice = Notice {
                 order: order.id.to_string(),
                 status: order.status.as_str().to_owned(),
-                wall: meta.wall,
+                wall,
                 reason: order.reason.clone(),
                 kitchen: None,
                 display_number: order.ticket.display_number.clone(),
                 reference: order.ticket.reference.clone(),
             };
-            meta.deliveries += 1;
-            self.store_delivery(&id, Delivery { number: meta.deliveries, notice, ..Delivery::default() }, meta.wall);
+            self.last_delivery += 1;
+            self.store_delivery(&id, Delivery { number: self.last_delivery, notice, ..Delivery::default() }, wall);
         }
     }
 
-    pub(crate) fn change(&mut self, change: &WebhookChange, meta: &Meta) -> Result<Reply, Refusal> {
+    /// Skips the delivery numbers that may have been used since the backup was made.
+    pub(crate) fn restart(&mut self) {
+        if !self.is_empty() {
+            self.last_delivery = self.last_delivery.saturating_add(DELIVERIES_AHEAD);
+        }
+    }
+
+    pub(crate) fn change(&mut self, change: &WebhookChange, clock: &Clock) -> Result<Reply, Refusal> {
         match change {
             WebhookChange::Put { webhook, rotate_secret } => self.put(webhook.clone(), *rotate_secret),
             WebhookChange::Remove { id } => self.remove(id),
-            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, meta.wall),
+            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, clock.wall()),
             WebhookChange::RecordAttempt { id, number, attempts, result } => {
-                Ok(self.record_delivery(id, *number, *attempts, result, meta).unwrap_or(Reply::Unchanged))
+                Ok(self.record_delivery(id, *number, *attempts, result, clock).unwrap_or(Reply::Unchanged))
             }
         }
     }
@@ -182,12 +197,12 @@ impl Webhooks {
         number: u64,
         attempts: u32,
         result: &SendResult,
-        meta: &Meta,
+        clock: &Clock,
     ) -> Option<Reply> {
         self.find_delivery(id, number).filter(|d| d.state == DeliveryState::Pending && d.attempts == attempts)?;
         let mut delivery = self.take_delivery(id, number)?;
-        delivery.record_attempt(result.clone(), meta.now);
-        self.store_delivery(id, delivery, meta.wall);
+        delivery.record_attempt(result.clone(), clock.now());
+        self.store_delivery(id, delivery, clock.wall());
         Some(Reply::Done)
     }
 

@@ -99,7 +99,7 @@ impl Api {
     /// Reads the current state of this replica, for example after a write.
     pub(super) fn read_now<T>(&self, read: impl FnOnce(&Kitchen, Millis) -> T) -> Answer<T> {
         let now = self.node().now();
-        let (body, index) = self.node().with_kitchen(|kitchen| (read(kitchen, now), kitchen.meta().index));
+        let (body, index) = self.node().with_kitchen(|kitchen| (read(kitchen, now), kitchen.index()));
         Answer { body, index, staleness: None, status: StatusCode::OK }
     }
 

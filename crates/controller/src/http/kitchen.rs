@@ -173,7 +173,7 @@ async fn set_held(
     }
     let asked = OverrideBody { actor, reason, overrides }.into_context(api, requester)?;
     // Skip name validation when releasing an existing hold. An earlier version may have accepted a zone name that is now invalid.
-    let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.meta().held_zones.contains(&zone));
+    let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.held_zones().contains(&zone));
     let zone = if ends_hold { zone } else { check_text("zone", zone, 48)? };
     if held {
         api.node().with_kitchen(|kitchen| check_zone(kitchen, &zone))?;

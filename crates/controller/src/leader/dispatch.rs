@@ -129,7 +129,7 @@ pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<Al
     if kitchen.epoch() != epoch {
         return Vec::new();
     }
-    let (now, idx) = (&kitchen.meta().held_zones, kitchen.meta().index);
+    let (now, idx) = (kitchen.held_zones(), kitchen.index());
     let said = std::mem::replace(&mut memory.held_zones, now.clone());
     let held = now.difference(&said).map(|zone| (zone, ZoneOp::Hold));
     // Don't send a resume message if another hold still applies to any device in the zone, because the message would release that device
@@ -150,7 +150,7 @@ pub fn zones_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch) -> Vec<Al
 /// Returns the ID for a message that does not come from the log.
 fn next_question(kitchen: &Kitchen, memory: &mut Memory) -> InstructionId {
     memory.questions += 1;
-    InstructionId { index: kitchen.meta().index, n: QUESTIONS_FROM + memory.questions }
+    InstructionId { index: kitchen.index(), n: QUESTIONS_FROM + memory.questions }
 }
 
 fn question(
@@ -161,7 +161,7 @@ fn question(
     boot: u64,
     op: protocol::Op,
 ) -> Outgoing {
-    let (id, idx) = (next_question(kitchen, memory), kitchen.meta().index);
+    let (id, idx) = (next_question(kitchen, memory), kitchen.index());
     Outgoing { device, cmd: Cmd { id, boot, epoch, idx, ttl_ms: REPEAT_MS, op } }
 }
 

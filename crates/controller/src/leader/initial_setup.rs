@@ -106,7 +106,7 @@ pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Defe
 
 /// Assigns the cluster a random ID if it does not have one yet.
 async fn identify_cluster(shared: &Shared) {
-    while shared.node.with_kitchen(|k| k.meta().cluster.id.is_none()) {
+    while shared.node.with_kitchen(|k| k.cluster().id.is_none()) {
         if shared.propose(Command::IdentifyCluster { id: ClusterId(rand::random()) }).await != Some(Reply::Done) {
             tokio::time::sleep(super::RETRY).await;
         }

@@ -75,7 +75,7 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     let older = recorded.is_some_and(|r| r.boot == report.boot && r.rev > report.rev);
     let same = recorded.is_some_and(|r| kitchen::Report { rev: r.rev, ..report.clone() } == *r);
     let known_alive = kitchen.device(device).is_some_and(|d| d.life == Life::Live && d.boot == Some(report.boot));
-    let foreign = state.fence.cluster.filter(|id| Some(*id) != kitchen.meta().cluster.id);
+    let foreign = state.fence.cluster.filter(|id| Some(*id) != kitchen.cluster().id);
     let known_uncontrolled = kitchen.device(device).is_some_and(|d| d.uncontrolled.is_some());
     if older || (foreign.is_some() && kitchen.rules() < Rules::CLUSTER_ID) {
         return MessageAction::Nothing;

@@ -212,6 +212,6 @@ impl RivalWatch {
     }
 
     fn read_cluster(&self) -> Cluster {
-        self.shared.node.with_kitchen(|kitchen| kitchen.meta().cluster)
+        self.shared.node.with_kitchen(|kitchen| kitchen.cluster())
     }
 }

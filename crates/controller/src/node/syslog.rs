@@ -75,7 +75,7 @@ impl Sender {
     /// Reads the next batch of records. Returns the number of the last record, and the batch formatted as syslog messages.
     async fn read_batch(&self) -> io::Result<Option<(u64, String)>> {
         let (sent, last, index) =
-            self.node.with_kitchen(|k| (k.meta().audit_sent.max(self.sent), k.meta().audited, k.meta().index));
+            self.node.with_kitchen(|k| (k.meta().audit_sent.max(self.sent), k.meta().audited, k.index()));
         if sent >= last {
             return Ok(None);
         }

@@ -14,7 +14,6 @@ use crate::command::{NewOrder, Reply};
 use crate::feed::News;
 use crate::ids::OrderId;
 use crate::order::{Order, OrderStatus};
-use crate::pizza::DiscardReason;
 use crate::placing::archived_order;
 use crate::refusal::Refusal;
 use crate::rows::Archive;
@@ -25,13 +24,7 @@ const AHEAD_PER_ROBOT: usize = 2;
 
 impl Kitchen {
     pub(crate) fn follow_backend(&mut self, answer: &BackendAnswer, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        let standing = &mut self.meta.backend;
-        standing.known = true;
-        standing.lease_until = standing.lease_until.max(answer.lease_until);
-        standing.logged = standing.logged.max(answer.logged.unwrap_or(0));
-        if let Some(followed) = answer.configuration.as_ref().filter(|f| f.version >= standing.configuration.version) {
-            standing.configuration = followed.clone();
-        }
+        self.feed.note_answer(answer);
         // Process revocations before acknowledgements. Otherwise, an acknowledgement could allow an order to start even though it now
         // belongs to another kitchen.
         for (order, assignment) in &answer.revoked {
@@ -69,17 +62,9 @@ impl Kitchen {
         self.abandon_order(id, end, "the backend took it back");
     }
 
-    /// Closes an order that will not be made here.
-    pub(crate) fn abandon_order(&mut self, id: &OrderId, end: OrderStatus, why: &str) {
-        for pizza in self.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
-            self.discard(pizza, DiscardReason::Cancelled, false);
-        }
-        self.end_order(id, end, Some(why.to_owned()));
-    }
-
     /// Accepts an order from the backend, or tells the backend why it was refused.
     pub(crate) fn take_assignment(&mut self, assigned: &AssignedOrder, archive: &dyn Archive) -> Reply {
-        self.meta.backend.known = true;
+        self.feed.standing.known = true;
         if let Some((status, reason)) = self.known_assignment(assigned, archive) {
             self.report_assignment_status(&assigned.id, assigned.assignment, status, &reason);
             return Reply::Unchanged;
@@ -99,7 +84,7 @@ impl Kitchen {
         match self.admit(&new) {
             Ok(()) => {
                 self.add_order(&new, Some(Assignment::new(assigned.assignment)), None);
-                Reply::Placed { number: self.meta.index, created: true }
+                Reply::Placed { number: self.index(), created: true }
             }
             Err(refusal) => {
                 self.report_assignment_status(
@@ -135,7 +120,7 @@ impl Kitchen {
 
     fn report_assignment_status(&mut self, id: &OrderId, assignment: u64, status: OrderStatus, reason: &str) {
         let reason = (!reason.is_empty()).then(|| reason.to_owned());
-        self.queue_backend_news(News::Order { order: id.clone(), assignment, status, reason });
+        self.feed.push(News::Order { order: id.clone(), assignment, status, reason }, &self.clock);
     }
 
     /// Records an order's assignment and reindexes its pizzas.
@@ -151,15 +136,15 @@ impl Kitchen {
         if self.pizzas.unannounced().is_empty() || self.lease_is_over() {
             return;
         }
-        let ahead_max = AHEAD_PER_ROBOT * self.meta.status.prep.up as usize;
+        let ahead_max = AHEAD_PER_ROBOT * self.status().prep.up as usize;
         let mut ahead: usize = self.announced_ahead();
         // A scheduled order enters the queue only when it is due to start, so announce it regardless of how many pizzas are ahead of it.
         while let Some(order) = self.next_to_announce().filter(|order| ahead < ahead_max || order.ready_wall.is_some())
         {
             ahead += order.pizzas.len();
             let (id, number) = (order.id.clone(), order.assignment.map_or(0, |a| a.number));
-            self.queue_backend_news(News::Starting { order: id.clone(), assignment: number });
-            let announced = Some(self.meta.feed_last);
+            self.feed.push(News::Starting { order: id.clone(), assignment: number }, &self.clock);
+            let announced = Some(self.feed.last);
             self.assign(&id, Assignment { announced, ..Assignment::new(number) });
         }
     }
@@ -187,7 +172,7 @@ impl Kitchen {
 
     /// Returns true if the assignment lease has expired. In that case, no more backend orders are started.
     pub fn lease_is_over(&self) -> bool {
-        self.meta.now >= self.meta.backend.lease_until
+        self.now() >= self.feed.standing.lease_until
     }
 
     /// Returns true if the assignment lease allows this pizza to be started. No lease is needed for a local order, or for an order that has

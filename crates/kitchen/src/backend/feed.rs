@@ -2,10 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::Kitchen;
 use crate::ids::{DeviceId, Millis, OrderId};
 use crate::order::OrderStatus;
+use crate::state::clock::Clock;
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
+use crate::{BackendAnswer, BackendStanding};
 
 /// Soft limit on the number of unacknowledged outcomes. Once the limit is reached, only notifications about orders are queued. The queue
 /// stays bounded even if the backend is down for weeks, because the kitchen receives no new backend orders during that time.
@@ -74,38 +76,50 @@ impl News {
     }
 }
 
-/// Unacknowledged outcomes, keyed by sequence number.
+/// Unacknowledged outcomes, keyed by sequence number, and the kitchen's view of the backend.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Feed {
     rows: Table<u64, Outcome>,
+    pub(super) last: u64,
+    pub(super) standing: BackendStanding,
 }
 
 owns_rows!(Feed, u64, Outcome);
+keeps_in_meta!(Feed { last: feed_last, standing: backend });
 
 impl Feed {
-    fn push(&mut self, outcome: Outcome) {
-        self.rows.insert(outcome.number, outcome);
+    /// Queues a notification for the backend. Does nothing if the kitchen has no backend.
+    pub(crate) fn push(&mut self, news: News, clock: &Clock) {
+        if !self.standing.known {
+            return;
+        }
+        if !news.must_be_kept() && self.len() >= WAITING_MAX {
+            self.standing.dropped += 1;
+            return;
+        }
+        self.last += 1;
+        self.rows.insert(self.last, Outcome { number: self.last, at: clock.now(), wall: clock.wall(), news });
+    }
+
+    /// Updates the lease, the stored log index and the configuration version. A delayed response never moves them back.
+    pub(super) fn note_answer(&mut self, answer: &BackendAnswer) {
+        let standing = &mut self.standing;
+        standing.known = true;
+        standing.lease_until = standing.lease_until.max(answer.lease_until);
+        standing.logged = standing.logged.max(answer.logged.unwrap_or(0));
+        if let Some(followed) = answer.configuration.as_ref().filter(|f| f.version >= standing.configuration.version) {
+            standing.configuration = followed.clone();
+        }
+    }
+
+    /// Ends the assignment lease at `now`, unless it has already ended.
+    pub(crate) fn end_lease(&mut self, now: Millis) {
+        self.standing.lease_until = self.standing.lease_until.min(now);
     }
 
     /// Removes the outcomes that the backend has stored, and returns them.
     pub(super) fn acknowledge_upto(&mut self, upto: u64) -> Vec<Outcome> {
         let known: Vec<u64> = self.rows.range(..=upto).map(|(number, _)| *number).collect();
         known.iter().filter_map(|number| self.rows.remove(number)).collect()
-    }
-}
-
-impl Kitchen {
-    /// Queues a notification for the backend. Does nothing if the kitchen has no backend.
-    pub(crate) fn queue_backend_news(&mut self, news: News) {
-        if !self.meta.backend.known {
-            return;
-        }
-        if !news.must_be_kept() && self.feed.len() >= WAITING_MAX {
-            self.meta.backend.dropped += 1;
-            return;
-        }
-        self.meta.feed_last += 1;
-        let outcome = Outcome { number: self.meta.feed_last, at: self.meta.now, wall: self.meta.wall, news };
-        self.feed.push(outcome);
     }
 }

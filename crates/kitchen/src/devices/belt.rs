@@ -30,13 +30,13 @@ impl Kitchen {
 
     /// Returns the pizza's `Ride` if it is on a belt or a robot has been told to put it there.
     pub(crate) fn ride_of(&self, pizza: &Pizza) -> Option<Ride> {
-        self.lane(pizza.oven.as_ref()?)?.ride
+        self.devices.lane(pizza.oven.as_ref()?)?.ride
     }
 
     /// Records the start of a pizza's trip along the belt. Called when a robot is told to load this slot.
     pub(crate) fn begin_ride(&mut self, slot: &Place) {
         if let Some(belt) = self.conveyor(&slot.device) {
-            let falls_at = self.meta.now + belt.travel_ms + belt.exit_ms;
+            let falls_at = self.now() + belt.travel_ms + belt.exit_ms;
             self.set_ride(slot, Some(Ride { falls_at, is_interrupted: false }));
         }
     }
@@ -44,7 +44,7 @@ impl Kitchen {
     /// Restarts the timer that enforces the spacing between pizzas on a conveyor, because a pizza may have just been put on the belt.
     pub(crate) fn restart_spacing(&mut self, oven: &DeviceId) {
         if let Some(belt) = self.conveyor(oven) {
-            self.devices.get_mut(oven).expect("it was looked up above").entry_free_at = self.meta.now + belt.spacing_ms;
+            self.devices.get_mut(oven).expect("it was looked up above").entry_free_at = self.now() + belt.spacing_ms;
         }
     }
 
@@ -53,12 +53,13 @@ impl Kitchen {
         let Some(slot) = attempt.touches.last().filter(|slot| self.conveyor(&slot.device).is_some()) else { return };
         let is_done = matches!(outcome, Outcome::Succeeded(_));
         // If the attempt ended with an unknown result (`Vanished`), don't rely on the robot's last report, because it may be out of date.
-        let is_held = !matches!(outcome, Outcome::Vanished(_)) && self.holds(attempt.lane(), attempt.id.task.pizza);
+        let is_held =
+            !matches!(outcome, Outcome::Vanished(_)) && self.devices.holds(attempt.lane(), attempt.id.task.pizza);
         match attempt.id.task.job {
             Job::Load if is_held && !is_done => self.set_ride(slot, None),
             Job::Load => self.restart_spacing(&slot.device),
             Job::Bake if !is_done => {
-                let ride = self.lane(slot).and_then(|lane| lane.ride);
+                let ride = self.devices.lane(slot).and_then(|lane| lane.ride);
                 self.set_ride(slot, ride.map(|ride| Ride { is_interrupted: true, ..ride }));
             }
             Job::Unload | Job::Discard if is_done || is_held => self.set_ride(slot, None),
@@ -101,8 +102,6 @@ impl Kitchen {
     }
 
     fn set_ride(&mut self, slot: &Place, ride: Option<Ride>) {
-        if let Some(lane) = self.devices.lane_mut(slot) {
-            lane.ride = ride;
-        }
+        self.devices.change_lane(slot, |lane| lane.ride = ride);
     }
 }

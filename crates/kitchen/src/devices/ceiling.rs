@@ -8,7 +8,7 @@ use crate::device::Device;
 use crate::ids::Millis;
 use crate::recipe::Recipe;
 use crate::refusal::Refusal;
-use crate::{Action, Kitchen, Reply, Standing};
+use crate::{Action, Kitchen, Standing};
 
 /// Default ceiling: half an hour, in milliseconds.
 pub const BAKE_MS_MAX: Millis = 1_800_000;
@@ -22,13 +22,6 @@ impl Device {
 }
 
 impl Kitchen {
-    pub(crate) fn limit_bakes(&mut self, bake_ms_max: Millis) -> Reply {
-        match self.meta.bake_ms_max.replace(bake_ms_max) {
-            Some(before) if before == bake_ms_max => Reply::Unchanged,
-            Some(_) | None => Reply::Done,
-        }
-    }
-
     /// Returns true if the oven may bake this recipe.
     pub(crate) fn may_bake(&self, oven: &Device, recipe: &Recipe) -> bool {
         let belt = oven.facts.conveyor;
@@ -41,7 +34,7 @@ impl Kitchen {
     /// Returns the name and value of the first recipe field that exceeds the bake time ceiling. The ceiling also applies to `window_ms`,
     /// because the oven stays hot while a baked pizza waits to be unloaded.
     fn above_ceiling(&self, recipe: &Recipe) -> Option<(&'static str, Millis)> {
-        let ceiling = self.meta.bake_ms_max?;
+        let ceiling = self.settings.bake_ms_max()?;
         [("bake_ms", recipe.bake_ms), ("window_ms", recipe.window_ms)].into_iter().find(|(_, ms)| *ms > ceiling)
     }
 
@@ -52,7 +45,7 @@ impl Kitchen {
             return Ok(());
         }
         let (id, bake_ms) = (&recipe.id, recipe.bake_ms);
-        if let Some(((field, ms), ceiling)) = self.above_ceiling(recipe).zip(self.meta.bake_ms_max) {
+        if let Some(((field, ms), ceiling)) = self.above_ceiling(recipe).zip(self.settings.bake_ms_max()) {
             let what = format!(
                 "{field} of recipe {id} is {ms}: the ceiling of this kitchen is {ceiling} ms (bake_ms_max in each node's configuration file)"
             );

@@ -40,7 +40,7 @@ impl Kitchen {
                     && self.is_foreign(content, &device.id, *lane)
                 {
                     let may = self.may_begin(device)
-                        || (device.may_continue(self.epoch()) && !self.zone_held(&device.facts.zone));
+                        || (device.may_continue(self.epoch()) && !self.holds.covers_zone(&device.facts.zone));
                     finds.push((Place { device: device.id.clone(), lane: *lane }, content, may));
                 }
             }
@@ -124,7 +124,7 @@ impl Kitchen {
                 && !d.held
                 && !d.estop
                 && d.standing == Standing::Adopted
-                && !self.zone_held(&d.facts.zone)
+                && !self.holds.covers_zone(&d.facts.zone)
                 && d.lanes.values().all(LaneState::is_free)
         };
         let ids: Vec<DeviceId> = self.devices.values().filter(cleared).map(|d| d.id.clone()).collect();

@@ -60,7 +60,7 @@ impl Kitchen {
         if self.rules() < Rules::CLUSTER_ID {
             return false;
         }
-        let cause = if cluster.is_some() || report.fence > self.epoch() || self.meta.cluster.has_yielded {
+        let cause = if cluster.is_some() || report.fence > self.epoch() || self.cluster().has_yielded {
             Some(Uncontrolled::Foreign { cluster, incarnation: report.fence.incarnation() })
         } else {
             let known = self.devices.get(id).and_then(|d| d.uncontrolled);
@@ -146,7 +146,7 @@ impl Kitchen {
     /// Raises, updates or closes the incident for uncontrolled devices. If there are several causes, the incident shows one at a time.
     pub(crate) fn update_control_incident(&mut self) {
         let cause = self.devices.values().find_map(|d| self.find_lasting_cause(d));
-        let question = cause.filter(|_| !self.meta.cluster.has_yielded).map(|cause| {
+        let question = cause.filter(|_| !self.cluster().has_yielded).map(|cause| {
             let devices = self.find_devices(|d| self.find_lasting_cause(d) == Some(cause));
             Question::DevicesUncontrolled { devices, cause }
         });

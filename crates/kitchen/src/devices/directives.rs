@@ -60,7 +60,7 @@ impl Kitchen {
         caller: &AuditContext,
     ) -> Result<bool, Refusal> {
         match directive {
-            Directive::Hold | Directive::Maintain => self.holds.add(target, caller, &self.meta),
+            Directive::Hold | Directive::Maintain => self.holds.add(target, caller, self.rules(), self.wall()),
             // Retiring a device releases its holds, so that they don't carry over if it is adopted again.
             Directive::Resume | Directive::Retire => Ok(self.holds.end_all(target, caller)? == Reply::Done),
             Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),

@@ -13,7 +13,7 @@ impl Kitchen {
     /// Applies exponential backoff, capped at 16 seconds, after a device refuses a task or lets one expire. One failure is recorded for
     /// every `REFUSALS_MAX` consecutive refusals.
     pub(crate) fn device_refused(&mut self, id: &DeviceId, code: &str) {
-        let now = self.meta.now;
+        let now = self.now();
         let Some(device) = self.devices.get_mut(id) else { return };
         device.rest_until = Some(now + (1_000 << device.refusals.min(4)));
         device.refusals += 1;
@@ -36,7 +36,7 @@ impl Kitchen {
     /// Records a failure. After too many failures within the failure window, the device is put into quarantine, and the backend
     /// is notified once.
     pub(crate) fn device_failed(&mut self, id: &DeviceId, what: &str, item: Option<(u64, u16)>) {
-        let now = self.meta.now;
+        let now = self.now();
         let (window, most) = (self.settings().failure_window_ms, self.settings().failures_max);
         let Some(device) = self.devices.get_mut(id) else { return };
         device.failures.retain(|f| f.at + window > now);
@@ -57,16 +57,16 @@ impl Kitchen {
     }
 
     fn escalate(&mut self, id: &DeviceId, failures: u32, within_ms: u64) {
-        let (at, wall) = (self.meta.now, self.meta.wall);
+        let (at, wall) = (self.now(), self.wall());
         self.escalations.record(Escalation { device: id.clone(), failures, within_ms, at, wall });
-        self.queue_backend_news(News::Escalation { device: id.clone(), failures, within_ms });
+        self.feed.push(News::Escalation { device: id.clone(), failures, within_ms }, &self.clock);
         self.event(Event::Escalated { device: id.clone(), failures });
     }
 
     /// Quarantines a device. Each quarantine lasts longer than the previous one. When the quarantine ends, the device must pass a self-test
     /// and complete one trial task.
     pub(crate) fn quarantine(&mut self, id: &DeviceId, why: &str) {
-        let (now, first_ms) = (self.meta.now, self.settings().quarantine_ms);
+        let (now, first_ms) = (self.now(), self.settings().quarantine_ms);
         let Some(device) = self.devices.get_mut(id) else { return };
         let doublings = device.quarantines.min(5);
         device.quarantines += 1;
@@ -110,7 +110,7 @@ impl Kitchen {
 
     /// Clears a device's backoff and quarantine if they have expired.
     pub(crate) fn device_due(&mut self, id: &DeviceId) {
-        let now = self.meta.now;
+        let now = self.now();
         let Some(device) = self.devices.get_mut(id) else { return };
         if device.rest_until.is_some_and(|at| at <= now) {
             device.rest_until = None;

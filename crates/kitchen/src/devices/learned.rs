@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::variation::Variation;
+use super::variation::{Reliability, Variation};
 use crate::ids::{DeviceId, Millis, RecipeId};
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 use crate::vocabulary::Action;
 use crate::{Attempt, Kitchen};
@@ -110,9 +111,17 @@ impl Learned {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Paces {
     rows: Table<(Option<DeviceId>, Action), Learned>,
+    pub(super) reliability: Reliability,
 }
 
 owns_rows!(Paces, (Option<DeviceId>, Action), Learned);
+keeps_in_meta!(Paces { reliability: reliability });
+
+impl Paces {
+    pub(crate) fn reliability(&self) -> Reliability {
+        self.reliability
+    }
+}
 
 impl Kitchen {
     /// Updates the pace estimates from a successful attempt.
@@ -121,7 +130,7 @@ impl Kitchen {
         if attempt.times.is_some_and(|times| times.is_estimated) {
             return;
         }
-        let took_ms = attempt.ended_at(self.meta.now).saturating_sub(started_at);
+        let took_ms = attempt.ended_at(self.now()).saturating_sub(started_at);
         let permille = (took_ms * 1_000 / attempt.typ_ms).clamp(u64::from(PACE_MIN), u64::from(PACE_MAX)) as u32;
         let recipe = self.pizzas.get(&attempt.id.task.pizza).map(|p| p.recipe.clone());
         let action = attempt.id.task.job.action();

@@ -10,7 +10,7 @@ use crate::command::{Life, Reply};
 use crate::device::Recovery;
 use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
 use crate::incident::Question;
-use crate::pizza::{Custody, DiscardReason, Input, PizzaState};
+use crate::pizza::{DiscardReason, Input, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
 use crate::{Device, Kitchen, Standing};
@@ -179,7 +179,7 @@ impl Kitchen {
         };
         let burnt: Vec<PizzaId> = self.active_pizzas().filter(|p| overdue(p)).map(|p| p.id).collect();
         for pizza in burnt {
-            if self.pizzas.get(&pizza).and_then(|p| p.burn_at).is_some_and(|at| at <= self.meta.now + 1_000) {
+            if self.pizzas.get(&pizza).and_then(|p| p.burn_at).is_some_and(|at| at <= self.now() + 1_000) {
                 self.discard(pizza, DiscardReason::Burnt, true);
             }
         }
@@ -193,7 +193,7 @@ impl Kitchen {
     }
 
     fn slot_is_quiet(&self, place: &crate::Place) -> bool {
-        self.lane(place).is_some_and(|l| l.busy.is_empty())
+        self.devices.lane(place).is_some_and(|l| l.busy.is_empty())
     }
 
     /// Marks a pizza's location as unknown and raises an incident. If the incident times out, the pizza is remade.
@@ -202,13 +202,9 @@ impl Kitchen {
             return;
         }
         let patience_ms = self.settings().uncertain_ms;
-        let decides_itself_at = Some(self.meta.now + patience_ms);
+        let decides_itself_at = Some(self.now() + patience_ms);
         let incident = self.raise_incident(Question::WhereIsPizza { pizza: id }, decides_itself_at);
-        if let Some(pizza) = self.pizzas.get_mut(&id) {
-            pizza.custody = Custody::Unknown;
-            pizza.transfer_by = None;
-            pizza.incident = Some(incident);
-        }
+        self.pizzas.mark_missing(id, incident);
     }
 
     /// Terminates all work on a device that an operator has retired.

@@ -8,18 +8,18 @@ pub mod device;
 mod directives;
 mod discipline;
 pub mod escalations;
+mod lanes;
 pub mod learned;
 mod liveness;
 mod reports;
 pub mod variation;
 
 use crate::DeviceId;
-use crate::pizza::Place;
 use crate::table::{Table, owns_rows};
 
 use device::{Device, LaneState, Recovery};
 
-/// The devices that have announced themselves. The only part of a device that code outside this module can change is its lanes.
+/// The devices that have announced themselves.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Devices {
     rows: Table<DeviceId, Device>,
@@ -28,11 +28,6 @@ pub(crate) struct Devices {
 owns_rows!(Devices, DeviceId, Device);
 
 impl Devices {
-    /// Returns a mutable reference to a lane.
-    pub(crate) fn lane_mut(&mut self, place: &Place) -> Option<&mut LaneState> {
-        self.rows.get_mut(&place.device)?.lanes.get_mut(&place.lane)
-    }
-
     /// Clears all work in progress. Used when restoring from a backup.
     pub(crate) fn forget_work(&mut self) {
         for id in self.rows.keys().cloned().collect::<Vec<_>>() {

@@ -6,7 +6,7 @@ use crate::device::{Device, Facts, Standing};
 use crate::event::Event;
 use crate::ids::DeviceId;
 use crate::incident::Question;
-use crate::pizza::{Custody, Input, PizzaState, Place};
+use crate::pizza::{Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
 use crate::{ClusterId, Kitchen, PizzaId, Rules};
@@ -116,7 +116,7 @@ impl Kitchen {
     /// Handles a report that carries an earlier boot ID. A single report of this kind may simply have been delayed. Two within a minute
     /// indicate that two devices are using the same device ID.
     fn handle_earlier_boot_report(&mut self, id: &DeviceId) -> Reply {
-        let now = self.meta.now;
+        let now = self.now();
         let Some(device) = self.devices.get_mut(id) else { return Reply::Unchanged };
         device.flips.retain(|at| at + 60_000 > now);
         device.flips.push(now);
@@ -191,19 +191,14 @@ impl Kitchen {
             return;
         };
         self.close_incidents_about(id, "it was found");
-        if let Some(pizza) = self.pizzas.get_mut(&id) {
-            pizza.incident = None;
-            pizza.oven = None;
-            pizza.exit = None;
-        }
-        self.set_custody(id, Custody::On(place));
+        self.pizzas.mark_found(id, place);
         self.apply_pizza_input(id, input);
     }
 
     pub(super) fn check_emergency_stop(&mut self, id: &DeviceId, report: &Report) {
         if report.estop {
             let zone = self.devices.get(id).map_or(String::new(), |d| d.facts.zone.clone());
-            self.meta.held_zones.insert(zone.clone());
+            self.holds.stop_zone(&zone);
             self.mark_held_attempts();
             self.raise_once(Question::EmergencyStop { device: id.clone(), zone });
         }

@@ -61,13 +61,13 @@ pub(crate) fn describe_rivalry(own: Option<ClusterId>, rival: Rival, has_yielded
 impl Kitchen {
     /// Returns the current incarnation, or the next one if a takeover is about to begin.
     pub fn incarnation(&self) -> u32 {
-        self.epoch().incarnation().max(self.meta.cluster.takeover.unwrap_or(0))
+        self.epoch().incarnation().max(self.leadership.cluster.takeover.unwrap_or(0))
     }
 
     /// Returns true if a device has obeyed this cluster, or an operator has ordered a takeover. Always false while this cluster has yielded
     /// to a rival.
     pub fn is_established(&self) -> bool {
-        let Cluster { has_yielded, takeover, .. } = self.meta.cluster;
+        let Cluster { has_yielded, takeover, .. } = self.leadership.cluster;
         !has_yielded && (takeover.is_some() || self.devices.values().any(|d| d.fence > Epoch(0)))
     }
 
@@ -77,7 +77,7 @@ impl Kitchen {
     }
 
     fn must_yield_to(&self, rival: Rival) -> bool {
-        let Cluster { has_yielded, takeover, .. } = self.meta.cluster;
+        let Cluster { has_yielded, takeover, .. } = self.leadership.cluster;
         let obeying = self.devices.values().filter(|d| d.life != Life::Lost && d.fence == self.epoch()).count();
         let is_outvoted = !self.is_established() || self.foreign_incarnations().count() > obeying;
         !has_yielded && rival.claim.is_some() && rival.claim >= takeover && is_outvoted
@@ -92,10 +92,10 @@ impl Kitchen {
     }
 
     pub(crate) fn identify_cluster(&mut self, id: ClusterId) -> Reply {
-        if self.meta.cluster.id.is_some() {
+        if self.leadership.cluster.id.is_some() {
             return Reply::Unchanged;
         }
-        self.meta.cluster.id = Some(id);
+        self.leadership.cluster.id = Some(id);
         self.merge_old_control_incidents();
         Reply::Done
     }
@@ -105,13 +105,13 @@ impl Kitchen {
             return Reply::Unchanged;
         }
         if self.must_yield_to(rival) {
-            (self.meta.cluster.has_yielded, self.meta.cluster.takeover) = (true, None);
+            (self.leadership.cluster.has_yielded, self.leadership.cluster.takeover) = (true, None);
             self.give_up_devices();
         }
         if let Some((incident, _)) = self.find_rival() {
             self.close_incident(incident, "a newer incident replaces it", "", "");
         }
-        let Cluster { id: own, has_yielded, .. } = self.meta.cluster;
+        let Cluster { id: own, has_yielded, .. } = self.leadership.cluster;
         self.raise_incident(Question::AnotherCluster { own, rival, has_yielded }, None);
         Reply::Done
     }
@@ -123,9 +123,9 @@ impl Kitchen {
             let own = self.incarnation();
             let highest = self.foreign_incarnations().chain(rival.and_then(|rival| rival.claim)).fold(own, u32::max);
             let next = highest.saturating_add(1).min(own + INCARNATION_STEP_MAX).min(INCARNATION_MAX);
-            self.meta.cluster.takeover = Some(next);
+            self.leadership.cluster.takeover = Some(next);
         }
-        self.meta.cluster.has_yielded = false;
+        self.leadership.cluster.has_yielded = false;
         self.forget_uncontrolled();
     }
 }

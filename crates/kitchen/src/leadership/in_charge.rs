@@ -1,4 +1,4 @@
-//! Tracks which node is in charge, and recovers pizzas in progress after a takeover.
+//! Records which node is in charge and which rules version is in force, and recovers pizzas in progress after a takeover.
 
 use serde::{Deserialize, Serialize};
 
@@ -66,20 +66,39 @@ impl Kitchen {
 
     /// Returns the current epoch, or 0 if no node has ever been in charge.
     pub fn epoch(&self) -> Epoch {
-        self.meta.in_charge.map_or(Epoch(0), |c| c.epoch)
+        self.leadership.in_charge.map_or(Epoch(0), |c| c.epoch)
     }
 
     /// Returns the node in charge.
     pub fn in_charge(&self) -> Option<InCharge> {
-        self.meta.in_charge
+        self.leadership.in_charge()
+    }
+
+    /// Returns the rules version that is in force.
+    pub fn rules(&self) -> Rules {
+        self.leadership.rules
+    }
+
+    /// Switches to a newer rules version. This can't be undone, because entries may already have been applied under the new
+    /// version.
+    pub(crate) fn raise_rules(&mut self, to: Rules) -> Reply {
+        if to <= self.leadership.rules {
+            return Reply::Unchanged;
+        }
+        if self.leadership.rules < Rules::OWNED_HOLDS && to >= Rules::OWNED_HOLDS {
+            self.audit.begin_sections();
+        }
+        self.leadership.rules = to;
+        self.event(Event::RulesRaised { rules: to });
+        Reply::Done
     }
 
     pub(crate) fn take_charge(&mut self, node: NodeId, incarnation: u32, gap_measured: bool) -> Result<Reply, Refusal> {
         let incarnation = incarnation.max(self.incarnation());
-        let epoch = Epoch::new(incarnation, self.meta.index);
-        self.meta.in_charge = Some(InCharge { node, epoch, since: self.meta.now });
-        if self.meta.born_wall == 0 {
-            self.meta.born_wall = self.meta.wall.max(1);
+        let epoch = Epoch::new(incarnation, self.index());
+        self.leadership.in_charge = Some(InCharge { node, epoch, since: self.now() });
+        if self.leadership.born_wall == 0 {
+            self.leadership.born_wall = self.wall().max(1);
         }
         if !gap_measured {
             self.handle_unmeasured_gap();
@@ -100,11 +119,11 @@ impl Kitchen {
     /// time at which the bake ended.
     fn handle_unmeasured_gap(&mut self) {
         if self.rules() >= Rules::ORDER_CHANGES {
-            self.meta.outage_at = Some(self.meta.now);
-            self.meta.review_at = self.meta.review_at.min(Some(self.meta.now));
+            self.leadership.outage_at = Some(self.now());
+            self.orders.hasten_review(self.now());
         }
         // During the downtime, the backend may have reassigned this kitchen's orders to other kitchens.
-        self.meta.backend.lease_until = self.meta.backend.lease_until.min(self.meta.now);
+        self.feed.end_lease(self.now());
         for id in self.pizzas.active().keys().copied().collect::<Vec<_>>() {
             let Some(pizza) = self.pizzas.get(&id) else { continue };
             // Discard any pizza on a conveyor, because the kitchen no longer knows when the pizza will fall off the belt.
@@ -115,19 +134,16 @@ impl Kitchen {
             let loading =
                 self.attempts.latest(id, Job::Load).is_some() || matches!(pizza.custody, Custody::Between(..));
             let bakes_unseen = self.is_bake_unmonitored(pizza);
-            let Some(pizza) = self.pizzas.get_mut(&id) else { continue };
             match pizza.state {
                 PizzaState::Prepped | PizzaState::Baked | PizzaState::Unloaded | PizzaState::Shelved => {
                     self.discard(id, DiscardReason::Stale, true);
                 }
                 PizzaState::Loading if !loading => self.discard(id, DiscardReason::Stale, true),
                 PizzaState::Baking if bakes_unseen => self.discard(id, DiscardReason::Stale, true),
-                PizzaState::Baking => {
-                    pizza.unmeasured = true;
-                    pizza.bake_end = None;
+                PizzaState::Prepping | PizzaState::Loading | PizzaState::Baking | PizzaState::Unloading => {
+                    self.pizzas.mark_unmeasured(id)
                 }
-                PizzaState::Prepping | PizzaState::Loading | PizzaState::Unloading => pizza.unmeasured = true,
-                PizzaState::Uncertain if self.meta.rules >= Rules::TIMED_UNLOADS => pizza.unmeasured = true,
+                PizzaState::Uncertain if self.rules() >= Rules::TIMED_UNLOADS => self.pizzas.mark_unmeasured(id),
                 PizzaState::Queued
                 | PizzaState::Finishing
                 | PizzaState::Finished

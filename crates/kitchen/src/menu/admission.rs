@@ -54,7 +54,7 @@ impl Kitchen {
         let articles = options.cloned().map(Article::Option).chain(uses.keys().cloned().map(Article::Ingredient));
         let marks =
             articles.chain([Article::Recipe(recipe.id.clone())]).filter_map(|a| Some((*self.marks.get(&a)?, a)));
-        let marks = marks.filter(|(mark, _)| mark.holds_at(self.meta.wall.saturating_add(due_in_ms)));
+        let marks = marks.filter(|(mark, _)| mark.holds_at(self.wall().saturating_add(due_in_ms)));
         if let Some((mark, article)) = marks.max_by_key(|(mark, _)| mark.until_wall.unwrap_or(u64::MAX)) {
             return Some(SoldOutCause { article, mark: Some(mark) });
         }

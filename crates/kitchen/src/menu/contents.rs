@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::dish::{AMOUNT_MAX, Allergens, Amounts, FreeParams, Price, RecipeOption};
 use crate::ids::{OptionId, is_id};
 use crate::item::{Choice, QUANTITY_MAX};
-use crate::{Action, Item, Kitchen, Pizza, PizzaId, PizzaState, Recipe, RecipeId, Refusal, Rules};
+use crate::{Action, Item, Kitchen, Pizza, PizzaId, Recipe, Refusal, Rules};
 
 /// Maximum length of each list in a recipe. The limit is needed because every report to the backend includes the whole menu.
 const ENTRIES_MAX: usize = 48;
@@ -102,23 +102,6 @@ impl Kitchen {
                     "order {order} needs {option}: mark it as sold out, and remove it once the order is closed"
                 ),
             }),
-        }
-    }
-
-    /// Updates the open pizzas after their recipe has changed. If a pizza has already been started, its allergen list includes the
-    /// allergens of both the old and the new recipe.
-    pub(crate) fn update_contents(&mut self, recipe: &RecipeId) {
-        let pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == *recipe);
-        let changed =
-            pizzas.map(|p| (p, self.find_contents(p))).filter(|(p, new)| p.uses != new.0 || p.allergens != new.1);
-        for (id, (uses, allergens)) in changed.map(|(pizza, new)| (pizza.id, new)).collect::<Vec<_>>() {
-            let pizza = self.pizzas.get_mut(&id).expect("it was listed above");
-            if pizza.state == PizzaState::Queued {
-                pizza.allergens.clear();
-            }
-            pizza.allergens.extend(allergens);
-            pizza.uses = uses;
-            self.index_pizza(id);
         }
     }
 

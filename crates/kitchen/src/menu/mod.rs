@@ -136,7 +136,7 @@ impl Kitchen {
             return Err(Refusal::NotOnMenu { article });
         }
         let is_changed = match change {
-            MenuChange::MarkSoldOut { article, mark } => self.marks.set(article, *mark, self.meta.wall)?,
+            MenuChange::MarkSoldOut { article, mark } => self.marks.set(article, *mark, self.wall())?,
             MenuChange::MarkAvailable { article } => self.marks.remove(article),
             MenuChange::RemoveRecipe { recipe } => self.remove_recipe(recipe),
             MenuChange::CountStock { ingredient, level, low } => self.stock.count(ingredient, *level, *low)?,
@@ -181,11 +181,11 @@ impl Kitchen {
 
     /// Removes expired marks, and sets a timer for the next expiry.
     pub(crate) fn expire_marks(&mut self) {
-        for article in self.marks.expire(self.meta.wall) {
+        for article in self.marks.expire(self.wall()) {
             self.event(Event::MenuChanged { article: article.to_string(), change: "available".to_owned() });
         }
         if let Some(next) = self.marks.next_expiry() {
-            self.replan_in(next - self.meta.wall);
+            self.replan_in(next - self.wall());
         }
     }
 }

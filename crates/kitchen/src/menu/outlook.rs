@@ -56,7 +56,7 @@ impl Kitchen {
         starts.extend((1..).map(|n| n * 3_600_000_000 / rate.milli_per_hour).zip(queued));
         let scheduled = self.pizzas.values().filter(|pizza| pizza.is_scheduled);
         let work_ms = |pizza: &crate::Pizza| self.recipes.get(&pizza.recipe).map_or(0, crate::Recipe::work_ms);
-        starts.extend(scheduled.map(|pizza| (pizza.promised_at.saturating_sub(self.meta.now + work_ms(pizza)), pizza)));
+        starts.extend(scheduled.map(|pizza| (pizza.promised_at.saturating_sub(self.now() + work_ms(pizza)), pizza)));
         starts.sort_by_key(|(in_ms, _)| *in_ms);
         starts
     }

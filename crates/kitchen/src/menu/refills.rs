@@ -85,11 +85,11 @@ impl Kitchen {
         for refill in due {
             if !self.refills.contains(&refill) {
                 let incident = self.raise_incident(Question::Refill(refill.clone()), None);
-                self.refills.rows.insert(refill, Warning { incident, since: self.meta.now });
+                self.refills.rows.insert(refill, Warning { incident, since: self.now() });
             }
         }
-        if let Some(at) = self.list_shortages().map(|(_, at)| at).filter(|at| *at > self.meta.now).min() {
-            self.replan_in(at - self.meta.now);
+        if let Some(at) = self.list_shortages().map(|(_, at)| at).filter(|at| *at > self.now()).min() {
+            self.replan_in(at - self.now());
         }
     }
 
@@ -165,7 +165,7 @@ impl Kitchen {
 
     fn return_unsupplied_orders(&mut self) {
         let lasting: Vec<_> =
-            self.list_shortages().filter(|(_, at)| *at <= self.meta.now).map(|(id, _)| id.clone()).collect();
+            self.list_shortages().filter(|(_, at)| *at <= self.now()).map(|(id, _)| id.clone()).collect();
         for id in lasting {
             while let Some(order) = self.find_order_to_return(&id) {
                 self.abandon_order(&order, OrderStatus::Returned, &format!("ingredient {id} is sold out"));
@@ -177,7 +177,7 @@ impl Kitchen {
     fn find_order_to_return(&self, id: &IngredientId) -> Option<OrderId> {
         let is_short = self.find_level(id)? < amount_of(&self.sum_queued(), id);
         let pizzas = self.pizzas.demand().list().rev();
-        let pizzas = pizzas.filter(|(at, _, uses)| *at <= self.meta.now + RESERVE_AHEAD_MS && uses.contains_key(id));
+        let pizzas = pizzas.filter(|(at, _, uses)| *at <= self.now() + RESERVE_AHEAD_MS && uses.contains_key(id));
         let pizzas = pizzas.filter(|(.., uses)| is_short || self.lacks_portion(id, amount_of(uses, id)));
         let mut orders = pizzas.filter_map(|(_, pizza, _)| self.orders.get(&self.pizzas.get(&pizza)?.order));
         orders.find(|order| order.is_returnable()).map(|order| order.id.clone())

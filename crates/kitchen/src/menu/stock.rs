@@ -131,7 +131,7 @@ impl Kitchen {
 
     /// Returns true if a queued pizza can't be made because the ingredient is split between several hoppers, none of which holds enough.
     pub(super) fn is_split_across_hoppers(&self, id: &IngredientId) -> bool {
-        let due = self.pizzas.demand().list().take_while(|(at, ..)| *at <= self.meta.now + RESERVE_AHEAD_MS);
+        let due = self.pizzas.demand().list().take_while(|(at, ..)| *at <= self.now() + RESERVE_AHEAD_MS);
         self.list_hoppers(id).count() > 1
             && due.map(|(.., uses)| amount_of(uses, id)).max().is_some_and(|portion| self.lacks_portion(id, portion))
     }
@@ -142,7 +142,7 @@ impl Kitchen {
 
     /// Returns the ingredients that are reserved for queued pizzas.
     pub(super) fn sum_queued(&self) -> Amounts {
-        self.pizzas.demand().sum_until(self.meta.now + RESERVE_AHEAD_MS)
+        self.pizzas.demand().sum_until(self.now() + RESERVE_AHEAD_MS)
     }
 
     /// Returns the ingredients that are reserved for pizzas that are queued or being prepared.

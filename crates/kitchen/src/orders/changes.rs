@@ -116,7 +116,8 @@ impl Kitchen {
         if let Some(assignment) = order.assignment.map(|a| a.number) {
             let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
             let refusal = refusal.map(ToString::to_string);
-            self.queue_backend_news(News::Items { order: id.clone(), assignment, status, items, answered, refusal });
+            self.feed
+                .push(News::Items { order: id.clone(), assignment, status, items, answered, refusal }, &self.clock);
         }
         self.end_order_if_ready(id);
     }
@@ -167,11 +168,11 @@ impl Kitchen {
         if order.changes.removed.len() >= REMOVED_MAX {
             return Err(refuse(order, "it has been changed too often, so place a new order"));
         }
-        let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(self.meta.now) } else { 0 };
+        let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(self.now()) } else { 0 };
         self.admit_items(added, removed, due_in_ms)?;
         match added.len().saturating_sub(removed.len()) {
             0 => Ok(()),
-            _ if self.meta.draining => Err(Refusal::Draining),
+            _ if self.orders.is_draining => Err(Refusal::Draining),
             _ if order.is_scheduled => self.check_room(all, order.promised_at, Some(&order.id)),
             more => self.check_open_pizzas(more),
         }
@@ -201,17 +202,17 @@ impl Kitchen {
         let unstarted = removed.iter().filter(|pizza| !self.has_started(**pizza)).count();
         removed.iter().for_each(|pizza| self.discard(*pizza, DiscardReason::Cancelled, false));
         // Don't count unstarted pizzas as discarded, because no food was thrown away.
-        self.meta.discarded -= unstarted as u64;
+        self.pizzas.discarded -= unstarted as u64;
         let Some(order) = self.orders.get_mut(id) else { return };
         order.changes.placed.get_or_insert_with(|| order.items.clone());
         for pizza in removed {
             let at = order.find_position(*pizza).expect("only current pizzas are removed");
             order.changes.removed.insert(order.pizzas.remove(at).item, order.items.remove(at));
         }
-        if order.is_scheduled {
-            self.meta.review_at = Some(self.meta.now);
-        }
         let pizzas = (order.items.len() + added.len()) as u32;
+        if order.is_scheduled {
+            self.orders.review_at = Some(self.now());
+        }
         added.into_iter().for_each(|item| self.add_item(id, item));
         self.event(Event::OrderAmended { order: id.clone(), pizzas });
     }
@@ -223,7 +224,7 @@ impl Kitchen {
         order.pizzas.push(id);
         order.items.push(item.clone());
         let work_ms = self.recipes.get(&item.recipe).map_or(0, Recipe::work_ms);
-        let pizza = Pizza::new(id, order, item, work_ms, self.meta.now);
+        let pizza = Pizza::new(id, order, item, work_ms, self.clock.now());
         self.add_pizza(pizza);
     }
 

@@ -41,12 +41,8 @@ impl Kitchen {
     /// Returns the time elapsed since an event that occurred at kitchen time `at` and wall-clock time `wall`. Normally uses kitchen time,
     /// but falls back to the wall clock if an outage of unknown length occurred after the event.
     pub(super) fn measure_age(&self, at: Millis, wall: u64) -> Millis {
-        let by_wall = if self.precedes_outage(at) { self.meta.wall.saturating_sub(wall) } else { 0 };
-        self.meta.now.saturating_sub(at).max(by_wall)
-    }
-
-    pub(super) fn precedes_outage(&self, at: Millis) -> bool {
-        self.meta.outage_at.is_some_and(|outage_at| at <= outage_at)
+        let by_wall = if self.leadership.had_outage_after(at) { self.wall().saturating_sub(wall) } else { 0 };
+        self.now().saturating_sub(at).max(by_wall)
     }
 
     /// Cancels an order. Since rules version 6, the cancellation of an unknown order is remembered.
@@ -61,7 +57,7 @@ impl Kitchen {
             return self.cancel_order(id, reason, archive);
         }
         let shop = self.find_shop(entry);
-        let (at, wall, reason) = (self.meta.now, self.meta.wall, reason.chars().take(200).collect());
+        let (at, wall, reason) = (self.now(), self.wall(), reason.chars().take(200).collect());
         self.early_cancellations.rows.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
         self.forget_early_cancellations(&shop);
         // Reply `Unchanged`, because no order has changed. This reply also keeps early cancellations out of the audit log's `Orders`

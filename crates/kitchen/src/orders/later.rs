@@ -38,7 +38,7 @@ impl Kitchen {
 
     /// Returns the time until a new order is due. For backend orders, the backend computes this value and sends it as `promise_ms`.
     pub(super) fn compute_due_in_ms(&self, new: &NewOrder) -> Millis {
-        let until_ready = new.ready_wall.map(|wall| wall.saturating_sub(self.meta.wall));
+        let until_ready = new.ready_wall.map(|wall| wall.saturating_sub(self.wall()));
         new.promise_ms.or(until_ready).unwrap_or(self.settings().promise_ms)
     }
 
@@ -51,12 +51,12 @@ impl Kitchen {
             let max = booking::PIZZAS_MAX as u32;
             return if open < max { Ok(()) } else { Err(Refusal::CapacityExceeded { open, max }) };
         }
-        let due_in_ms = booking::check_time(ready_wall, self.meta.wall).map_err(|what| Refusal::Invalid { what })?;
+        let due_in_ms = booking::check_time(ready_wall, self.wall()).map_err(|what| Refusal::Invalid { what })?;
         let quote = self.quote(&list_recipes(&new.items), new.priority, Some(due_in_ms));
         if let Some(quote) = quote.filter(|quote| quote.p50_ms > due_in_ms + LATE_MS_MAX) {
             return Err(Refusal::TooMuchAhead { ready_in_ms: quote.p50_ms, promise_ms: due_in_ms });
         }
-        self.check_room(&new.items, self.meta.now + due_in_ms, None)
+        self.check_room(&new.items, self.now() + due_in_ms, None)
     }
 
     /// Checks that there is enough capacity to finish `items` by `due_at` (in kitchen time), given the other scheduled orders.
@@ -66,7 +66,7 @@ impl Kitchen {
         let status = self.status();
         let installed = Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of };
         let new = Booking { due_at, pizzas: items.len() as u32 };
-        let has_room = booking::has_room(&others, new, self.compute_booking_rate(items, installed), self.meta.now);
+        let has_room = booking::has_room(&others, new, self.compute_booking_rate(items, installed), self.now());
         if has_room { Ok(()) } else { Err(Refusal::FullyBooked) }
     }
 
@@ -90,7 +90,7 @@ impl Kitchen {
             wait_ms = wait_ms.min(until_review_ms);
         }
         let is_needed = self.scheduled_orders().next().is_some();
-        self.meta.review_at = is_needed.then_some(self.meta.now + wait_ms.max(REVIEW_MS_MIN));
+        self.orders.review_at = is_needed.then_some(self.now() + wait_ms.max(REVIEW_MS_MIN));
     }
 
     /// Returns each scheduled order with its planned finish time, earliest first.
@@ -107,7 +107,7 @@ impl Kitchen {
 
     /// Returns the time until the order must be reviewed again, or 0 if it must be queued now.
     fn compute_wait_ms(&self, order: &Order, end_at: Millis) -> Millis {
-        let (recipes, left_ms) = (list_recipes(&order.items), end_at.saturating_sub(self.meta.now));
+        let (recipes, left_ms) = (list_recipes(&order.items), end_at.saturating_sub(self.now()));
         let work_ms = recipes.iter().filter_map(|id| self.recipes.get(id)).map(Recipe::work_ms).max().unwrap_or(0);
         // Forecasts are expensive, so use a conservative estimate until the order is nearly due.
         let lead_ms = match self.ready_by_rate(&recipes).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
@@ -132,8 +132,8 @@ impl Kitchen {
     /// repeated on every review, because a machine that has just booted may have a wall clock that is behind for a while.
     fn catch_up_with_wall_clock(&mut self) {
         let find_earlier_time = |order: &Order| {
-            let due_at = self.meta.now + order.ready_wall?.saturating_sub(self.meta.wall);
-            let is_earlier = self.precedes_outage(order.placed_at) && due_at + 1_000 < order.promised_at;
+            let due_at = self.now() + order.ready_wall?.saturating_sub(self.wall());
+            let is_earlier = self.leadership.had_outage_after(order.placed_at) && due_at + 1_000 < order.promised_at;
             is_earlier.then(|| (order.id.clone(), due_at))
         };
         for (id, due_at) in self.scheduled_orders().filter_map(find_earlier_time).collect::<Vec<_>>() {
@@ -147,14 +147,14 @@ impl Kitchen {
         order.is_scheduled = is_scheduled;
         for id in order.pizzas.clone() {
             let Some(pizza) = self.take_pizza(id) else { continue };
-            self.add_pizza(crate::Pizza { promised_at, is_scheduled, since: self.meta.now, ..pizza });
+            self.add_pizza(crate::Pizza { promised_at, is_scheduled, since: self.now(), ..pizza });
         }
     }
 
     /// Returns true if this order should be handed back to the backend when the kitchen can't cook. Orders that are scheduled far ahead are
     /// kept, so that switching the robots off for the night does not cause them all to be handed back.
     pub(super) fn should_return(&self, order: &Order) -> bool {
-        let is_far = order.is_scheduled && order.promised_at > self.meta.now + self.settings().promise_ms;
+        let is_far = order.is_scheduled && order.promised_at > self.now() + self.settings().promise_ms;
         order.is_returnable() && !is_far
     }
 }

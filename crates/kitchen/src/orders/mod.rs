@@ -9,8 +9,10 @@ mod later;
 pub mod order;
 pub mod pizza;
 pub mod placing;
+mod progress;
 mod queue;
 mod remake;
+mod restart;
 mod retention;
 mod shops;
 mod spoil;
@@ -20,24 +22,56 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::assignment::Assignment;
 use crate::menu::Demand;
 use crate::schedule::{QueueKey, queue_key};
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{OrderId, PizzaId};
+use crate::{Millis, OrderId, PizzaId};
 
 pub(crate) use identity::EarlyCancellations;
 use order::{Order, Waiting};
 use pizza::{Pizza, PizzaState};
 pub(crate) use queue::Queue;
 
-/// Open orders.
+/// The open orders, and the counters of closed ones. `Meta` describes the counters.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Orders {
     rows: Table<OrderId, Order>,
+    is_draining: bool,
+    review_at: Option<Millis>,
+    ended: [u64; 4],
+    promises: [u64; 2],
+    food: food_safety::Chain,
+    deleted: u64,
+    deleted_upto: u64,
 }
 
 owns_rows!(Orders, OrderId, Order);
+keeps_in_meta!(Orders {
+    is_draining: draining,
+    review_at: review_at,
+    ended: ended,
+    promises: promises,
+    food: food,
+    deleted: orders_let_go,
+    deleted_upto: orders_let_go_upto,
+});
 
 impl Orders {
-    pub(crate) fn insert(&mut self, order: Order) {
+    /// Returns true while the kitchen accepts no new orders.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.is_draining
+    }
+
+    /// Returns the time at which scheduled orders are next reviewed.
+    pub(crate) fn review_at(&self) -> Option<Millis> {
+        self.review_at
+    }
+
+    /// Brings the next review forward to `now`, if one is planned.
+    pub(crate) fn hasten_review(&mut self, now: Millis) {
+        self.review_at = self.review_at.min(Some(now));
+    }
+
+    fn insert(&mut self, order: Order) {
         self.rows.insert(order.id.clone(), order);
     }
 
@@ -66,19 +100,24 @@ pub(crate) struct Pizzas {
     announced: BTreeSet<QueueKey>,
     active: BTreeMap<PizzaId, PizzaState>,
     demand: Demand,
+    open: u32,
+    packed: u64,
+    packed_at: Vec<Millis>,
+    discarded: u64,
 }
 
 owns_rows!(Pizzas, PizzaId, Pizza);
+keeps_in_meta!(Pizzas { open: open_pizzas, packed: packed, packed_at: packed_at, discarded: discarded });
 
 impl Pizzas {
     /// Adds a pizza. `waiting` is the `Waiting` state of its order.
-    pub(crate) fn insert(&mut self, pizza: Pizza, waiting: Waiting) {
+    fn insert(&mut self, pizza: Pizza, waiting: Waiting) {
         let id = pizza.id;
         self.rows.insert(id, pizza);
         self.index(id, waiting);
     }
 
-    pub(crate) fn remove(&mut self, id: PizzaId) -> Option<Pizza> {
+    fn remove(&mut self, id: PizzaId) -> Option<Pizza> {
         let pizza = self.rows.remove(&id)?;
         self.forget_waiting(&pizza);
         self.demand.remove(id);
@@ -87,7 +126,7 @@ impl Pizzas {
     }
 
     /// Returns a mutable reference to a pizza. Call `index` after changing `state` or `parked`.
-    pub(crate) fn get_mut(&mut self, id: &PizzaId) -> Option<&mut Pizza> {
+    fn get_mut(&mut self, id: &PizzaId) -> Option<&mut Pizza> {
         self.rows.get_mut(id)
     }
 
@@ -124,6 +163,16 @@ impl Pizzas {
     pub(crate) fn recipes_changed(&mut self) {
         self.queue.recipes_changed();
         self.unannounced.recipes_changed();
+    }
+
+    /// Returns the number of open pizzas, excluding those that are scheduled for later.
+    pub(crate) fn count_open(&self) -> u32 {
+        self.open
+    }
+
+    /// Returns the times at which the most recent pizzas were packed, oldest first.
+    pub(crate) fn packed_at(&self) -> &[Millis] {
+        &self.packed_at
     }
 
     /// Returns the pizzas that can be started, most urgent first.

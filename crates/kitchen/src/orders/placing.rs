@@ -26,12 +26,12 @@ impl Kitchen {
         if let Some(reason) = self.take_early_cancellation(&new.id, placed_by) {
             self.cancel_order(&new.id, &reason, archive)?;
         }
-        Ok(Reply::Placed { number: self.meta.index, created: true })
+        Ok(Reply::Placed { number: self.index(), created: true })
     }
 
     /// Adds an order and its pizzas to the state.
     pub(crate) fn add_order(&mut self, new: &NewOrder, assignment: Option<Assignment>, placed_by: Option<String>) {
-        let now = self.meta.now;
+        let now = self.now();
         let mut order = self.new_order(new, assignment, placed_by);
         order.quoted_p95_at = self.sample_quote(&order);
         let mut pizzas = Vec::with_capacity(new.items.len());
@@ -45,7 +45,7 @@ impl Kitchen {
         self.event(Event::OrderAccepted { order: order.id.clone(), pizzas: count, source: order.source });
         self.report_order_status(&order);
         if order.is_scheduled {
-            self.meta.review_at = Some(now);
+            self.orders.review_at = Some(now);
         }
         // Insert the order first, because indexing a pizza requires the `Waiting` state of its order.
         self.orders.insert(order);
@@ -55,10 +55,10 @@ impl Kitchen {
     }
 
     fn new_order(&self, new: &NewOrder, assignment: Option<Assignment>, placed_by: Option<String>) -> Order {
-        let now = self.meta.now;
+        let now = self.now();
         Order {
             id: new.id.clone(),
-            number: self.meta.index,
+            number: self.index(),
             source: if assignment.is_some() { Source::Backend } else { Source::Local },
             placed_by,
             assignment,
@@ -69,7 +69,7 @@ impl Kitchen {
             status: OrderStatus::Accepted,
             pizzas: Vec::with_capacity(new.items.len()),
             placed_at: now,
-            placed_wall: self.meta.wall,
+            placed_wall: self.wall(),
             promised_at: now + self.compute_due_in_ms(new),
             quoted_p95_at: None,
             ended_at: None,
@@ -86,6 +86,15 @@ impl Kitchen {
         }
     }
 
+    /// Starts or ends draining. A draining kitchen accepts no new orders.
+    pub(crate) fn drain(&mut self, draining: bool) -> Result<Reply, Refusal> {
+        if self.orders.is_draining == draining && self.rules() >= crate::Rules::OWNED_HOLDS {
+            return Ok(Reply::Unchanged);
+        }
+        self.orders.is_draining = draining;
+        Ok(Reply::Done)
+    }
+
     /// Checks that the kitchen can accept this order.
     pub(crate) fn admit(&self, new: &NewOrder) -> Result<(), Refusal> {
         self.check_new_id(new.id.as_str())?;
@@ -96,7 +105,7 @@ impl Kitchen {
         }
         crate::item::check_note(&new.note).map_err(|what| Refusal::Invalid { what })?;
         self.admit_items(&new.items, &[], new.ready_wall.map_or(0, |_| self.compute_due_in_ms(new)))?;
-        if self.meta.draining {
+        if self.orders.is_draining {
             return Err(Refusal::Draining);
         }
         if let Some(ready_wall) = new.ready_wall {
@@ -116,7 +125,7 @@ impl Kitchen {
     }
 
     pub(super) fn check_open_pizzas(&self, more: usize) -> Result<(), Refusal> {
-        let (open, max) = (self.meta.open_pizzas, self.settings().open_pizzas_max);
+        let (open, max) = (self.pizzas.open, self.settings().open_pizzas_max);
         if open + more as u32 > max { Err(Refusal::CapacityExceeded { open, max }) } else { Ok(()) }
     }
 
@@ -166,11 +175,29 @@ impl Kitchen {
             status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }),
         }
         archived.order.status = OrderStatus::Collected;
-        archived.order.collected =
-            (self.rules() >= crate::Rules::ORDER_CHANGES).then_some((self.meta.now, self.meta.wall));
+        archived.order.collected = (self.rules() >= crate::Rules::ORDER_CHANGES).then_some((self.now(), self.wall()));
         self.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
         self.announce_order(&archived.order);
         Ok(Reply::Done)
+    }
+
+    /// Closes an order as FAILED, after an operator has given it up.
+    pub(crate) fn fail_order(&mut self, order: &OrderId) {
+        let Some(pizzas) = self.orders.get(order).map(|o| o.pizzas.clone()) else { return };
+        for pizza in pizzas {
+            if self.pizzas.get(&pizza).is_some_and(|p| p.state != PizzaState::Packed) {
+                self.discard(pizza, DiscardReason::Cancelled, false);
+            }
+        }
+        self.end_order(order, OrderStatus::Failed, Some("it fails on different devices".to_owned()));
+    }
+
+    /// Closes an order that will not be made here.
+    pub(crate) fn abandon_order(&mut self, id: &OrderId, end: OrderStatus, why: &str) {
+        for pizza in self.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
+            self.discard(pizza, DiscardReason::Cancelled, false);
+        }
+        self.end_order(id, end, Some(why.to_owned()));
     }
 
     /// Closes an order as READY if all its pizzas are packed.
@@ -188,8 +215,8 @@ impl Kitchen {
         order.status = status;
         order.reason = reason;
         order.is_scheduled = false;
-        order.ended_at = Some(self.meta.now);
-        order.ended_wall = Some(self.meta.wall);
+        order.ended_at = Some(self.now());
+        order.ended_wall = Some(self.wall());
         let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| self.take_pizza(*p)).collect();
         if self.has_safe_food_rules() {
             pizzas.iter_mut().for_each(|pizza| self.record_and_cancel_attempts(pizza));
@@ -200,11 +227,11 @@ impl Kitchen {
             OrderStatus::Returned => 3,
             OrderStatus::Ready | OrderStatus::Collected | OrderStatus::Accepted | OrderStatus::InProgress => 0,
         };
-        self.meta.ended[slot] += 1;
+        self.orders.ended[slot] += 1;
         if status == OrderStatus::Ready {
             let tolerance_ms = order.ready_wall.map_or(0, |_| super::later::LATE_MS_MAX);
-            self.meta.promises[usize::from(self.meta.now > order.promised_at + tolerance_ms)] += 1;
-            self.meta.calibration.learn(&order, self.meta.now);
+            self.orders.promises[usize::from(self.now() > order.promised_at + tolerance_ms)] += 1;
+            self.outlook.calibrate(&order, self.now());
         }
         self.announce_order(&order);
         let number_key = archive_number_key(order.number);
@@ -227,7 +254,7 @@ impl Kitchen {
     /// Returns the time at which `return_orders` should be called. Returns None if the kitchen is not out of order, or has no orders to
     /// hand back to the backend.
     pub(crate) fn return_due_at(&self) -> Option<Millis> {
-        let since = self.meta.out_of_order_since?;
+        let since = self.status.out_of_order_since()?;
         self.orders.values().any(|o| self.should_return(o)).then(|| since + self.settings().return_after_ms)
     }
 
@@ -235,7 +262,7 @@ impl Kitchen {
     pub(crate) fn return_orders(&mut self) {
         let orders: Vec<OrderId> =
             self.orders.values().filter(|o| self.should_return(o)).map(|o| o.id.clone()).collect();
-        let why = format!("the kitchen is {}", self.meta.status.text());
+        let why = format!("the kitchen is {}", self.status().text());
         for id in orders {
             self.abandon_order(&id, OrderStatus::Returned, &why);
         }
@@ -258,10 +285,10 @@ impl Kitchen {
 
     /// Reports the order's status to the webhooks, and to the backend if the order came from there.
     fn report_order_status(&mut self, order: &Order) {
-        self.webhooks.queue_deliveries(order, &mut self.meta);
+        self.webhooks.queue_deliveries(order, self.wall());
         let Some(assignment) = order.assignment else { return };
         let (order, status, reason) = (order.id.clone(), order.status, order.reason.clone());
-        self.queue_backend_news(News::Order { order, assignment: assignment.number, status, reason });
+        self.feed.push(News::Order { order, assignment: assignment.number, status, reason }, &self.clock);
     }
 }
 

@@ -34,14 +34,14 @@ impl Kitchen {
     /// long before it closes.
     pub(crate) fn postpone_deletion(&mut self, order: &Order) {
         if order.ready_wall.is_some() {
-            let key = [POSTPONED, &self.meta.index.to_be_bytes(), &order.number.to_be_bytes()].concat();
-            self.scratch.archive.push(Row { key, value: Some(encode(&(self.meta.index, order.number, &order.id))) });
+            let key = [POSTPONED, &self.index().to_be_bytes(), &order.number.to_be_bytes()].concat();
+            self.scratch.archive.push(Row { key, value: Some(encode(&(self.index(), order.number, &order.id))) });
         }
     }
 
     fn has_too_many_orders(&self) -> bool {
         let max = self.settings().archive_orders_max;
-        max > 0 && self.meta.ended.iter().sum::<u64>() - self.meta.orders_let_go > u64::from(max)
+        max > 0 && self.orders.ended.iter().sum::<u64>() - self.orders.deleted > u64::from(max)
     }
 
     fn delete_postponed_order(&mut self, archive: &dyn Archive) {
@@ -51,7 +51,7 @@ impl Kitchen {
         if self.find_oldest_order(archive).is_some_and(|(oldest, _)| oldest < closed) {
             return;
         }
-        self.meta.orders_let_go += 1;
+        self.orders.deleted += 1;
         // If the order was returned to the backend and then assigned again, the archive may hold a newer row under the same ID.
         let is_current = archived_order(archive, &id).is_some_and(|archived| archived.order.number == number);
         let keys = [key, archive_number_key(number)].into_iter().chain(is_current.then(|| archive_key(&id)));
@@ -59,7 +59,7 @@ impl Kitchen {
     }
 
     fn find_oldest_order(&self, archive: &dyn Archive) -> Option<(u64, Option<OrderId>)> {
-        let (key, id) = archive.next(&archive_number_key(self.meta.orders_let_go_upto))?;
+        let (key, id) = archive.next(&archive_number_key(self.orders.deleted_upto))?;
         Some((number_of(&key)?, String::from_utf8(id).ok().and_then(|id| OrderId::try_from(id).ok())))
     }
 
@@ -71,7 +71,7 @@ impl Kitchen {
         };
         let archived = id.as_ref().and_then(|id| archived_order(archive, id));
         if archived.is_some_and(|archived| archived.order.ready_wall.is_some()) {
-            self.meta.orders_let_go_upto = number;
+            self.orders.deleted_upto = number;
             return;
         }
         // If the archive holds a scheduled order that was closed before this order was placed, the scheduled order must be deleted first.
@@ -79,15 +79,15 @@ impl Kitchen {
         if archive.next(POSTPONED).is_some_and(|(key, _)| key < own_turn) {
             return;
         }
-        self.meta.orders_let_go += 1;
-        self.meta.orders_let_go_upto = number;
+        self.orders.deleted += 1;
+        self.orders.deleted_upto = number;
         self.scratch.archive.push(Row { key: archive_number_key(number), value: None });
         self.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));
     }
 
     fn delete_oldest_record(&mut self) {
         let max = self.settings().food_safety_records_max;
-        let chain = &mut self.meta.food;
+        let chain = &mut self.orders.food;
         if max == 0 || chain.records - chain.let_go <= u64::from(max) {
             return;
         }

@@ -2,7 +2,7 @@
 
 use crate::Kitchen;
 use crate::event::Event;
-use crate::ids::PizzaId;
+use crate::ids::{PizzaId, RecipeId};
 use crate::incident::Question;
 use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::pizza::{Custody, DiscardReason, Input, Pizza, PizzaState, advance};
@@ -16,7 +16,7 @@ impl Kitchen {
             pizza.work_ms = 0;
         }
         (pizza.uses, pizza.allergens) = self.find_contents(&pizza);
-        self.meta.open_pizzas += u32::from(pizza.is_open());
+        self.pizzas.open += u32::from(pizza.is_open());
         let waiting = self.waiting_of(&pizza);
         self.pizzas.insert(pizza, waiting);
     }
@@ -26,9 +26,26 @@ impl Kitchen {
         self.consume_ingredients(id);
         let pizza = self.pizzas.remove(id)?;
         if pizza.is_open() {
-            self.meta.open_pizzas -= 1;
+            self.pizzas.open -= 1;
         }
         Some(pizza)
+    }
+
+    /// Updates the open pizzas after their recipe has changed. If a pizza has already been started, its allergen list includes the
+    /// allergens of both the old and the new recipe.
+    pub(crate) fn update_contents(&mut self, recipe: &RecipeId) {
+        let pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == *recipe);
+        let changed =
+            pizzas.map(|p| (p, self.find_contents(p))).filter(|(p, new)| p.uses != new.0 || p.allergens != new.1);
+        for (id, (uses, allergens)) in changed.map(|(pizza, new)| (pizza.id, new)).collect::<Vec<_>>() {
+            let pizza = self.pizzas.get_mut(&id).expect("it was listed above");
+            if pizza.state == PizzaState::Queued {
+                pizza.allergens.clear();
+            }
+            pizza.allergens.extend(allergens);
+            pizza.uses = uses;
+            self.index_pizza(id);
+        }
     }
 
     /// Updates the indexes after a change to a pizza or its order.
@@ -45,7 +62,7 @@ impl Kitchen {
     /// Passes an input to a pizza's state machine. If the input is not valid in the pizza's state, returns false and changes
     /// nothing.
     pub(crate) fn apply_pizza_input(&mut self, id: PizzaId, input: Input) -> bool {
-        let now = self.meta.now;
+        let now = self.now();
         let Some(before) = self.pizzas.get(&id) else { return false };
         let Some(next) = advance(before.state, input) else { return false };
         let (from, order) = (before.state, before.order.clone());
@@ -61,8 +78,8 @@ impl Kitchen {
         }
         self.index_pizza(id);
         if next == PizzaState::Packed {
-            self.meta.open_pizzas -= 1;
-            self.meta.packed += 1;
+            self.pizzas.open -= 1;
+            self.pizzas.packed += 1;
             self.count_packed();
         }
         self.event(Event::PizzaChanged { pizza: id, order: order.clone(), from, to: next });
@@ -75,10 +92,10 @@ impl Kitchen {
     }
 
     fn count_packed(&mut self) {
-        if self.meta.packed_at.len() > PACKED_RECENT {
-            self.meta.packed_at.remove(0);
+        if self.pizzas.packed_at.len() > PACKED_RECENT {
+            self.pizzas.packed_at.remove(0);
         }
-        self.meta.packed_at.push(self.meta.now);
+        self.pizzas.packed_at.push(self.now());
     }
 
     /// Discards a pizza. If `remake` is true, a new pizza immediately takes its place.
@@ -91,9 +108,9 @@ impl Kitchen {
         let is_on_belt = pizza.oven.as_ref().is_some_and(|slot| self.conveyor(&slot.device).is_some());
         let reason = if is_on_belt && reason == DiscardReason::Burnt { DiscardReason::Dropped } else { reason };
         if pizza.state == PizzaState::Packed {
-            self.meta.packed -= 1;
+            self.pizzas.packed -= 1;
         }
-        self.meta.discarded += 1;
+        self.pizzas.discarded += 1;
         self.record_overtaken(&mut pizza);
         for attempt in self.attempts.ids_of(id) {
             self.request_cancel(attempt);
@@ -107,8 +124,8 @@ impl Kitchen {
             pizza: id,
             reason,
             state: pizza.state,
-            at: self.meta.now,
-            wall: self.meta.wall,
+            at: self.now(),
+            wall: self.wall(),
             recipe_version: pizza.recipe_version,
             history: std::mem::take(&mut pizza.history),
             judgements: std::mem::take(&mut pizza.judgements),
@@ -128,7 +145,7 @@ impl Kitchen {
         let order = self.orders.get_mut(&old.order).expect("an open pizza's order is in the state");
         let position = order.find_position(id).expect("an open pizza's item is in its order");
         order.pizzas[position] = id;
-        let mut pizza = Pizza::new(id, order, old.item(), old.work_ms, self.meta.now);
+        let mut pizza = Pizza::new(id, order, old.item(), old.work_ms, self.clock.now());
         pizza.failed_on = old.failed_on.clone();
         let give_up = id.generation >= self.settings().remakes_max || self.failed_on_two_devices_of_same_kind(&pizza);
         self.add_pizza(pizza);
@@ -158,5 +175,13 @@ impl Kitchen {
         for device in devices {
             self.forget_item_failures(&device, (id.order, id.item));
         }
+    }
+
+    /// Returns a parked pizza to the queue, and lets every device try it again.
+    pub(crate) fn retry_item(&mut self, id: PizzaId) {
+        let Some(pizza) = self.pizzas.get_mut(&id) else { return };
+        pizza.parked = None;
+        pizza.failed_on.clear();
+        self.index_pizza(id);
     }
 }

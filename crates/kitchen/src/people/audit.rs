@@ -104,16 +104,11 @@ type Description = (&'static str, String, String);
 
 impl Kitchen {
     /// Appends a request to the audit log.
-    pub(crate) fn audit(&mut self, entry: &Entry, asked: &AuditContext, reply: &Reply, archive: &dyn Archive) {
+    pub(crate) fn record_request(&mut self, entry: &Entry, asked: &AuditContext, reply: &Reply, archive: &dyn Archive) {
         for description in describe(&entry.command).into_iter().chain(self.describe_withdrawals(&entry.command)) {
             let record = self.build_record(entry, asked, reply, description);
-            self.store_audit_record(&record, archive);
+            self.scratch.archive.extend(self.audit.append(&record, self.leadership.rules(), archive));
         }
-    }
-
-    pub(crate) fn note_audit_sent(&mut self, upto: u64) -> Reply {
-        self.meta.audit_sent = self.meta.audit_sent.max(upto);
-        Reply::Done
     }
 
     /// Returns an audit log description for each order that the main backend cancels or revokes. Since rules version 4.
@@ -140,9 +135,9 @@ impl Kitchen {
         let (outcome, refusal) = outcome(&entry.command, reply, self.rules());
         let detail = if asked.change.is_empty() { detail } else { asked.change.clone() };
         AuditRecord {
-            index: self.meta.index,
-            at: self.meta.now,
-            wall: self.meta.wall,
+            index: self.index(),
+            at: self.now(),
+            wall: self.wall(),
             asked: asked.clone(),
             action: action.to_owned(),
             object,
@@ -285,7 +280,7 @@ mod tests {
         let ann = || Some(AuditContext { actor: "ann".into(), ..AuditContext::default() });
         for (audited, gone) in [(0, None), (RECORDS_MAX - 1, None), (RECORDS_MAX, Some(1)), (RECORDS_MAX + 5, Some(6))]
         {
-            kitchen.meta.audited = audited;
+            kitchen.audit.last = audited;
             let rows = drain(&mut kitchen, ann());
             assert_eq!(number_of(&rows[0].key), Some(audited + 1));
             let deleted: Vec<_> = rows[1..].iter().map(|r| (number_of(&r.key), r.value.is_some())).collect();
@@ -296,7 +291,7 @@ mod tests {
     #[test]
     fn entry_without_api_request_is_not_audited() {
         let mut kitchen = Kitchen::default();
-        assert!(drain(&mut kitchen, None).is_empty() && kitchen.meta.audited == 0);
+        assert!(drain(&mut kitchen, None).is_empty() && kitchen.audit.last == 0);
     }
 
     #[test]

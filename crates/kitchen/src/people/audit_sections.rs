@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::audit::{AuditOutcome, AuditRecord, RECORDS_MAX};
 use crate::rows::encode;
-use crate::{Archive, Kitchen, Row, Rules};
+use crate::state::meta::keeps_in_meta;
+use crate::{Archive, Reply, Row, Rules};
 
 /// A part of the audit log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,24 +76,40 @@ impl Section {
     }
 }
 
-impl Kitchen {
-    /// Appends a record, and deletes the oldest one in its section if the section is full.
-    pub(super) fn store_audit_record(&mut self, record: &AuditRecord, archive: &dyn Archive) {
-        self.meta.audited += 1;
-        let number = self.meta.audited;
-        let (section, displaced) = if self.rules() >= Rules::OWNED_HOLDS {
+/// The counters of the audit log. Its records are in the archive.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct AuditLog {
+    pub(super) last: u64,
+    sections: [SectionSize; Section::ALL.len()],
+    sent: u64,
+}
+
+keeps_in_meta!(AuditLog { last: audited, sections: audit_sections, sent: audit_sent });
+
+impl AuditLog {
+    /// Returns the archive rows that append a record, and that delete the oldest one in its section if the section is full.
+    pub(super) fn append(&mut self, record: &AuditRecord, rules: Rules, archive: &dyn Archive) -> Vec<Row> {
+        self.last += 1;
+        let (section, displaced) = if rules >= Rules::OWNED_HOLDS {
             let section = Section::of(record);
             (section, self.make_room_in(section, archive))
         } else {
-            (Section::Administration, number.checked_sub(RECORDS_MAX).filter(|oldest| *oldest > 0))
+            (Section::Administration, self.last.checked_sub(RECORDS_MAX).filter(|oldest| *oldest > 0))
         };
-        self.scratch.archive.push(Row { key: section.archive_key(number), value: Some(encode(record)) });
-        self.scratch.archive.extend(displaced.map(|oldest| Row { key: section.archive_key(oldest), value: None }));
+        let mut rows = vec![Row { key: section.archive_key(self.last), value: Some(encode(record)) }];
+        rows.extend(displaced.map(|oldest| Row { key: section.archive_key(oldest), value: None }));
+        rows
+    }
+
+    /// Records that the syslog server has received all records up to this number.
+    pub(crate) fn note_sent(&mut self, upto: u64) -> Reply {
+        self.sent = self.sent.max(upto);
+        Reply::Done
     }
 
     /// Makes room for a new record in a section. If the section is full, returns the sequence number of the record that must be deleted.
     fn make_room_in(&mut self, section: Section, archive: &dyn Archive) -> Option<u64> {
-        let size = &mut self.meta.audit_sections[section as usize];
+        let size = &mut self.sections[section as usize];
         if size.records < section.records_max() {
             size.records += 1;
             return None;
@@ -103,9 +120,8 @@ impl Kitchen {
     }
 
     /// Assigns all existing records to the first section. These records were written under earlier rules versions, which had no sections.
-    pub(crate) fn begin_audit_sections(&mut self) {
-        let records = self.meta.audited.min(RECORDS_MAX);
-        self.meta.audit_sections[Section::Administration as usize] =
-            SectionSize { records, deleted_upto: self.meta.audited - records };
+    pub(crate) fn begin_sections(&mut self) {
+        let records = self.last.min(RECORDS_MAX);
+        self.sections[Section::Administration as usize] = SectionSize { records, deleted_upto: self.last - records };
     }
 }

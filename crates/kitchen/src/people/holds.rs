@@ -4,12 +4,14 @@
 //! must name that person and give a reason. A hold that was placed under an earlier rules version has no owner, so any operator can release
 //! it.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{AuditContext, DeviceId, Meta, Refusal, Reply, Rules};
+use crate::{AuditContext, DeviceId, Refusal, Reply, Rules};
 
 /// Maximum number of holds on one device or zone. Without a limit, a caller could add any number of holds under different names.
 pub const HOLDS_MAX: usize = 8;
@@ -43,24 +45,46 @@ impl fmt::Display for HoldTarget {
     }
 }
 
-/// The holds that have an owner.
+/// The holds that have an owner, and the zones that are on hold for any reason.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Holds {
     rows: Table<HoldTarget, Vec<Hold>>,
+    pub(super) zones: BTreeSet<String>,
 }
 
 owns_rows!(Holds, HoldTarget, Vec<Hold>);
+keeps_in_meta!(Holds { zones: held_zones });
 
 impl Holds {
+    pub(crate) fn zones(&self) -> &BTreeSet<String> {
+        &self.zones
+    }
+
+    /// Returns true if this zone or the whole kitchen is on hold.
+    pub(crate) fn covers_zone(&self, zone: &str) -> bool {
+        self.zones.contains("") || self.zones.contains(zone)
+    }
+
+    /// Puts a zone on hold without an owner, because of an emergency stop.
+    pub(crate) fn stop_zone(&mut self, zone: &str) {
+        self.zones.insert(zone.to_owned());
+    }
+
     /// Returns the holds on a device or zone, oldest first.
     pub(crate) fn on(&self, target: &HoldTarget) -> &[Hold] {
         self.rows.get(target).map_or(&[], Vec::as_slice)
     }
 
     /// Adds a hold for the caller, unless they already have one. Returns true if it was added.
-    pub(crate) fn add(&mut self, target: &HoldTarget, caller: &AuditContext, meta: &Meta) -> Result<bool, Refusal> {
+    pub(crate) fn add(
+        &mut self,
+        target: &HoldTarget,
+        caller: &AuditContext,
+        rules: Rules,
+        wall: u64,
+    ) -> Result<bool, Refusal> {
         let mut holds = self.on(target).to_vec();
-        if meta.rules < Rules::OWNED_HOLDS || holds.iter().any(|hold| hold.owner == caller.actor) {
+        if rules < Rules::OWNED_HOLDS || holds.iter().any(|hold| hold.owner == caller.actor) {
             return Ok(false);
         }
         if holds.len() >= HOLDS_MAX {
@@ -68,7 +92,7 @@ impl Holds {
                 format!("{target} already has {HOLDS_MAX} holds, so yours was not added: ask an owner to end theirs");
             return Err(Refusal::Invalid { what });
         }
-        holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: meta.wall });
+        holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: wall });
         self.rows.insert(target.clone(), holds);
         Ok(true)
     }

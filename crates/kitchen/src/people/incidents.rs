@@ -4,7 +4,6 @@ use crate::command::Reply;
 use crate::event::Event;
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::incident::{Answer, Decision, Incident, Question};
-use crate::order::OrderStatus;
 use crate::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
@@ -15,17 +14,11 @@ const CLOSED_MAX: usize = 200;
 
 impl Kitchen {
     pub(crate) fn raise_incident(&mut self, question: Question, decides_itself_at: Option<Millis>) -> u64 {
-        self.meta.incidents += 1;
-        let id = self.meta.incidents;
+        self.incidents.last_id += 1;
+        let id = self.incidents.last_id;
         self.event(Event::IncidentRaised { incident: id, question: question.recorded_text(self.rules()) });
-        let incident = Incident {
-            id,
-            question,
-            raised_at: self.meta.now,
-            raised_wall: self.meta.wall,
-            decides_itself_at,
-            answer: None,
-        };
+        let incident =
+            Incident { id, question, raised_at: self.now(), raised_wall: self.wall(), decides_itself_at, answer: None };
         self.incidents.insert(incident);
         id
     }
@@ -46,9 +39,7 @@ impl Kitchen {
     /// Asks a person to clear a lane. The lane is not used until it has been cleared.
     pub(crate) fn ask_to_clear(&mut self, place: Place) {
         let incident = self.raise_incident(Question::ClearLane { place: place.clone() }, None);
-        if let Some(lane) = self.devices.lane_mut(&place) {
-            lane.blocked = Some(incident);
-        }
+        self.devices.block_lane(&place, incident);
     }
 
     /// Checks the device's report, and unblocks any lanes that no longer need to be cleared by hand.
@@ -60,14 +51,8 @@ impl Kitchen {
             .filter_map(|(n, l)| Some((*n, l.blocked.filter(|incident| self.is_block_resolved(*incident, l.content))?)))
             .collect();
         for (lane, incident) in cleared {
-            self.unblock(&Place { device: id.clone(), lane });
+            self.devices.unblock_lane(&Place { device: id.clone(), lane });
             self.close_incident(incident, "the device says that the lane is empty", "", "");
-        }
-    }
-
-    fn unblock(&mut self, place: &Place) {
-        if let Some(lane) = self.devices.lane_mut(place) {
-            lane.blocked = None;
         }
     }
 
@@ -95,7 +80,7 @@ impl Kitchen {
     }
 
     pub(crate) fn close_incident(&mut self, id: u64, decision: &str, actor: &str, reason: &str) {
-        let at = self.meta.now;
+        let at = self.now();
         let Some(incident) = self.incidents.get_mut(&id).filter(|i| i.answer.is_none()) else { return };
         incident.answer =
             Some(Answer { decision: decision.to_owned(), actor: actor.to_owned(), reason: reason.to_owned(), at });
@@ -131,7 +116,7 @@ impl Kitchen {
     fn check_decision(&self, question: &Question, decision: &Decision) -> Result<(), Refusal> {
         match (question, decision) {
             (Question::WhereIsPizza { .. }, Decision::OnDevice { place }) => {
-                if self.lane(place).is_none() {
+                if self.devices.lane(place).is_none() {
                     return Err(Refusal::UnknownDevice { device: place.device.clone() });
                 }
             }
@@ -200,7 +185,7 @@ impl Kitchen {
     /// it, work on the pizza resumes. If it was found in an idle oven slot, or the robot does not recognize it, the pizza is remade.
     fn handle_pizza_found(&mut self, pizza: PizzaId, place: &Place) {
         let oven = self.devices.get(&place.device).is_some_and(|d| d.facts.can(crate::Action::Bake));
-        if !oven && self.holds(place, pizza) {
+        if !oven && self.devices.holds(place, pizza) {
             self.resume_found_pizza(pizza, place.clone());
         }
         if self.pizzas.get(&pizza).is_some_and(|p| p.state == crate::PizzaState::Uncertain) {
@@ -210,31 +195,10 @@ impl Kitchen {
 
     fn person_cleared(&mut self, place: &Place) {
         // Tell the device that the lane was cleared. Otherwise, a device that has no sensor would keep reporting the lane's old contents.
-        if self.rules() >= Rules::CLEARED_LANES && self.lane(place).is_some_and(|lane| lane.content.is_some()) {
+        if self.rules() >= Rules::CLEARED_LANES && self.devices.lane(place).is_some_and(|lane| lane.content.is_some()) {
             self.instruct(&place.device, Op::ClearLane(place.lane), self.settings().start_within_ms);
         }
-        self.unblock(place);
-        if let Some(lane) = self.devices.lane_mut(place) {
-            lane.content = None;
-            lane.ride = None;
-        }
-    }
-
-    fn retry_item(&mut self, id: PizzaId) {
-        let Some(pizza) = self.pizzas.get_mut(&id) else { return };
-        pizza.parked = None;
-        pizza.failed_on.clear();
-        self.index_pizza(id);
-    }
-
-    fn fail_order(&mut self, order: &crate::OrderId) {
-        let Some(pizzas) = self.orders.get(order).map(|o| o.pizzas.clone()) else { return };
-        for pizza in pizzas {
-            if self.pizzas.get(&pizza).is_some_and(|p| p.state != crate::PizzaState::Packed) {
-                self.discard(pizza, DiscardReason::Cancelled, false);
-            }
-        }
-        self.end_order(order, OrderStatus::Failed, Some("it fails on different devices".to_owned()));
+        self.devices.note_lane_cleared(place);
     }
 
     /// Closes an incident that has timed out. If it is a `WhereIsPizza` incident, the pizza is remade.

@@ -8,17 +8,21 @@ pub mod incident;
 mod incidents;
 mod zones;
 
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 
+pub(crate) use audit_sections::AuditLog;
 use incident::Incident;
 
 /// The incidents that are open or were recently closed.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Incidents {
     rows: Table<u64, Incident>,
+    last_id: u64,
 }
 
 owns_rows!(Incidents, u64, Incident);
+keeps_in_meta!(Incidents { last_id: incidents });
 
 impl Incidents {
     /// Returns the unresolved incidents.

@@ -11,15 +11,15 @@ impl Kitchen {
         if !held {
             return self.resume_zone(zone, caller);
         }
-        let has_new_owner = self.holds.add(&HoldTarget::Zone(zone.to_owned()), caller, &self.meta)?;
-        let is_new = self.meta.held_zones.insert(zone.to_owned());
+        let has_new_owner = self.holds.add(&HoldTarget::Zone(zone.to_owned()), caller, self.rules(), self.wall())?;
+        let is_new = self.holds.zones.insert(zone.to_owned());
         self.mark_held_attempts();
         Ok(if is_new || has_new_owner { Reply::Done } else { Reply::Unchanged })
     }
 
     fn resume_zone(&mut self, zone: &str, caller: &AuditContext) -> Result<Reply, Refusal> {
         let target = HoldTarget::Zone(zone.to_owned());
-        if !self.meta.held_zones.contains(zone) {
+        if !self.holds.zones.contains(zone) {
             return Ok(Reply::Unchanged);
         }
         if self.holds.leave_shared(&target, caller) {
@@ -40,7 +40,7 @@ impl Kitchen {
     /// Resumes a zone, unless a person has it on hold.
     pub(super) fn release_unowned_zone(&mut self, zone: &str) {
         if self.holds.on(&HoldTarget::Zone(zone.to_owned())).is_empty() {
-            self.meta.held_zones.remove(zone);
+            self.holds.zones.remove(zone);
         }
     }
 

@@ -43,7 +43,7 @@ impl Kitchen {
         } else if oven.lanes.values().flat_map(|lane| &lane.busy).any(uses_entry) {
             Some(EntryWait::Loading)
         } else {
-            (oven.entry_free_at > self.meta.now).then(|| EntryWait::Spacing(oven.entry_free_at - self.meta.now))
+            (oven.entry_free_at > self.now()).then(|| EntryWait::Spacing(oven.entry_free_at - self.now()))
         }
     }
 
@@ -57,7 +57,7 @@ impl Kitchen {
     /// exit by then, and no other robot may be using the exit.
     pub(crate) fn is_reachable(&self, slot: &Place, reach_ms: Millis) -> bool {
         let Some(oven) = self.devices.get(&slot.device).filter(|d| d.facts.conveyor.is_some()) else { return true };
-        let Some(own) = self.lane(slot).filter(|lane| self.stays_on_belt(lane, reach_ms)) else { return false };
+        let Some(own) = self.devices.lane(slot).filter(|lane| self.stays_on_belt(lane, reach_ms)) else { return false };
         let falls_at = |lane: &LaneState| lane.ride.map_or(0, |ride| ride.falls_at);
         let is_ahead = |lane: &LaneState| lane.content.is_some() && falls_at(lane) < falls_at(own);
         let uses_exit = |id: &AttemptId| matches!(id.task.job, Job::Unload | Job::Discard);
@@ -66,14 +66,14 @@ impl Kitchen {
 
     /// Returns true if the lane's pizza is on schedule and can't fall off the belt within `span_ms`.
     fn stays_on_belt(&self, lane: &LaneState, span_ms: Millis) -> bool {
-        lane.ride.is_some_and(|ride| !ride.is_interrupted && self.meta.now + span_ms <= ride.falls_at)
+        lane.ride.is_some_and(|ride| !ride.is_interrupted && self.now() + span_ms <= ride.falls_at)
     }
 
     /// Arranges for the scheduler to run again as soon as any belt has room for another pizza.
     pub(super) fn replan_after_spacing(&mut self) {
-        let free_at = self.devices.values().map(|oven| oven.entry_free_at).filter(|at| *at > self.meta.now).min();
+        let free_at = self.devices.values().map(|oven| oven.entry_free_at).filter(|at| *at > self.now()).min();
         if let Some(at) = free_at {
-            self.replan_in(at - self.meta.now);
+            self.replan_in(at - self.now());
         }
     }
 }

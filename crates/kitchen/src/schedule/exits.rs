@@ -31,7 +31,7 @@ impl Kitchen {
             }
             let exit = self.find_replacement_exit(pizza);
             if pizza.exit.is_some() || exit.is_some() {
-                self.pizzas.get_mut(id).expect("it was looked up above").exit = exit;
+                self.pizzas.set_exit(*id, exit);
             }
         }
     }
@@ -40,11 +40,11 @@ impl Kitchen {
     /// scheduled to begin in the first half of the unloading window.
     fn find_replacement_exit(&self, pizza: &Pizza) -> Option<Exit> {
         let recipe = &self.recipe_in_oven(pizza)?;
-        let bake_end = pizza.bake_end.unwrap_or(self.meta.now);
+        let bake_end = pizza.bake_end.unwrap_or(self.now());
         let plan = self.plan();
         let offer = |(n, robot): (usize, &super::plan::Robot<'_>)| {
             let span = robot.exit_ms(recipe);
-            let from = robot.gap(bake_end.max(self.meta.now), 0, span);
+            let from = robot.gap(bake_end.max(self.now()), 0, span);
             (from, n, from + span)
         };
         let (from, robot, until) = plan.robots.iter().enumerate().map(offer).min()?;
@@ -58,9 +58,7 @@ impl Kitchen {
         let Some(recipe) = self.pizzas.get(&id).and_then(|pizza| self.recipes.get(&pizza.recipe)) else { return };
         let finish_ms = self.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
         let until = from + self.expected_ms(device, Action::Unload, recipe.transfer_ms) + finish_ms;
-        if let Some(pizza) = self.pizzas.get_mut(&id) {
-            pizza.exit = Some(Exit { device: device.clone(), from, until });
-        }
+        self.pizzas.set_exit(id, Some(Exit { device: device.clone(), from, until }));
     }
 
     /// Returns true if the robot can be relied on to unload and finish pizzas. A robot that keeps refusing tasks does not qualify, because
@@ -70,7 +68,7 @@ impl Kitchen {
             && !device.keeps_refusing()
             && device.facts.can(Action::Unload)
             && device.facts.can(Action::Finish)
-            && !self.zone_held(&device.facts.zone)
+            && !self.holds.covers_zone(&device.facts.zone)
     }
 
     /// Checks whether the ovens could still be emptied in time if this pizza were loaded and any one after-oven robot then failed. Returns
@@ -105,7 +103,7 @@ impl Kitchen {
         let inside = |p: &Pizza| {
             let waits = matches!(p.state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
             let recipe = &self.recipe_in_oven(p).filter(|_| waits)?;
-            let (from, exit) = (p.bake_end?.max(self.meta.now), p.exit.as_ref()?);
+            let (from, exit) = (p.bake_end?.max(self.now()), p.exit.as_ref()?);
             let (until, span) = (p.bake_end? + max_oven_wait_ms(recipe), exit.until - exit.from);
             Some(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms })
         };
@@ -118,12 +116,12 @@ impl Kitchen {
             let place = p.place().filter(|place| place.device == *id);
             match p.state {
                 PizzaState::Unloading => p.exit.as_ref().filter(|e| e.device == *id).map(|e| e.until),
-                PizzaState::Unloaded => place.map(|_| self.meta.now + self.finish_ms(p)),
+                PizzaState::Unloaded => place.map(|_| self.now() + self.finish_ms(p)),
                 PizzaState::Finishing => place.map(|_| p.since + self.finish_ms(p)),
                 _ => None,
             }
         };
-        self.active_pizzas().filter_map(at).max().unwrap_or(self.meta.now)
+        self.active_pizzas().filter_map(at).max().unwrap_or(self.now())
     }
 
     fn finish_ms(&self, pizza: &Pizza) -> Millis {

@@ -54,7 +54,7 @@ impl Kitchen {
     }
 
     fn explain_attempt(&self, attempt: &Attempt) -> Explanation {
-        let now = self.meta.now;
+        let now = self.now();
         let (id, ms) = (attempt.id, attempt.typ_ms);
         match (attempt.state, attempt.started_at) {
             (AttemptState::Unknown, _) => {
@@ -81,7 +81,7 @@ impl Kitchen {
     }
 
     fn idle(&self, device: &Device) -> Explanation {
-        let now = self.meta.now;
+        let now = self.now();
         if let Some(cause) = device.uncontrolled {
             return why("unavailable", cause.describe(), None);
         }
@@ -92,9 +92,9 @@ impl Kitchen {
                 None,
             );
         }
-        if self.zone_held(&device.facts.zone) {
+        if self.holds.covers_zone(&device.facts.zone) {
             // An empty zone name means the whole kitchen.
-            let all = self.zone_held("");
+            let all = self.holds.covers_zone("");
             let scope = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
             return why("held", format!("{scope} is on hold"), None);
         }
@@ -170,7 +170,7 @@ impl Kitchen {
         let under_way = |p: &Pizza| {
             let recipe = self.recipes.get(&p.recipe)?;
             let prep_ms = p.place().map(|place| self.prep_ms(recipe, &place.device).0)?;
-            Some((p.since + prep_ms).saturating_sub(self.meta.now))
+            Some((p.since + prep_ms).saturating_sub(self.now()))
         };
         let next = self.active_pizzas().filter(|p| p.state == PizzaState::Prepping).filter_map(under_way).min();
         match next {
@@ -186,7 +186,7 @@ impl Kitchen {
             self.active_pizzas().filter_map(|p| Some((p.exit.as_ref().filter(|e| e.device == *id)?.from, p.id))).min();
         match next {
             Some((at, pizza)) => {
-                let ms = at.saturating_sub(self.meta.now);
+                let ms = at.saturating_sub(self.now());
                 why("awaits-bake", format!("takes {pizza} out of its oven in {}", seconds(ms)), Some(ms))
             }
             None => why("nothing-bakes", "it is not reserved for any pizza in an oven".to_owned(), None),
@@ -199,7 +199,7 @@ impl Kitchen {
     }
 
     fn explain(&self, pizza: &Pizza) -> Explanation {
-        let now = self.meta.now;
+        let now = self.now();
         let id = pizza.id;
         if let Some(incident) = pizza.parked.or(pizza.incident) {
             return why("incident", format!("{id} is waiting for a person to resolve incident {incident}"), None);

@@ -36,14 +36,14 @@ impl Kitchen {
     /// Returns a quote for an order with these items, or None if a stage has no working device or a recipe is not on the menu.
     pub fn quote(&self, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
         let recipes: Vec<&Recipe> = items.iter().map(|id| self.recipes.get(id)).collect::<Option<_>>()?;
-        let promised_at = self.meta.now + promise_ms.unwrap_or(self.settings().promise_ms);
+        let promised_at = self.now() + promise_ms.unwrap_or(self.settings().promise_ms);
         if self.plans_with_futures() {
             return self.quote_from_futures(&recipes, priority, promised_at);
         }
         let last = recipes.iter().map(|r| key(priority, promised_at, r)).max()?;
         let ahead: Vec<&Pizza> =
             self.waiting_keys().into_iter().take_while(|k| *k < last).filter_map(|k| self.pizzas.get(&k.2)).collect();
-        let ready_in = |pacing| Some(self.forecast(pacing, &ahead, &recipes)?.saturating_sub(self.meta.now));
+        let ready_in = |pacing| Some(self.forecast(pacing, &ahead, &recipes)?.saturating_sub(self.now()));
         let p50_ms = ready_in(Pacing::Mean)?;
         let p95_ms = ready_in(Pacing::Slow)?.max(p50_ms);
         Some(Quote { p50_ms, p95_ms, pizzas_ahead: ahead.len() })
@@ -86,7 +86,7 @@ impl Kitchen {
         mix.add(self.pizzas.unannounced().most_urgent_work(recipe_of));
         mix.extend(items.iter().filter_map(|id| self.recipes.get(id)));
         let (rate, longest) = (steady_rate(&mix, self.line())?, mix.longest_ms()?);
-        let pizzas = u64::from(self.meta.open_pizzas) + items.len() as u64;
+        let pizzas = u64::from(self.pizzas.count_open()) + items.len() as u64;
         Some(longest + (pizzas - 1) * 3_600_000_000 / rate.milli_per_hour)
     }
 }

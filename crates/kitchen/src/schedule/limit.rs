@@ -215,9 +215,9 @@ impl Kitchen {
     /// Returns the current throughput in thousandths of a pizza per hour. It is the average over the period from the oldest timestamp in
     /// `packed_at` until `now`. The value falls whenever no pizzas are being packed, even if the kitchen is simply idle.
     pub fn current_rate(&self, now: Millis) -> u64 {
-        let at = &self.meta.packed_at;
+        let at = self.pizzas.packed_at();
         let Some(first) = at.first().filter(|_| at.len() > 1) else { return 0 };
-        let span = now.max(self.meta.now) - first;
+        let span = now.max(self.now()) - first;
         (at.len() as u64 - 1) * 3_600_000_000 / span.max(1)
     }
 

@@ -20,7 +20,7 @@ impl Kitchen {
 
     /// Returns a plan that assumes the given speed for all devices.
     pub(super) fn plan_at(&self, pace: Pacing) -> Plan<'_> {
-        Plan { now: self.meta.now, robots: self.plan_robots(pace), slots: self.plan_slots(pace) }
+        Plan { now: self.now(), robots: self.plan_robots(pace), slots: self.plan_slots(pace) }
     }
 
     fn plan_robots<'k>(&'k self, pace: Pacing) -> Vec<Robot<'k>> {
@@ -50,7 +50,7 @@ impl Kitchen {
     fn reserve_for_shelved(&self, robots: &mut [Robot<'_>]) {
         for id in self.shelved() {
             let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { continue };
-            let gap = |robot: &Robot<'_>| robot.gap(self.meta.now, 0, robot.exit_ms(recipe));
+            let gap = |robot: &Robot<'_>| robot.gap(self.now(), 0, robot.exit_ms(recipe));
             if let Some(robot) = robots.iter_mut().min_by_key(|r| gap(r)) {
                 let from = gap(robot);
                 robot.reserve((from, from + robot.exit_ms(recipe)));
@@ -77,7 +77,7 @@ impl Kitchen {
 
     /// Returns the period during which this pizza keeps its robot busy.
     fn reserved_span(&self, pizza: &Pizza, robot: &Robot<'_>) -> Option<Span> {
-        let now = self.meta.now;
+        let now = self.now();
         let recipe = self.recipes.get(&pizza.recipe)?;
         let span = match pizza.state {
             PizzaState::Loading | PizzaState::Baking => {
@@ -112,7 +112,7 @@ impl Kitchen {
         let belt = oven.facts.conveyor.filter(|_| !self.may_have_untracked_object(oven))?;
         let loaded_at = |pizza: &Pizza| {
             pizza.oven.as_ref().filter(|slot| slot.device == oven.id && pizza.state == PizzaState::Loading)?;
-            Some((pizza.since + self.recipes.get(&pizza.recipe)?.transfer_ms).max(self.meta.now))
+            Some((pizza.since + self.recipes.get(&pizza.recipe)?.transfer_ms).max(self.now()))
         };
         let spaced_at = self.active_pizzas().find_map(loaded_at).map_or(oven.entry_free_at, |at| at + belt.spacing_ms);
         let free_at = slots.iter().map(|slot| slot.free_at).min()?.max(spaced_at);
@@ -120,7 +120,7 @@ impl Kitchen {
     }
 
     fn plan_slots(&self, pace: Pacing) -> Vec<Slot<'_>> {
-        let now = self.meta.now;
+        let now = self.now();
         let inside: BTreeMap<&Place, &Pizza> =
             self.active_pizzas().filter_map(|p| Some((p.oven.as_ref()?, p))).collect();
         let mut slots = Vec::new();
@@ -148,8 +148,8 @@ impl Kitchen {
         let transfer_ms = self.recipes.get(&pizza.recipe).map_or(0, |r| r.transfer_ms);
         let out_at = match pizza.state {
             PizzaState::Unloading => pizza.since,
-            _ => pizza.exit.as_ref().map(|e| e.from).max(pizza.bake_end).unwrap_or(self.meta.now).max(self.meta.now),
+            _ => pizza.exit.as_ref().map(|e| e.from).max(pizza.bake_end).unwrap_or(self.now()).max(self.now()),
         };
-        (out_at + transfer_ms).max(self.meta.now)
+        (out_at + transfer_ms).max(self.now())
     }
 }

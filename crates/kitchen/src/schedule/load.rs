@@ -136,7 +136,7 @@ impl Kitchen {
     /// Returns a plan in which `slot` is the only available oven slot.
     fn plan_with_only(&self, slot: &Place) -> Plan<'_> {
         let mut plan = self.plan();
-        plan.slots = vec![self.plan_slot(&slot.device, self.meta.now)];
+        plan.slots = vec![self.plan_slot(&slot.device, self.now())];
         plan
     }
 
@@ -171,11 +171,7 @@ impl Kitchen {
         start.after = Some(After::Loaded(slot.lane));
         start.start_within_ms = 2 * self.settings().start_within_ms + self.loaded_within_ms(&pizza, &recipe);
         self.open_attempt(pizza.id, start);
-        if let Some(pizza) = self.pizzas.get_mut(&pizza.id) {
-            pizza.oven = Some(slot);
-            pizza.exit = Some(exit);
-            pizza.bake_end = Some(bake_end);
-        }
+        self.pizzas.reserve_oven(pizza.id, slot, exit, bake_end);
         self.apply_pizza_input(pizza.id, Input::SlotReserved);
     }
 

@@ -34,9 +34,10 @@ mod timed_unload;
 mod unload;
 
 use super::ids::{Millis, PizzaId};
-use super::pizza::{Custody, Pizza, PizzaState, Place};
+use super::pizza::{Pizza, PizzaState, Place};
 use super::recipe::Recipe;
 use super::report::Content;
+use super::state::meta::keeps_in_meta;
 use super::{Device, Kitchen};
 
 /// Number of waiting pizzas that each run considers.
@@ -55,12 +56,27 @@ pub fn queue_key(pizza: &Pizza) -> QueueKey {
     (-i16::from(pizza.priority), pizza.promised_at as i64 - pizza.work_ms as i64, pizza.id)
 }
 
+/// The timer that runs the scheduler again if no other entry arrives.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Replan {
+    at: Option<Millis>,
+}
+
+keeps_in_meta!(Replan { at: replan_at });
+
+impl Replan {
+    /// Returns the earliest time at which a postponed step can start.
+    pub(crate) fn at(&self) -> Option<Millis> {
+        self.at
+    }
+}
+
 impl Kitchen {
     /// Starts every step that can start now. Higher-priority steps are started first, because all steps compete for the same robots and
     /// slots.
     pub(crate) fn settle(&mut self) {
-        self.meta.replan_at = None;
-        if self.meta.in_charge.is_some() {
+        self.replan.at = None;
+        if self.in_charge().is_some() {
             // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
             self.remake_missing_pizzas();
             self.report_fallen_pizzas();
@@ -96,7 +112,7 @@ impl Kitchen {
 
     /// Returns true if the device can be given new work now.
     pub(crate) fn may_begin(&self, device: &Device) -> bool {
-        device.may_work(self.epoch()) && !self.zone_held(&device.facts.zone)
+        device.may_work(self.epoch()) && !self.holds.covers_zone(&device.facts.zone)
     }
 
     fn recipe_of(&self, pizza: &Pizza) -> Option<Recipe> {
@@ -121,27 +137,17 @@ impl Kitchen {
         found
     }
 
-    pub(crate) fn lane(&self, place: &Place) -> Option<&super::device::LaneState> {
-        self.devices.get(&place.device)?.lanes.get(&place.lane)
-    }
-
     /// Returns true if the lane holds this pizza, no attempt is using the lane, and the device is allowed to keep working.
     fn lane_is_ready(&self, place: &Place, pizza: PizzaId) -> bool {
         let is_idle = |l: &super::device::LaneState| {
             l.content == Some(Content::Pizza(pizza)) && l.busy.is_empty() && l.blocked.is_none()
         };
-        let may = |d: &Device| d.may_continue(self.epoch()) && !self.zone_held(&d.facts.zone);
-        self.devices.get(&place.device).is_some_and(may) && self.lane(place).is_some_and(is_idle)
+        let may = |d: &Device| d.may_continue(self.epoch()) && !self.holds.covers_zone(&d.facts.zone);
+        self.devices.get(&place.device).is_some_and(may) && self.devices.lane(place).is_some_and(is_idle)
     }
 
-    pub(crate) fn set_custody(&mut self, id: PizzaId, custody: Custody) {
-        if let Some(pizza) = self.pizzas.get_mut(&id) {
-            pizza.custody = custody;
-        }
-    }
-
-    pub(super) fn replan_in(&mut self, ms: Millis) {
-        let at = self.meta.now + ms.max(REPLAN_MS_MIN);
-        self.meta.replan_at = Some(self.meta.replan_at.map_or(at, |before| before.min(at)));
+    pub(crate) fn replan_in(&mut self, ms: Millis) {
+        let at = self.now() + ms.max(REPLAN_MS_MIN);
+        self.replan.at = Some(self.replan.at.map_or(at, |before| before.min(at)));
     }
 }

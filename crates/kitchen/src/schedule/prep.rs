@@ -181,7 +181,7 @@ impl Kitchen {
         let params = Params { ms: recipe.prep_ms, recipe: Some(pizza.recipe.to_string()), ..Params::default() };
         let start = self.start(Job::Prep, vec![robot.clone()], params);
         self.open_attempt(id, start);
-        self.set_custody(id, Custody::On(robot));
+        self.pizzas.set_custody(id, Custody::On(robot));
         self.apply_pizza_input(id, Input::PrepOpened);
     }
 

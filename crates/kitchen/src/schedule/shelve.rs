@@ -28,7 +28,7 @@ impl Kitchen {
         if self.plans_with_futures() {
             return self.should_shelve(robot, recipe);
         }
-        let now = self.meta.now;
+        let now = self.now();
         let finish_ms = self.pace(robot, Action::Finish, &recipe.id).p90_ms(recipe.finish_ms);
         let waits_for_it = |p: &Pizza| {
             matches!(p.state, PizzaState::Baking | PizzaState::Baked)

@@ -46,7 +46,9 @@ impl Kitchen {
         }
         let bake = self.attempts.latest(pizza.id, Job::Bake).filter(|bake| self.ends_on_time(bake))?;
         let slot = bake.lane();
-        self.lane(slot).filter(|lane| lane.busy.len() == 1 && lane.blocked.is_none() && !self.is_off_limits(slot))?;
+        self.devices
+            .lane(slot)
+            .filter(|lane| lane.busy.len() == 1 && lane.blocked.is_none() && !self.is_off_limits(slot))?;
         let recipe = self.recipes.get(&pizza.recipe)?;
         let gripper = self.unloader(pizza, recipe)?;
         let robot = self.devices.get(&gripper.device).filter(|robot| self.may_unload_on_timer(robot, bake, recipe))?;
@@ -54,7 +56,7 @@ impl Kitchen {
             pizza: pizza.id,
             touches: vec![gripper, slot.clone()],
             transfer_ms: recipe.transfer_ms,
-            delay_ms: pizza.bake_end?.checked_sub(self.meta.now)?,
+            delay_ms: pizza.bake_end?.checked_sub(self.now())?,
             delay_ms_max: self.settings().lease_ms + robot.facts.orphan_ms,
         })
     }
@@ -90,7 +92,7 @@ impl Kitchen {
         let mut start = self.start_unload(plan.touches, plan.transfer_ms);
         start.after = Some(After::Ms(plan.delay_ms));
         start.start_within_ms += plan.delay_ms;
-        self.take_exit(plan.pizza, &start.device, self.meta.now + plan.delay_ms);
+        self.take_exit(plan.pizza, &start.device, self.now() + plan.delay_ms);
         self.open_attempt(plan.pizza, start);
         true
     }

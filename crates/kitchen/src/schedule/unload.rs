@@ -36,10 +36,10 @@ impl Kitchen {
         for pizza in baked {
             let Some(slot) = pizza.oven.clone().filter(|slot| !self.is_off_limits(slot)) else { continue };
             let only_baked = |a: &AttemptId| a.task == TaskId { pizza: pizza.id, job: Job::Bake };
-            let untouched = self.lane(&slot).is_some_and(|l| l.busy.iter().all(only_baked));
+            let untouched = self.devices.lane(&slot).is_some_and(|l| l.busy.iter().all(only_baked));
             let Some(recipe) = self.recipe_of(&pizza).filter(|_| untouched) else { continue };
             let Some(gripper) = self.unloader(&pizza, &recipe) else { continue };
-            self.take_exit(pizza.id, &gripper.device, self.meta.now);
+            self.take_exit(pizza.id, &gripper.device, self.now());
             let start = self.start_unload(vec![gripper, slot], recipe.transfer_ms);
             self.open_attempt(pizza.id, start);
             self.apply_pizza_input(pizza.id, Input::UnloadOpened);
@@ -78,7 +78,7 @@ impl Kitchen {
     pub(super) fn is_needed_elsewhere(&self, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
         let busy_ms = self.expected_ms(robot, Action::Unload, recipe.transfer_ms)
             + self.pace(robot, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
-        let done_at = self.meta.now + busy_ms;
+        let done_at = self.now() + busy_ms;
         self.active_pizzas().filter(|p| p.id != pizza.id).any(|p| {
             let waits = matches!(p.state, PizzaState::Baking | PizzaState::Baked);
             let by_it = p.exit.as_ref().is_some_and(|e| e.device == *robot);

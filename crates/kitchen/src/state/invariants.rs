@@ -141,17 +141,22 @@ fn item_numbers_are_unique(k: &Kitchen) -> Result<(), String> {
 fn scheduled_orders_wait(k: &Kitchen) -> Result<(), String> {
     for pizza in k.pizzas.values() {
         let is_scheduled = k.orders.get(&pizza.order).is_some_and(|order| order.is_scheduled);
-        let waits = pizza.state == PizzaState::Queued && k.meta.review_at.is_some();
+        let waits = pizza.state == PizzaState::Queued && k.orders.review_at().is_some();
         if pizza.is_scheduled != is_scheduled || (is_scheduled && !waits) {
-            return Err(format!("{} is {:?}, and the next review is at {:?}", pizza.id, pizza.state, k.meta.review_at));
+            return Err(format!(
+                "{} is {:?}, and the next review is at {:?}",
+                pizza.id,
+                pizza.state,
+                k.orders.review_at()
+            ));
         }
     }
     Ok(())
 }
 
 fn exit_before_entry(k: &Kitchen) -> Result<(), String> {
-    for attempt in k.attempts.values().filter(|a| a.id.task.job == Job::Load && a.opened_at == k.meta.now) {
-        let just_opened = attempt.instruction.index == k.meta.index;
+    for attempt in k.attempts.values().filter(|a| a.id.task.job == Job::Load && a.opened_at == k.now()) {
+        let just_opened = attempt.instruction.index == k.index();
         let pizza = k.pizzas.get(&attempt.id.task.pizza);
         if just_opened && pizza.is_some_and(|p| p.exit.is_none()) {
             return Err(format!("{} was opened and {} has no exit", attempt.id, attempt.id.task.pizza));
@@ -172,7 +177,8 @@ fn no_burnt_pizza_continues(k: &Kitchen) -> Result<(), String> {
 fn one_robot_per_belt_end(k: &Kitchen) -> Result<(), String> {
     let mut seen = BTreeMap::new();
     for attempt in k.attempts.values() {
-        let Some(slot) = attempt.touches.get(1).filter(|slot| k.lane(slot).is_some_and(|l| l.ride.is_some())) else {
+        let Some(slot) = attempt.touches.get(1).filter(|slot| k.devices.lane(slot).is_some_and(|l| l.ride.is_some()))
+        else {
             continue;
         };
         if let Some(other) = seen.insert((&slot.device, attempt.id.task.job == Job::Load), attempt.id) {
@@ -200,7 +206,7 @@ fn lanes_and_attempts_agree(k: &Kitchen) -> Result<(), String> {
             .touches
             .iter()
             .filter(|p| !k.is_on_shelf(p))
-            .find(|p| !k.lane(p).is_some_and(|l| l.busy.contains(&attempt.id)))
+            .find(|p| !k.devices.lane(p).is_some_and(|l| l.busy.contains(&attempt.id)))
         {
             return Err(format!("{place} does not know that {} may touch it", attempt.id));
         }
@@ -243,8 +249,8 @@ fn indexes_match_rows(k: &Kitchen) -> Result<(), String> {
         return Err("the rows give another kitchen".to_owned());
     }
     let open = k.pizzas.values().filter(|p| p.is_open()).count();
-    if open != k.meta.open_pizzas as usize {
-        return Err(format!("{open} pizzas are open, the count says {}", k.meta.open_pizzas));
+    if open != k.pizzas.count_open() as usize {
+        return Err(format!("{open} pizzas are open, the count says {}", k.pizzas.count_open()));
     }
     Ok(())
 }

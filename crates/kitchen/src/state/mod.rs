@@ -1,6 +1,8 @@
 //! Stores the kitchen's state in tables, checks its invariants, and exposes it read-only to other crates.
 
+pub(crate) mod clock;
 pub mod invariants;
+pub(crate) mod meta;
 pub mod restored;
 pub mod rows;
 pub(crate) mod settings;

@@ -9,8 +9,9 @@ use std::ops::Bound;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::state::meta::KeptInMeta;
 use crate::table::Stored;
-use crate::{Kitchen, Rules};
+use crate::{Kitchen, Meta, Rules};
 
 /// Version of the encoding.
 const VERSION: u8 = 1;
@@ -218,11 +219,38 @@ macro_rules! each_table {
     };
 }
 
+/// Invokes the given macro with the field names of all parts that have values in the metadata row.
+macro_rules! all_meta_parts {
+    ($do:ident) => {
+        $do!(
+            clock, leadership, settings, orders, pizzas, attempts, learned, outlook, replan, status, incidents, holds,
+            audit, feed, webhooks
+        )
+    };
+}
+
 impl Kitchen {
+    /// Returns a copy of the state that is not stored in tables.
+    pub fn meta(&self) -> Meta {
+        let mut meta = Meta::default();
+        macro_rules! save {
+            ($($part:ident),+) => { $(self.$part.save_to(&mut meta);)+ };
+        }
+        all_meta_parts!(save);
+        meta
+    }
+
+    fn load_meta(&mut self, meta: &Meta) {
+        macro_rules! load {
+            ($($part:ident),+) => { $(self.$part.load_from(meta);)+ };
+        }
+        all_meta_parts!(load);
+    }
+
     /// Returns the metadata row, which changes with every log entry. It is left out of `Applied::rows`, and is instead written once per
     /// batch of entries.
     pub fn first_row(&self) -> Row {
-        Row { key: meta_key(), value: Some(encode(&self.meta)) }
+        Row { key: meta_key(), value: Some(encode(&self.meta())) }
     }
 
     /// Returns the rows changed by the last log entry, excluding the metadata row.
@@ -241,7 +269,7 @@ impl Kitchen {
 
     /// Returns all rows in snapshot format.
     pub fn rows(&self) -> Vec<(Vec<u8>, Vec<u8>)> {
-        let mut rows = vec![(meta_key(), encode(&self.meta))];
+        let mut rows = vec![(meta_key(), encode(&self.meta()))];
         macro_rules! list {
             ($table:ident, $($field:ident).+) => {
                 rows.extend(self.$($field).+.iter().map(|(k, row)| (key(RowKey::$table, k), encode(row))));
@@ -276,7 +304,7 @@ impl Kitchen {
             };
         }
         if table == RowKey::Meta {
-            self.meta = decode(value)?;
+            self.load_meta(&decode(value)?);
         }
         each_table!(load);
         Ok(())

@@ -1,17 +1,30 @@
 //! Read-only accessors for the kitchen's state, used by the leader and the API.
 
+use std::collections::BTreeSet;
+
+use crate::cluster::Cluster;
 use crate::feed::Outcome as FeedOutcome;
 use crate::menu::{Article, Mark};
 use crate::webhooks::Webhooks;
 use crate::{
     Attempt, AttemptId, Device, DeviceId, Escalation, Hold, HoldTarget, Incident, Instruction, InstructionId, Kitchen,
-    Meta, Order, OrderId, Pizza, PizzaId, Recipe, RecipeId, Token, TokenId,
+    Order, OrderId, Pizza, PizzaId, Recipe, RecipeId, Token, TokenId,
 };
 
 impl Kitchen {
-    /// Returns the part of the state that is not stored in tables.
-    pub fn meta(&self) -> &Meta {
-        &self.meta
+    /// Returns the wall-clock time of the last entry, in milliseconds since 1970.
+    pub fn wall(&self) -> u64 {
+        self.clock.wall()
+    }
+
+    /// Returns the log index of the last entry.
+    pub fn index(&self) -> u64 {
+        self.clock.index()
+    }
+
+    /// Returns this cluster's identity, and its claim to the devices.
+    pub fn cluster(&self) -> Cluster {
+        self.leadership.cluster()
     }
 
     /// Returns the open orders, by ID.
@@ -114,6 +127,11 @@ impl Kitchen {
         self.marks.iter()
     }
 
+    /// Returns the zones that are on hold. An empty name means the whole kitchen.
+    pub fn held_zones(&self) -> &BTreeSet<String> {
+        self.holds.zones()
+    }
+
     /// Returns the holds on a device or zone, oldest first.
     pub fn holds_on(&self, target: &HoldTarget) -> &[Hold] {
         self.holds.on(target)
@@ -121,6 +139,6 @@ impl Kitchen {
 
     /// Returns true if the device, its zone or the whole kitchen is on hold.
     pub fn is_held(&self, device: &DeviceId) -> bool {
-        self.devices.get(device).is_some_and(|d| d.held || self.zone_held(&d.facts.zone))
+        self.devices.get(device).is_some_and(|d| d.held || self.holds.covers_zone(&d.facts.zone))
     }
 }

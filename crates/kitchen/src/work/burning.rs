@@ -7,7 +7,7 @@
 use crate::attempt::{Attempt, Times};
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::pizza::{DiscardReason, Pizza, PizzaState};
-use crate::report::{AttemptId, Content, Job, TaskReport};
+use crate::report::{AttemptId, Job, TaskReport};
 use crate::{Kitchen, Rules};
 
 /// A report is late if it is delayed by more than this many milliseconds (two heartbeats).
@@ -45,7 +45,7 @@ impl Kitchen {
     /// Records when a task began and ended. Called before the task's new state is merged.
     pub(super) fn note_times(&mut self, task: &TaskReport) {
         let Some(ages) = task.ages.filter(|_| self.has_safe_food_rules()) else { return };
-        let (now, floor) = (self.meta.now, self.earliest_start(task.attempt));
+        let (now, floor) = (self.now(), self.earliest_start(task.attempt));
         let is_unmeasured = self.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
         let Some(attempt) = self.attempts.get_mut(&task.attempt) else { return };
         let mut times = attempt.times.filter(|_| !is_unmeasured).unwrap_or_default();
@@ -78,7 +78,7 @@ impl Kitchen {
 
     /// Returns the earliest possible end of a bake, and the time at which the pizza burns. If `ended` is None, the planned end is used.
     pub(super) fn window_after(&self, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
-        let (now, pizza) = (self.meta.now, self.pizzas.get(&id));
+        let (now, pizza) = (self.now(), self.pizzas.get(&id));
         let by_recipe = pizza.and_then(|p| self.recipes.get(&p.recipe)).map_or(0, |recipe| recipe.window_ms);
         if !self.has_safe_food_rules() {
             return (now, now + by_recipe);
@@ -117,7 +117,7 @@ impl Kitchen {
     /// Returns true if no robot can take a baked pizza out before it burns.
     pub(crate) fn will_burn(&self, pizza: &Pizza) -> bool {
         let transfer_ms = self.recipes.get(&pizza.recipe).map_or(0, |recipe| recipe.transfer_ms);
-        let out_at = self.meta.now + transfer_ms / 2;
+        let out_at = self.now() + transfer_ms / 2;
         self.has_safe_food_rules() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
     }
 
@@ -132,10 +132,11 @@ impl Kitchen {
             let Some(slot) = self.pizzas.get(&id).and_then(|p| p.oven.clone()).filter(|s| s.device == *oven) else {
                 continue;
             };
-            let is_inside = self.lane(&slot).is_some_and(|lane| lane.content == Some(Content::Pizza(id)));
-            let now = self.meta.now;
-            let pizza = self.pizzas.get_mut(&id).expect("it was looked up above");
-            pizza.left_oven_at = if is_inside { None } else { pizza.left_oven_at.or(Some(now)) };
+            if self.devices.holds(&slot, id) {
+                self.pizzas.note_still_in_oven(id);
+            } else {
+                self.pizzas.note_left_oven(id, self.now());
+            }
         }
     }
 
@@ -143,7 +144,7 @@ impl Kitchen {
     /// on when the pizza left the oven. The earlier bound is used.
     pub(super) fn was_unloaded_too_late(&self, id: PizzaId, unload: &Attempt) -> bool {
         let Some(pizza) = self.pizzas.get(&id).filter(|_| self.has_safe_food_rules()) else { return false };
-        let robot_says = unload.ended_at(self.meta.now);
+        let robot_says = unload.ended_at(self.now());
         let left_at = pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says));
         pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)
     }

@@ -38,7 +38,7 @@ impl Kitchen {
     }
 
     pub(crate) fn handle_deadlines(&mut self) -> Result<Reply, Refusal> {
-        let now = self.meta.now;
+        let now = self.now();
         let mut due = self.deadlines();
         due.retain(|(at, _)| *at <= now);
         due.sort();
@@ -67,8 +67,8 @@ impl Kitchen {
                 .map(|i| (i.created_at + i.ttl_ms, Due::Instruction(i.id))),
         );
         all.extend(self.return_due_at().map(|at| (at, Due::Return)));
-        all.extend(self.meta.review_at.map(|at| (at, Due::Review)));
-        all.extend(self.meta.replan_at.map(|at| (at, Due::Replan)));
+        all.extend(self.orders.review_at().map(|at| (at, Due::Review)));
+        all.extend(self.replan.at().map(|at| (at, Due::Replan)));
         all
     }
 
@@ -115,7 +115,7 @@ impl Kitchen {
     /// Applies since rules version 3.
     fn lease_wait_ms(&self, pizza: &Pizza) -> Option<Millis> {
         let bake = self.attempts.latest(pizza.id, Job::Bake).filter(|bake| bake.state == AttemptState::Accepted)?;
-        let is_loaded = self.lane(bake.lane())?.content.is_some();
+        let is_loaded = self.devices.lane(bake.lane())?.content.is_some();
         // The slot may already be hot, so limit the wait to half of the pizza's window.
         is_loaded.then_some(LEASE_WAIT_MS.min(bake.window_ms? / 2))
     }
@@ -123,7 +123,7 @@ impl Kitchen {
     /// Gives devices more time to report when a new node takes charge, by extending their report deadlines. Otherwise, an outage would make
     /// healthy devices look stuck.
     pub(crate) fn extend_report_deadlines(&mut self) {
-        let earliest = self.meta.now + self.settings().stuck_grace_ms;
+        let earliest = self.now() + self.settings().stuck_grace_ms;
         let due_soon = self.attempts.values().filter(|a| a.due_at.is_some_and(|at| at < earliest));
         for id in due_soon.map(|a| a.id).collect::<Vec<_>>() {
             self.attempts.get_mut(&id).expect("it was just listed").due_at = Some(earliest);
@@ -135,7 +135,7 @@ impl Kitchen {
     pub(crate) fn cancel_expired_unloads(&mut self) {
         let has_expired = |a: &&Attempt| {
             let instruction = self.outbox.get(&a.instruction).filter(|_| a.state == AttemptState::Planned);
-            instruction.is_some_and(|i| i.created_at + i.ttl_ms < self.meta.now)
+            instruction.is_some_and(|i| i.created_at + i.ttl_ms < self.now())
         };
         let unloads = self.attempts.values().filter(|a| a.id.task.job == Job::Unload);
         for id in unloads.filter(has_expired).map(|a| a.id).collect::<Vec<_>>() {
@@ -174,7 +174,7 @@ impl Kitchen {
         let Some(attempt) = self.attempts.get_mut(&id) else { return };
         attempt.due_at = None;
         let device = attempt.device.clone();
-        let later = self.meta.now + self.settings().stuck_grace_ms;
+        let later = self.now() + self.settings().stuck_grace_ms;
         let life = self.devices.get(&device).map_or(Life::Lost, |d| d.life);
         let held = self.is_held(&device) || self.devices.get(&device).is_some_and(|d| d.estop);
         let Some(attempt) = self.attempts.get_mut(&id) else { return };
@@ -205,9 +205,7 @@ impl Kitchen {
         let unloads = |a: &Attempt| a.started_at.is_some() && a.state != AttemptState::Unknown;
         let being_unloaded = self.attempts.latest(id, Job::Unload).is_some_and(unloads);
         if being_unloaded {
-            if let Some(pizza) = self.pizzas.get_mut(&id) {
-                pizza.burn_at = None;
-            }
+            self.pizzas.set_burn_time(id, None);
         } else {
             self.discard(id, DiscardReason::Burnt, true);
         }
@@ -217,7 +215,7 @@ impl Kitchen {
     fn transfer_due(&mut self, id: PizzaId) {
         let Some(pizza) = self.pizzas.get(&id) else { return };
         let (slot, custody) = (pizza.oven.clone(), pizza.custody.clone());
-        let oven_has_it = slot.as_ref().is_some_and(|s| self.lane(s).is_some_and(|l| l.content.is_some()));
+        let oven_has_it = slot.as_ref().is_some_and(|s| self.devices.lane(s).is_some_and(|l| l.content.is_some()));
         if let Some(bake) = self.attempts.latest(id, Job::Bake).map(|a| a.id) {
             self.request_cancel(bake);
         }

@@ -45,7 +45,7 @@ impl Kitchen {
         let slot = attempt.touches.get(1).filter(|_| self.has_safe_food_rules())?;
         let oven = self.devices.get(&slot.device)?;
         let speaks = oven.facts.can(Action::Bake) && oven.life == Life::Live && oven.fence == self.epoch();
-        let sees = speaks.then(|| self.lane(slot))?.map(|lane| lane.content)?;
+        let sees = speaks.then(|| self.devices.lane(slot))?.map(|lane| lane.content)?;
         match (attempt.id.task.job, code) {
             (Job::Load, "BLOCKED") if sees.is_none() => Some(Claim::Blocked),
             (Job::Unload | Job::Discard, "NOTHING_THERE") if sees == Some(Content::Pizza(attempt.id.task.pizza)) => {
@@ -57,14 +57,12 @@ impl Kitchen {
 
     /// Blocks a disputed slot, switches off the heat in it, and asks a person to check it.
     fn dispute_slot(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place, claim: Claim) {
-        if self.lane(slot).is_none_or(|lane| lane.blocked.is_some()) {
+        if self.devices.lane(slot).is_none_or(|lane| lane.blocked.is_some()) {
             return;
         }
         let question = Question::SlotDisputed { pizza, robot: robot.clone(), place: slot.clone(), claim };
         let incident = self.raise_incident(question, None);
-        if let Some(lane) = self.devices.lane_mut(slot) {
-            lane.blocked = Some(incident);
-        }
+        self.devices.block_lane(slot, incident);
         self.cut_heat(slot);
     }
 
@@ -103,7 +101,7 @@ impl Kitchen {
             && pizza.left_oven_at.is_none();
         // If the pizza is still baking on a conveyor, don't request its removal yet. `clear_lanes` does that once the bake has ended.
         let is_inside = is_inside && (pizza.state != PizzaState::Baking || self.ride_of(pizza).is_none());
-        if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && self.holds(slot, pizza.id)) {
+        if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && self.devices.holds(slot, pizza.id)) {
             self.request_removal(pizza.id, slot);
         }
     }
@@ -127,14 +125,14 @@ impl Kitchen {
     }
 
     fn dispute_if_undetected(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
-        if self.has_safe_food_rules() && self.lane(slot).is_some_and(|lane| lane.content.is_none()) {
+        if self.has_safe_food_rules() && self.devices.lane(slot).is_some_and(|lane| lane.content.is_none()) {
             self.dispute_slot(pizza, robot, slot, Claim::PutIn);
         }
     }
 
     /// Handles an oven's rejection of `heat.off`. Discards the pizza in the slot, so that a robot or a person takes it out.
     pub(super) fn heat_off_rejected(&mut self, slot: &Place) {
-        if let Some(Content::Pizza(pizza)) = self.lane(slot).and_then(|lane| lane.content) {
+        if let Some(Content::Pizza(pizza)) = self.devices.lane(slot).and_then(|lane| lane.content) {
             self.discard(pizza, DiscardReason::BakeFailed, true);
         }
     }
@@ -166,7 +164,7 @@ impl Kitchen {
     /// Closes `RemoveFromOven` incidents once the oven reports that the pizza is gone.
     pub(crate) fn close_emptied_ovens(&mut self, oven: &DeviceId) {
         let is_gone = |question: &Question| match question {
-            Question::RemoveFromOven { pizza, place } => place.device == *oven && !self.holds(place, *pizza),
+            Question::RemoveFromOven { pizza, place } => place.device == *oven && !self.devices.holds(place, *pizza),
             _ => false,
         };
         let open = self.incidents.open().filter(|i| is_gone(&i.question));

@@ -23,7 +23,7 @@ impl Kitchen {
     /// For each instruction, `named` gives the last time at which a lease listed it during this tenure. If `named` is None, the kitchen
     /// assumes that every attempt was listed in a lease just now.
     pub(crate) fn mark_attempts_unknown(&mut self, id: &DeviceId, named: Option<&BTreeMap<InstructionId, Millis>>) {
-        let now = self.meta.now;
+        let now = self.now();
         for attempt_id in self.attempts.ids_on(id) {
             let attempt = self.attempts.get(&attempt_id).expect("it was just listed");
             let of_this_tenure = attempt.epoch == self.epoch();
@@ -37,7 +37,7 @@ impl Kitchen {
     }
 
     fn mark_attempt_unknown(&mut self, id: AttemptId, last_named: Option<Millis>) {
-        let since = self.meta.in_charge.map_or(0, |c| c.since);
+        let since = self.in_charge().map_or(0, |c| c.since);
         let Some(attempt) = self.attempts.get(&id) else { return };
         let proof_at = self.proof_by_time(attempt, last_named.unwrap_or(since).max(since));
         let (device, start) = (attempt.device.clone(), attempt.instruction);
@@ -77,7 +77,7 @@ impl Kitchen {
     /// Returns the waiting time used by `proof_by_time`.
     pub(crate) fn proof_ms(&self, device: &DeviceId, watchdog_ms: Millis, has_after: bool) -> Millis {
         let settings = self.settings();
-        let lease_ms = settings.lease_ms.max(self.meta.lease_ms_max);
+        let lease_ms = self.settings.longest_lease_ms();
         let its_own = self.devices.get(device).map_or(0, |d| d.facts.orphan_ms);
         let orphan_ms = if has_after { settings.orphan_ms.max(its_own) } else { 0 };
         let span = lease_ms + watchdog_ms + orphan_ms;

@@ -96,16 +96,13 @@ impl Kitchen {
 
     /// Records the verdict of an inspection. `verdict` is None if the inspection ended without one.
     pub(crate) fn record_verdict(&mut self, id: PizzaId, job: Job, verdict: Option<Verdict>) {
-        let at = self.meta.now;
+        let at = self.now();
         let is_late = self.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
         if is_late && verdict == Some(Verdict::Fail) && self.has_safe_food_rules() {
             return self.reject(id, job);
         }
-        let Some(pizza) = self.pizzas.get_mut(&id) else { return };
-        let Some(gate) = pizza.gate.as_mut().filter(|g| g.job == job) else { return };
-        gate.looks += 1;
-        let looks = gate.looks;
-        pizza.judgements.push(Judgement { job, verdict, at });
+        let Some(looks) = self.pizzas.count_inspection(id, job) else { return };
+        self.pizzas.add_judgement(id, Judgement { job, verdict, at });
         match verdict {
             Some(Verdict::Pass) => self.close_gate(id),
             Some(Verdict::Fail) => self.reject(id, job),
@@ -132,10 +129,10 @@ impl Kitchen {
             Job::InspectBake => Job::Bake,
             _ => Job::Finish,
         };
-        let Some(pizza) = self.pizzas.get_mut(&id) else { return };
+        let Some(pizza) = self.pizzas.get(&id) else { return };
         let culprit = pizza.history.iter().rev().find(|a| a.job == done_by).map(|a| a.device.clone());
         if let Some(culprit) = culprit {
-            pizza.failed_on.insert(culprit.clone());
+            self.pizzas.note_failure_on(id, &culprit);
             let what = format!("{id} was judged bad after {}", done_by.as_str());
             self.device_failed(&culprit, &what, Some((id.order, id.item)));
         }
@@ -152,23 +149,17 @@ impl Kitchen {
             self.request_cancel(look);
         }
         if !required {
-            let at = self.meta.now;
-            let pizza = self.pizzas.get_mut(&id).expect("it was looked up above");
-            pizza.judgements.push(Judgement { job: gate.job, verdict: None, at });
+            self.pizzas.add_judgement(id, Judgement { job: gate.job, verdict: None, at: self.now() });
             self.event(Event::Unverified { pizza: id, step: stage_of(gate.job).to_owned() });
             self.close_gate(id);
         } else if gate.incident.is_none() {
             let incident = self.raise_incident(Question::JudgePizza { pizza: id, job: gate.job }, None);
-            if let Some(gate) = self.pizzas.get_mut(&id).and_then(|p| p.gate.as_mut()) {
-                gate.incident = Some(incident);
-            }
+            self.pizzas.await_manual_verdict(id, incident);
         }
     }
 
     fn close_gate(&mut self, id: PizzaId) {
-        let Some(pizza) = self.pizzas.get_mut(&id) else { return };
-        let asked = pizza.gate.take().and_then(|g| g.incident);
-        if let Some(incident) = asked {
+        if let Some(incident) = self.pizzas.close_gate(id).and_then(|gate| gate.incident) {
             self.close_incident(incident, "a camera judged it after all", "", "");
         }
         if self.pizzas.get(&id).is_some_and(|p| p.state == PizzaState::Finished) {

@@ -18,6 +18,7 @@ mod shelves;
 mod steps;
 
 use crate::report::{AttemptId, Job, TaskId};
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 use crate::{DeviceId, InstructionId, PizzaId};
 
@@ -26,13 +27,19 @@ pub use held::HELD_TOO_LONG;
 use attempt::Attempt;
 use outbox::{Instruction, Op};
 
+/// Amount by which a restore advances the discard counter. It is larger than the number of discards that could have occurred since the
+/// backup, so no number is reused.
+const DISCARDS_AHEAD: u32 = 1 << 20;
+
 /// The open attempts. An attempt stays open until it is proven to have ended.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Attempts {
     rows: Table<AttemptId, Attempt>,
+    discards: u32,
 }
 
 owns_rows!(Attempts, AttemptId, Attempt);
+keeps_in_meta!(Attempts { discards: discards });
 
 impl Attempts {
     /// Returns the attempts for a pizza.
@@ -59,9 +66,10 @@ impl Attempts {
         self.rows.range(all).next_back().map(|(_, attempt)| attempt)
     }
 
-    /// Removes all attempts. Used when restoring from a backup.
-    pub(crate) fn clear(&mut self) {
+    /// Removes all attempts, and skips the discard numbers that may have been used since the backup was made.
+    pub(crate) fn restart(&mut self) {
         self.rows.clear();
+        self.discards = self.discards.saturating_add(DISCARDS_AHEAD);
     }
 
     fn insert(&mut self, attempt: Attempt) {

@@ -56,12 +56,12 @@ impl Kitchen {
             state: AttemptState::Planned,
             instruction,
             epoch: self.epoch(),
-            opened_at: self.meta.now,
+            opened_at: self.now(),
             started_at: None,
             typ_ms: start.params.ms,
             max_ms,
             has_after: start.after.is_some(),
-            due_at: Some(self.meta.now + start.start_within_ms + self.settings().stuck_grace_ms),
+            due_at: Some(self.now() + start.start_within_ms + self.settings().stuck_grace_ms),
             proof_at: None,
             cancel: None,
             temp_dc: None,
@@ -69,7 +69,7 @@ impl Kitchen {
             times: None,
             was_held: false,
         };
-        self.block_lanes(&attempt);
+        self.devices.occupy_lanes(&attempt);
         self.attempts.insert(attempt);
         self.event(Event::AttemptOpened { attempt: id, device: start.device, instruction });
         id
@@ -89,31 +89,19 @@ impl Kitchen {
         fact.map_or((0, 0), |fact| (fact.typ_ms, fact.max_ms))
     }
 
-    /// Blocks the lanes of an attempt until there is proof that it has ended.
-    fn block_lanes(&mut self, attempt: &Attempt) {
-        for place in &attempt.touches {
-            if let Some(lane) = self.devices.lane_mut(place) {
-                lane.busy.insert(attempt.id);
-            }
-        }
-    }
-
     fn next_number(&mut self, pizza: PizzaId, job: Job) -> u32 {
         if job == Job::Discard {
-            self.meta.discards += 1;
-            return self.meta.discards;
+            self.attempts.discards += 1;
+            return self.attempts.discards;
         }
-        let pizza = self.pizzas.get_mut(&pizza).expect("attempts are opened only for pizzas in the state");
-        let tries = pizza.tries.entry(job).or_insert(0);
-        *tries += 1;
-        *tries
+        self.pizzas.count_attempt(pizza, job).expect("attempts are opened only for pizzas in the state")
     }
 
     /// Queues an instruction in the outbox, tagged with the device's current boot ID.
     pub(crate) fn instruct(&mut self, device: &DeviceId, op: Op, ttl_ms: Millis) -> InstructionId {
         let id = self.next_instruction();
         let boot = self.devices.get(device).and_then(|d| d.boot).unwrap_or(0);
-        let created_at = self.meta.now;
+        let created_at = self.now();
         self.outbox.insert(Instruction { id, device: device.clone(), boot, created_at, ttl_ms, op });
         id
     }

@@ -4,17 +4,14 @@ use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
 use crate::incident::Question;
 use crate::outbox::Op;
-use crate::pizza::{Custody, Input, OVERTAKEN, PastAttempt, Pizza, PizzaState, Place};
-use crate::report::{AttemptId, Content, Job};
+use crate::pizza::{Input, OVERTAKEN, PastAttempt, Pizza, PizzaState, Place};
+use crate::report::{AttemptId, Job};
 use crate::{Kitchen, Life};
-
-/// Maximum number of past attempts in a pizza's history.
-const HISTORY_MAX: usize = 64;
 
 impl Kitchen {
     /// Records that a device has started an attempt.
     pub(super) fn attempt_started(&mut self, id: AttemptId) {
-        let now = self.meta.now;
+        let now = self.now();
         let grace = self.settings().stuck_grace_ms;
         let Some(attempt) = self.attempts.get_mut(&id) else { return };
         let first = attempt.started_at.is_none();
@@ -39,7 +36,7 @@ impl Kitchen {
     /// Records that an oven has started to bake a pizza. From then on, the pizza is known to be in the oven, regardless of what the robot
     /// reports later.
     fn bake_started(&mut self, id: AttemptId, first: bool) {
-        let now = self.meta.now;
+        let now = self.now();
         let pizza_id = id.task.pizza;
         let Some(attempt) = self.attempts.get(&id) else { return };
         let (slot, bake_ms) = (attempt.lane().clone(), attempt.typ_ms);
@@ -47,14 +44,12 @@ impl Kitchen {
         if first {
             self.restart_spacing(&slot.device);
         }
-        let Some(pizza) = self.pizzas.get_mut(&pizza_id) else { return };
-        if first || pizza.unmeasured {
-            pizza.bake_end = Some(began_at + bake_ms);
-            pizza.unmeasured = false;
+        let Some(&Pizza { state, unmeasured, .. }) = self.pizzas.get(&pizza_id) else { return };
+        if first || unmeasured {
+            self.pizzas.set_bake_end(pizza_id, began_at + bake_ms);
         }
-        if matches!(pizza.state, PizzaState::Loading | PizzaState::Uncertain) {
-            pizza.custody = Custody::On(slot);
-            pizza.transfer_by = None;
+        if matches!(state, PizzaState::Loading | PizzaState::Uncertain) {
+            self.pizzas.confirm_transfer(pizza_id, slot);
             self.close_incidents_about(pizza_id, "the oven has it");
             self.apply_pizza_input(pizza_id, Input::BakeStarted);
         }
@@ -65,11 +60,7 @@ impl Kitchen {
         let Some(attempt) = self.attempts.remove(&id) else { return };
         let excuse = attempt.override_timeout_after_hold(outcome);
         let outcome = excuse.as_ref().unwrap_or(outcome);
-        for place in &attempt.touches {
-            if let Some(lane) = self.devices.lane_mut(place) {
-                lane.busy.remove(&id);
-            }
-        }
+        self.devices.free_lanes(&attempt);
         self.outbox.remove(&attempt.instruction);
         if let Some(cancel) = attempt.cancel {
             self.outbox.remove(&cancel);
@@ -104,14 +95,11 @@ impl Kitchen {
         let left: &[Place] = match (attempt.id.task.job, outcome) {
             (Job::Discard, Outcome::Succeeded(_)) => &attempt.touches,
             (Job::Unload, Outcome::Succeeded(_)) => &attempt.touches[1..],
-            (Job::Unload, _) if self.holds(attempt.lane(), attempt.id.task.pizza) => &attempt.touches[1..],
+            (Job::Unload, _) if self.devices.holds(attempt.lane(), attempt.id.task.pizza) => &attempt.touches[1..],
             _ => return,
         };
         for place in left {
-            let lane = self.devices.lane_mut(place);
-            if let Some(lane) = lane.filter(|l| l.content == Some(Content::Pizza(attempt.id.task.pizza))) {
-                lane.content = None;
-            }
+            self.devices.note_pizza_gone(place, attempt.id.task.pizza);
         }
     }
 
@@ -127,22 +115,20 @@ impl Kitchen {
 
     fn record_attempt(&mut self, attempt: &Attempt, outcome: &Outcome) {
         let past = self.past(attempt, outcome.to_string());
-        if let Some(pizza) = self.pizzas.get_mut(&attempt.id.task.pizza) {
-            remember(&mut pizza.history, past);
-        }
+        self.pizzas.add_to_history(attempt.id.task.pizza, past);
     }
 
     /// Adds the running attempts of a discarded pizza to the pizza's history. This can't wait until the attempts end, because by then the
     /// pizza will have been removed from the kitchen's state.
     pub(crate) fn record_overtaken(&self, pizza: &mut Pizza) {
         for attempt in self.attempts.of(pizza.id).filter(|a| a.started_at.is_some()) {
-            remember(&mut pizza.history, self.past(attempt, OVERTAKEN.to_owned()));
+            pizza.add_to_history(self.past(attempt, OVERTAKEN.to_owned()));
         }
     }
 
     fn past(&self, attempt: &Attempt, outcome: String) -> PastAttempt {
         let times = attempt.times.unwrap_or_default();
-        let ended_at = attempt.ended_at(self.meta.now);
+        let ended_at = attempt.ended_at(self.now());
         PastAttempt {
             job: attempt.id.task.job,
             number: attempt.id.number,
@@ -151,7 +137,7 @@ impl Kitchen {
             started_at: attempt.started_at.or(times.began_at),
             ended_at,
             outcome,
-            ended_wall: self.meta.wall.saturating_sub(self.meta.now - ended_at),
+            ended_wall: self.wall().saturating_sub(self.now() - ended_at),
             temp_dc: attempt.temp_dc,
             is_estimated: times.is_estimated,
         }
@@ -172,9 +158,8 @@ impl Kitchen {
             Outcome::Failed(code) => {
                 let what = format!("{} {code}", attempt.id);
                 // If the inspection itself failed, the pizza is not at fault.
-                let blames_item = attempt.id.task.job.action() != crate::Action::Inspect;
-                if let Some(pizza) = self.pizzas.get_mut(&pizza).filter(|_| blames_item) {
-                    pizza.failed_on.insert(attempt.device.clone());
+                if attempt.id.task.job.action() != crate::Action::Inspect {
+                    self.pizzas.note_failure_on(pizza, &attempt.device);
                 }
                 self.device_failed(&attempt.device, &what, Some((pizza.order, pizza.item)));
             }
@@ -198,7 +183,7 @@ impl Kitchen {
         let (device, ttl) = (attempt.device.clone(), self.settings().start_within_ms);
         let waiting = matches!(attempt.state, AttemptState::Planned | AttemptState::Accepted | AttemptState::Unknown);
         let instruction = self.instruct(&device, Op::Cancel(id), ttl);
-        let due_at = self.meta.now + ttl + self.settings().stuck_grace_ms;
+        let due_at = self.now() + ttl + self.settings().stuck_grace_ms;
         let attempt = self.attempts.get_mut(&id).expect("it was looked up above");
         attempt.cancel = Some(instruction);
         if waiting {
@@ -208,11 +193,4 @@ impl Kitchen {
         let start = attempt.instruction;
         self.outbox.remove(&start);
     }
-}
-
-fn remember(history: &mut Vec<PastAttempt>, past: PastAttempt) {
-    if history.len() >= HISTORY_MAX {
-        history.remove(0);
-    }
-    history.push(past);
 }

@@ -40,7 +40,7 @@ impl Kitchen {
         match outcome {
             Outcome::Succeeded(_) => {
                 if self.apply_pizza_input(id, Input::Shelved) {
-                    self.set_custody(id, Custody::On(shelf));
+                    self.pizzas.set_custody(id, Custody::On(shelf));
                 }
             }
             // The robot still holds the pizza. It will finish the pizza, or try again to put it on a shelf.
@@ -57,7 +57,7 @@ impl Kitchen {
         match outcome {
             Outcome::Succeeded(_) => {
                 if self.apply_pizza_input(id, Input::Fetched) {
-                    self.set_custody(id, Custody::On(gripper));
+                    self.pizzas.set_custody(id, Custody::On(gripper));
                 }
             }
             Outcome::NotStarted(_) => {}

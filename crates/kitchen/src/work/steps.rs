@@ -2,9 +2,9 @@
 
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
-use crate::pizza::{Custody, DiscardReason, Input, OpenGate, PizzaState, Place};
+use crate::pizza::{Custody, DiscardReason, Input, PizzaState, Place};
 use crate::recipe::Gate;
-use crate::report::{Content, Job};
+use crate::report::Job;
 use crate::vocabulary::Verdict;
 use crate::{Kitchen, Life};
 
@@ -35,19 +35,17 @@ impl Kitchen {
             }
             Outcome::Succeeded(_) => {
                 let recipe = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe));
-                let stale_at = recipe.map(|recipe| attempt.ended_at(self.meta.now) + recipe.stale_ms);
-                if stale_at.is_some_and(|at| at <= self.meta.now) {
+                let stale_at = recipe.map(|recipe| attempt.ended_at(self.now()) + recipe.stale_ms);
+                if stale_at.is_some_and(|at| at <= self.now()) {
                     return self.discard(id, DiscardReason::Stale, true);
                 }
-                if let Some(pizza) = self.pizzas.get_mut(&id) {
-                    pizza.stale_at = stale_at;
-                }
+                self.pizzas.set_stale_time(id, stale_at);
                 if self.apply_pizza_input(id, Input::PrepDone) {
                     self.open_gate(id, Job::InspectPrep);
                 }
             }
-            Outcome::NotStarted(_) if !self.holds(attempt.lane(), id) => {
-                self.set_custody(id, Custody::None);
+            Outcome::NotStarted(_) if !self.devices.holds(attempt.lane(), id) => {
+                self.pizzas.set_custody(id, Custody::None);
                 self.apply_pizza_input(id, Input::PrepAbandoned);
             }
             Outcome::NotStarted(_) | Outcome::Failed(_) | Outcome::Vanished(_) => {
@@ -65,7 +63,7 @@ impl Kitchen {
         }
         let (gripper, slot) = (attempt.touches[0].clone(), attempt.touches[1].clone());
         let transfer_ms = 2 * attempt.typ_ms + 2_000;
-        let robot_has_it = self.holds(&gripper, id);
+        let robot_has_it = self.devices.holds(&gripper, id);
         match outcome {
             Outcome::Succeeded(_) => self.await_oven(attempt, gripper, slot, transfer_ms),
             Outcome::NotStarted(_) | Outcome::Failed(_) if attempt.id.number >= TRIES_MAX => {
@@ -80,20 +78,18 @@ impl Kitchen {
     /// Waits for the oven to confirm a load after the robot has released the pizza. If the oven is lost, the kitchen assumes that the pizza
     /// is inside. The unload will show whether it really is.
     fn await_oven(&mut self, load: &Attempt, gripper: Place, slot: Place, transfer_ms: u64) {
-        let (id, now) = (load.id.task.pizza, self.meta.now);
+        let (id, now) = (load.id.task.pizza, self.now());
         let put_in_at = load.ended_at(now);
         let oven_lost = self.devices.get(&slot.device).is_none_or(|d| d.life == Life::Lost);
         let bake_ms = self.attempts.latest(id, Job::Bake).map(|a| a.typ_ms);
-        let Some(pizza) = self.pizzas.get_mut(&id) else { return };
         match bake_ms {
             Some(bake_ms) if oven_lost => {
-                pizza.custody = Custody::On(slot);
-                pizza.bake_end = Some(put_in_at + bake_ms);
+                self.pizzas.assume_baking(id, slot, put_in_at + bake_ms);
                 self.apply_pizza_input(id, Input::BakeStarted);
             }
             Some(_) => {
-                pizza.custody = Custody::Between(gripper, slot);
-                pizza.transfer_by = Some(now + transfer_ms);
+                self.pizzas.set_custody(id, Custody::Between(gripper, slot));
+                self.pizzas.set_transfer_deadline(id, now + transfer_ms);
             }
             None => self.discard(id, DiscardReason::BakeFailed, true),
         }
@@ -103,13 +99,14 @@ impl Kitchen {
     /// the pizza is remade.
     fn resolve_unknown_load(&mut self, id: PizzaId, slot: &Place) {
         let oven_speaks = self.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
-        let empty = self.lane(slot).is_some_and(|l| l.content.is_none()) && !self.has_yet_to_report(&slot.device);
+        let empty =
+            self.devices.lane(slot).is_some_and(|l| l.content.is_none()) && !self.has_yet_to_report(&slot.device);
         if oven_speaks && empty {
             self.discard(id, DiscardReason::Lost, true);
         } else if !oven_speaks {
             self.mark_location_unknown(id);
-        } else if let Some(pizza) = self.pizzas.get_mut(&id) {
-            pizza.transfer_by = Some(self.meta.now + 2_000);
+        } else {
+            self.pizzas.set_transfer_deadline(id, self.now() + 2_000);
         }
     }
 
@@ -128,7 +125,7 @@ impl Kitchen {
             (PizzaState::Uncertain, Outcome::Failed(_)) => self.discard(id, DiscardReason::BakeFailed, true),
             (PizzaState::Loading | PizzaState::Uncertain, Outcome::Succeeded(_)) => {
                 // The oven reported the end of the bake without first reporting its start.
-                self.set_custody(id, Custody::On(attempt.lane().clone()));
+                self.pizzas.set_custody(id, Custody::On(attempt.lane().clone()));
                 self.apply_pizza_input(id, Input::BakeStarted);
                 self.bake_ended(id, Some(attempt));
             }
@@ -150,11 +147,8 @@ impl Kitchen {
     /// end and the kitchen relies on its own clock.
     pub(super) fn bake_ended(&mut self, id: PizzaId, reported: Option<&Attempt>) {
         let (end, burns_at) = self.window_after(id, reported);
-        if let Some(pizza) = self.pizzas.get_mut(&id) {
-            pizza.bake_end = Some(end);
-            pizza.burn_at = Some(burns_at);
-            pizza.unmeasured = false;
-        }
+        self.pizzas.set_bake_end(id, end);
+        self.pizzas.set_burn_time(id, Some(burns_at));
         self.apply_pizza_input(id, Input::BakeEnded);
         if self.attempts.latest(id, Job::Unload).is_some_and(|unload| unload.has_after) {
             self.apply_pizza_input(id, Input::UnloadOpened);
@@ -165,9 +159,9 @@ impl Kitchen {
     /// bake. If the robot unloaded too early, the pizza may be raw.
     fn after_timed_unload(&mut self, unload: &Attempt, outcome: &Outcome) {
         let id = unload.id.task.pizza;
-        let is_taken_out = matches!(outcome, Outcome::Succeeded(_)) || self.holds(unload.lane(), id);
+        let is_taken_out = matches!(outcome, Outcome::Succeeded(_)) || self.devices.holds(unload.lane(), id);
         let Some(pizza) = self.pizzas.get(&id).filter(|_| is_taken_out) else { return };
-        if pizza.bake_end.is_none_or(|bake_end| unload.ended_at(self.meta.now) < bake_end) {
+        if pizza.bake_end.is_none_or(|bake_end| unload.ended_at(self.now()) < bake_end) {
             self.discard(id, DiscardReason::BakeFailed, true);
         } else if pizza.state == PizzaState::Baking {
             self.bake_ended(id, None);
@@ -184,18 +178,18 @@ impl Kitchen {
             return;
         }
         let (gripper, slot) = (attempt.touches[0].clone(), attempt.touches[1].clone());
-        let still_inside = self.holds(&slot, id);
+        let still_inside = self.devices.holds(&slot, id);
         match outcome {
             _ if self.pizzas.get(&id).is_some_and(|p| p.unmeasured) => self.discard(id, DiscardReason::Stale, true),
             Outcome::Succeeded(_) if self.was_unloaded_too_late(id, attempt) => {
                 self.discard(id, DiscardReason::Burnt, true)
             }
             Outcome::Succeeded(_) => self.unloaded(attempt, gripper),
-            _ if self.holds(&gripper, id) && self.was_unloaded_too_late(id, attempt) => {
+            _ if self.devices.holds(&gripper, id) && self.was_unloaded_too_late(id, attempt) => {
                 self.discard(id, DiscardReason::Burnt, true)
             }
             Outcome::Vanished(_) if self.is_stranded(&gripper, id) => self.discard(id, DiscardReason::Lost, true),
-            _ if self.holds(&gripper, id) => self.unloaded(attempt, gripper),
+            _ if self.devices.holds(&gripper, id) => self.unloaded(attempt, gripper),
             Outcome::NotStarted(_) => self.leave_in_oven(id),
             Outcome::Failed(_) | Outcome::Vanished(_) if still_inside => self.leave_in_oven(id),
             Outcome::Failed(_) | Outcome::Vanished(_) => self.discard(id, DiscardReason::Dropped, true),
@@ -206,22 +200,16 @@ impl Kitchen {
     /// recover. Since rules version 6.
     fn is_stranded(&self, gripper: &Place, id: PizzaId) -> bool {
         let is_gone = self.devices.get(&gripper.device).is_some_and(|d| matches!(d.life, Life::Lost | Life::Stuck));
-        self.plans_with_futures() && is_gone && self.holds(gripper, id)
+        self.plans_with_futures() && is_gone && self.devices.holds(gripper, id)
     }
 
     fn unloaded(&mut self, unload: &Attempt, gripper: Place) {
-        let (id, now) = (unload.id.task.pizza, self.meta.now);
-        let is_on_record = self.has_safe_food_rules();
-        if let Some(pizza) = self.pizzas.get_mut(&id) {
-            pizza.custody = Custody::On(gripper);
-            pizza.oven = None;
-            pizza.exit = None;
-            if is_on_record {
-                let robot_says = unload.ended_at(now);
-                pizza.left_oven_at = Some(pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says)));
-            } else {
-                pizza.burn_at = None;
-            }
+        let id = unload.id.task.pizza;
+        self.pizzas.move_to_gripper(id, gripper);
+        if self.has_safe_food_rules() {
+            self.pizzas.note_left_oven(id, unload.ended_at(self.now()));
+        } else {
+            self.pizzas.set_burn_time(id, None);
         }
         if self.apply_pizza_input(id, Input::UnloadDone) {
             self.open_gate(id, Job::InspectBake);
@@ -240,7 +228,7 @@ impl Kitchen {
         let id = attempt.id.task.pizza;
         match outcome {
             Outcome::Succeeded(_) => {
-                self.set_custody(id, Custody::Counter);
+                self.pizzas.set_custody(id, Custody::Counter);
                 if self.apply_pizza_input(id, Input::FinishDone) {
                     self.open_gate(id, Job::InspectFinish);
                 }
@@ -255,11 +243,9 @@ impl Kitchen {
 
     /// Makes a pizza wait for the inspection `job`, if its recipe calls for that inspection.
     fn open_gate(&mut self, id: PizzaId, job: Job) {
-        let since = self.meta.now;
         let Some(recipe) = self.pizzas.get(&id).and_then(|p| self.recipes.get(&p.recipe)) else { return };
-        let gate = crate::work::gates::gate_of(recipe, job);
-        if let Some(pizza) = self.pizzas.get_mut(&id).filter(|_| gate != Gate::None) {
-            pizza.gate = Some(OpenGate { job, looks: 0, since, incident: None });
+        if super::gates::gate_of(recipe, job) != Gate::None {
+            self.pizzas.open_gate(id, job, self.now());
         }
     }
 
@@ -293,19 +279,12 @@ impl Kitchen {
             self.request_cancel(load);
             return self.mark_hung_load_unknown(id);
         }
-        let Some(pizza) = self.pizzas.get_mut(&id) else { return };
+        let Some(pizza) = self.pizzas.get(&id) else { return };
         let on_robot = matches!(pizza.custody, Custody::On(_));
         if !on_robot {
             return self.discard(id, DiscardReason::BakeFailed, true);
         }
-        pizza.oven = None;
-        pizza.exit = None;
-        pizza.bake_end = None;
-        pizza.transfer_by = None;
+        self.pizzas.cancel_reservation(id);
         self.apply_pizza_input(id, Input::LoadAbandoned);
-    }
-
-    pub(crate) fn holds(&self, place: &Place, pizza: PizzaId) -> bool {
-        self.lane(place).is_some_and(|l| l.content == Some(Content::Pizza(pizza)))
     }
 }

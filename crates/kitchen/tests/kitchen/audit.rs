@@ -8,12 +8,12 @@ use crate::line::{Replica, quick};
 
 fn request(replica: &mut Replica, command: Command) {
     let entry = Entry { at: 0, wall: 0, epoch: Some(Epoch(0)), asked: Some(AuditContext::default()), command };
-    replica.apply(replica.kitchen.meta().index + 1, &entry);
+    replica.apply(replica.kitchen.index() + 1, &entry);
 }
 
 /// Sets the counters directly, to avoid applying a million entries.
 fn change_meta(replica: &mut Replica, change: impl FnOnce(&mut Meta)) {
-    let mut meta = replica.kitchen.meta().clone();
+    let mut meta = replica.kitchen.meta();
     change(&mut meta);
     replica.written.insert(meta_key(), encode(&meta));
     replica.kitchen = Kitchen::from_rows(replica.written.clone()).unwrap();

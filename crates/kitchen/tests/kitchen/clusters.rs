@@ -21,7 +21,7 @@ fn kitchen_yields_only_after_most_devices_obey_rival() {
     for (device, yields) in [("b1", false), ("a1", true)] {
         defect(&mut line, device, false);
         line.tenure(Command::NoteRival(RIVAL));
-        assert_eq!(line.kitchen().meta().cluster.has_yielded, yields);
+        assert_eq!(line.kitchen().cluster().has_yielded, yields);
     }
     assert_eq!((line.questions().len(), line.kitchen().status().bake.up), (1, 0));
     line.assert_sound();

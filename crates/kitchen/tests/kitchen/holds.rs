@@ -12,7 +12,7 @@ fn set_hold(line: &mut Line, actor: &str, held: bool) -> Reply {
 }
 
 fn is_held(line: &Line) -> bool {
-    line.kitchen().meta().held_zones.contains("")
+    line.kitchen().held_zones().contains("")
 }
 
 fn hold_and_press_emergency_stop() -> Line {

@@ -82,7 +82,7 @@ fn marking_item_sold_out_blocks_only_new_orders_that_need_it() {
 #[test]
 fn timed_sold_out_mark_expires_while_kitchen_is_idle() {
     let mut line = open_line();
-    let mark = json!({ "until_wall": line.kitchen().meta().wall + 20_000 });
+    let mark = json!({ "until_wall": line.kitchen().wall() + 20_000 });
     change(&mut line, json!({ "mark_sold_out": { "article": { "recipe": "dish" }, "mark": mark } }));
     let admits = |due_in_ms| line.kitchen().admit_items(&["dish".parse().unwrap()], &[], due_in_ms).is_ok();
     assert_eq!([10_000, 30_000].map(admits), [false, true]);

@@ -12,7 +12,7 @@ pub fn new_order(id: &str, items: &[&str]) -> NewOrder {
 }
 
 pub fn wall(line: &Line) -> u64 {
-    line.kitchen().meta().wall - line.kitchen().now() + line.now
+    line.kitchen().wall() - line.kitchen().now() + line.now
 }
 
 pub fn book(line: &mut Line, id: &str, pizzas: usize, in_ms: Millis) -> Reply {

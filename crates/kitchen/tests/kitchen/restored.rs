@@ -18,7 +18,7 @@ fn restored_kitchen_restarts_open_orders_with_new_numbers() {
     assert!(old.attempts().next().is_some() && old.orders().count() > 2, "the kitchen must be busy");
     let new = old.clone().restored(7, INDEX).expect("its rows can be read");
     assert_eq!(invariants::check(&new), Ok(()));
-    assert_eq!((new.epoch().incarnation(), new.meta().index), (7, INDEX));
+    assert_eq!((new.epoch().incarnation(), new.index()), (7, INDEX));
     assert!(new.attempts().next().is_none() && new.incidents().next().is_none());
     let ids = |k: &Kitchen| k.orders().map(|o| o.id.clone()).collect::<Vec<_>>();
     assert_eq!(ids(&new), ids(&old));

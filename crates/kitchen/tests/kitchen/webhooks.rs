@@ -32,7 +32,7 @@ impl Queue {
 
     fn apply(&mut self, command: Command) -> Reply {
         let entry = Entry { at: self.now, wall: 0, epoch: Some(Epoch(0)), asked: None, command };
-        let applied = self.kitchen.apply(self.kitchen.meta().index + 1, &entry, &InMemory::new());
+        let applied = self.kitchen.apply(self.kitchen.index() + 1, &entry, &InMemory::new());
         rows::write(&mut self.stored, &applied.rows);
         applied.reply
     }

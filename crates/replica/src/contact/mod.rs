@@ -72,7 +72,7 @@ impl Contacts {
 
 pub(super) fn watch(inner: &Arc<Inner>) {
     let node = RaftNode::of(inner.clone());
-    *node.contacts().clock.lock() = WallClock::start(node.kitchen().meta().wall, wall_ms(), boottime_ms());
+    *node.contacts().clock.lock() = WallClock::start(node.kitchen().wall(), wall_ms(), boottime_ms());
     tokio::spawn(follow(Arc::downgrade(inner)));
 }
 

@@ -88,7 +88,7 @@ async fn concurrent_proposals_get_their_own_replies() {
     }
     let wanted: Vec<Reply> = (0..100).flat_map(|_| [Reply::Done, Reply::Unchanged]).collect();
     assert_eq!(replies, wanted);
-    assert_eq!(node.with_kitchen(|kitchen| kitchen.meta().held_zones.len()), 100);
+    assert_eq!(node.with_kitchen(|kitchen| kitchen.held_zones().len()), 100);
     cluster.stop_all().await;
 }
 
@@ -103,7 +103,7 @@ async fn abandoned_proposal_is_still_applied() {
     let replies = futures::future::join(node.propose(hold("zone-1"), None), node.propose(hold("zone-2"), None)).await;
     assert_eq!((replies.0.unwrap().reply, replies.1.unwrap().reply), (Reply::Unchanged, Reply::Done));
     assert_eq!(
-        node.with_kitchen(|kitchen| kitchen.meta().held_zones.len()),
+        node.with_kitchen(|kitchen| kitchen.held_zones().len()),
         2,
         "the abandoned proposal must be applied too"
     );
@@ -119,7 +119,7 @@ async fn state_after_concurrent_writes_survives_restart() {
     let written = futures::future::join_all(writes).await;
     let last = written.into_iter().map(|proposed| proposed.unwrap().index).max().unwrap();
     let before = node.kitchen().clone();
-    assert_eq!(before.meta().index, last);
+    assert_eq!(before.index(), last);
     drop(node);
     cluster.stop(1).await;
     assert_eq!(*cluster.run(1).await.unwrap().kitchen(), before);

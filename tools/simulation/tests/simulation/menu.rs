@@ -28,7 +28,7 @@ impl Simulation {
             self.order_special(node);
         }
         self.seen.count("menu changes");
-        let change = self.draw_change(self.nodes[node].kitchen.meta().wall);
+        let change = self.draw_change(self.nodes[node].kitchen.wall());
         self.propose(node, Command::ChangeMenu(change), None, Purpose::Other);
     }
 

@@ -245,7 +245,7 @@ impl Simulation {
         } else if let Some(command) = self.chance.happens(700).then(|| self.bad_pizza(node)).flatten() {
             command
         } else if self.chance.happens(2_000) {
-            let held = !self.nodes[node].kitchen.meta().held_zones.contains("");
+            let held = !self.nodes[node].kitchen.held_zones().contains("");
             Command::HoldZone { zone: String::new(), held, actor }
         } else {
             Command::DirectDevice { device, directive: all[self.chance.below(all.len())], actor }
@@ -283,7 +283,7 @@ impl Simulation {
         let kitchen = &self.nodes[node].kitchen;
         let stuck = |d: &&brigade_kitchen::Device| d.held || d.standing != brigade_kitchen::Standing::Adopted;
         let devices: Vec<_> = kitchen.devices().filter(stuck).filter(|d| idle(d)).map(|d| d.id.clone()).collect();
-        let held: Vec<String> = kitchen.meta().held_zones.iter().cloned().collect();
+        let held: Vec<String> = kitchen.held_zones().iter().cloned().collect();
         for device in devices {
             let (directive, actor) = (Directive::Resume, "operator".to_owned());
             self.propose(node, Command::DirectDevice { device, directive, actor }, None, Purpose::Other);

@@ -75,8 +75,8 @@ impl Kitchen {
         let format = if self.has_safe_food_rules() { FORMAT } else { 1 };
         for pizza in record::recorded_pizzas(ended, format) {
             let incidents: Vec<_> = self.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
-            let chain = &self.meta.food;
-            let wall = self.meta.wall;
+            let chain = &self.orders.food;
+            let wall = self.wall();
             let fields = pizza.fields(chain, wall, &ended.order, &incidents);
             let line = text::seal(&fields, chain.head());
             self.append_record(KeptRecord { wall, line });
@@ -84,7 +84,7 @@ impl Kitchen {
     }
 
     fn append_record(&mut self, record: KeptRecord) {
-        let chain = &mut self.meta.food;
+        let chain = &mut self.orders.food;
         chain.records += 1;
         chain.last = text::hash_of(&record.line).unwrap_or_default().to_owned();
         let key = archive_key(chain.records);
@@ -94,7 +94,7 @@ impl Kitchen {
     /// Sets the kitchen's name, as configured on the node that is taking charge.
     pub(crate) fn name_kitchen(&mut self, name: &str) {
         if !name.is_empty() {
-            name.clone_into(&mut self.meta.food.kitchen);
+            name.clone_into(&mut self.orders.food.kitchen);
         }
     }
 }

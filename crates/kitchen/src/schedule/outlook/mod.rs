@@ -20,6 +20,7 @@ use brigade_planner::{Decision, Load, Ms, decide, mix};
 use serde::{Deserialize, Serialize};
 
 use crate::pizza::Exit;
+use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, Rules};
 
@@ -69,11 +70,18 @@ struct PlannedStep {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct StoredOutlook {
     rows: Table<u8, Outlook>,
+    calibration: Calibration,
 }
 
 owns_rows!(StoredOutlook, u8, Outlook);
+keeps_in_meta!(StoredOutlook { calibration: calibration });
 
 impl StoredOutlook {
+    /// Compares the time at which an order was ready with its quote.
+    pub(crate) fn calibrate(&mut self, order: &crate::Order, ready_at: Millis) {
+        self.calibration.learn(order, ready_at);
+    }
+
     pub(crate) fn clear(&mut self) {
         self.rows.clear();
     }
@@ -99,13 +107,13 @@ impl Kitchen {
             return self.outlook.clear();
         }
         let is_current = |outlook: &Outlook| {
-            outlook.review_at.is_none_or(|at| at > self.meta.now) && outlook.situation == self.hash_situation(&ready)
+            outlook.review_at.is_none_or(|at| at > self.now()) && outlook.situation == self.hash_situation(&ready)
         };
         if !self.outlook.current().is_some_and(is_current) {
             self.renew_outlook(&ready);
         }
         if let Some(at) = self.outlook.current().and_then(|outlook| outlook.review_at) {
-            self.replan_in(at - self.meta.now);
+            self.replan_in(at - self.now());
         }
         if !ready.is_empty() {
             self.replan_after_spacing();
@@ -117,7 +125,7 @@ impl Kitchen {
     }
 
     fn renew_outlook(&mut self, ready: &[PizzaId]) {
-        let (now, queued) = (self.meta.now, self.list_next_pizzas());
+        let (now, queued) = (self.now(), self.list_next_pizzas());
         let mut survey = Survey::new(self, ready);
         queued.iter().for_each(|pizza| survey.add_queued(pizza));
         survey.line.has_backlog =
@@ -125,7 +133,7 @@ impl Kitchen {
         let owed = self.outlook.current().map_or(0, |outlook| outlook.effort_earned_at.saturating_sub(now) / EFFORT_MS);
         let effort = EFFORT_SAVED_MAX.saturating_sub(owed).clamp(EFFORT_MIN, EFFORT_MAX);
         let plan = survey.steps_in_stored_order();
-        let decision = decide(std::mem::take(&mut survey.line), plan, effort, mix(self.meta.index, now));
+        let decision = decide(std::mem::take(&mut survey.line), plan, effort, mix(self.index(), now));
 
         let steps = self.list_steps(&survey, &decision);
         let entries: Vec<Entry> = decision.loads.iter().filter_map(|load| self.build_entry(&survey, load)).collect();
@@ -144,7 +152,7 @@ impl Kitchen {
 
     /// Returns the most urgent pizzas that can be started.
     fn list_next_pizzas(&self) -> Vec<&Pizza> {
-        let count = PLANNED.max(self.meta.status.prep.up as usize).min(LOOK_AHEAD);
+        let count = PLANNED.max(self.status().prep.up as usize).min(LOOK_AHEAD);
         let mut waiting = self.list_startable();
         let mut next: Vec<&Pizza> = waiting.by_ref().take(count).collect();
         let last = next.last().map(|pizza| pizza.id.order);
@@ -229,11 +237,11 @@ impl Kitchen {
 
     /// Converts planner time to kitchen time.
     fn resolve_time(&self, ms: Ms) -> Millis {
-        self.meta.now.saturating_add_signed(ms)
+        self.now().saturating_add_signed(ms)
     }
 
     /// Converts kitchen time to planner time.
     fn measure_until(&self, at: Millis) -> Ms {
-        at as Ms - self.meta.now as Ms
+        at as Ms - self.now() as Ms
     }
 }

@@ -49,7 +49,7 @@ impl Calibration {
         MARGIN_INITIAL + self.margin + 6 * self.remake_permille() as i64
     }
 
-    pub(crate) fn learn(&mut self, order: &Order, ready_at: Millis) {
+    pub(super) fn learn(&mut self, order: &Order, ready_at: Millis) {
         let Some(is_kept) = order.quoted_p95_at.map(|at| ready_at <= at) else { return };
         *(if is_kept { &mut self.kept } else { &mut self.missed }) += 1;
         let margin = MARGIN_INITIAL + self.margin + if is_kept { -MARGIN_DOWN } else { MARGIN_UP };
@@ -63,11 +63,11 @@ impl Calibration {
 impl Kitchen {
     /// Returns the quoted 95th-percentile completion time for a new order, or None if the order is not sampled for calibration.
     pub(crate) fn sample_quote(&mut self, order: &Order) -> Option<Millis> {
-        let now = self.meta.now;
-        if !self.plans_with_futures() || order.is_scheduled || now < self.meta.calibration.next_sample_at {
+        let now = self.now();
+        if !self.plans_with_futures() || order.is_scheduled || now < self.outlook.calibration.next_sample_at {
             return None;
         }
-        self.meta.calibration.next_sample_at = now + SAMPLING_MS;
+        self.outlook.calibration.next_sample_at = now + SAMPLING_MS;
         Some(
             now + self
                 .quote(
@@ -142,7 +142,7 @@ impl Kitchen {
             order,
             pizzas_ahead.saturating_sub(LOOK_AHEAD),
         )?;
-        let margin_ms = forecast.p50 * self.meta.calibration.compute_margin() / 1_000;
+        let margin_ms = forecast.p50 * self.outlook.calibration.compute_margin() / 1_000;
         Some(Quote { p50_ms: forecast.p50 as Millis, p95_ms: (forecast.p95 + margin_ms) as Millis, pizzas_ahead })
     }
 }

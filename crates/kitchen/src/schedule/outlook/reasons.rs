@@ -42,14 +42,14 @@ impl Kitchen {
                 ("n-1", "if it were loaded now, the loss of an after-oven robot could burn a pizza (n-1)")
             }
         };
-        Some(why(reason, format!("{} is waiting: {text}", pizza.id), Some(step.at.saturating_sub(self.meta.now))))
+        Some(why(reason, format!("{} is waiting: {text}", pizza.id), Some(step.at.saturating_sub(self.now()))))
     }
 
     /// Explains when a queued pizza will start. If a newer order is planned ahead of the pizza, also explains why that order goes first.
     /// Returns None if the pizza is not in the plan.
     pub(in crate::schedule) fn explain_planned_start(&self, pizza: &Pizza) -> Option<Explanation> {
         let (id, step) = (pizza.id, self.find_planned_step(pizza.id)?);
-        let left = step.at.saturating_sub(self.meta.now);
+        let left = step.at.saturating_sub(self.now());
         let start = format!("{id} is planned to start in {}", seconds(left));
         let earlier = self.list_planned_steps().iter().filter(|other| other.at < step.at);
         let mut ahead = earlier.filter_map(|other| self.pizzas.get(&other.pizza)).chain(self.active_pizzas());
@@ -85,7 +85,7 @@ impl Kitchen {
     pub(in crate::schedule) fn explain_planned_prep(&self) -> Option<Explanation> {
         let steps = self.list_planned_steps().iter().filter_map(|step| Some((step.at, self.pizzas.get(&step.pizza)?)));
         let (at, pizza) = steps.filter(|(_, pizza)| pizza.state == PizzaState::Queued).min_by_key(|(at, _)| *at)?;
-        let left = at.saturating_sub(self.meta.now);
+        let left = at.saturating_sub(self.now());
         let text = format!(
             "starts {} ({}) in {}, so that it is ready when it can be loaded",
             pizza.id,

@@ -61,7 +61,7 @@ impl<'k> Survey<'k> {
     /// Returns the minimum time until a lane is free, ignoring any pizzas that occupy it. The time needed for those pizzas is added later.
     fn estimate_wait(&self, device: &Device, lane: &LaneState) -> Ms {
         let is_known = |content| matches!(content, Content::Pizza(id) if self.kitchen.pizzas.contains(&id));
-        let needs_person = lane.blocked.is_some() || self.kitchen.zone_held(&device.facts.zone);
+        let needs_person = lane.blocked.is_some() || self.kitchen.holds.covers_zone(&device.facts.zone);
         if needs_person || !lane.content.is_none_or(is_known) {
             return if needs_person || lane.busy.is_empty() { CLEARING_MS as Ms } else { RETURN_MS };
         }

@@ -248,7 +248,7 @@ impl Kitchen {
     fn assess_risk(&self) -> Risk {
         let (price, shelf_slots) = (self.settings().burn_price, self.free_shelf_slots().len());
         let (price, mtbf_ms, shelf_slots) = match self.settings().n_minus_one {
-            NMinusOne::Priced => (price, Some(self.meta.reliability.estimate_mtbf_ms() as Ms), shelf_slots),
+            NMinusOne::Priced => (price, Some(self.learned.reliability().estimate_mtbf_ms() as Ms), shelf_slots),
             NMinusOne::Off => (price, None, 0),
             NMinusOne::Shelf => (BURN_PRICE_MAX, Some(0), shelf_slots),
             NMinusOne::Strict => (BURN_PRICE_MAX, Some(0), 0),
@@ -257,7 +257,7 @@ impl Kitchen {
             burn_price: price.into(),
             mtbf_ms,
             shelf_slots,
-            remake_permille: self.meta.calibration.remake_permille(),
+            remake_permille: self.outlook.calibration.remake_permille(),
         }
     }
 }
