@@ -95,7 +95,8 @@ struct Scratch {
 /// The state machine. Change it only through `apply`.
 ///
 /// Each field except `scratch` is a part that owns its table and counters. Any code can read a part, but its fields are private to its
-/// folder. Code in other folders must change the part through its methods.
+/// folder. Code in other folders must change the part through its methods. A step that involves several parts is a function in the folder of
+/// its subject, and each folder's `mod.rs` lists the steps that other folders may call.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Kitchen {
     clock: state::clock::Clock,
@@ -132,39 +133,39 @@ impl Kitchen {
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
         self.clock.advance(index, entry);
         self.scratch = Scratch::default();
-        let reply = match self.check_epoch(entry) {
+        let reply = match leadership::check_epoch(self, entry) {
             Ok(()) => self.execute(entry, archive).unwrap_or_else(Reply::Refused),
             Err(refusal) => Reply::Refused(refusal),
         };
         if let Some(asked) = &entry.asked {
-            self.record_request(entry, asked, &reply, archive);
+            people::record_request(self, entry, asked, &reply, archive);
         }
-        self.apply_retention_limits(archive);
-        self.settle();
+        orders::apply_retention_limits(self, archive);
+        schedule::settle(self);
         let rows = self.drain_rows();
         let scratch = std::mem::take(&mut self.scratch);
         Applied { reply, events: scratch.events, rows, archive: scratch.archive }
     }
 
     fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        self.check_shop(entry, archive)?;
+        orders::check_shop(self, entry, archive)?;
         match &entry.command {
-            Command::PlaceOrder(new) => self.place_order(new, self.find_order_owner(entry), archive),
-            Command::CancelOrder { order, reason } => self.cancel_or_remember(entry, order, reason, archive),
-            Command::ChangeOrder { order, change } => self.change_order(order, change, archive),
-            Command::CollectOrder { order } => self.collect_order(order, archive),
-            Command::PutRecipe { recipe } => self.put_recipe(recipe),
-            Command::ChangeMenu(change) => self.change_menu(change),
+            Command::PlaceOrder(new) => orders::place_order(self, new, orders::find_order_owner(self, entry), archive),
+            Command::CancelOrder { order, reason } => orders::cancel_or_remember(self, entry, order, reason, archive),
+            Command::ChangeOrder { order, change } => orders::change_order(self, order, change, archive),
+            Command::CollectOrder { order } => orders::collect_order(self, order, archive),
+            Command::PutRecipe { recipe } => menu::put_recipe(self, recipe),
+            Command::ChangeMenu(change) => menu::change_menu(self, change),
             Command::Configure { settings } => self.configure(settings),
-            Command::Drain { draining } => self.drain(*draining),
-            Command::HoldZone { zone, held, actor } => self.hold_zone(zone, *held, &entry.caller_or(actor)),
+            Command::Drain { draining } => orders::drain(self, *draining),
+            Command::HoldZone { zone, held, actor } => people::hold_zone(self, zone, *held, &entry.caller_or(actor)),
             Command::DirectDevice { device, directive, actor } => {
-                self.direct_device(device, *directive, actor, &entry.caller_or(actor))
+                devices::direct_device(self, device, *directive, actor, &entry.caller_or(actor))
             }
             Command::DecideIncident { incident, decision, actor, reason } => {
-                self.decide_incident(*incident, decision, actor, reason)
+                people::decide_incident(self, *incident, decision, actor, reason)
             }
-            Command::RemakePizza { pizza, actor, reason } => self.remake_pizza(*pizza, actor, reason, archive),
+            Command::RemakePizza { pizza, actor, reason } => orders::remake_pizza(self, *pizza, actor, reason, archive),
             Command::AddToken { new, first, actor } => {
                 self.tokens.add(new, *first, actor, entry.wall).map(|event| self.report_change(event))
             }
@@ -176,23 +177,23 @@ impl Kitchen {
             Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock),
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
-                self.name_kitchen(kitchen);
-                self.take_charge(*node, *incarnation, *gap_measured)
+                self.orders.name_kitchen(kitchen);
+                leadership::take_charge(self, *node, *incarnation, *gap_measured)
             }
-            Command::RaiseRules { to } => Ok(self.raise_rules(*to)),
+            Command::RaiseRules { to } => Ok(leadership::raise_rules(self, *to)),
             Command::LimitBakes { bake_ms_max } => Ok(self.settings.limit_bakes(*bake_ms_max)),
-            Command::RecordFacts { device, boot: _, facts } => self.record_facts(device, facts),
-            Command::RecordReport { device, report } => self.record_report(device, report, None),
+            Command::RecordFacts { device, boot: _, facts } => devices::record_facts(self, device, facts),
+            Command::RecordReport { device, report } => devices::record_report(self, device, report, None),
             Command::RecordForeignReport { device, report, cluster } => {
-                self.record_report(device, report, Some(*cluster))
+                devices::record_report(self, device, report, Some(*cluster))
             }
-            Command::NoteDeafDevice { device } => Ok(self.note_deaf_device(device)),
-            Command::IdentifyCluster { id } => Ok(self.identify_cluster(*id)),
-            Command::NoteRival(rival) => Ok(self.note_rival(*rival)),
-            Command::JudgeDevice { device, life, named } => self.judge_device(device, *life, named),
-            Command::DeadlinesDue => self.handle_deadlines(),
-            Command::FollowBackend(answer) => self.follow_backend(answer, archive),
-            Command::TakeAssignment(assigned) => Ok(self.take_assignment(assigned, archive)),
+            Command::NoteDeafDevice { device } => Ok(devices::note_deaf_device(self, device)),
+            Command::IdentifyCluster { id } => Ok(leadership::identify_cluster(self, *id)),
+            Command::NoteRival(rival) => Ok(leadership::note_rival(self, *rival)),
+            Command::JudgeDevice { device, life, named } => devices::judge_device(self, device, *life, named),
+            Command::DeadlinesDue => work::handle_deadlines(self),
+            Command::FollowBackend(answer) => backend::follow_backend(self, answer, archive),
+            Command::TakeAssignment(assigned) => Ok(backend::take_assignment(self, assigned, archive)),
         }
     }
 

@@ -8,6 +8,7 @@ use super::feed::News;
 use super::recipe::NMinusOne;
 use super::state::meta::keeps_in_meta;
 use super::{Action, Device, Kitchen, Millis};
+use crate::schedule;
 
 /// Capacity of a stage: how many of its devices are up. For ovens and cameras, lanes are counted instead of devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,58 +96,51 @@ impl StoredStatus {
     }
 }
 
-impl Kitchen {
-    /// Returns the status after the last entry.
-    pub fn status(&self) -> KitchenStatus {
-        self.status.current()
+pub(crate) fn refresh_status(kitchen: &mut Kitchen) {
+    let status = compute_status(kitchen);
+    if status == kitchen.status.current {
+        return;
     }
+    kitchen.status.current = status;
+    if status.state == KitchenState::OutOfOrder {
+        kitchen.status.out_of_order_since.get_or_insert(kitchen.now());
+    } else {
+        kitchen.status.out_of_order_since = None;
+    }
+    let status = status.text();
+    kitchen.feed.push(News::Kitchen { status: status.clone() }, &kitchen.clock);
+    kitchen.event(Event::KitchenChanged { status });
+}
 
-    pub(super) fn refresh_status(&mut self) {
-        let status = self.compute_status();
-        if status == self.status.current {
-            return;
-        }
-        self.status.current = status;
-        if status.state == KitchenState::OutOfOrder {
-            self.status.out_of_order_since.get_or_insert(self.now());
-        } else {
-            self.status.out_of_order_since = None;
-        }
-        let status = status.text();
-        self.feed.push(News::Kitchen { status: status.clone() }, &self.clock);
-        self.event(Event::KitchenChanged { status });
+fn compute_status(kitchen: &Kitchen) -> KitchenStatus {
+    let mut status = KitchenStatus::default();
+    for device in kitchen.devices.values() {
+        let places = device.facts.conveyor.map_or(u32::MAX, |belt| belt.count_places());
+        let lanes = places.min(device.lanes.len() as u32);
+        count(&mut status.prep, device, Action::Prep, 1);
+        count(&mut status.bake, device, Action::Bake, lanes);
+        count(&mut status.finish, device, Action::Finish, 1);
+        count(&mut status.inspect, device, Action::Inspect, lanes);
     }
+    status.without_spare = status.finish.up == 1 && kitchen.settings().n_minus_one != NMinusOne::Off;
+    let must = [status.prep, status.bake, status.finish];
+    let all = [status.prep, status.bake, status.finish, status.inspect];
+    status.state = if must.iter().any(|c| c.up == 0) {
+        KitchenState::OutOfOrder
+    } else if kitchen.orders.is_draining() {
+        KitchenState::Draining
+    } else if status.without_spare || all.iter().any(|c| c.up < c.of) {
+        KitchenState::Degraded
+    } else {
+        KitchenState::Normal
+    };
+    status
+}
 
-    fn compute_status(&self) -> KitchenStatus {
-        let mut status = KitchenStatus::default();
-        for device in self.devices.values() {
-            let places = device.facts.conveyor.map_or(u32::MAX, |belt| belt.count_places());
-            let lanes = places.min(device.lanes.len() as u32);
-            count(&mut status.prep, device, Action::Prep, 1);
-            count(&mut status.bake, device, Action::Bake, lanes);
-            count(&mut status.finish, device, Action::Finish, 1);
-            count(&mut status.inspect, device, Action::Inspect, lanes);
-        }
-        status.without_spare = status.finish.up == 1 && self.settings().n_minus_one != NMinusOne::Off;
-        let must = [status.prep, status.bake, status.finish];
-        let all = [status.prep, status.bake, status.finish, status.inspect];
-        status.state = if must.iter().any(|c| c.up == 0) {
-            KitchenState::OutOfOrder
-        } else if self.orders.is_draining() {
-            KitchenState::Draining
-        } else if status.without_spare || all.iter().any(|c| c.up < c.of) {
-            KitchenState::Degraded
-        } else {
-            KitchenState::Normal
-        };
-        status
-    }
-
-    /// Returns true if devices are available to bake a newly started pizza and take it out of the oven.
-    pub(super) fn can_bake_and_finish(&self) -> bool {
-        let up = |action| self.devices.values().any(|d| d.is_up() && d.facts.can(action));
-        up(Action::Bake) && self.devices.values().any(|d| self.may_take_exits(d))
-    }
+/// Returns true if devices are available to bake a newly started pizza and take it out of the oven.
+pub(crate) fn can_bake_and_finish(kitchen: &Kitchen) -> bool {
+    let up = |action| kitchen.devices.values().any(|d| d.is_up() && d.facts.can(action));
+    up(Action::Bake) && kitchen.devices.values().any(|d| schedule::may_take_exits(kitchen, d))
 }
 
 fn count(capacity: &mut Capacity, device: &Device, action: Action, lanes: u32) {

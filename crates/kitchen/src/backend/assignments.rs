@@ -17,167 +17,173 @@ use crate::order::{Order, OrderStatus};
 use crate::placing::archived_order;
 use crate::refusal::Refusal;
 use crate::rows::Archive;
-use crate::{Kitchen, PizzaId};
+use crate::{Kitchen, PizzaId, menu, orders};
 
 /// Number of upcoming pizzas to announce for each before-oven robot.
 const AHEAD_PER_ROBOT: usize = 2;
 
-impl Kitchen {
-    pub(crate) fn follow_backend(&mut self, answer: &BackendAnswer, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        self.feed.note_answer(answer);
-        // Process revocations before acknowledgements. Otherwise, an acknowledgement could allow an order to start even though it now
-        // belongs to another kitchen.
-        for (order, assignment) in &answer.revoked {
-            self.revoke(order, *assignment);
-        }
-        self.acknowledge_upto(answer.acknowledged);
-        for (order, assignment, reason) in &answer.cancelled {
-            if self.orders.get(order).is_some_and(|o| o.is_assigned(*assignment)) {
-                self.cancel_order(order, reason, archive)?;
-            }
-        }
-        Ok(Reply::Done)
+pub(crate) fn follow_backend(
+    kitchen: &mut Kitchen,
+    answer: &BackendAnswer,
+    archive: &dyn Archive,
+) -> Result<Reply, Refusal> {
+    kitchen.feed.note_answer(answer);
+    // Process revocations before acknowledgements. Otherwise, an acknowledgement could allow an order to start even though it now
+    // belongs to another kitchen.
+    for (order, assignment) in &answer.revoked {
+        revoke(kitchen, order, *assignment);
     }
-
-    /// Removes the outcomes that the backend has acknowledged. Once a start announcement is acknowledged, its order may be started.
-    fn acknowledge_upto(&mut self, upto: u64) {
-        for outcome in self.feed.acknowledge_upto(upto) {
-            if let News::Starting { order, assignment } = outcome.news {
-                self.clear(&order, assignment);
-            }
+    acknowledge_upto(kitchen, answer.acknowledged);
+    for (order, assignment, reason) in &answer.cancelled {
+        if kitchen.orders.get(order).is_some_and(|o| o.is_assigned(*assignment)) {
+            orders::cancel_order(kitchen, order, reason, archive)?;
         }
     }
+    Ok(Reply::Done)
+}
 
-    fn clear(&mut self, id: &OrderId, number: u64) {
-        if self.orders.get(id).is_some_and(|o| o.is_assigned(number)) {
-            self.assign(id, Assignment { cleared: true, ..Assignment::new(number) });
+/// Removes the outcomes that the backend has acknowledged. Once a start announcement is acknowledged, its order may be started.
+fn acknowledge_upto(kitchen: &mut Kitchen, upto: u64) {
+    for outcome in kitchen.feed.acknowledge_upto(upto) {
+        if let News::Starting { order, assignment } = outcome.news {
+            clear(kitchen, &order, assignment);
         }
     }
+}
 
-    /// Closes an order that the backend revoked. Pizzas that have already been started are thrown away.
-    fn revoke(&mut self, id: &OrderId, number: u64) {
-        let ours = |o: &&Order| o.is_assigned(number);
-        let Some(order) = self.orders.get(id).filter(ours) else { return };
-        let end = if order.status == OrderStatus::Accepted { OrderStatus::Returned } else { OrderStatus::Cancelled };
-        self.abandon_order(id, end, "the backend took it back");
+fn clear(kitchen: &mut Kitchen, id: &OrderId, number: u64) {
+    if kitchen.orders.get(id).is_some_and(|o| o.is_assigned(number)) {
+        assign(kitchen, id, Assignment { cleared: true, ..Assignment::new(number) });
     }
+}
 
-    /// Accepts an order from the backend, or tells the backend why it was refused.
-    pub(crate) fn take_assignment(&mut self, assigned: &AssignedOrder, archive: &dyn Archive) -> Reply {
-        self.feed.standing.known = true;
-        if let Some((status, reason)) = self.known_assignment(assigned, archive) {
-            self.report_assignment_status(&assigned.id, assigned.assignment, status, &reason);
-            return Reply::Unchanged;
-        }
-        if self.orders.contains(&assigned.id) {
-            return Reply::Unchanged;
-        }
-        let new = NewOrder {
-            id: assigned.id.clone(),
-            items: assigned.items.clone(),
-            note: assigned.note.clone(),
-            priority: assigned.priority,
-            promise_ms: Some(assigned.promise_ms),
-            ticket: assigned.ticket.clone(),
-            ready_wall: assigned.ready_wall,
-        };
-        match self.admit(&new) {
-            Ok(()) => {
-                self.add_order(&new, Some(Assignment::new(assigned.assignment)), None);
-                Reply::Placed { number: self.index(), created: true }
-            }
-            Err(refusal) => {
-                self.report_assignment_status(
-                    &new.id,
-                    assigned.assignment,
-                    OrderStatus::Returned,
-                    &refusal.to_stored_text(self.rules()),
-                );
-                Reply::Refused(refusal)
-            }
-        }
+/// Closes an order that the backend revoked. Pizzas that have already been started are thrown away.
+fn revoke(kitchen: &mut Kitchen, id: &OrderId, number: u64) {
+    let ours = |o: &&Order| o.is_assigned(number);
+    let Some(order) = kitchen.orders.get(id).filter(ours) else { return };
+    let end = if order.status == OrderStatus::Accepted { OrderStatus::Returned } else { OrderStatus::Cancelled };
+    orders::abandon_order(kitchen, id, end, "the backend took it back");
+}
+
+/// Accepts an order from the backend, or tells the backend why it was refused.
+pub(crate) fn take_assignment(kitchen: &mut Kitchen, assigned: &AssignedOrder, archive: &dyn Archive) -> Reply {
+    kitchen.feed.standing.known = true;
+    if let Some((status, reason)) = known_assignment(kitchen, assigned, archive) {
+        report_assignment_status(kitchen, &assigned.id, assigned.assignment, status, &reason);
+        return Reply::Unchanged;
     }
-
-    /// If the kitchen already has an order with this ID, returns the status to report to the backend. If the existing order is a local one,
-    /// the status is RETURNED, which hands the assigned order back to the backend.
-    fn known_assignment(&mut self, assigned: &AssignedOrder, archive: &dyn Archive) -> Option<(OrderStatus, String)> {
-        let local = || (OrderStatus::Returned, "this kitchen has a local order of that id".to_owned());
-        if let Some(order) = self.orders.get(&assigned.id) {
-            let Some(present) = order.assignment else { return Some(local()) };
-            if present.number >= assigned.assignment {
-                return None;
-            }
-            // While the order was still open here, the backend reassigned it to another kitchen and then back to this one.
-            let status = order.status;
-            self.assign(&assigned.id, Assignment::new(assigned.assignment));
-            return Some((status, String::new()));
+    if kitchen.orders.contains(&assigned.id) {
+        return Reply::Unchanged;
+    }
+    let new = NewOrder {
+        id: assigned.id.clone(),
+        items: assigned.items.clone(),
+        note: assigned.note.clone(),
+        priority: assigned.priority,
+        promise_ms: Some(assigned.promise_ms),
+        ticket: assigned.ticket.clone(),
+        ready_wall: assigned.ready_wall,
+    };
+    match orders::admit(kitchen, &new) {
+        Ok(()) => {
+            orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
+            Reply::Placed { number: kitchen.index(), created: true }
         }
-        let known = archived_order(archive, &assigned.id)?.order;
-        let Some(present) = known.assignment else { return Some(local()) };
-        let again = known.status == OrderStatus::Returned && present.number < assigned.assignment;
-        (!again).then(|| (known.status, known.reason.unwrap_or_default()))
-    }
-
-    fn report_assignment_status(&mut self, id: &OrderId, assignment: u64, status: OrderStatus, reason: &str) {
-        let reason = (!reason.is_empty()).then(|| reason.to_owned());
-        self.feed.push(News::Order { order: id.clone(), assignment, status, reason }, &self.clock);
-    }
-
-    /// Records an order's assignment and reindexes its pizzas.
-    fn assign(&mut self, id: &OrderId, assignment: Assignment) {
-        self.orders.assign(id, assignment);
-        for pizza in self.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
-            self.index_pizza(pizza);
+        Err(refusal) => {
+            report_assignment_status(
+                kitchen,
+                &new.id,
+                assigned.assignment,
+                OrderStatus::Returned,
+                &refusal.to_stored_text(kitchen.rules()),
+            );
+            Reply::Refused(refusal)
         }
     }
+}
 
-    /// Announces the next few backend orders, so that the backend has acknowledged them by the time they are due to start.
-    pub(crate) fn announce_starts(&mut self) {
-        if self.pizzas.unannounced().is_empty() || self.lease_is_over() {
-            return;
+/// If the kitchen already has an order with this ID, returns the status to report to the backend. If the existing order is a local one,
+/// the status is RETURNED, which hands the assigned order back to the backend.
+fn known_assignment(
+    kitchen: &mut Kitchen,
+    assigned: &AssignedOrder,
+    archive: &dyn Archive,
+) -> Option<(OrderStatus, String)> {
+    let local = || (OrderStatus::Returned, "this kitchen has a local order of that id".to_owned());
+    if let Some(order) = kitchen.orders.get(&assigned.id) {
+        let Some(present) = order.assignment else { return Some(local()) };
+        if present.number >= assigned.assignment {
+            return None;
         }
-        let ahead_max = AHEAD_PER_ROBOT * self.status().prep.up as usize;
-        let mut ahead: usize = self.announced_ahead();
-        // A scheduled order enters the queue only when it is due to start, so announce it regardless of how many pizzas are ahead of it.
-        while let Some(order) = self.next_to_announce().filter(|order| ahead < ahead_max || order.ready_wall.is_some())
-        {
-            ahead += order.pizzas.len();
-            let (id, number) = (order.id.clone(), order.assignment.map_or(0, |a| a.number));
-            self.feed.push(News::Starting { order: id.clone(), assignment: number }, &self.clock);
-            let announced = Some(self.feed.last);
-            self.assign(&id, Assignment { announced, ..Assignment::new(number) });
-        }
+        // While the order was still open here, the backend reassigned it to another kitchen and then back to this one.
+        let status = order.status;
+        assign(kitchen, &assigned.id, Assignment::new(assigned.assignment));
+        return Some((status, String::new()));
     }
+    let known = archived_order(archive, &assigned.id)?.order;
+    let Some(present) = known.assignment else { return Some(local()) };
+    let again = known.status == OrderStatus::Returned && present.number < assigned.assignment;
+    (!again).then(|| (known.status, known.reason.unwrap_or_default()))
+}
 
-    /// Returns the number of pizzas in orders that have been announced but not started. The count includes announcements that the backend
-    /// has not acknowledged yet. Pizzas with a missing ingredient are excluded, because they would otherwise hold up all other backend
-    /// orders.
-    fn announced_ahead(&self) -> usize {
-        let cleared = self
-            .pizzas
-            .queue()
-            .iter()
-            .filter(|k| self.order_of(k.2).is_some_and(Order::is_returnable) && self.has_ingredients(k.2))
-            .count();
-        self.pizzas.announced().len() + cleared
-    }
+fn report_assignment_status(kitchen: &mut Kitchen, id: &OrderId, assignment: u64, status: OrderStatus, reason: &str) {
+    let reason = (!reason.is_empty()).then(|| reason.to_owned());
+    kitchen.feed.push(News::Order { order: id.clone(), assignment, status, reason }, &kitchen.clock);
+}
 
-    fn next_to_announce(&self) -> Option<&Order> {
-        self.pizzas.unannounced().first().and_then(|key| self.order_of(key.2))
+/// Records an order's assignment and reindexes its pizzas.
+fn assign(kitchen: &mut Kitchen, id: &OrderId, assignment: Assignment) {
+    kitchen.orders.assign(id, assignment);
+    for pizza in kitchen.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
+        orders::index_pizza(kitchen, pizza);
     }
+}
 
-    fn order_of(&self, pizza: PizzaId) -> Option<&Order> {
-        self.pizzas.get(&pizza).and_then(|p| self.orders.get(&p.order))
+/// Announces the next few backend orders, so that the backend has acknowledged them by the time they are due to start.
+pub(crate) fn announce_starts(kitchen: &mut Kitchen) {
+    if kitchen.pizzas.unannounced().is_empty() || lease_is_over(kitchen) {
+        return;
     }
+    let ahead_max = AHEAD_PER_ROBOT * kitchen.status().prep.up as usize;
+    let mut ahead: usize = announced_ahead(kitchen);
+    // A scheduled order enters the queue only when it is due to start, so announce it regardless of how many pizzas are ahead of it.
+    while let Some(order) = next_to_announce(kitchen).filter(|order| ahead < ahead_max || order.ready_wall.is_some()) {
+        ahead += order.pizzas.len();
+        let (id, number) = (order.id.clone(), order.assignment.map_or(0, |a| a.number));
+        kitchen.feed.push(News::Starting { order: id.clone(), assignment: number }, &kitchen.clock);
+        let announced = Some(kitchen.feed.last);
+        assign(kitchen, &id, Assignment { announced, ..Assignment::new(number) });
+    }
+}
 
-    /// Returns true if the assignment lease has expired. In that case, no more backend orders are started.
-    pub fn lease_is_over(&self) -> bool {
-        self.now() >= self.feed.standing.lease_until
-    }
+/// Returns the number of pizzas in orders that have been announced but not started. The count includes announcements that the backend
+/// has not acknowledged yet. Pizzas with a missing ingredient are excluded, because they would otherwise hold up all other backend
+/// orders.
+fn announced_ahead(kitchen: &Kitchen) -> usize {
+    let cleared = kitchen
+        .pizzas
+        .queue()
+        .iter()
+        .filter(|k| order_of(kitchen, k.2).is_some_and(Order::is_returnable) && menu::has_ingredients(kitchen, k.2))
+        .count();
+    kitchen.pizzas.announced().len() + cleared
+}
 
-    /// Returns true if the assignment lease allows this pizza to be started. No lease is needed for a local order, or for an order that has
-    /// already been started.
-    pub(crate) fn lease_allows(&self, pizza: PizzaId) -> bool {
-        !self.lease_is_over() || !self.order_of(pizza).is_some_and(Order::is_returnable)
-    }
+fn next_to_announce(kitchen: &Kitchen) -> Option<&Order> {
+    kitchen.pizzas.unannounced().first().and_then(|key| order_of(kitchen, key.2))
+}
+
+fn order_of(kitchen: &Kitchen, pizza: PizzaId) -> Option<&Order> {
+    kitchen.pizzas.get(&pizza).and_then(|p| kitchen.orders.get(&p.order))
+}
+
+/// Returns true if the assignment lease has expired. In that case, no more backend orders are started.
+pub(crate) fn lease_is_over(kitchen: &Kitchen) -> bool {
+    kitchen.now() >= kitchen.feed.standing.lease_until
+}
+
+/// Returns true if the assignment lease allows this pizza to be started. No lease is needed for a local order, or for an order that has
+/// already been started.
+pub(crate) fn lease_allows(kitchen: &Kitchen, pizza: PizzaId) -> bool {
+    !lease_is_over(kitchen) || !order_of(kitchen, pizza).is_some_and(Order::is_returnable)
 }

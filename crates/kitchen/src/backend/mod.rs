@@ -3,3 +3,6 @@
 pub mod assignment;
 pub mod assignments;
 pub mod feed;
+
+// Entry points for other folders.
+pub(crate) use assignments::{announce_starts, follow_backend, lease_allows, lease_is_over, take_assignment};

@@ -6,7 +6,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Attempt, Conveyor, DeviceId, Job, Kitchen, Millis, Outcome, Pizza, Place, Question};
+use super::Devices;
+use crate::{Attempt, Conveyor, DeviceId, Job, Kitchen, Millis, Outcome, Pizza, Place, Question, orders, people};
 
 /// One pizza's trip through a conveyor oven. The trip begins with the load instruction and ends when the pizza leaves the belt. Discarding
 /// the pizza does not end the trip.
@@ -18,53 +19,19 @@ pub struct Ride {
     pub is_interrupted: bool,
 }
 
-impl Kitchen {
+impl Devices {
     /// Returns the device's belt, or None if the device is not a conveyor oven.
     pub(crate) fn conveyor(&self, oven: &DeviceId) -> Option<Conveyor> {
-        self.devices.get(oven)?.facts.conveyor
+        self.get(oven)?.facts.conveyor
     }
 
     pub(crate) fn has_conveyor(&self) -> bool {
-        self.devices.values().any(|device| device.facts.conveyor.is_some())
+        self.values().any(|device| device.facts.conveyor.is_some())
     }
 
     /// Returns the pizza's `Ride` if it is on a belt or a robot has been told to put it there.
     pub(crate) fn ride_of(&self, pizza: &Pizza) -> Option<Ride> {
-        self.devices.lane(pizza.oven.as_ref()?)?.ride
-    }
-
-    /// Records the start of a pizza's trip along the belt. Called when a robot is told to load this slot.
-    pub(crate) fn begin_ride(&mut self, slot: &Place) {
-        if let Some(belt) = self.conveyor(&slot.device) {
-            let falls_at = self.now() + belt.travel_ms + belt.exit_ms;
-            self.set_ride(slot, Some(Ride { falls_at, is_interrupted: false }));
-        }
-    }
-
-    /// Restarts the timer that enforces the spacing between pizzas on a conveyor, because a pizza may have just been put on the belt.
-    pub(crate) fn restart_spacing(&mut self, oven: &DeviceId) {
-        if let Some(belt) = self.conveyor(oven) {
-            self.devices.get_mut(oven).expect("it was looked up above").entry_free_at = self.now() + belt.spacing_ms;
-        }
-    }
-
-    /// Updates a conveyor's state when an attempt that involved the conveyor ends.
-    pub(crate) fn update_belt(&mut self, attempt: &Attempt, outcome: &Outcome) {
-        let Some(slot) = attempt.touches.last().filter(|slot| self.conveyor(&slot.device).is_some()) else { return };
-        let is_done = matches!(outcome, Outcome::Succeeded(_));
-        // If the attempt ended with an unknown result (`Vanished`), don't rely on the robot's last report, because it may be out of date.
-        let is_held =
-            !matches!(outcome, Outcome::Vanished(_)) && self.devices.holds(attempt.lane(), attempt.id.task.pizza);
-        match attempt.id.task.job {
-            Job::Load if is_held && !is_done => self.set_ride(slot, None),
-            Job::Load => self.restart_spacing(&slot.device),
-            Job::Bake if !is_done => {
-                let ride = self.devices.lane(slot).and_then(|lane| lane.ride);
-                self.set_ride(slot, ride.map(|ride| Ride { is_interrupted: true, ..ride }));
-            }
-            Job::Unload | Job::Discard if is_done || is_held => self.set_ride(slot, None),
-            _ => {}
-        }
+        self.lane(pizza.oven.as_ref()?)?.ride
     }
 
     /// Returns true if the attempt failed because there was no pizza at the conveyor's exit. This is not the robot's fault.
@@ -73,35 +40,72 @@ impl Kitchen {
         is_belt && attempt.id.task.job != Job::Load && code == "NOTHING_THERE"
     }
 
-    /// Raises an incident if a pizza has left a belt without being picked up by a robot.
-    pub(crate) fn report_fallen_pizzas(&mut self) {
-        let mut emptied = Vec::new();
-        for oven in self.devices.values().filter(|device| device.facts.conveyor.is_some()) {
-            let lanes = oven.lanes.iter().filter(|(_, lane)| lane.ride.is_some() && lane.is_free());
-            emptied.extend(lanes.map(|(lane, _)| Place { device: oven.id.clone(), lane: *lane }));
-        }
-        for slot in emptied {
-            self.set_ride(&slot, None);
-            self.raise_once(Question::PizzaFell { device: slot.device });
-        }
-    }
-
-    /// Discards the pizzas in a conveyor oven if its declared belt parameters have changed, because the timings computed for those pizzas
-    /// are no longer valid.
-    pub(super) fn handle_belt_change(&mut self, oven: &DeviceId, declared: Option<Conveyor>) {
-        if self.conveyor(oven) == declared {
-            return;
-        }
-        let inside = self.active_pizzas().filter(|pizza| pizza.oven.as_ref().is_some_and(|slot| slot.device == *oven));
-        for pizza in inside.map(|pizza| pizza.id).collect::<Vec<_>>() {
-            self.discard(pizza, crate::DiscardReason::BakeFailed, true);
-        }
-        if let Some(oven) = self.devices.get_mut(oven) {
-            oven.lanes.values_mut().for_each(|lane| lane.ride = None);
-        }
-    }
-
     fn set_ride(&mut self, slot: &Place, ride: Option<Ride>) {
-        self.devices.change_lane(slot, |lane| lane.ride = ride);
+        self.change_lane(slot, |lane| lane.ride = ride);
+    }
+}
+
+/// Records the start of a pizza's trip along the belt. Called when a robot is told to load this slot.
+pub(crate) fn begin_ride(kitchen: &mut Kitchen, slot: &Place) {
+    if let Some(belt) = kitchen.devices.conveyor(&slot.device) {
+        let falls_at = kitchen.now() + belt.travel_ms + belt.exit_ms;
+        kitchen.devices.set_ride(slot, Some(Ride { falls_at, is_interrupted: false }));
+    }
+}
+
+/// Restarts the timer that enforces the spacing between pizzas on a conveyor, because a pizza may have just been put on the belt.
+pub(crate) fn restart_spacing(kitchen: &mut Kitchen, oven: &DeviceId) {
+    if let Some(belt) = kitchen.devices.conveyor(oven) {
+        kitchen.devices.get_mut(oven).expect("it was looked up above").entry_free_at = kitchen.now() + belt.spacing_ms;
+    }
+}
+
+/// Updates a conveyor's state when an attempt that involved the conveyor ends.
+pub(crate) fn update_belt(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
+    let Some(slot) = attempt.touches.last().filter(|slot| kitchen.devices.conveyor(&slot.device).is_some()) else {
+        return;
+    };
+    let is_done = matches!(outcome, Outcome::Succeeded(_));
+    // If the attempt ended with an unknown result (`Vanished`), don't rely on the robot's last report, because it may be out of date.
+    let is_held =
+        !matches!(outcome, Outcome::Vanished(_)) && kitchen.devices.holds(attempt.lane(), attempt.id.task.pizza);
+    match attempt.id.task.job {
+        Job::Load if is_held && !is_done => kitchen.devices.set_ride(slot, None),
+        Job::Load => restart_spacing(kitchen, &slot.device),
+        Job::Bake if !is_done => {
+            let ride = kitchen.devices.lane(slot).and_then(|lane| lane.ride);
+            kitchen.devices.set_ride(slot, ride.map(|ride| Ride { is_interrupted: true, ..ride }));
+        }
+        Job::Unload | Job::Discard if is_done || is_held => kitchen.devices.set_ride(slot, None),
+        _ => {}
+    }
+}
+
+/// Raises an incident if a pizza has left a belt without being picked up by a robot.
+pub(crate) fn report_fallen_pizzas(kitchen: &mut Kitchen) {
+    let mut emptied = Vec::new();
+    for oven in kitchen.devices.values().filter(|device| device.facts.conveyor.is_some()) {
+        let lanes = oven.lanes.iter().filter(|(_, lane)| lane.ride.is_some() && lane.is_free());
+        emptied.extend(lanes.map(|(lane, _)| Place { device: oven.id.clone(), lane: *lane }));
+    }
+    for slot in emptied {
+        kitchen.devices.set_ride(&slot, None);
+        people::raise_once(kitchen, Question::PizzaFell { device: slot.device });
+    }
+}
+
+/// Discards the pizzas in a conveyor oven if its declared belt parameters have changed, because the timings computed for those pizzas
+/// are no longer valid.
+pub(super) fn handle_belt_change(kitchen: &mut Kitchen, oven: &DeviceId, declared: Option<Conveyor>) {
+    if kitchen.devices.conveyor(oven) == declared {
+        return;
+    }
+    let inside =
+        kitchen.pizzas.in_progress().filter(|pizza| pizza.oven.as_ref().is_some_and(|slot| slot.device == *oven));
+    for pizza in inside.map(|pizza| pizza.id).collect::<Vec<_>>() {
+        orders::discard(kitchen, pizza, crate::DiscardReason::BakeFailed, true);
+    }
+    if let Some(oven) = kitchen.devices.get_mut(oven) {
+        oven.lanes.values_mut().for_each(|lane| lane.ride = None);
     }
 }

@@ -6,7 +6,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, Report, Rules, Standing};
+use super::{Devices, discipline, liveness, reports};
+use crate::{
+    ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, Report, Rules, Standing, leadership, people,
+    work,
+};
 
 /// Maximum number of devices listed in the incident text.
 const NAMED_MAX: usize = 12;
@@ -53,122 +57,129 @@ impl Device {
     }
 }
 
-impl Kitchen {
-    /// Records whether the device that sent `report` obeys this cluster. `cluster` is set if the report names another cluster. Returns true
-    /// if the device is uncontrolled. In that case, the kitchen acts only on the report's emergency stop flag.
-    pub(super) fn record_control(&mut self, id: &DeviceId, report: &Report, cluster: Option<ClusterId>) -> bool {
-        if self.rules() < Rules::CLUSTER_ID {
-            return false;
-        }
-        let cause = if cluster.is_some() || report.fence > self.epoch() || self.cluster().has_yielded {
-            Some(Uncontrolled::Foreign { cluster, incarnation: report.fence.incarnation() })
-        } else {
-            let known = self.devices.get(id).and_then(|d| d.uncontrolled);
-            known.filter(|cause| *cause == Uncontrolled::Deaf && report.fence < self.epoch())
-        };
-        self.set_uncontrolled(id, cause);
-        let Some(device) = cause.and_then(|_| self.devices.get_mut(id)) else { return false };
-        device.estop = report.estop;
-        if device.boot == Some(report.boot) {
-            device.rev = report.rev;
-        }
-        self.check_emergency_stop(id, report);
-        true
+impl Devices {
+    fn find_ids(&self, is_wanted: impl Fn(&Device) -> bool) -> Vec<DeviceId> {
+        self.values().filter(|d| is_wanted(d)).map(|d| d.id.clone()).collect()
     }
+}
 
-    pub(crate) fn note_deaf_device(&mut self, id: &DeviceId) -> Reply {
-        if !self.has_yet_to_report(id) {
-            return Reply::Unchanged;
-        }
-        self.set_uncontrolled(id, Some(Uncontrolled::Deaf));
-        Reply::Done
+/// Records whether the device that sent `report` obeys this cluster. `cluster` is set if the report names another cluster. Returns true
+/// if the device is uncontrolled. In that case, the kitchen acts only on the report's emergency stop flag.
+pub(super) fn record_control(
+    kitchen: &mut Kitchen,
+    id: &DeviceId,
+    report: &Report,
+    cluster: Option<ClusterId>,
+) -> bool {
+    if kitchen.rules() < Rules::CLUSTER_ID {
+        return false;
     }
-
-    fn set_uncontrolled(&mut self, id: &DeviceId, cause: Option<Uncontrolled>) {
-        if self.devices.get(id).is_none_or(|d| d.uncontrolled == cause) {
-            return;
-        }
-        self.devices.get_mut(id).expect("it was looked up above").uncontrolled = cause;
-        if let Some(cause) = cause {
-            self.treat_device_as_lost(id, &cause.describe());
-        }
-        self.update_control_incident();
+    let cause = if cluster.is_some() || report.fence > kitchen.epoch() || kitchen.cluster().has_yielded {
+        Some(Uncontrolled::Foreign { cluster, incarnation: report.fence.incarnation() })
+    } else {
+        let known = kitchen.devices.get(id).and_then(|d| d.uncontrolled);
+        known.filter(|cause| *cause == Uncontrolled::Deaf && report.fence < kitchen.epoch())
+    };
+    set_uncontrolled(kitchen, id, cause);
+    let Some(device) = cause.and_then(|_| kitchen.devices.get_mut(id)) else { return false };
+    device.estop = report.estop;
+    if device.boot == Some(report.boot) {
+        device.rev = report.rev;
     }
+    reports::check_emergency_stop(kitchen, id, report);
+    true
+}
 
-    /// Treats a device as lost, without counting a failure against it.
-    fn treat_device_as_lost(&mut self, id: &DeviceId, why: &str) {
-        let Some(device) = self.devices.get_mut(id) else { return };
-        if std::mem::replace(&mut device.life, Life::Lost) != Life::Lost {
-            self.mark_attempts_unknown(id, None);
-            self.remake_held_pizzas(id);
+pub(crate) fn note_deaf_device(kitchen: &mut Kitchen, id: &DeviceId) -> Reply {
+    if !liveness::has_yet_to_report(kitchen, id) {
+        return Reply::Unchanged;
+    }
+    set_uncontrolled(kitchen, id, Some(Uncontrolled::Deaf));
+    Reply::Done
+}
+
+fn set_uncontrolled(kitchen: &mut Kitchen, id: &DeviceId, cause: Option<Uncontrolled>) {
+    if kitchen.devices.get(id).is_none_or(|d| d.uncontrolled == cause) {
+        return;
+    }
+    kitchen.devices.get_mut(id).expect("it was looked up above").uncontrolled = cause;
+    if let Some(cause) = cause {
+        treat_device_as_lost(kitchen, id, &cause.describe());
+    }
+    update_control_incident(kitchen);
+}
+
+/// Treats a device as lost, without counting a failure against it.
+fn treat_device_as_lost(kitchen: &mut Kitchen, id: &DeviceId, why: &str) {
+    let Some(device) = kitchen.devices.get_mut(id) else { return };
+    if std::mem::replace(&mut device.life, Life::Lost) != Life::Lost {
+        work::mark_attempts_unknown(kitchen, id, None);
+        liveness::remake_held_pizzas(kitchen, id);
+    }
+    discipline::announce_change(kitchen, id, why);
+}
+
+pub(crate) fn give_up_devices(kitchen: &mut Kitchen) {
+    for id in kitchen.devices.find_ids(|_| true) {
+        kitchen.devices.get_mut(&id).expect("it was just listed").fence = Epoch(0);
+        treat_device_as_lost(kitchen, &id, "this cluster has yielded to another");
+    }
+    update_control_incident(kitchen);
+}
+
+/// Clears the uncontrolled flag on all devices. They are then treated as ordinary lost devices, so the node in charge queries them
+/// again.
+pub(crate) fn forget_uncontrolled(kitchen: &mut Kitchen) {
+    for id in kitchen.devices.find_ids(|d| d.uncontrolled.is_some()) {
+        kitchen.devices.get_mut(&id).expect("it was just listed").uncontrolled = None;
+    }
+    update_control_incident(kitchen);
+}
+
+/// Returns the reason why a device is uncontrolled, or None if no operator needs to intervene. A device that obeys a cluster with a
+/// lower incarnation needs no intervention, because it switches to this cluster automatically.
+fn find_lasting_cause(kitchen: &Kitchen, device: &Device) -> Option<Uncontrolled> {
+    device.uncontrolled.filter(|_| device.standing != Standing::Retired).filter(|cause| match cause {
+        Uncontrolled::Foreign { incarnation, .. } => *incarnation >= leadership::incarnation(kitchen),
+        Uncontrolled::Deaf => true,
+    })
+}
+
+/// Returns the incarnation of each device that continues to obey another cluster.
+pub(crate) fn foreign_incarnations(kitchen: &Kitchen) -> impl Iterator<Item = u32> {
+    kitchen.devices.values().filter_map(|device| match find_lasting_cause(kitchen, device)? {
+        Uncontrolled::Foreign { incarnation, .. } => Some(incarnation),
+        Uncontrolled::Deaf => None,
+    })
+}
+
+/// Raises, updates or closes the incident for uncontrolled devices. If there are several causes, the incident shows one at a time.
+pub(crate) fn update_control_incident(kitchen: &mut Kitchen) {
+    let cause = kitchen.devices.values().find_map(|d| find_lasting_cause(kitchen, d));
+    let question = cause.filter(|_| !kitchen.cluster().has_yielded).map(|cause| {
+        let devices = kitchen.devices.find_ids(|d| find_lasting_cause(kitchen, d) == Some(cause));
+        Question::DevicesUncontrolled { devices, cause }
+    });
+    let open = kitchen.incidents.open().find(|i| matches!(i.question, Question::DevicesUncontrolled { .. }));
+    match (open.map(|incident| incident.id), question) {
+        (Some(incident), Some(question)) => kitchen.incidents.update(incident, question),
+        (Some(incident), None) => {
+            people::close_incident(kitchen, incident, "it no longer applies to any device", "", "")
         }
-        self.device_changed(id, why);
+        (None, Some(question)) => people::raise_once(kitchen, question),
+        (None, None) => {}
     }
+}
 
-    pub(crate) fn give_up_devices(&mut self) {
-        for id in self.find_devices(|_| true) {
-            self.devices.get_mut(&id).expect("it was just listed").fence = Epoch(0);
-            self.treat_device_as_lost(&id, "this cluster has yielded to another");
-        }
-        self.update_control_incident();
+/// Replaces the per-device incidents that were raised under earlier rules versions. A single incident then covers all uncontrolled
+/// devices.
+pub(crate) fn merge_old_control_incidents(kitchen: &mut Kitchen) {
+    let old = kitchen.incidents.open().filter(|i| matches!(i.question, Question::ObeysAnotherController { .. }));
+    for incident in old.map(|incident| incident.id).collect::<Vec<_>>() {
+        people::close_incident(kitchen, incident, "one incident now covers all such devices", "", "");
     }
-
-    /// Clears the uncontrolled flag on all devices. They are then treated as ordinary lost devices, so the node in charge queries them
-    /// again.
-    pub(crate) fn forget_uncontrolled(&mut self) {
-        for id in self.find_devices(|d| d.uncontrolled.is_some()) {
-            self.devices.get_mut(&id).expect("it was just listed").uncontrolled = None;
-        }
-        self.update_control_incident();
-    }
-
-    fn find_devices(&self, is_wanted: impl Fn(&Device) -> bool) -> Vec<DeviceId> {
-        self.devices.values().filter(|d| is_wanted(d)).map(|d| d.id.clone()).collect()
-    }
-
-    /// Returns the reason why a device is uncontrolled, or None if no operator needs to intervene. A device that obeys a cluster with a
-    /// lower incarnation needs no intervention, because it switches to this cluster automatically.
-    fn find_lasting_cause(&self, device: &Device) -> Option<Uncontrolled> {
-        device.uncontrolled.filter(|_| device.standing != Standing::Retired).filter(|cause| match cause {
-            Uncontrolled::Foreign { incarnation, .. } => *incarnation >= self.incarnation(),
-            Uncontrolled::Deaf => true,
-        })
-    }
-
-    /// Returns the incarnation of each device that continues to obey another cluster.
-    pub(crate) fn foreign_incarnations(&self) -> impl Iterator<Item = u32> {
-        self.devices.values().filter_map(|device| match self.find_lasting_cause(device)? {
-            Uncontrolled::Foreign { incarnation, .. } => Some(incarnation),
-            Uncontrolled::Deaf => None,
-        })
-    }
-
-    /// Raises, updates or closes the incident for uncontrolled devices. If there are several causes, the incident shows one at a time.
-    pub(crate) fn update_control_incident(&mut self) {
-        let cause = self.devices.values().find_map(|d| self.find_lasting_cause(d));
-        let question = cause.filter(|_| !self.cluster().has_yielded).map(|cause| {
-            let devices = self.find_devices(|d| self.find_lasting_cause(d) == Some(cause));
-            Question::DevicesUncontrolled { devices, cause }
-        });
-        let open = self.incidents.open().find(|i| matches!(i.question, Question::DevicesUncontrolled { .. }));
-        match (open.map(|incident| incident.id), question) {
-            (Some(incident), Some(question)) => self.update_incident(incident, question),
-            (Some(incident), None) => self.close_incident(incident, "it no longer applies to any device", "", ""),
-            (None, Some(question)) => self.raise_once(question),
-            (None, None) => {}
-        }
-    }
-
-    /// Replaces the per-device incidents that were raised under earlier rules versions. A single incident then covers all uncontrolled
-    /// devices.
-    pub(crate) fn merge_old_control_incidents(&mut self) {
-        let old = self.incidents.open().filter(|i| matches!(i.question, Question::ObeysAnotherController { .. }));
-        for incident in old.map(|incident| incident.id).collect::<Vec<_>>() {
-            self.close_incident(incident, "one incident now covers all such devices", "", "");
-        }
-        for id in self.find_devices(|d| d.fence > self.epoch()) {
-            let incarnation = self.devices.get(&id).map_or(0, |d| d.fence.incarnation());
-            self.set_uncontrolled(&id, Some(Uncontrolled::Foreign { cluster: None, incarnation }));
-        }
+    for id in kitchen.devices.find_ids(|d| d.fence > kitchen.epoch()) {
+        let incarnation = kitchen.devices.get(&id).map_or(0, |d| d.fence.incarnation());
+        set_uncontrolled(kitchen, &id, Some(Uncontrolled::Foreign { cluster: None, incarnation }));
     }
 }

@@ -1,90 +1,89 @@
 //! Applies operators' directives to devices.
 
+use super::{control, discipline, liveness};
 use crate::command::{Directive, Life, Reply};
 use crate::device::{Device, Recovery, Standing};
 use crate::ids::DeviceId;
 use crate::outbox::Op;
 use crate::refusal::Refusal;
-use crate::{Action, AuditContext, HoldTarget, Kitchen, Rules};
+use crate::{Action, AuditContext, HoldTarget, Kitchen, Rules, work};
 
-impl Kitchen {
-    pub(crate) fn direct_device(
-        &mut self,
-        id: &DeviceId,
-        directive: Directive,
-        actor: &str,
-        caller: &AuditContext,
-    ) -> Result<Reply, Refusal> {
-        let Some(device) = self.devices.get(id) else {
-            return Err(Refusal::UnknownDevice { device: id.clone() });
-        };
-        check(device, directive, self.rules())?;
-        let before = device.clone();
-        let target = HoldTarget::Device(id.clone());
-        if directive == Directive::Resume && self.holds.leave_shared(&target, caller) {
-            self.device_changed(id, &format!("{actor} ended their hold, but others remain"));
+pub(crate) fn direct_device(
+    kitchen: &mut Kitchen,
+    id: &DeviceId,
+    directive: Directive,
+    actor: &str,
+    caller: &AuditContext,
+) -> Result<Reply, Refusal> {
+    let Some(device) = kitchen.devices.get(id) else {
+        return Err(Refusal::UnknownDevice { device: id.clone() });
+    };
+    check(device, directive, kitchen.rules())?;
+    let before = device.clone();
+    let target = HoldTarget::Device(id.clone());
+    if directive == Directive::Resume && kitchen.holds.leave_shared(&target, caller) {
+        discipline::announce_change(kitchen, id, &format!("{actor} ended their hold, but others remain"));
+        return Ok(Reply::Done);
+    }
+    let owners_changed = update_owners(kitchen, &target, directive, caller)?;
+    mark(kitchen.devices.get_mut(id).expect("it was looked up above"), directive);
+    match directive {
+        Directive::Release => discipline::end_quarantine(kitchen, id),
+        Directive::Retire => liveness::end_work_of_retired_device(kitchen, id),
+        Directive::Maintain => liveness::remake_held_pizzas(kitchen, id),
+        Directive::HeatOff => {
+            work::cut_all_heat(kitchen, id);
             return Ok(Reply::Done);
         }
-        let owners_changed = self.update_owners(&target, directive, caller)?;
-        mark(self.devices.get_mut(id).expect("it was looked up above"), directive);
-        match directive {
-            Directive::Release => self.end_quarantine(id),
-            Directive::Retire => self.end_work_of_retired_device(id),
-            Directive::Maintain => self.remake_held_pizzas(id),
-            Directive::HeatOff => {
-                self.cut_all_heat(id);
-                return Ok(Reply::Done);
-            }
-            Directive::Adopt | Directive::Drain | Directive::Hold | Directive::Resume => {}
-        }
-        let after = self.devices.get(id).expect("it was looked up above");
-        if *after == before && !owners_changed {
-            return Ok(Reply::Unchanged);
-        }
-        match (before.held, after.held) {
-            (false, true) => self.instruct_device(id, Op::Hold),
-            (true, false) => self.instruct_device(id, Op::Resume),
-            (true, true) | (false, false) => {}
-        }
-        self.mark_held_attempts();
-        self.device_changed(id, &format!("requested by {actor}"));
-        self.update_control_incident();
-        Ok(Reply::Done)
+        Directive::Adopt | Directive::Drain | Directive::Hold | Directive::Resume => {}
     }
+    let after = kitchen.devices.get(id).expect("it was looked up above");
+    if *after == before && !owners_changed {
+        return Ok(Reply::Unchanged);
+    }
+    match (before.held, after.held) {
+        (false, true) => instruct_device(kitchen, id, Op::Hold),
+        (true, false) => instruct_device(kitchen, id, Op::Resume),
+        (true, true) | (false, false) => {}
+    }
+    work::mark_held_attempts(kitchen);
+    discipline::announce_change(kitchen, id, &format!("requested by {actor}"));
+    control::update_control_incident(kitchen);
+    Ok(Reply::Done)
+}
 
-    /// Adds or releases holds according to the directive. Returns true if the holds changed.
-    fn update_owners(
-        &mut self,
-        target: &HoldTarget,
-        directive: Directive,
-        caller: &AuditContext,
-    ) -> Result<bool, Refusal> {
-        match directive {
-            Directive::Hold | Directive::Maintain => self.holds.add(target, caller, self.rules(), self.wall()),
-            // Retiring a device releases its holds, so that they don't carry over if it is adopted again.
-            Directive::Resume | Directive::Retire => Ok(self.holds.end_all(target, caller)? == Reply::Done),
-            Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),
-        }
+/// Adds or releases holds according to the directive. Returns true if the holds changed.
+fn update_owners(
+    kitchen: &mut Kitchen,
+    target: &HoldTarget,
+    directive: Directive,
+    caller: &AuditContext,
+) -> Result<bool, Refusal> {
+    match directive {
+        Directive::Hold | Directive::Maintain => kitchen.holds.add(target, caller, kitchen.rules(), kitchen.wall()),
+        // Retiring a device releases its holds, so that they don't carry over if it is adopted again.
+        Directive::Resume | Directive::Retire => Ok(kitchen.holds.end_all(target, caller)? == Reply::Done),
+        Directive::Adopt | Directive::Drain | Directive::Release | Directive::HeatOff => Ok(false),
     }
+}
 
-    /// Handles a device that moves to another zone. If a person has put the old zone on hold, the hold is copied to the device, so that the
-    /// device stays paused.
-    pub(super) fn keep_zone_hold(&mut self, id: &DeviceId, new_zone: &str) {
-        let Some(device) = self.devices.get(id).filter(|device| device.facts.zone != new_zone) else { return };
-        let zone = HoldTarget::Zone(device.facts.zone.clone());
-        // An empty zone name stands for the whole kitchen. A hold on the whole kitchen also covers the new zone, so it does not need to be
-        // copied.
-        if device.facts.zone.is_empty() || self.holds.on(&zone).is_empty() {
-            return;
-        }
-        self.holds.copy(&zone, HoldTarget::Device(id.clone()));
-        self.devices.get_mut(id).expect("it was looked up above").held = true;
-        self.device_changed(id, &format!("it left {zone} during a hold"));
+/// Handles a device that moves to another zone. If a person has put the old zone on hold, the hold is copied to the device, so that the
+/// device stays paused.
+pub(super) fn keep_zone_hold(kitchen: &mut Kitchen, id: &DeviceId, new_zone: &str) {
+    let Some(device) = kitchen.devices.get(id).filter(|device| device.facts.zone != new_zone) else { return };
+    let zone = HoldTarget::Zone(device.facts.zone.clone());
+    // An empty zone name stands for the whole kitchen. A hold on the whole kitchen also covers the new zone, so it does not need to be
+    // copied.
+    if device.facts.zone.is_empty() || kitchen.holds.on(&zone).is_empty() {
+        return;
     }
+    kitchen.holds.copy(&zone, HoldTarget::Device(id.clone()));
+    kitchen.devices.get_mut(id).expect("it was looked up above").held = true;
+    discipline::announce_change(kitchen, id, &format!("it left {zone} during a hold"));
+}
 
-    fn instruct_device(&mut self, id: &DeviceId, op: Op) {
-        self.instruct(id, op, self.settings().start_within_ms);
-    }
+fn instruct_device(kitchen: &mut Kitchen, id: &DeviceId, op: Op) {
+    work::instruct(kitchen, id, op, kitchen.settings().start_within_ms);
 }
 
 /// Updates the device record according to the directive.

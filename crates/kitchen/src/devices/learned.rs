@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::variation::{Reliability, Variation};
+use super::{Devices, variation};
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
@@ -121,63 +122,70 @@ impl Paces {
     pub(crate) fn reliability(&self) -> Reliability {
         self.reliability
     }
-}
-
-impl Kitchen {
-    /// Updates the pace estimates from a successful attempt.
-    pub(crate) fn learn_from_attempt(&mut self, attempt: &Attempt) {
-        let Some(started_at) = attempt.started_at.filter(|_| attempt.typ_ms > 0) else { return };
-        if attempt.times.is_some_and(|times| times.is_estimated) {
-            return;
-        }
-        let took_ms = attempt.ended_at(self.now()).saturating_sub(started_at);
-        let permille = (took_ms * 1_000 / attempt.typ_ms).clamp(u64::from(PACE_MIN), u64::from(PACE_MAX)) as u32;
-        let recipe = self.pizzas.get(&attempt.id.task.pizza).map(|p| p.recipe.clone());
-        let action = attempt.id.task.job.action();
-        self.learn_reliability(&attempt.device, took_ms, 0);
-        // Initially, assume that a new device is as fast as the others.
-        let others = self.learned.get(&(None, action)).map_or(Pace::default(), |l| l.overall);
-        for device in [Some(attempt.device.clone()), None] {
-            let key = (device, action);
-            let before = self.learned.get(&key);
-            let new = || Learned {
-                overall: Pace { seen: 0, variation: Variation::default(), ..others },
-                recipes: BTreeMap::new(),
-            };
-            let mut learned = before.cloned().unwrap_or_else(new);
-            learned.learn(recipe.as_ref(), permille);
-            if self.plans_with_futures() {
-                learned.learn_variation(recipe.as_ref(), permille);
-            }
-            if before != Some(&learned) {
-                self.learned.rows.insert(key, learned);
-            }
-        }
-    }
 
     /// Returns a device's learned timing statistics for an action. Falls back to the statistics for all devices if this device has not
     /// completed the action yet.
-    pub fn learned(&self, device: &DeviceId, action: Action) -> Option<&Learned> {
-        self.learned.get(&(Some(device.clone()), action)).or_else(|| self.learned.get(&(None, action)))
+    pub(crate) fn find(&self, device: &DeviceId, action: Action) -> Option<&Learned> {
+        self.get(&(Some(device.clone()), action)).or_else(|| self.get(&(None, action)))
     }
 
     /// Returns a device's expected pace for the given action and recipe.
-    pub fn pace(&self, device: &DeviceId, action: Action, recipe: &RecipeId) -> Pace {
-        self.learned(device, action).map_or(Pace::default(), |l| l.pace(recipe))
+    pub(crate) fn pace(&self, device: &DeviceId, action: Action, recipe: &RecipeId) -> Pace {
+        self.find(device, action).map_or(Pace::default(), |l| l.pace(recipe))
     }
+}
 
-    /// Returns the expected duration of an action on this device, averaged over all recipes. If the device has never completed the action,
-    /// its declared duration is used as a lower bound (since rules version 3).
-    pub(crate) fn expected_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
-        let usual = self.learned(device, action).map_or(ms, |l| l.overall.mean_ms(ms));
-        usual.max(self.provisional_ms(device, action))
+impl Devices {
+    /// Returns a device's declared typical and maximum durations for an action. Both are 0 if the action is not declared.
+    pub(crate) fn declared_ms(&self, device: &DeviceId, action: Action) -> (Millis, Millis) {
+        let facts = self.get(device).map(|d| &d.facts.actions);
+        let fact = facts.and_then(|actions| actions.iter().find(|fact| fact.action == action));
+        fact.map_or((0, 0), |fact| (fact.typ_ms, fact.max_ms))
     }
+}
 
-    /// Returns the duration that a device declares for an action, or 0 once the device has completed that action.
-    pub(crate) fn provisional_ms(&self, device: &DeviceId, action: Action) -> Millis {
-        let is_new = !self.learned.contains(&(Some(device.clone()), action));
-        if is_new && self.has_safe_food_rules() { self.declared_ms(device, action).0 } else { 0 }
+/// Updates the pace estimates from a successful attempt.
+pub(crate) fn learn_from_attempt(kitchen: &mut Kitchen, attempt: &Attempt) {
+    let Some(started_at) = attempt.started_at.filter(|_| attempt.typ_ms > 0) else { return };
+    if attempt.times.is_some_and(|times| times.is_estimated) {
+        return;
     }
+    let took_ms = attempt.ended_at(kitchen.now()).saturating_sub(started_at);
+    let permille = (took_ms * 1_000 / attempt.typ_ms).clamp(u64::from(PACE_MIN), u64::from(PACE_MAX)) as u32;
+    let recipe = kitchen.pizzas.get(&attempt.id.task.pizza).map(|p| p.recipe.clone());
+    let action = attempt.id.task.job.action();
+    variation::learn_reliability(kitchen, &attempt.device, took_ms, 0);
+    // Initially, assume that a new device is as fast as the others.
+    let others = kitchen.learned.get(&(None, action)).map_or(Pace::default(), |l| l.overall);
+    for device in [Some(attempt.device.clone()), None] {
+        let key = (device, action);
+        let before = kitchen.learned.get(&key);
+        let new = || Learned {
+            overall: Pace { seen: 0, variation: Variation::default(), ..others },
+            recipes: BTreeMap::new(),
+        };
+        let mut learned = before.cloned().unwrap_or_else(new);
+        learned.learn(recipe.as_ref(), permille);
+        if kitchen.plans_with_futures() {
+            learned.learn_variation(recipe.as_ref(), permille);
+        }
+        if before != Some(&learned) {
+            kitchen.learned.rows.insert(key, learned);
+        }
+    }
+}
+
+/// Returns the expected duration of an action on this device, averaged over all recipes. If the device has never completed the action,
+/// its declared duration is used as a lower bound (since rules version 3).
+pub(crate) fn expected_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, ms: Millis) -> Millis {
+    let usual = kitchen.learned.find(device, action).map_or(ms, |l| l.overall.mean_ms(ms));
+    usual.max(provisional_ms(kitchen, device, action))
+}
+
+/// Returns the duration that a device declares for an action, or 0 once the device has completed that action.
+pub(crate) fn provisional_ms(kitchen: &Kitchen, device: &DeviceId, action: Action) -> Millis {
+    let is_new = !kitchen.learned.contains(&(Some(device.clone()), action));
+    if is_new && kitchen.has_safe_food_rules() { kitchen.devices.declared_ms(device, action).0 } else { 0 }
 }
 
 #[cfg(test)]

@@ -14,6 +14,25 @@ mod liveness;
 mod reports;
 pub mod variation;
 
+// Entry points for other folders.
+pub(crate) use belt::{begin_ride, report_fallen_pizzas, restart_spacing, update_belt};
+pub(crate) use ceiling::{check_bake, may_bake};
+pub(crate) use clearing::{clear_lanes, remake_missing_pizzas, self_test_passed, test_returned_devices};
+pub(crate) use control::{
+    foreign_incarnations, forget_uncontrolled, give_up_devices, merge_old_control_incidents, note_deaf_device,
+    update_control_incident,
+};
+pub(crate) use directives::direct_device;
+pub(crate) use discipline::{
+    end_quarantine, forget_item_failures, handle_expiry, quarantine, record_failure, record_refusal,
+};
+pub(crate) use learned::{expected_ms, learn_from_attempt, provisional_ms};
+pub(crate) use liveness::{
+    are_devices_silent, handle_stuck_device, has_yet_to_report, judge_device, mark_hung_load_unknown,
+    mark_location_unknown,
+};
+pub(crate) use reports::{record_facts, record_report, resume_found_pizza};
+
 use crate::DeviceId;
 use crate::table::{Table, owns_rows};
 

@@ -1,6 +1,7 @@
 //! Records the facts and reports that devices send. Each report contains the complete state of its device, so only the latest one
 //! matters. Reports with lower revision numbers are ignored.
 
+use super::{belt, control, directives, discipline, liveness};
 use crate::command::{Life, Reply};
 use crate::device::{Device, Facts, Standing};
 use crate::event::Event;
@@ -9,212 +10,210 @@ use crate::incident::Question;
 use crate::pizza::{Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
-use crate::{ClusterId, Kitchen, PizzaId, Rules};
+use crate::{ClusterId, Kitchen, PizzaId, Rules, orders, people, work};
 
 /// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
 
-impl Kitchen {
-    pub(crate) fn record_facts(&mut self, id: &DeviceId, facts: &Facts) -> Result<Reply, Refusal> {
-        facts.check().map_err(|why| Refusal::Invalid { what: format!("device {id} {why}") })?;
-        let stays_retired =
-            self.rules() >= Rules::READOPTION && self.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
-        if facts.conveyor.is_some() && self.rules() < Rules::CONVEYORS {
-            let what = format!("device {id} is a conveyor oven: upgrade all replicas first");
-            return Err(Refusal::Invalid { what });
+pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) -> Result<Reply, Refusal> {
+    facts.check().map_err(|why| Refusal::Invalid { what: format!("device {id} {why}") })?;
+    let stays_retired = kitchen.rules() >= Rules::READOPTION
+        && kitchen.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
+    if facts.conveyor.is_some() && kitchen.rules() < Rules::CONVEYORS {
+        let what = format!("device {id} is a conveyor oven: upgrade all replicas first");
+        return Err(Refusal::Invalid { what });
+    }
+    match kitchen.devices.get(id) {
+        Some(known) if known.facts == *facts && (known.standing != Standing::Retired || stays_retired) => {
+            Ok(Reply::Unchanged)
         }
-        match self.devices.get(id) {
-            Some(known) if known.facts == *facts && (known.standing != Standing::Retired || stays_retired) => {
-                Ok(Reply::Unchanged)
+        Some(known) if known.facts.kind != facts.kind && known.standing != Standing::Retired => {
+            let (adopted, claimed) = (known.facts.kind, facts.kind);
+            Err(Refusal::KindChanged { device: id.clone(), adopted, claimed })
+        }
+        Some(known) if known.standing != Standing::Retired => {
+            directives::keep_zone_hold(kitchen, id, &facts.zone);
+            belt::handle_belt_change(kitchen, id, facts.conveyor);
+            let device = kitchen.devices.get_mut(id).expect("it was looked up above");
+            for lane in &facts.lanes {
+                device.lanes.entry(*lane).or_default();
             }
-            Some(known) if known.facts.kind != facts.kind && known.standing != Standing::Retired => {
-                let (adopted, claimed) = (known.facts.kind, facts.kind);
-                Err(Refusal::KindChanged { device: id.clone(), adopted, claimed })
+            device.facts = facts.clone();
+            Ok(Reply::Done)
+        }
+        Some(_) | None => {
+            let adopted = kitchen.settings().adopt_at_once;
+            let standing = if adopted { Standing::Adopted } else { Standing::Pending };
+            let standing = if stays_retired { Standing::Retired } else { standing };
+            let mut device = Device::new(id.clone(), facts.clone(), standing);
+            // The retired device may still be on hold. Keep `held` set, so that the kitchen sends `resume` when the device is adopted
+            // again.
+            device.held = stays_retired && kitchen.devices.get(id).is_some_and(|d| d.held);
+            // This record may replace the record of a retired device. Robots may still be reaching into that device's lanes, so any
+            // busy lanes must stay marked as busy.
+            for (lane, state) in kitchen.devices.get(id).map(|d| d.lanes.clone()).unwrap_or_default() {
+                device.lanes.entry(lane).or_default().busy = state.busy;
             }
-            Some(known) if known.standing != Standing::Retired => {
-                self.keep_zone_hold(id, &facts.zone);
-                self.handle_belt_change(id, facts.conveyor);
-                let device = self.devices.get_mut(id).expect("it was looked up above");
-                for lane in &facts.lanes {
-                    device.lanes.entry(*lane).or_default();
-                }
-                device.facts = facts.clone();
-                Ok(Reply::Done)
-            }
-            Some(_) | None => {
-                let adopted = self.settings().adopt_at_once;
-                let standing = if adopted { Standing::Adopted } else { Standing::Pending };
-                let standing = if stays_retired { Standing::Retired } else { standing };
-                let mut device = Device::new(id.clone(), facts.clone(), standing);
-                // The retired device may still be on hold. Keep `held` set, so that the kitchen sends `resume` when the device is adopted
-                // again.
-                device.held = stays_retired && self.devices.get(id).is_some_and(|d| d.held);
-                // This record may replace the record of a retired device. Robots may still be reaching into that device's lanes, so any
-                // busy lanes must stay marked as busy.
-                for (lane, state) in self.devices.get(id).map(|d| d.lanes.clone()).unwrap_or_default() {
-                    device.lanes.entry(lane).or_default().busy = state.busy;
-                }
-                self.devices.insert(device);
-                self.event(Event::DeviceAnnounced { device: id.clone() });
-                self.device_changed(id, "it announced itself");
-                Ok(Reply::Done)
-            }
+            kitchen.devices.insert(device);
+            kitchen.event(Event::DeviceAnnounced { device: id.clone() });
+            discipline::announce_change(kitchen, id, "it announced itself");
+            Ok(Reply::Done)
         }
     }
+}
 
-    /// Records a report. `foreign` is set if the device obeys another cluster.
-    pub(crate) fn record_report(
-        &mut self,
-        id: &DeviceId,
-        report: &Report,
-        foreign: Option<ClusterId>,
-    ) -> Result<Reply, Refusal> {
-        let Some(device) = self.devices.get(id) else {
-            return Err(Refusal::UnknownDevice { device: id.clone() });
-        };
-        let known_boot = device.boot;
-        if known_boot == Some(report.boot) {
-            let newer = report.rev > device.rev || (report.rev == device.rev && report.fence > device.fence);
-            // A device that has been silent for a while may come back with an unchanged revision number. Its report must still be
-            // processed.
-            if !newer && device.life == Life::Live {
-                return Ok(Reply::Unchanged);
-            }
-            if report.rev < device.rev {
-                return Ok(Reply::Unchanged);
-            }
-        } else if device.former_boots.contains(&report.boot) {
-            report.tasks.iter().for_each(|task| self.accept_late_rejection(task));
-            return Ok(self.handle_earlier_boot_report(id));
+/// Records a report. `foreign` is set if the device obeys another cluster.
+pub(crate) fn record_report(
+    kitchen: &mut Kitchen,
+    id: &DeviceId,
+    report: &Report,
+    foreign: Option<ClusterId>,
+) -> Result<Reply, Refusal> {
+    let Some(device) = kitchen.devices.get(id) else {
+        return Err(Refusal::UnknownDevice { device: id.clone() });
+    };
+    let known_boot = device.boot;
+    if known_boot == Some(report.boot) {
+        let newer = report.rev > device.rev || (report.rev == device.rev && report.fence > device.fence);
+        // A device that has been silent for a while may come back with an unchanged revision number. Its report must still be
+        // processed.
+        if !newer && device.life == Life::Live {
+            return Ok(Reply::Unchanged);
         }
-        if self.record_control(id, report, foreign) {
-            return Ok(Reply::Done);
+        if report.rev < device.rev {
+            return Ok(Reply::Unchanged);
         }
-        let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
-        self.record_condition(id, report);
-        let started_up = self.devices.get(id).is_some_and(|d| d.starts_up);
-        if (rebooted || started_up) && report.mode == Mode::Startup && self.has_safe_food_rules() {
-            if rebooted {
-                self.device_starts_up(id);
-            }
-            self.check_safety(id, report);
-            return Ok(Reply::Done);
-        }
-        if rebooted || started_up {
-            self.device_rebooted(id);
-        }
-        self.note_emptied_slots(id);
-        self.merge_tasks(id, &report.tasks);
-        self.merge_results(id, report);
-        self.find_pizzas(id);
-        self.close_cleared_lanes(id);
-        self.close_emptied_ovens(id);
-        self.check_safety(id, report);
-        Ok(Reply::Done)
+    } else if device.former_boots.contains(&report.boot) {
+        report.tasks.iter().for_each(|task| work::accept_late_rejection(kitchen, task));
+        return Ok(handle_earlier_boot_report(kitchen, id));
     }
-
-    /// Handles a report that carries an earlier boot ID. A single report of this kind may simply have been delayed. Two within a minute
-    /// indicate that two devices are using the same device ID.
-    fn handle_earlier_boot_report(&mut self, id: &DeviceId) -> Reply {
-        let now = self.now();
-        let Some(device) = self.devices.get_mut(id) else { return Reply::Unchanged };
-        device.flips.retain(|at| at + 60_000 > now);
-        device.flips.push(now);
-        if device.flips.len() < 2 || device.quarantine.is_some_and(|q| q.until.is_none()) {
-            return Reply::Unchanged;
-        }
-        device.quarantine = Some(crate::device::Quarantine { until: None });
-        self.raise_incident(Question::TwinDevices { device: id.clone() }, None);
-        self.device_changed(id, "two devices have this ID");
-        Reply::Done
+    if control::record_control(kitchen, id, report, foreign) {
+        return Ok(Reply::Done);
     }
-
-    fn record_condition(&mut self, id: &DeviceId, report: &Report) {
-        let device = self.devices.get_mut(id).expect("the caller looked it up");
-        let was_live = device.life == Life::Live;
-        if device.boot != Some(report.boot)
-            && let Some(former) = device.boot.replace(report.boot)
-        {
-            device.former_boots.push(former);
-            let surplus = device.former_boots.len().saturating_sub(FORMER_BOOTS_MAX);
-            device.former_boots.drain(..surplus);
+    let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
+    record_condition(kitchen, id, report);
+    let started_up = kitchen.devices.get(id).is_some_and(|d| d.starts_up);
+    if (rebooted || started_up) && report.mode == Mode::Startup && kitchen.has_safe_food_rules() {
+        if rebooted {
+            liveness::handle_startup(kitchen, id);
         }
-        device.rev = report.rev;
-        device.mode = report.mode;
-        device.condition = report.condition;
-        device.estop = report.estop;
-        device.fence = report.fence;
-        device.errors.clone_from(&report.errors);
-        device.hoppers.clone_from(&report.hoppers);
-        device.life = Life::Live;
-        for state in device.lanes.values_mut() {
-            state.content = None;
-        }
-        for (lane, content) in &report.holds {
-            device.lanes.entry(*lane).or_default().content = Some(*content);
-        }
-        if !was_live {
-            self.device_changed(id, "its heartbeats have resumed");
-        }
+        check_safety(kitchen, id, report);
+        return Ok(Reply::Done);
     }
-
-    /// Resumes work on any missing pizzas that appear in the device's report.
-    fn find_pizzas(&mut self, id: &DeviceId) {
-        let Some(device) = self.devices.get(id) else { return };
-        let pizza_on = |(lane, content): (u8, Option<Content>)| match content {
-            Some(Content::Pizza(pizza)) => Some((lane, pizza)),
-            Some(Content::Unknown) | None => None,
-        };
-        let held: Vec<(u8, PizzaId)> = device.lanes.iter().filter_map(|(n, l)| pizza_on((*n, l.content))).collect();
-        for (lane, pizza) in held {
-            let place = Place { device: id.clone(), lane };
-            if self.pizzas.get(&pizza).is_some_and(|p| p.state == PizzaState::Uncertain) {
-                self.resume_found_pizza(pizza, place);
-            }
-        }
+    if rebooted || started_up {
+        liveness::handle_reboot(kitchen, id);
     }
+    work::note_emptied_slots(kitchen, id);
+    work::merge_tasks(kitchen, id, &report.tasks);
+    work::merge_results(kitchen, id, report);
+    find_pizzas(kitchen, id);
+    people::close_cleared_lanes(kitchen, id);
+    work::close_emptied_ovens(kitchen, id);
+    check_safety(kitchen, id, report);
+    Ok(Reply::Done)
+}
 
-    /// Resumes work on a missing pizza after a device has reported holding it. Does nothing if the device is an oven: in that case, work
-    /// resumes when the oven reports the bake.
-    pub(crate) fn resume_found_pizza(&mut self, id: PizzaId, place: Place) {
-        use crate::vocabulary::Action;
-        let Some(device) = self.devices.get(&place.device) else { return };
-        let (bakes, unloads, preps) =
-            (device.facts.can(Action::Bake), device.facts.can(Action::Unload), device.facts.can(Action::Prep));
-        let input = if bakes {
-            return;
-        } else if unloads {
-            Input::UnloadDone
-        } else if preps {
-            Input::LoadAbandoned
-        } else {
-            return;
-        };
-        self.close_incidents_about(id, "it was found");
-        self.pizzas.mark_found(id, place);
-        self.apply_pizza_input(id, input);
+/// Handles a report that carries an earlier boot ID. A single report of this kind may simply have been delayed. Two within a minute
+/// indicate that two devices are using the same device ID.
+fn handle_earlier_boot_report(kitchen: &mut Kitchen, id: &DeviceId) -> Reply {
+    let now = kitchen.now();
+    let Some(device) = kitchen.devices.get_mut(id) else { return Reply::Unchanged };
+    device.flips.retain(|at| at + 60_000 > now);
+    device.flips.push(now);
+    if device.flips.len() < 2 || device.quarantine.is_some_and(|q| q.until.is_none()) {
+        return Reply::Unchanged;
     }
+    device.quarantine = Some(crate::device::Quarantine { until: None });
+    people::raise_incident(kitchen, Question::TwinDevices { device: id.clone() }, None);
+    discipline::announce_change(kitchen, id, "two devices have this ID");
+    Reply::Done
+}
 
-    pub(super) fn check_emergency_stop(&mut self, id: &DeviceId, report: &Report) {
-        if report.estop {
-            let zone = self.devices.get(id).map_or(String::new(), |d| d.facts.zone.clone());
-            self.holds.stop_zone(&zone);
-            self.mark_held_attempts();
-            self.raise_once(Question::EmergencyStop { device: id.clone(), zone });
+fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
+    let device = kitchen.devices.get_mut(id).expect("the caller looked it up");
+    let was_live = device.life == Life::Live;
+    if device.boot != Some(report.boot)
+        && let Some(former) = device.boot.replace(report.boot)
+    {
+        device.former_boots.push(former);
+        let surplus = device.former_boots.len().saturating_sub(FORMER_BOOTS_MAX);
+        device.former_boots.drain(..surplus);
+    }
+    device.rev = report.rev;
+    device.mode = report.mode;
+    device.condition = report.condition;
+    device.estop = report.estop;
+    device.fence = report.fence;
+    device.errors.clone_from(&report.errors);
+    device.hoppers.clone_from(&report.hoppers);
+    device.life = Life::Live;
+    for state in device.lanes.values_mut() {
+        state.content = None;
+    }
+    for (lane, content) in &report.holds {
+        device.lanes.entry(*lane).or_default().content = Some(*content);
+    }
+    if !was_live {
+        discipline::announce_change(kitchen, id, "its heartbeats have resumed");
+    }
+}
+
+/// Resumes work on any missing pizzas that appear in the device's report.
+fn find_pizzas(kitchen: &mut Kitchen, id: &DeviceId) {
+    let Some(device) = kitchen.devices.get(id) else { return };
+    let pizza_on = |(lane, content): (u8, Option<Content>)| match content {
+        Some(Content::Pizza(pizza)) => Some((lane, pizza)),
+        Some(Content::Unknown) | None => None,
+    };
+    let held: Vec<(u8, PizzaId)> = device.lanes.iter().filter_map(|(n, l)| pizza_on((*n, l.content))).collect();
+    for (lane, pizza) in held {
+        let place = Place { device: id.clone(), lane };
+        if kitchen.pizzas.get(&pizza).is_some_and(|p| p.state == PizzaState::Uncertain) {
+            resume_found_pizza(kitchen, pizza, place);
         }
     }
+}
 
-    fn check_safety(&mut self, id: &DeviceId, report: &Report) {
-        if report.fence > self.epoch() {
-            let question = Question::ObeysAnotherController { device: id.clone(), seen: report.fence };
-            self.raise_once(question);
-        }
-        self.check_emergency_stop(id, report);
-        let overdue = report.errors.iter().any(|e| e == "OVERDUE");
-        match overdue {
-            true if self.has_safe_food_rules() => self.discard_reported_overdue(id, &report.overdue),
-            true => self.discard_overdue(id),
-            false => {}
-        }
+/// Resumes work on a missing pizza after a device has reported holding it. Does nothing if the device is an oven: in that case, work
+/// resumes when the oven reports the bake.
+pub(crate) fn resume_found_pizza(kitchen: &mut Kitchen, id: PizzaId, place: Place) {
+    use crate::vocabulary::Action;
+    let Some(device) = kitchen.devices.get(&place.device) else { return };
+    let (bakes, unloads, preps) =
+        (device.facts.can(Action::Bake), device.facts.can(Action::Unload), device.facts.can(Action::Prep));
+    let input = if bakes {
+        return;
+    } else if unloads {
+        Input::UnloadDone
+    } else if preps {
+        Input::LoadAbandoned
+    } else {
+        return;
+    };
+    people::close_incidents_about(kitchen, id, "it was found");
+    kitchen.pizzas.mark_found(id, place);
+    orders::apply_pizza_input(kitchen, id, input);
+}
+
+pub(super) fn check_emergency_stop(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
+    if report.estop {
+        let zone = kitchen.devices.get(id).map_or(String::new(), |d| d.facts.zone.clone());
+        kitchen.holds.stop_zone(&zone);
+        work::mark_held_attempts(kitchen);
+        people::raise_once(kitchen, Question::EmergencyStop { device: id.clone(), zone });
+    }
+}
+
+fn check_safety(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
+    if report.fence > kitchen.epoch() {
+        let question = Question::ObeysAnotherController { device: id.clone(), seen: report.fence };
+        people::raise_once(kitchen, question);
+    }
+    check_emergency_stop(kitchen, id, report);
+    let overdue = report.errors.iter().any(|e| e == "OVERDUE");
+    match overdue {
+        true if kitchen.has_safe_food_rules() => work::discard_reported_overdue(kitchen, id, &report.overdue),
+        true => liveness::discard_overdue(kitchen, id),
+        false => {}
     }
 }

@@ -79,14 +79,12 @@ impl Reliability {
     }
 }
 
-impl Kitchen {
-    pub(super) fn learn_reliability(&mut self, device: &DeviceId, worked_ms: Millis, failures: u64) {
-        if self.rules() >= Rules::FUTURES && self.devices.get(device).is_some_and(|d| d.facts.can(Action::Unload)) {
-            let record = &mut self.learned.reliability;
-            let divisor = 1 + u64::from(record.worked_ms > MEMORY_MS);
-            record.worked_ms = record.worked_ms / divisor + worked_ms.min(MEMORY_MS);
-            record.milli_failures = record.milli_failures / divisor + 1_000 * failures;
-        }
+pub(super) fn learn_reliability(kitchen: &mut Kitchen, device: &DeviceId, worked_ms: Millis, failures: u64) {
+    if kitchen.rules() >= Rules::FUTURES && kitchen.devices.get(device).is_some_and(|d| d.facts.can(Action::Unload)) {
+        let record = &mut kitchen.learned.reliability;
+        let divisor = 1 + u64::from(record.worked_ms > MEMORY_MS);
+        record.worked_ms = record.worked_ms / divisor + worked_ms.min(MEMORY_MS);
+        record.milli_failures = record.milli_failures / divisor + 1_000 * failures;
     }
 }
 

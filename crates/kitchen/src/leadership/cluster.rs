@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ClusterId, Decision, Epoch, Kitchen, Life, NodeId, Question, Reply};
+use crate::{ClusterId, Decision, Epoch, Kitchen, Life, NodeId, Question, Reply, devices, people};
 
 /// Maximum incarnation. This limit keeps epochs below 2^53, so that any JSON parser can read them without losing precision.
 pub const INCARNATION_MAX: u32 = 8_191;
@@ -58,74 +58,73 @@ pub(crate) fn describe_rivalry(own: Option<ClusterId>, rival: Rival, has_yielded
     )
 }
 
-impl Kitchen {
-    /// Returns the current incarnation, or the next one if a takeover is about to begin.
-    pub fn incarnation(&self) -> u32 {
-        self.epoch().incarnation().max(self.leadership.cluster.takeover.unwrap_or(0))
-    }
+/// Returns the current incarnation, or the next one if a takeover is about to begin.
+pub(crate) fn incarnation(kitchen: &Kitchen) -> u32 {
+    kitchen.epoch().incarnation().max(kitchen.leadership.cluster.takeover.unwrap_or(0))
+}
 
-    /// Returns true if a device has obeyed this cluster, or an operator has ordered a takeover. Always false while this cluster has yielded
-    /// to a rival.
-    pub fn is_established(&self) -> bool {
-        let Cluster { has_yielded, takeover, .. } = self.leadership.cluster;
-        !has_yielded && (takeover.is_some() || self.devices.values().any(|d| d.fence > Epoch(0)))
-    }
+/// Returns true if a device has obeyed this cluster, or an operator has ordered a takeover. Always false while this cluster has yielded
+/// to a rival.
+pub(crate) fn is_established(kitchen: &Kitchen) -> bool {
+    let Cluster { has_yielded, takeover, .. } = kitchen.leadership.cluster;
+    !has_yielded && (takeover.is_some() || kitchen.devices.values().any(|d| d.fence > Epoch(0)))
+}
 
-    /// Returns true if `Command::NoteRival` would change the state.
-    pub fn is_rival_unrecorded(&self, rival: Rival) -> bool {
-        self.must_yield_to(rival) || self.find_rival().is_none_or(|(_, known)| known.claim < rival.claim)
-    }
+/// Returns true if `Command::NoteRival` would change the state.
+pub(crate) fn is_rival_unrecorded(kitchen: &Kitchen, rival: Rival) -> bool {
+    must_yield_to(kitchen, rival) || find_rival(kitchen).is_none_or(|(_, known)| known.claim < rival.claim)
+}
 
-    fn must_yield_to(&self, rival: Rival) -> bool {
-        let Cluster { has_yielded, takeover, .. } = self.leadership.cluster;
-        let obeying = self.devices.values().filter(|d| d.life != Life::Lost && d.fence == self.epoch()).count();
-        let is_outvoted = !self.is_established() || self.foreign_incarnations().count() > obeying;
-        !has_yielded && rival.claim.is_some() && rival.claim >= takeover && is_outvoted
-    }
+fn must_yield_to(kitchen: &Kitchen, rival: Rival) -> bool {
+    let Cluster { has_yielded, takeover, .. } = kitchen.leadership.cluster;
+    let obeying = kitchen.devices.values().filter(|d| d.life != Life::Lost && d.fence == kitchen.epoch()).count();
+    let is_outvoted = !is_established(kitchen) || devices::foreign_incarnations(kitchen).count() > obeying;
+    !has_yielded && rival.claim.is_some() && rival.claim >= takeover && is_outvoted
+}
 
-    /// Returns the ID of the open incident about a rival cluster, together with the rival's details.
-    fn find_rival(&self) -> Option<(u64, Rival)> {
-        self.incidents.open().find_map(|incident| match incident.question {
-            Question::AnotherCluster { rival, .. } => Some((incident.id, rival)),
-            _ => None,
-        })
-    }
+/// Returns the ID of the open incident about a rival cluster, together with the rival's details.
+fn find_rival(kitchen: &Kitchen) -> Option<(u64, Rival)> {
+    kitchen.incidents.open().find_map(|incident| match incident.question {
+        Question::AnotherCluster { rival, .. } => Some((incident.id, rival)),
+        _ => None,
+    })
+}
 
-    pub(crate) fn identify_cluster(&mut self, id: ClusterId) -> Reply {
-        if self.leadership.cluster.id.is_some() {
-            return Reply::Unchanged;
-        }
-        self.leadership.cluster.id = Some(id);
-        self.merge_old_control_incidents();
-        Reply::Done
+pub(crate) fn identify_cluster(kitchen: &mut Kitchen, id: ClusterId) -> Reply {
+    if kitchen.leadership.cluster.id.is_some() {
+        return Reply::Unchanged;
     }
+    kitchen.leadership.cluster.id = Some(id);
+    devices::merge_old_control_incidents(kitchen);
+    Reply::Done
+}
 
-    pub(crate) fn note_rival(&mut self, rival: Rival) -> Reply {
-        if !self.is_rival_unrecorded(rival) {
-            return Reply::Unchanged;
-        }
-        if self.must_yield_to(rival) {
-            (self.leadership.cluster.has_yielded, self.leadership.cluster.takeover) = (true, None);
-            self.give_up_devices();
-        }
-        if let Some((incident, _)) = self.find_rival() {
-            self.close_incident(incident, "a newer incident replaces it", "", "");
-        }
-        let Cluster { id: own, has_yielded, .. } = self.leadership.cluster;
-        self.raise_incident(Question::AnotherCluster { own, rival, has_yielded }, None);
-        Reply::Done
+pub(crate) fn note_rival(kitchen: &mut Kitchen, rival: Rival) -> Reply {
+    if !is_rival_unrecorded(kitchen, rival) {
+        return Reply::Unchanged;
     }
+    if must_yield_to(kitchen, rival) {
+        (kitchen.leadership.cluster.has_yielded, kitchen.leadership.cluster.takeover) = (true, None);
+        devices::give_up_devices(kitchen);
+    }
+    if let Some((incident, _)) = find_rival(kitchen) {
+        people::close_incident(kitchen, incident, "a newer incident replaces it", "", "");
+    }
+    let Cluster { id: own, has_yielded, .. } = kitchen.leadership.cluster;
+    people::raise_incident(kitchen, Question::AnotherCluster { own, rival, has_yielded }, None);
+    Reply::Done
+}
 
-    /// Applies an operator's decision on an incident about a rival cluster or about devices that this cluster does not control. If the
-    /// problem persists, a new incident is raised.
-    pub(crate) fn follow_control_decision(&mut self, decision: &Decision, rival: Option<Rival>) {
-        if *decision == Decision::TakeOver {
-            let own = self.incarnation();
-            let highest = self.foreign_incarnations().chain(rival.and_then(|rival| rival.claim)).fold(own, u32::max);
-            let next = highest.saturating_add(1).min(own + INCARNATION_STEP_MAX).min(INCARNATION_MAX);
-            self.leadership.cluster.takeover = Some(next);
-        }
-        self.leadership.cluster.has_yielded = false;
-        self.forget_uncontrolled();
+/// Applies an operator's decision on an incident about a rival cluster or about devices that this cluster does not control. If the
+/// problem persists, a new incident is raised.
+pub(crate) fn follow_control_decision(kitchen: &mut Kitchen, decision: &Decision, rival: Option<Rival>) {
+    if *decision == Decision::TakeOver {
+        let own = incarnation(kitchen);
+        let highest =
+            devices::foreign_incarnations(kitchen).chain(rival.and_then(|rival| rival.claim)).fold(own, u32::max);
+        let next = highest.saturating_add(1).min(own + INCARNATION_STEP_MAX).min(INCARNATION_MAX);
+        kitchen.leadership.cluster.takeover = Some(next);
     }
+    kitchen.leadership.cluster.has_yielded = false;
+    devices::forget_uncontrolled(kitchen);
 }

@@ -3,6 +3,12 @@
 pub mod cluster;
 pub mod in_charge;
 
+// Entry points for other folders.
+pub(crate) use cluster::{
+    follow_control_decision, identify_cluster, incarnation, is_established, is_rival_unrecorded, note_rival,
+};
+pub(crate) use in_charge::{check_epoch, raise_rules, take_charge};
+
 use crate::state::meta::keeps_in_meta;
 use crate::{Epoch, Millis, Rules};
 

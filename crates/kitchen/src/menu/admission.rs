@@ -1,10 +1,10 @@
 //! Decides whether items can be ordered. The published menu uses the same functions, so it always matches what the kitchen accepts.
 
 use super::demand::{add_amounts, amount_of, subtract_amounts};
-use super::{Article, Mark};
+use super::{Article, Mark, stock};
 use crate::dish::{Amounts, RESERVE_AHEAD_MS};
 use crate::ids::IngredientId;
-use crate::{Item, Kitchen, Millis, PizzaId, Recipe, Refusal};
+use crate::{Item, Kitchen, Millis, PizzaId, Recipe, Refusal, devices};
 
 /// The reason why an item is sold out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,62 +14,68 @@ pub struct SoldOutCause {
     pub mark: Option<Mark>,
 }
 
-impl Kitchen {
-    /// Checks whether the kitchen can accept `items`, which are due in `due_in_ms` milliseconds. `replaced` lists the queued pizzas that
-    /// these items replace. The ingredients reserved for those pizzas are treated as available.
-    pub fn admit_items(&self, items: &[Item], replaced: &[PizzaId], due_in_ms: Millis) -> Result<(), Refusal> {
-        let find = |item: &Item| {
-            self.recipe(&item.recipe).ok_or_else(|| Refusal::UnknownRecipe { recipe: item.recipe.clone() })
-        };
-        let recipes: Vec<&Recipe> = items.iter().map(find).collect::<Result<_, _>>()?;
-        for (item, recipe) in items.iter().zip(&recipes) {
-            self.check_bake(recipe)?;
-            check_options(item, recipe)?;
-        }
-        let mut reserved = self.sum_reserved();
-        replaced
-            .iter()
-            .filter_map(|id| self.pizzas.get(id))
-            .for_each(|pizza| subtract_amounts(&mut reserved, &pizza.uses));
-        for (item, recipe) in items.iter().zip(recipes) {
-            if let Some(SoldOutCause { article, mark }) = self.find_sold_out_cause(recipe, item, &reserved, due_in_ms) {
-                let until_wall = mark.and_then(|mark| mark.until_wall);
-                return Err(Refusal::SoldOut { recipe: recipe.id.clone(), article, until_wall });
-            }
-            add_amounts(&mut reserved, &recipe.sum_ingredients(item));
-        }
-        Ok(())
+/// Checks whether the kitchen can accept `items`, which are due in `due_in_ms` milliseconds. `replaced` lists the queued pizzas that
+/// these items replace. The ingredients reserved for those pizzas are treated as available.
+pub(crate) fn admit_items(
+    kitchen: &Kitchen,
+    items: &[Item],
+    replaced: &[PizzaId],
+    due_in_ms: Millis,
+) -> Result<(), Refusal> {
+    let find = |item: &Item| {
+        kitchen.recipe(&item.recipe).ok_or_else(|| Refusal::UnknownRecipe { recipe: item.recipe.clone() })
+    };
+    let recipes: Vec<&Recipe> = items.iter().map(find).collect::<Result<_, _>>()?;
+    for (item, recipe) in items.iter().zip(&recipes) {
+        devices::check_bake(kitchen, recipe)?;
+        check_options(item, recipe)?;
     }
+    let mut reserved = stock::sum_reserved(kitchen);
+    replaced
+        .iter()
+        .filter_map(|id| kitchen.pizzas.get(id))
+        .for_each(|pizza| subtract_amounts(&mut reserved, &pizza.uses));
+    for (item, recipe) in items.iter().zip(recipes) {
+        if let Some(SoldOutCause { article, mark }) = find_sold_out_cause(kitchen, recipe, item, &reserved, due_in_ms) {
+            let until_wall = mark.and_then(|mark| mark.until_wall);
+            return Err(Refusal::SoldOut { recipe: recipe.id.clone(), article, until_wall });
+        }
+        add_amounts(&mut reserved, &recipe.sum_ingredients(item));
+    }
+    Ok(())
+}
 
-    /// Returns the reason why an item is sold out. If several sold-out marks apply, uses the one that expires last.
-    pub fn find_sold_out_cause(
-        &self,
-        recipe: &Recipe,
-        item: &Item,
-        reserved: &Amounts,
-        due_in_ms: Millis,
-    ) -> Option<SoldOutCause> {
-        let uses = recipe.sum_ingredients(item);
-        let options = item.options.iter().filter(|choice| choice.is_added()).map(|choice| &choice.id).chain(&item.size);
-        let articles = options.cloned().map(Article::Option).chain(uses.keys().cloned().map(Article::Ingredient));
-        let marks =
-            articles.chain([Article::Recipe(recipe.id.clone())]).filter_map(|a| Some((*self.marks.get(&a)?, a)));
-        let marks = marks.filter(|(mark, _)| mark.holds_at(self.wall().saturating_add(due_in_ms)));
-        if let Some((mark, article)) = marks.max_by_key(|(mark, _)| mark.until_wall.unwrap_or(u64::MAX)) {
-            return Some(SoldOutCause { article, mark: Some(mark) });
-        }
-        let (pizzas, scarcest) = self.count_pizzas_left(&uses, reserved)?;
-        (pizzas == 0 && due_in_ms <= RESERVE_AHEAD_MS)
-            .then(|| SoldOutCause { article: Article::Ingredient(scarcest.clone()), mark: None })
+/// Returns the reason why an item is sold out. If several sold-out marks apply, uses the one that expires last.
+pub(crate) fn find_sold_out_cause(
+    kitchen: &Kitchen,
+    recipe: &Recipe,
+    item: &Item,
+    reserved: &Amounts,
+    due_in_ms: Millis,
+) -> Option<SoldOutCause> {
+    let uses = recipe.sum_ingredients(item);
+    let options = item.options.iter().filter(|choice| choice.is_added()).map(|choice| &choice.id).chain(&item.size);
+    let articles = options.cloned().map(Article::Option).chain(uses.keys().cloned().map(Article::Ingredient));
+    let marks = articles.chain([Article::Recipe(recipe.id.clone())]).filter_map(|a| Some((*kitchen.marks.get(&a)?, a)));
+    let marks = marks.filter(|(mark, _)| mark.holds_at(kitchen.wall().saturating_add(due_in_ms)));
+    if let Some((mark, article)) = marks.max_by_key(|(mark, _)| mark.until_wall.unwrap_or(u64::MAX)) {
+        return Some(SoldOutCause { article, mark: Some(mark) });
     }
+    let (pizzas, scarcest) = count_pizzas_left(kitchen, &uses, reserved)?;
+    (pizzas == 0 && due_in_ms <= RESERVE_AHEAD_MS)
+        .then(|| SoldOutCause { article: Article::Ingredient(scarcest.clone()), mark: None })
+}
 
-    /// Returns how many more pizzas can be ordered, and which ingredient limits that number. Returns None if there is no limit.
-    pub fn count_pizzas_left<'a>(&self, uses: &'a Amounts, reserved: &Amounts) -> Option<(u64, &'a IngredientId)> {
-        let count = |id, amount| {
-            self.find_usable_level(id, amount)?.saturating_sub(amount_of(reserved, id)).checked_div(amount)
-        };
-        uses.iter().filter_map(|(id, amount)| Some((count(id, *amount)?, id))).min()
-    }
+/// Returns how many more pizzas can be ordered, and which ingredient limits that number. Returns None if there is no limit.
+pub(crate) fn count_pizzas_left<'a>(
+    kitchen: &Kitchen,
+    uses: &'a Amounts,
+    reserved: &Amounts,
+) -> Option<(u64, &'a IngredientId)> {
+    let count = |id, amount| {
+        stock::find_usable_level(kitchen, id, amount)?.saturating_sub(amount_of(reserved, id)).checked_div(amount)
+    };
+    uses.iter().filter_map(|(id, amount)| Some((count(id, *amount)?, id))).min()
 }
 
 fn check_options(item: &Item, recipe: &Recipe) -> Result<(), Refusal> {

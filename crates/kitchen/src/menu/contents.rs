@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Recipes;
 use crate::dish::{AMOUNT_MAX, Allergens, Amounts, FreeParams, Price, RecipeOption};
 use crate::ids::{OptionId, is_id};
 use crate::item::{Choice, QUANTITY_MAX};
@@ -85,34 +86,32 @@ impl Recipe {
     }
 }
 
-impl Kitchen {
+impl Recipes {
     pub(crate) fn find_contents(&self, pizza: &Pizza) -> (Amounts, Allergens) {
         let item = pizza.item();
-        self.recipes.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item), r.list_allergens(&item))).unwrap_or_default()
+        self.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item), r.list_allergens(&item))).unwrap_or_default()
     }
+}
 
-    /// Refuses a recipe update that would remove an option used by an open order. Without the option, the kitchen could no longer determine
-    /// that order's allergens.
-    pub(crate) fn check_ordered_options(&self, recipe: &Recipe) -> Result<(), Refusal> {
-        let mut pizzas = self.pizzas.values().filter(|pizza| pizza.recipe == recipe.id);
-        match pizzas.find_map(|pizza| Some((&pizza.order, recipe.find_unknown_option(pizza.custom.as_ref()?)?))) {
-            None => Ok(()),
-            Some((order, option)) => Err(Refusal::Invalid {
-                what: format!(
-                    "order {order} needs {option}: mark it as sold out, and remove it once the order is closed"
-                ),
-            }),
-        }
+/// Refuses a recipe update that would remove an option used by an open order. Without the option, the kitchen could no longer determine
+/// that order's allergens.
+pub(super) fn check_ordered_options(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Refusal> {
+    let mut pizzas = kitchen.pizzas.values().filter(|pizza| pizza.recipe == recipe.id);
+    match pizzas.find_map(|pizza| Some((&pizza.order, recipe.find_unknown_option(pizza.custom.as_ref()?)?))) {
+        None => Ok(()),
+        Some((order, option)) => Err(Refusal::Invalid {
+            what: format!("order {order} needs {option}: mark it as sold out, and remove it once the order is closed"),
+        }),
     }
+}
 
-    /// Returns the pizza details to send with a task. Returns None if the pizza has no details, or if the action only moves the pizza.
-    pub(crate) fn find_details(&self, id: PizzaId, action: Action) -> Option<Box<Details>> {
-        let pizza = match action {
-            Action::Prep | Action::Bake | Action::Finish | Action::Inspect => self.pizzas.get(&id)?,
-            Action::Load | Action::Unload | Action::Shelve | Action::Discard => return None,
-        };
-        let (note, params) = (&self.orders.get(&pizza.order)?.note, &self.recipes.get(&pizza.recipe)?.params);
-        (pizza.custom.is_some() || !note.is_empty() || !params.is_empty())
-            .then(|| Box::new(Details { item: pizza.item(), order_note: note.clone(), recipe_params: params.clone() }))
-    }
+/// Returns the pizza details to send with a task. Returns None if the pizza has no details, or if the action only moves the pizza.
+pub(crate) fn find_details(kitchen: &Kitchen, id: PizzaId, action: Action) -> Option<Box<Details>> {
+    let pizza = match action {
+        Action::Prep | Action::Bake | Action::Finish | Action::Inspect => kitchen.pizzas.get(&id)?,
+        Action::Load | Action::Unload | Action::Shelve | Action::Discard => return None,
+    };
+    let (note, params) = (&kitchen.orders.get(&pizza.order)?.note, &kitchen.recipes.get(&pizza.recipe)?.params);
+    (pizza.custom.is_some() || !note.is_empty() || !params.is_empty())
+        .then(|| Box::new(Details { item: pizza.item(), order_note: note.clone(), recipe_params: params.clone() }))
 }

@@ -15,12 +15,20 @@ mod refills;
 mod stock;
 mod supply;
 
+// Entry points for other folders.
+pub(crate) use admission::{admit_items, count_pizzas_left, find_sold_out_cause};
+pub(crate) use contents::find_details;
+pub(crate) use outlook::forecast_stock;
+pub(crate) use refills::review_stock;
+pub(crate) use stock::{consume_ingredients, find_level, list_preparations, sum_reserved};
+pub(crate) use supply::{can_supply, choose_prep_robot, has_ingredients};
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{DeliveryId, IngredientId, OptionId};
-use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply};
+use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply, devices, orders, schedule};
 
 pub use admission::SoldOutCause;
 pub use contents::Details;
@@ -129,63 +137,61 @@ impl MenuChange {
     }
 }
 
-impl Kitchen {
-    pub(crate) fn change_menu(&mut self, change: &MenuChange) -> Result<Reply, Refusal> {
-        let article = change.article();
-        if !self.knows_article(&article) {
-            return Err(Refusal::NotOnMenu { article });
-        }
-        let is_changed = match change {
-            MenuChange::MarkSoldOut { article, mark } => self.marks.set(article, *mark, self.wall())?,
-            MenuChange::MarkAvailable { article } => self.marks.remove(article),
-            MenuChange::RemoveRecipe { recipe } => self.remove_recipe(recipe),
-            MenuChange::CountStock { ingredient, level, low } => self.stock.count(ingredient, *level, *low)?,
-            MenuChange::ForgetCount { ingredient } => self.stock.forget(ingredient),
-            MenuChange::AddDelivery { ingredient, delivery, amount } => {
-                self.stock.add_delivery(ingredient, delivery, *amount, self.find_level(ingredient))?
-            }
-        };
-        if !is_changed {
-            return Ok(Reply::Unchanged);
-        }
-        self.event(Event::MenuChanged { article: article.to_string(), change: change.describe().2 });
-        Ok(Reply::Done)
+pub(crate) fn change_menu(kitchen: &mut Kitchen, change: &MenuChange) -> Result<Reply, Refusal> {
+    let article = change.article();
+    if !knows_article(kitchen, &article) {
+        return Err(Refusal::NotOnMenu { article });
     }
-
-    /// Returns true if this recipe, option or ingredient is known. Unknown IDs are rejected in order to catch typos and to limit the number
-    /// of stored rows.
-    fn knows_article(&self, article: &Article) -> bool {
-        let is_counted = matches!(article, Article::Ingredient(id) if self.stock.contains(id));
-        is_counted || self.marks.contains(article) || self.recipes.values().any(|recipe| article.is_part_of(recipe))
-    }
-
-    pub(crate) fn put_recipe(&mut self, recipe: &Recipe) -> Result<Reply, Refusal> {
-        recipe.check()?;
-        self.check_new_id(recipe.id.as_str())?;
-        self.check_bake(recipe)?;
-        self.check_ordered_options(recipe)?;
-        let Some(version) = self.recipes.put(recipe) else { return Ok(Reply::Unchanged) };
-        self.pizzas.recipes_changed();
-        self.update_contents(&recipe.id);
-        self.event(Event::RecipeChanged { recipe: recipe.id.to_string(), version });
-        Ok(Reply::Done)
-    }
-
-    fn remove_recipe(&mut self, id: &RecipeId) -> bool {
-        let is_removed = self.recipes.remove(id);
-        if is_removed {
-            self.marks.remove(&Article::Recipe(id.clone()));
+    let is_changed = match change {
+        MenuChange::MarkSoldOut { article, mark } => kitchen.marks.set(article, *mark, kitchen.wall())?,
+        MenuChange::MarkAvailable { article } => kitchen.marks.remove(article),
+        MenuChange::RemoveRecipe { recipe } => remove_recipe(kitchen, recipe),
+        MenuChange::CountStock { ingredient, level, low } => kitchen.stock.count(ingredient, *level, *low)?,
+        MenuChange::ForgetCount { ingredient } => kitchen.stock.forget(ingredient),
+        MenuChange::AddDelivery { ingredient, delivery, amount } => {
+            kitchen.stock.add_delivery(ingredient, delivery, *amount, stock::find_level(kitchen, ingredient))?
         }
-        is_removed
+    };
+    if !is_changed {
+        return Ok(Reply::Unchanged);
     }
+    kitchen.event(Event::MenuChanged { article: article.to_string(), change: change.describe().2 });
+    Ok(Reply::Done)
+}
 
-    /// Removes expired marks, and sets a timer for the next expiry.
-    pub(crate) fn expire_marks(&mut self) {
-        for article in self.marks.expire(self.wall()) {
-            self.event(Event::MenuChanged { article: article.to_string(), change: "available".to_owned() });
-        }
-        if let Some(next) = self.marks.next_expiry() {
-            self.replan_in(next - self.wall());
-        }
+/// Returns true if this recipe, option or ingredient is known. Unknown IDs are rejected in order to catch typos and to limit the number
+/// of stored rows.
+fn knows_article(kitchen: &Kitchen, article: &Article) -> bool {
+    let is_counted = matches!(article, Article::Ingredient(id) if kitchen.stock.contains(id));
+    is_counted || kitchen.marks.contains(article) || kitchen.recipes.values().any(|recipe| article.is_part_of(recipe))
+}
+
+pub(crate) fn put_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Result<Reply, Refusal> {
+    recipe.check()?;
+    kitchen.check_new_id(recipe.id.as_str())?;
+    devices::check_bake(kitchen, recipe)?;
+    contents::check_ordered_options(kitchen, recipe)?;
+    let Some(version) = kitchen.recipes.put(recipe) else { return Ok(Reply::Unchanged) };
+    kitchen.pizzas.recipes_changed();
+    orders::update_contents(kitchen, &recipe.id);
+    kitchen.event(Event::RecipeChanged { recipe: recipe.id.to_string(), version });
+    Ok(Reply::Done)
+}
+
+fn remove_recipe(kitchen: &mut Kitchen, id: &RecipeId) -> bool {
+    let is_removed = kitchen.recipes.remove(id);
+    if is_removed {
+        kitchen.marks.remove(&Article::Recipe(id.clone()));
+    }
+    is_removed
+}
+
+/// Removes expired marks, and sets a timer for the next expiry.
+pub(crate) fn expire_marks(kitchen: &mut Kitchen) {
+    for article in kitchen.marks.expire(kitchen.wall()) {
+        kitchen.event(Event::MenuChanged { article: article.to_string(), change: "available".to_owned() });
+    }
+    if let Some(next) = kitchen.marks.next_expiry() {
+        schedule::replan_in(kitchen, next - kitchen.wall());
     }
 }

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::demand::amount_of;
+use super::{refills, stock};
 use crate::ids::IngredientId;
 use crate::schedule::queue_key;
-use crate::{DeviceId, Kitchen, Millis, Pizza, Recipe};
+use crate::{DeviceId, Kitchen, Millis, Pizza, Recipe, schedule};
 
 /// Current and forecast stock of an ingredient.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,43 +24,41 @@ pub struct Outlook {
     pub hoppers_empty_in_ms: Option<Millis>,
 }
 
-impl Kitchen {
-    /// Returns a forecast for every ingredient that is used in a recipe, has a stock count, or is reported by a device.
-    pub fn forecast_stock(&self) -> Vec<Outlook> {
-        let mut ids = self.list_tracked();
-        ids.extend(self.recipes().flat_map(Recipe::list_portions).flat_map(BTreeMap::keys));
-        let (reserved, starts) = (self.sum_reserved(), self.estimate_starts());
-        let forecast = |id: &IngredientId| {
-            let hoppers: BTreeMap<_, _> =
-                self.list_hoppers(id).map(|(device, level)| (device.id.clone(), level)).collect();
-            let (level, portion) = (self.find_level(id), self.find_portion(id));
-            let find_end = |level| find_end(id, level, portion, &starts);
-            Outlook {
-                id: id.clone(),
-                level,
-                reserved: amount_of(&reserved, id),
-                low: self.find_low_level(id, portion),
-                runs_out_in_ms: level.and_then(find_end),
-                hoppers_empty_in_ms: hoppers.values().copied().reduce(|a, b| a + b).and_then(find_end),
-                hoppers,
-            }
-        };
-        ids.into_iter().map(forecast).collect()
-    }
+/// Returns a forecast for every ingredient that is used in a recipe, has a stock count, or is reported by a device.
+pub(crate) fn forecast_stock(kitchen: &Kitchen) -> Vec<Outlook> {
+    let mut ids = refills::list_tracked(kitchen);
+    ids.extend(kitchen.recipes().flat_map(Recipe::list_portions).flat_map(BTreeMap::keys));
+    let (reserved, starts) = (stock::sum_reserved(kitchen), estimate_starts(kitchen));
+    let forecast = |id: &IngredientId| {
+        let hoppers: BTreeMap<_, _> =
+            stock::list_hoppers(kitchen, id).map(|(device, level)| (device.id.clone(), level)).collect();
+        let (level, portion) = (stock::find_level(kitchen, id), refills::find_portion(kitchen, id));
+        let find_end = |level| find_end(id, level, portion, &starts);
+        Outlook {
+            id: id.clone(),
+            level,
+            reserved: amount_of(&reserved, id),
+            low: refills::find_low_level(kitchen, id, portion),
+            runs_out_in_ms: level.and_then(find_end),
+            hoppers_empty_in_ms: hoppers.values().copied().reduce(|a, b| a + b).and_then(find_end),
+            hoppers,
+        }
+    };
+    ids.into_iter().map(forecast).collect()
+}
 
-    /// Estimates the time until each pizza's preparation starts, assuming that the line runs at its maximum steady-state rate.
-    fn estimate_starts(&self) -> Vec<(Millis, &Pizza)> {
-        let mut starts: Vec<_> = self.list_preparations().map(|pizza| (0, pizza)).collect();
-        let Some(rate) = self.current_limit() else { return starts };
-        let mut queued: Vec<_> = self.pizzas.values().filter(|pizza| pizza.is_in_queue()).collect();
-        queued.sort_by_key(|pizza| queue_key(pizza));
-        starts.extend((1..).map(|n| n * 3_600_000_000 / rate.milli_per_hour).zip(queued));
-        let scheduled = self.pizzas.values().filter(|pizza| pizza.is_scheduled);
-        let work_ms = |pizza: &crate::Pizza| self.recipes.get(&pizza.recipe).map_or(0, crate::Recipe::work_ms);
-        starts.extend(scheduled.map(|pizza| (pizza.promised_at.saturating_sub(self.now() + work_ms(pizza)), pizza)));
-        starts.sort_by_key(|(in_ms, _)| *in_ms);
-        starts
-    }
+/// Estimates the time until each pizza's preparation starts, assuming that the line runs at its maximum steady-state rate.
+fn estimate_starts(kitchen: &Kitchen) -> Vec<(Millis, &Pizza)> {
+    let mut starts: Vec<_> = stock::list_preparations(kitchen).map(|pizza| (0, pizza)).collect();
+    let Some(rate) = schedule::current_limit(kitchen) else { return starts };
+    let mut queued: Vec<_> = kitchen.pizzas.values().filter(|pizza| pizza.is_in_queue()).collect();
+    queued.sort_by_key(|pizza| queue_key(pizza));
+    starts.extend((1..).map(|n| n * 3_600_000_000 / rate.milli_per_hour).zip(queued));
+    let scheduled = kitchen.pizzas.values().filter(|pizza| pizza.is_scheduled);
+    let work_ms = |pizza: &crate::Pizza| kitchen.recipes.get(&pizza.recipe).map_or(0, crate::Recipe::work_ms);
+    starts.extend(scheduled.map(|pizza| (pizza.promised_at.saturating_sub(kitchen.now() + work_ms(pizza)), pizza)));
+    starts.sort_by_key(|(in_ms, _)| *in_ms);
+    starts
 }
 
 fn find_end(id: &IngredientId, level: u64, portion: u64, starts: &[(Millis, &Pizza)]) -> Option<Millis> {

@@ -8,11 +8,12 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::demand::amount_of;
+use super::stock;
 use crate::dish::RESERVE_AHEAD_MS;
 use crate::ids::IngredientId;
 use crate::schedule::LOOK_AHEAD;
 use crate::table::{Table, owns_rows};
-use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe};
+use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe, orders, people, schedule};
 
 /// Default warning level, in portions. A robot uses this many portions in about five minutes.
 const LOW_PORTIONS: u64 = 5;
@@ -74,112 +75,111 @@ impl Refill {
     }
 }
 
-impl Kitchen {
-    pub(crate) fn review_stock(&mut self) {
-        self.return_unsupplied_orders();
-        let due = self.list_due_refills();
-        for refill in self.refills.keys().filter(|refill| !due.contains(refill)).cloned().collect::<Vec<_>>() {
-            let warning = self.refills.rows.remove(&refill).expect("it was listed above");
-            self.close_incident(warning.incident, "the level has changed", "", "");
-        }
-        for refill in due {
-            if !self.refills.contains(&refill) {
-                let incident = self.raise_incident(Question::Refill(refill.clone()), None);
-                self.refills.rows.insert(refill, Warning { incident, since: self.now() });
-            }
-        }
-        if let Some(at) = self.list_shortages().map(|(_, at)| at).filter(|at| *at > self.now()).min() {
-            self.replan_in(at - self.now());
+pub(crate) fn review_stock(kitchen: &mut Kitchen) {
+    return_unsupplied_orders(kitchen);
+    let due = list_due_refills(kitchen);
+    for refill in kitchen.refills.keys().filter(|refill| !due.contains(refill)).cloned().collect::<Vec<_>>() {
+        let warning = kitchen.refills.rows.remove(&refill).expect("it was listed above");
+        people::close_incident(kitchen, warning.incident, "the level has changed", "", "");
+    }
+    for refill in due {
+        if !kitchen.refills.contains(&refill) {
+            let incident = people::raise_incident(kitchen, Question::Refill(refill.clone()), None);
+            kitchen.refills.rows.insert(refill, Warning { incident, since: kitchen.now() });
         }
     }
-
-    /// Returns the ingredients that have a stock count or a hopper.
-    pub(super) fn list_tracked(&self) -> BTreeSet<&IngredientId> {
-        self.stock.keys().chain(self.list_prep_devices().flat_map(|device| device.hoppers.keys())).collect()
+    if let Some(at) = list_shortages(kitchen).map(|(_, at)| at).filter(|at| *at > kitchen.now()).min() {
+        schedule::replan_in(kitchen, at - kitchen.now());
     }
+}
 
-    /// Returns an ingredient's portion size: the largest amount used by any recipe or option on the menu.
-    pub(super) fn find_portion(&self, id: &IngredientId) -> u64 {
-        self.recipes().flat_map(Recipe::list_portions).map(|uses| amount_of(uses, id)).max().unwrap_or(0)
+/// Returns the ingredients that have a stock count or a hopper.
+pub(super) fn list_tracked(kitchen: &Kitchen) -> BTreeSet<&IngredientId> {
+    kitchen.stock.keys().chain(stock::list_prep_devices(kitchen).flat_map(|device| device.hoppers.keys())).collect()
+}
+
+/// Returns an ingredient's portion size: the largest amount used by any recipe or option on the menu.
+pub(super) fn find_portion(kitchen: &Kitchen, id: &IngredientId) -> u64 {
+    kitchen.recipes().flat_map(Recipe::list_portions).map(|uses| amount_of(uses, id)).max().unwrap_or(0)
+}
+
+pub(super) fn find_low_level(kitchen: &Kitchen, id: &IngredientId, portion: u64) -> u64 {
+    kitchen.stock.get(id).and_then(|stock| stock.low).unwrap_or(LOW_PORTIONS * portion)
+}
+
+fn list_due_refills(kitchen: &Kitchen) -> Vec<Refill> {
+    let (tracked, mut due) = (list_tracked(kitchen), Vec::new());
+    if tracked.is_empty() {
+        return due;
     }
-
-    pub(super) fn find_low_level(&self, id: &IngredientId, portion: u64) -> u64 {
-        self.stock.get(id).and_then(|stock| stock.low).unwrap_or(LOW_PORTIONS * portion)
-    }
-
-    fn list_due_refills(&self) -> Vec<Refill> {
-        let (tracked, mut due) = (self.list_tracked(), Vec::new());
-        if tracked.is_empty() {
-            return due;
+    let (queued, reserved) = (stock::sum_queued(kitchen), stock::sum_reserved(kitchen));
+    for id in tracked {
+        let (level, portion) = (stock::find_level(kitchen, id).unwrap_or(0), find_portion(kitchen, id));
+        // Compare the level only with the amount that queued pizzas need. Pizzas that are being prepared are left out, because their
+        // ingredients may already have been deducted from the hopper levels.
+        if level < amount_of(&queued, id) || stock::is_split_across_hoppers(kitchen, id) {
+            due.push(Refill { ingredient: id.clone(), device: None, urgency: Urgency::Short });
+        } else {
+            let free = level.saturating_sub(amount_of(&reserved, id));
+            due.extend(judge_level(kitchen, id, None, free, portion, find_low_level(kitchen, id, portion)));
         }
-        let (queued, reserved) = (self.sum_queued(), self.sum_reserved());
-        for id in tracked {
-            let (level, portion) = (self.find_level(id).unwrap_or(0), self.find_portion(id));
-            // Compare the level only with the amount that queued pizzas need. Pizzas that are being prepared are left out, because their
-            // ingredients may already have been deducted from the hopper levels.
-            if level < amount_of(&queued, id) || self.is_split_across_hoppers(id) {
-                due.push(Refill { ingredient: id.clone(), device: None, urgency: Urgency::Short });
-            } else {
-                let free = level.saturating_sub(amount_of(&reserved, id));
-                due.extend(self.judge_level(id, None, free, portion, self.find_low_level(id, portion)));
-            }
-            for (device, level) in
-                self.list_hoppers(id).filter(|(device, _)| device.standing == crate::Standing::Adopted)
-            {
-                let next = self.pizzas.demand().list().take(LOOK_AHEAD).map(|(.., uses)| amount_of(uses, id));
-                due.extend(self.judge_level(
-                    id,
-                    Some(&device.id),
-                    level,
-                    next.fold(portion, u64::max),
-                    LOW_PORTIONS * portion,
-                ));
-            }
-        }
-        due
-    }
-
-    /// Returns a refill request if the level is too low. A warning clears only once the level is half a portion above the threshold, so
-    /// that sensor noise can't make the warning flap.
-    fn judge_level(
-        &self,
-        id: &IngredientId,
-        device: Option<&DeviceId>,
-        level: u64,
-        portion: u64,
-        low: u64,
-    ) -> Option<Refill> {
-        [(Urgency::Out, portion), (Urgency::Low, low)].into_iter().find_map(|(urgency, limit)| {
-            let refill = Refill { ingredient: id.clone(), device: device.cloned(), urgency };
-            let margin = if self.refills.contains(&refill) { portion / 2 } else { 0 };
-            (level < limit + margin).then_some(refill)
-        })
-    }
-
-    /// Returns each ingredient whose stock does not cover the accepted orders. Each is paired with the time at which the kitchen will start
-    /// returning the affected orders to the backend.
-    pub(super) fn list_shortages(&self) -> impl Iterator<Item = (&IngredientId, Millis)> {
-        let shortages = self.refills.iter().filter(|(refill, _)| refill.urgency == Urgency::Short);
-        shortages.map(|(refill, warning)| (&refill.ingredient, warning.since + self.settings().return_after_ms))
-    }
-
-    fn return_unsupplied_orders(&mut self) {
-        let lasting: Vec<_> =
-            self.list_shortages().filter(|(_, at)| *at <= self.now()).map(|(id, _)| id.clone()).collect();
-        for id in lasting {
-            while let Some(order) = self.find_order_to_return(&id) {
-                self.abandon_order(&order, OrderStatus::Returned, &format!("ingredient {id} is sold out"));
-            }
+        for (device, level) in
+            stock::list_hoppers(kitchen, id).filter(|(device, _)| device.standing == crate::Standing::Adopted)
+        {
+            let next = kitchen.pizzas.demand().list().take(LOOK_AHEAD).map(|(.., uses)| amount_of(uses, id));
+            due.extend(judge_level(
+                kitchen,
+                id,
+                Some(&device.id),
+                level,
+                next.fold(portion, u64::max),
+                LOW_PORTIONS * portion,
+            ));
         }
     }
+    due
+}
 
-    /// Chooses an order to hand back when this ingredient is in short supply: the least urgent unstarted backend order that needs it.
-    fn find_order_to_return(&self, id: &IngredientId) -> Option<OrderId> {
-        let is_short = self.find_level(id)? < amount_of(&self.sum_queued(), id);
-        let pizzas = self.pizzas.demand().list().rev();
-        let pizzas = pizzas.filter(|(at, _, uses)| *at <= self.now() + RESERVE_AHEAD_MS && uses.contains_key(id));
-        let pizzas = pizzas.filter(|(.., uses)| is_short || self.lacks_portion(id, amount_of(uses, id)));
-        let mut orders = pizzas.filter_map(|(_, pizza, _)| self.orders.get(&self.pizzas.get(&pizza)?.order));
-        orders.find(|order| order.is_returnable()).map(|order| order.id.clone())
+/// Returns a refill request if the level is too low. A warning clears only once the level is half a portion above the threshold, so
+/// that sensor noise can't make the warning flap.
+fn judge_level(
+    kitchen: &Kitchen,
+    id: &IngredientId,
+    device: Option<&DeviceId>,
+    level: u64,
+    portion: u64,
+    low: u64,
+) -> Option<Refill> {
+    [(Urgency::Out, portion), (Urgency::Low, low)].into_iter().find_map(|(urgency, limit)| {
+        let refill = Refill { ingredient: id.clone(), device: device.cloned(), urgency };
+        let margin = if kitchen.refills.contains(&refill) { portion / 2 } else { 0 };
+        (level < limit + margin).then_some(refill)
+    })
+}
+
+/// Returns each ingredient whose stock does not cover the accepted orders. Each is paired with the time at which the kitchen will start
+/// returning the affected orders to the backend.
+pub(super) fn list_shortages(kitchen: &Kitchen) -> impl Iterator<Item = (&IngredientId, Millis)> {
+    let shortages = kitchen.refills.iter().filter(|(refill, _)| refill.urgency == Urgency::Short);
+    shortages.map(|(refill, warning)| (&refill.ingredient, warning.since + kitchen.settings().return_after_ms))
+}
+
+fn return_unsupplied_orders(kitchen: &mut Kitchen) {
+    let lasting: Vec<_> =
+        list_shortages(kitchen).filter(|(_, at)| *at <= kitchen.now()).map(|(id, _)| id.clone()).collect();
+    for id in lasting {
+        while let Some(order) = find_order_to_return(kitchen, &id) {
+            orders::abandon_order(kitchen, &order, OrderStatus::Returned, &format!("ingredient {id} is sold out"));
+        }
     }
+}
+
+/// Chooses an order to hand back when this ingredient is in short supply: the least urgent unstarted backend order that needs it.
+fn find_order_to_return(kitchen: &Kitchen, id: &IngredientId) -> Option<OrderId> {
+    let is_short = stock::find_level(kitchen, id)? < amount_of(&stock::sum_queued(kitchen), id);
+    let pizzas = kitchen.pizzas.demand().list().rev();
+    let pizzas = pizzas.filter(|(at, _, uses)| *at <= kitchen.now() + RESERVE_AHEAD_MS && uses.contains_key(id));
+    let pizzas = pizzas.filter(|(.., uses)| is_short || stock::lacks_portion(kitchen, id, amount_of(uses, id)));
+    let mut orders = pizzas.filter_map(|(_, pizza, _)| kitchen.orders.get(&kitchen.pizzas.get(&pizza)?.order));
+    orders.find(|order| order.is_returnable()).map(|order| order.id.clone())
 }

@@ -87,68 +87,67 @@ impl Inventory {
     }
 }
 
-impl Kitchen {
-    /// Deducts a pizza's ingredients from the stock. Called when the preparation ends, whether it succeeded or failed.
-    pub(crate) fn consume_ingredients(&mut self, id: PizzaId) {
-        if let Some(pizza) = self.pizzas.get(&id).filter(|pizza| pizza.state == PizzaState::Prepping) {
-            self.stock.deduct(&pizza.uses);
-        }
+/// Deducts a pizza's ingredients from the stock. Called when the preparation ends, whether it succeeded or failed.
+pub(crate) fn consume_ingredients(kitchen: &mut Kitchen, id: PizzaId) {
+    if let Some(pizza) = kitchen.pizzas.get(&id).filter(|pizza| pizza.state == PizzaState::Prepping) {
+        kitchen.stock.deduct(&pizza.uses);
     }
+}
 
-    /// Returns the devices whose hoppers count towards the ingredient levels.
-    pub(super) fn list_prep_devices(&self) -> impl Iterator<Item = &Device> {
-        self.devices
-            .values()
-            .filter(|d| !matches!(d.standing, Standing::Pending | Standing::Retired) && d.facts.can(Action::Prep))
-    }
+/// Returns the devices whose hoppers count towards the ingredient levels.
+pub(super) fn list_prep_devices(kitchen: &Kitchen) -> impl Iterator<Item = &Device> {
+    kitchen
+        .devices
+        .values()
+        .filter(|d| !matches!(d.standing, Standing::Pending | Standing::Retired) && d.facts.can(Action::Prep))
+}
 
-    pub(super) fn list_hoppers(&self, id: &IngredientId) -> impl Iterator<Item = (&Device, u64)> {
-        self.list_prep_devices().filter_map(move |device| Some((device, AMOUNT_MAX.min(*device.hoppers.get(id)?))))
-    }
+pub(super) fn list_hoppers<'a>(kitchen: &'a Kitchen, id: &IngredientId) -> impl Iterator<Item = (&'a Device, u64)> {
+    list_prep_devices(kitchen).filter_map(move |device| Some((device, AMOUNT_MAX.min(*device.hoppers.get(id)?))))
+}
 
-    /// Returns the total amount of an ingredient in the kitchen, or None if it is unknown. This is the counted stock or the sum of the
-    /// hopper levels, whichever is greater.
-    pub(crate) fn find_level(&self, id: &IngredientId) -> Option<u64> {
-        self.find_usable_level(id, 0)
-    }
+/// Returns the total amount of an ingredient in the kitchen, or None if it is unknown. This is the counted stock or the sum of the
+/// hopper levels, whichever is greater.
+pub(crate) fn find_level(kitchen: &Kitchen, id: &IngredientId) -> Option<u64> {
+    find_usable_level(kitchen, id, 0)
+}
 
-    /// Returns the usable level of an ingredient. Hoppers that hold less than `portion` are excluded, because a pizza is prepared by a
-    /// single robot and can't draw on several hoppers.
-    pub(super) fn find_usable_level(&self, id: &IngredientId, portion: u64) -> Option<u64> {
-        let count = |(_, level): (&Device, u64)| if level < portion { 0 } else { level };
-        // Ignore the hoppers of robots that are out of service. If all robots are out of service, count their hoppers anyway, so that
-        // an outage is not mistaken for a shortage.
-        let serves = |device: &Device| device.standing == Standing::Adopted && device.life != Life::Lost;
-        let usable = self.list_hoppers(id).filter(|(device, _)| serves(device)).map(count).reduce(u64::saturating_add);
-        let in_hoppers = usable.or_else(|| self.list_hoppers(id).map(count).reduce(u64::saturating_add));
-        self.stock.get(id).map(|stock| stock.level).max(in_hoppers)
-    }
+/// Returns the usable level of an ingredient. Hoppers that hold less than `portion` are excluded, because a pizza is prepared by a
+/// single robot and can't draw on several hoppers.
+pub(super) fn find_usable_level(kitchen: &Kitchen, id: &IngredientId, portion: u64) -> Option<u64> {
+    let count = |(_, level): (&Device, u64)| if level < portion { 0 } else { level };
+    // Ignore the hoppers of robots that are out of service. If all robots are out of service, count their hoppers anyway, so that
+    // an outage is not mistaken for a shortage.
+    let serves = |device: &Device| device.standing == Standing::Adopted && device.life != Life::Lost;
+    let usable = list_hoppers(kitchen, id).filter(|(device, _)| serves(device)).map(count).reduce(u64::saturating_add);
+    let in_hoppers = usable.or_else(|| list_hoppers(kitchen, id).map(count).reduce(u64::saturating_add));
+    kitchen.stock.get(id).map(|stock| stock.level).max(in_hoppers)
+}
 
-    /// Returns true if neither the counted stock nor any single hopper can supply `portion`.
-    pub(super) fn lacks_portion(&self, id: &IngredientId, portion: u64) -> bool {
-        self.find_usable_level(id, portion).is_some_and(|level| level < portion)
-    }
+/// Returns true if neither the counted stock nor any single hopper can supply `portion`.
+pub(super) fn lacks_portion(kitchen: &Kitchen, id: &IngredientId, portion: u64) -> bool {
+    find_usable_level(kitchen, id, portion).is_some_and(|level| level < portion)
+}
 
-    /// Returns true if a queued pizza can't be made because the ingredient is split between several hoppers, none of which holds enough.
-    pub(super) fn is_split_across_hoppers(&self, id: &IngredientId) -> bool {
-        let due = self.pizzas.demand().list().take_while(|(at, ..)| *at <= self.now() + RESERVE_AHEAD_MS);
-        self.list_hoppers(id).count() > 1
-            && due.map(|(.., uses)| amount_of(uses, id)).max().is_some_and(|portion| self.lacks_portion(id, portion))
-    }
+/// Returns true if a queued pizza can't be made because the ingredient is split between several hoppers, none of which holds enough.
+pub(super) fn is_split_across_hoppers(kitchen: &Kitchen, id: &IngredientId) -> bool {
+    let due = kitchen.pizzas.demand().list().take_while(|(at, ..)| *at <= kitchen.now() + RESERVE_AHEAD_MS);
+    list_hoppers(kitchen, id).count() > 1
+        && due.map(|(.., uses)| amount_of(uses, id)).max().is_some_and(|portion| lacks_portion(kitchen, id, portion))
+}
 
-    pub(crate) fn list_preparations(&self) -> impl Iterator<Item = &Pizza> {
-        self.active_pizzas().filter(|pizza| pizza.state == PizzaState::Prepping)
-    }
+pub(crate) fn list_preparations(kitchen: &Kitchen) -> impl Iterator<Item = &Pizza> {
+    kitchen.pizzas.in_progress().filter(|pizza| pizza.state == PizzaState::Prepping)
+}
 
-    /// Returns the ingredients that are reserved for queued pizzas.
-    pub(super) fn sum_queued(&self) -> Amounts {
-        self.pizzas.demand().sum_until(self.now() + RESERVE_AHEAD_MS)
-    }
+/// Returns the ingredients that are reserved for queued pizzas.
+pub(super) fn sum_queued(kitchen: &Kitchen) -> Amounts {
+    kitchen.pizzas.demand().sum_until(kitchen.now() + RESERVE_AHEAD_MS)
+}
 
-    /// Returns the ingredients that are reserved for pizzas that are queued or being prepared.
-    pub fn sum_reserved(&self) -> Amounts {
-        let mut sum = self.sum_queued();
-        self.list_preparations().for_each(|pizza| add_amounts(&mut sum, &pizza.uses));
-        sum
-    }
+/// Returns the ingredients that are reserved for pizzas that are queued or being prepared.
+pub(crate) fn sum_reserved(kitchen: &Kitchen) -> Amounts {
+    let mut sum = sum_queued(kitchen);
+    list_preparations(kitchen).for_each(|pizza| add_amounts(&mut sum, &pizza.uses));
+    sum
 }

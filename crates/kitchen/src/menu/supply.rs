@@ -1,36 +1,34 @@
 //! Tells the scheduler which robots have the ingredients for a pizza.
 
 use super::demand::amount_of;
+use super::stock;
 use crate::{DeviceId, Kitchen, Pizza, PizzaId, Place};
 
-impl Kitchen {
-    /// Returns false if none of the available robots has all the ingredients for the pizza. In that case, the pizza must not block the
-    /// queue.
-    pub(crate) fn has_ingredients(&self, id: PizzaId) -> bool {
-        let Some(pizza) = self.pizzas.get(&id).filter(|pizza| !pizza.uses.is_empty()) else { return true };
-        let mut robots = self.list_prep_devices().filter(|device| device.is_up()).peekable();
-        robots.peek().is_none() || robots.any(|robot| self.can_supply(pizza, &robot.id))
-    }
+/// Returns false if none of the available robots has all the ingredients for the pizza. In that case, the pizza must not block the
+/// queue.
+pub(crate) fn has_ingredients(kitchen: &Kitchen, id: PizzaId) -> bool {
+    let Some(pizza) = kitchen.pizzas.get(&id).filter(|pizza| !pizza.uses.is_empty()) else { return true };
+    let mut robots = stock::list_prep_devices(kitchen).filter(|device| device.is_up()).peekable();
+    robots.peek().is_none() || robots.any(|robot| can_supply(kitchen, pizza, &robot.id))
+}
 
-    /// Returns true if there will still be enough ingredients for this pizza once the pizzas now being prepared have used their share. Each
-    /// ingredient is checked against the robot's hopper. If the robot has no hopper for an ingredient, the kitchen's stock is used instead.
-    pub(crate) fn can_supply(&self, pizza: &Pizza, robot: &DeviceId) -> bool {
-        pizza.uses.iter().all(|(id, amount)| {
-            let hopper = self.devices.get(robot).and_then(|device| device.hoppers.get(id).copied());
-            let competes =
-                |other: &&Pizza| hopper.is_none() || other.place().is_some_and(|place| place.device == *robot);
-            let sum_in_use =
-                || self.list_preparations().filter(competes).map(|other| amount_of(&other.uses, id)).sum::<u64>();
-            hopper
-                .or_else(|| self.find_level(id))
-                .is_none_or(|level| level >= *amount && level - amount >= sum_in_use())
-        })
-    }
+/// Returns true if there will still be enough ingredients for this pizza once the pizzas now being prepared have used their share. Each
+/// ingredient is checked against the robot's hopper. If the robot has no hopper for an ingredient, the kitchen's stock is used instead.
+pub(crate) fn can_supply(kitchen: &Kitchen, pizza: &Pizza, robot: &DeviceId) -> bool {
+    pizza.uses.iter().all(|(id, amount)| {
+        let hopper = kitchen.devices.get(robot).and_then(|device| device.hoppers.get(id).copied());
+        let competes = |other: &&Pizza| hopper.is_none() || other.place().is_some_and(|place| place.device == *robot);
+        let sum_in_use =
+            || stock::list_preparations(kitchen).filter(competes).map(|other| amount_of(&other.uses, id)).sum::<u64>();
+        hopper
+            .or_else(|| stock::find_level(kitchen, id))
+            .is_none_or(|level| level >= *amount && level - amount >= sum_in_use())
+    })
+}
 
-    /// Returns the index of the first robot that has the ingredients. Prefers robots that have not already failed to prepare this pizza.
-    pub(crate) fn choose_prep_robot(&self, pizza: &Pizza, robots: &[Place]) -> Option<usize> {
-        let is_able = |robot: &Place| self.can_supply(pizza, &robot.device);
-        let preferred = robots.iter().position(|robot| !pizza.failed_on.contains(&robot.device) && is_able(robot));
-        preferred.or_else(|| robots.iter().position(is_able))
-    }
+/// Returns the index of the first robot that has the ingredients. Prefers robots that have not already failed to prepare this pizza.
+pub(crate) fn choose_prep_robot(kitchen: &Kitchen, pizza: &Pizza, robots: &[Place]) -> Option<usize> {
+    let is_able = |robot: &Place| can_supply(kitchen, pizza, &robot.device);
+    let preferred = robots.iter().position(|robot| !pizza.failed_on.contains(&robot.device) && is_able(robot));
+    preferred.or_else(|| robots.iter().position(is_able))
 }

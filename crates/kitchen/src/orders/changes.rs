@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::{identity, later, placing, spoil};
 use crate::feed::News;
 use crate::order::archive_key;
 use crate::placing::archived_order;
@@ -14,7 +15,7 @@ use crate::rows::encode;
 use crate::ticket::are_same_items;
 use crate::{
     Archive, Custody, DiscardReason, Event, Item, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId,
-    PizzaState, Question, Recipe, Refusal, Reply, Row,
+    Question, Recipe, Refusal, Reply, Row, menu, people,
 };
 
 /// Time limit for reverting a COLLECTED order to READY.
@@ -67,183 +68,183 @@ impl Order {
     }
 }
 
-impl Kitchen {
-    pub(crate) fn change_order(
-        &mut self,
-        id: &OrderId,
-        change: &OrderChange,
-        archive: &dyn Archive,
-    ) -> Result<Reply, Refusal> {
-        let order = self.known_order(id, archive).ok_or_else(|| Refusal::UnknownOrder { order: id.clone() })?;
-        let reply = match change {
-            OrderChange::Items { items, previous } => self.replace_items(&order, items, previous.as_deref()),
-            OrderChange::BackendItems { assignment, number, items, revision } => {
-                return self.replace_items_for_backend(&order, *assignment, *number, items, *revision);
-            }
-            OrderChange::CancelPizza { pizza } => self.cancel_pizza(&order, *pizza, archive),
-            OrderChange::UndoCollection => return self.undo_collection(&order, archive),
-        }?;
-        if reply == Reply::Done {
-            self.finish_order_change(id, None);
+pub(crate) fn change_order(
+    kitchen: &mut Kitchen,
+    id: &OrderId,
+    change: &OrderChange,
+    archive: &dyn Archive,
+) -> Result<Reply, Refusal> {
+    let order = kitchen.orders.find_known(id, archive).ok_or_else(|| Refusal::UnknownOrder { order: id.clone() })?;
+    let reply = match change {
+        OrderChange::Items { items, previous } => replace_items(kitchen, &order, items, previous.as_deref()),
+        OrderChange::BackendItems { assignment, number, items, revision } => {
+            return replace_items_for_backend(kitchen, &order, *assignment, *number, items, *revision);
         }
-        Ok(reply)
+        OrderChange::CancelPizza { pizza } => cancel_pizza(kitchen, &order, *pizza, archive),
+        OrderChange::UndoCollection => return undo_collection(kitchen, &order, archive),
+    }?;
+    if reply == Reply::Done {
+        finish_order_change(kitchen, id, None);
     }
+    Ok(reply)
+}
 
-    fn replace_items_for_backend(
-        &mut self,
-        order: &Order,
-        assignment: u64,
-        number: u64,
-        items: &[Item],
-        revision: Option<u64>,
-    ) -> Result<Reply, Refusal> {
-        let is_new = order.is_assigned(assignment) && number > order.changes.answered;
-        let Some(open) = self.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
-        open.changes.answered = number;
-        let is_stale = revision.is_some_and(|revision| revision != order.count_edits());
-        let result = if is_stale && !are_same_items(&order.items, items) {
-            Err(refuse(order, STALE))
-        } else {
-            self.replace_items(order, items, None)
-        };
-        self.finish_order_change(&order.id, result.as_ref().err());
-        result
-    }
+fn replace_items_for_backend(
+    kitchen: &mut Kitchen,
+    order: &Order,
+    assignment: u64,
+    number: u64,
+    items: &[Item],
+    revision: Option<u64>,
+) -> Result<Reply, Refusal> {
+    let is_new = order.is_assigned(assignment) && number > order.changes.answered;
+    let Some(open) = kitchen.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
+    open.changes.answered = number;
+    let is_stale = revision.is_some_and(|revision| revision != order.count_edits());
+    let result = if is_stale && !are_same_items(&order.items, items) {
+        Err(refuse(order, STALE))
+    } else {
+        replace_items(kitchen, order, items, None)
+    };
+    finish_order_change(kitchen, &order.id, result.as_ref().err());
+    result
+}
 
-    /// Reports the order's current items to the backend, and then closes the order if all its remaining pizzas are packed.
-    fn finish_order_change(&mut self, id: &OrderId, refusal: Option<&Refusal>) {
-        let Some(order) = self.orders.get(id) else { return };
-        if let Some(assignment) = order.assignment.map(|a| a.number) {
-            let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
-            let refusal = refusal.map(ToString::to_string);
-            self.feed
-                .push(News::Items { order: id.clone(), assignment, status, items, answered, refusal }, &self.clock);
-        }
-        self.end_order_if_ready(id);
+/// Reports the order's current items to the backend, and then closes the order if all its remaining pizzas are packed.
+fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Refusal>) {
+    let Some(order) = kitchen.orders.get(id) else { return };
+    if let Some(assignment) = order.assignment.map(|a| a.number) {
+        let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
+        let refusal = refusal.map(ToString::to_string);
+        kitchen
+            .feed
+            .push(News::Items { order: id.clone(), assignment, status, items, answered, refusal }, &kitchen.clock);
     }
+    placing::end_order_if_ready(kitchen, id);
+}
 
-    fn replace_items(&mut self, order: &Order, items: &[Item], previous: Option<&[Item]>) -> Result<Reply, Refusal> {
-        if are_same_items(&order.items, items) {
-            return Ok(Reply::Unchanged);
-        }
-        check_open(order)?;
-        if previous.is_some_and(|previous| !are_same_items(previous, &order.items)) {
-            return Err(refuse(order, STALE));
-        }
-        self.check_item_count(items)?;
-        let (removed, added) = self.compare_items(order, items);
-        if let Some(pizza) = removed.iter().find(|pizza| self.has_started(**pizza)) {
-            return Err(refuse(
-                order,
-                &format!("pizza {pizza} has been started, so keep its item or cancel that pizza"),
-            ));
-        }
-        if !added.is_empty() {
-            self.admit_additions(order, items, &added, &removed)?;
-        }
-        self.edit_items(&order.id, &removed, added);
-        Ok(Reply::Done)
+fn replace_items(
+    kitchen: &mut Kitchen,
+    order: &Order,
+    items: &[Item],
+    previous: Option<&[Item]>,
+) -> Result<Reply, Refusal> {
+    if are_same_items(&order.items, items) {
+        return Ok(Reply::Unchanged);
     }
+    check_open(order)?;
+    if previous.is_some_and(|previous| !are_same_items(previous, &order.items)) {
+        return Err(refuse(order, STALE));
+    }
+    placing::check_item_count(kitchen, items)?;
+    let (removed, added) = compare_items(kitchen, order, items);
+    if let Some(pizza) = removed.iter().find(|pizza| kitchen.pizzas.has_started(**pizza)) {
+        return Err(refuse(order, &format!("pizza {pizza} has been started, so keep its item or cancel that pizza")));
+    }
+    if !added.is_empty() {
+        admit_additions(kitchen, order, items, &added, &removed)?;
+    }
+    edit_items(kitchen, &order.id, &removed, added);
+    Ok(Reply::Done)
+}
 
-    /// Returns the pizzas to remove and the items to add. If several items are identical, prefers to keep those that have already been
-    /// started.
-    fn compare_items(&self, order: &Order, items: &[Item]) -> (Vec<PizzaId>, Vec<Item>) {
-        let mut current: Vec<_> = order.pizzas.iter().zip(&order.items).collect();
-        current.sort_by_key(|(pizza, _)| !self.has_started(**pizza));
-        let (mut removed, mut added) = (Vec::new(), items.to_vec());
-        for (pizza, item) in current {
-            match added.iter().position(|wanted| wanted == item) {
-                Some(at) => drop(added.remove(at)),
-                None => removed.push(*pizza),
-            }
+/// Returns the pizzas to remove and the items to add. If several items are identical, prefers to keep those that have already been
+/// started.
+fn compare_items(kitchen: &Kitchen, order: &Order, items: &[Item]) -> (Vec<PizzaId>, Vec<Item>) {
+    let mut current: Vec<_> = order.pizzas.iter().zip(&order.items).collect();
+    current.sort_by_key(|(pizza, _)| !kitchen.pizzas.has_started(**pizza));
+    let (mut removed, mut added) = (Vec::new(), items.to_vec());
+    for (pizza, item) in current {
+        match added.iter().position(|wanted| wanted == item) {
+            Some(at) => drop(added.remove(at)),
+            None => removed.push(*pizza),
         }
-        (removed, added)
     }
+    (removed, added)
+}
 
-    fn has_started(&self, pizza: PizzaId) -> bool {
-        self.pizzas.get(&pizza).is_some_and(|pizza| pizza.state != PizzaState::Queued)
+fn admit_additions(
+    kitchen: &Kitchen,
+    order: &Order,
+    all: &[Item],
+    added: &[Item],
+    removed: &[PizzaId],
+) -> Result<(), Refusal> {
+    if order.changes.removed.len() >= REMOVED_MAX {
+        return Err(refuse(order, "it has been changed too often, so place a new order"));
     }
+    let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(kitchen.now()) } else { 0 };
+    menu::admit_items(kitchen, added, removed, due_in_ms)?;
+    match added.len().saturating_sub(removed.len()) {
+        0 => Ok(()),
+        _ if kitchen.orders.is_draining => Err(Refusal::Draining),
+        _ if order.is_scheduled => later::check_room(kitchen, all, order.promised_at, Some(&order.id)),
+        more => placing::check_open_pizzas(kitchen, more),
+    }
+}
 
-    fn admit_additions(&self, order: &Order, all: &[Item], added: &[Item], removed: &[PizzaId]) -> Result<(), Refusal> {
-        if order.changes.removed.len() >= REMOVED_MAX {
-            return Err(refuse(order, "it has been changed too often, so place a new order"));
-        }
-        let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(self.now()) } else { 0 };
-        self.admit_items(added, removed, due_in_ms)?;
-        match added.len().saturating_sub(removed.len()) {
-            0 => Ok(()),
-            _ if self.orders.is_draining => Err(Refusal::Draining),
-            _ if order.is_scheduled => self.check_room(all, order.promised_at, Some(&order.id)),
-            more => self.check_open_pizzas(more),
-        }
+fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
+    let has_existed = order.pizzas.contains(&pizza) || order.discarded.iter().any(|d| d.pizza == pizza);
+    if !has_existed {
+        return Err(Refusal::UnknownPizza { pizza });
     }
+    let position = order.find_position(pizza).filter(|_| order.status != OrderStatus::Cancelled);
+    let Some(current) = position.map(|at| order.pizzas[at]) else { return Ok(Reply::Unchanged) };
+    check_open(order)?;
+    if order.pizzas.len() == 1 {
+        return placing::cancel_order(kitchen, &order.id, "its last pizza was cancelled", archive);
+    }
+    // If the cancelled pizza is already on the counter, staff must remove it, so that it is not handed over with the rest of the order.
+    let is_on_counter = kitchen.pizzas.get(&current).is_some_and(|pizza| pizza.custody == Custody::Counter);
+    edit_items(kitchen, &order.id, &[current], Vec::new());
+    if is_on_counter {
+        people::raise_incident(kitchen, Question::RemoveFromCounter { pizza: current }, None);
+    }
+    Ok(Reply::Done)
+}
 
-    fn cancel_pizza(&mut self, order: &Order, pizza: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        let has_existed = order.pizzas.contains(&pizza) || order.discarded.iter().any(|d| d.pizza == pizza);
-        if !has_existed {
-            return Err(Refusal::UnknownPizza { pizza });
-        }
-        let position = order.find_position(pizza).filter(|_| order.status != OrderStatus::Cancelled);
-        let Some(current) = position.map(|at| order.pizzas[at]) else { return Ok(Reply::Unchanged) };
-        check_open(order)?;
-        if order.pizzas.len() == 1 {
-            return self.cancel_order(&order.id, "its last pizza was cancelled", archive);
-        }
-        // If the cancelled pizza is already on the counter, staff must remove it, so that it is not handed over with the rest of the order.
-        let is_on_counter = self.pizzas.get(&current).is_some_and(|pizza| pizza.custody == Custody::Counter);
-        self.edit_items(&order.id, &[current], Vec::new());
-        if is_on_counter {
-            self.raise_incident(Question::RemoveFromCounter { pizza: current }, None);
-        }
-        Ok(Reply::Done)
+fn edit_items(kitchen: &mut Kitchen, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
+    let unstarted = removed.iter().filter(|pizza| !kitchen.pizzas.has_started(**pizza)).count();
+    removed.iter().for_each(|pizza| spoil::discard(kitchen, *pizza, DiscardReason::Cancelled, false));
+    // Don't count unstarted pizzas as discarded, because no food was thrown away.
+    kitchen.pizzas.discarded -= unstarted as u64;
+    let Some(order) = kitchen.orders.get_mut(id) else { return };
+    order.changes.placed.get_or_insert_with(|| order.items.clone());
+    for pizza in removed {
+        let at = order.find_position(*pizza).expect("only current pizzas are removed");
+        order.changes.removed.insert(order.pizzas.remove(at).item, order.items.remove(at));
     }
+    let pizzas = (order.items.len() + added.len()) as u32;
+    if order.is_scheduled {
+        kitchen.orders.review_at = Some(kitchen.now());
+    }
+    added.into_iter().for_each(|item| add_item(kitchen, id, item));
+    kitchen.event(Event::OrderAmended { order: id.clone(), pizzas });
+}
 
-    fn edit_items(&mut self, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
-        let unstarted = removed.iter().filter(|pizza| !self.has_started(**pizza)).count();
-        removed.iter().for_each(|pizza| self.discard(*pizza, DiscardReason::Cancelled, false));
-        // Don't count unstarted pizzas as discarded, because no food was thrown away.
-        self.pizzas.discarded -= unstarted as u64;
-        let Some(order) = self.orders.get_mut(id) else { return };
-        order.changes.placed.get_or_insert_with(|| order.items.clone());
-        for pizza in removed {
-            let at = order.find_position(*pizza).expect("only current pizzas are removed");
-            order.changes.removed.insert(order.pizzas.remove(at).item, order.items.remove(at));
-        }
-        let pizzas = (order.items.len() + added.len()) as u32;
-        if order.is_scheduled {
-            self.orders.review_at = Some(self.now());
-        }
-        added.into_iter().for_each(|item| self.add_item(id, item));
-        self.event(Event::OrderAmended { order: id.clone(), pizzas });
-    }
+fn add_item(kitchen: &mut Kitchen, id: &OrderId, item: Item) {
+    let Some(order) = kitchen.orders.get_mut(id) else { return };
+    let number = (order.items.len() + order.changes.removed.len()) as u16;
+    let id = PizzaId { order: order.number, item: number, generation: 0 };
+    order.pizzas.push(id);
+    order.items.push(item.clone());
+    let work_ms = kitchen.recipes.get(&item.recipe).map_or(0, Recipe::work_ms);
+    let pizza = Pizza::new(id, order, item, work_ms, kitchen.clock.now());
+    spoil::add_pizza(kitchen, pizza);
+}
 
-    fn add_item(&mut self, id: &OrderId, item: Item) {
-        let Some(order) = self.orders.get_mut(id) else { return };
-        let number = (order.items.len() + order.changes.removed.len()) as u16;
-        let id = PizzaId { order: order.number, item: number, generation: 0 };
-        order.pizzas.push(id);
-        order.items.push(item.clone());
-        let work_ms = self.recipes.get(&item.recipe).map_or(0, Recipe::work_ms);
-        let pizza = Pizza::new(id, order, item, work_ms, self.clock.now());
-        self.add_pizza(pizza);
+fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) -> Result<Reply, Refusal> {
+    if order.status == OrderStatus::Ready {
+        return Ok(Reply::Unchanged);
     }
-
-    fn undo_collection(&mut self, order: &Order, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        if order.status == OrderStatus::Ready {
-            return Ok(Reply::Unchanged);
-        }
-        let is_recent = order.collected.is_some_and(|(at, wall)| self.measure_age(at, wall) <= UNDO_MS);
-        let Some(mut archived) = archived_order(archive, &order.id).filter(|_| is_recent) else {
-            return Err(refuse(
-                order,
-                &format!("only a hand-out in the last {} minutes can be undone", UNDO_MS / 60_000),
-            ));
-        };
-        (archived.order.status, archived.order.collected) = (OrderStatus::Ready, None);
-        self.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
-        self.announce_order(&archived.order);
-        Ok(Reply::Done)
-    }
+    let is_recent = order.collected.is_some_and(|(at, wall)| identity::measure_age(kitchen, at, wall) <= UNDO_MS);
+    let Some(mut archived) = archived_order(archive, &order.id).filter(|_| is_recent) else {
+        return Err(refuse(order, &format!("only a hand-out in the last {} minutes can be undone", UNDO_MS / 60_000)));
+    };
+    (archived.order.status, archived.order.collected) = (OrderStatus::Ready, None);
+    kitchen.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
+    placing::announce_order(kitchen, &archived.order);
+    Ok(Reply::Done)
 }
 
 fn check_open(order: &Order) -> Result<(), Refusal> {

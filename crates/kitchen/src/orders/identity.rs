@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::{placing, shops};
 use crate::table::{Table, owns_rows};
 use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
 use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Rules};
@@ -22,70 +23,68 @@ pub(crate) struct EarlyCancellations {
 
 owns_rows!(EarlyCancellations, (Option<String>, OrderId), EarlyCancellation);
 
-impl Kitchen {
-    /// Returns an error unless `new` is a retry of the request that placed the order `known`.
-    pub(super) fn check_retry(&self, known: &Order, new: &NewOrder) -> Result<(), Refusal> {
-        let (order, status) = (known.id.clone(), known.status.as_str().to_owned());
-        if self.rules() < Rules::ORDER_CHANGES || known.assignment.is_some() {
-            return if known.is_same(new) { Ok(()) } else { Err(Refusal::IdempotencyKeyReused { order }) };
-        }
-        if known.ended_at.zip(known.ended_wall).is_some_and(|(at, wall)| self.measure_age(at, wall) > RETRY_MS) {
-            return Err(Refusal::OrderEnded { order, status });
-        }
-        match find_difference(known, new, self.measure_age(known.placed_at, known.placed_wall)) {
-            Some(field) => Err(Refusal::OrderDiffers { order, status, field: field.to_owned() }),
-            None => Ok(()),
-        }
+/// Returns an error unless `new` is a retry of the request that placed the order `known`.
+pub(super) fn check_retry(kitchen: &Kitchen, known: &Order, new: &NewOrder) -> Result<(), Refusal> {
+    let (order, status) = (known.id.clone(), known.status.as_str().to_owned());
+    if kitchen.rules() < Rules::ORDER_CHANGES || known.assignment.is_some() {
+        return if known.is_same(new) { Ok(()) } else { Err(Refusal::IdempotencyKeyReused { order }) };
     }
+    if known.ended_at.zip(known.ended_wall).is_some_and(|(at, wall)| measure_age(kitchen, at, wall) > RETRY_MS) {
+        return Err(Refusal::OrderEnded { order, status });
+    }
+    match find_difference(known, new, measure_age(kitchen, known.placed_at, known.placed_wall)) {
+        Some(field) => Err(Refusal::OrderDiffers { order, status, field: field.to_owned() }),
+        None => Ok(()),
+    }
+}
 
-    /// Returns the time elapsed since an event that occurred at kitchen time `at` and wall-clock time `wall`. Normally uses kitchen time,
-    /// but falls back to the wall clock if an outage of unknown length occurred after the event.
-    pub(super) fn measure_age(&self, at: Millis, wall: u64) -> Millis {
-        let by_wall = if self.leadership.had_outage_after(at) { self.wall().saturating_sub(wall) } else { 0 };
-        self.now().saturating_sub(at).max(by_wall)
-    }
+/// Returns the time elapsed since an event that occurred at kitchen time `at` and wall-clock time `wall`. Normally uses kitchen time,
+/// but falls back to the wall clock if an outage of unknown length occurred after the event.
+pub(super) fn measure_age(kitchen: &Kitchen, at: Millis, wall: u64) -> Millis {
+    let by_wall = if kitchen.leadership.had_outage_after(at) { kitchen.wall().saturating_sub(wall) } else { 0 };
+    kitchen.now().saturating_sub(at).max(by_wall)
+}
 
-    /// Cancels an order. Since rules version 6, the cancellation of an unknown order is remembered.
-    pub(crate) fn cancel_or_remember(
-        &mut self,
-        entry: &Entry,
-        id: &OrderId,
-        reason: &str,
-        archive: &dyn Archive,
-    ) -> Result<Reply, Refusal> {
-        if self.rules() < Rules::ORDER_CHANGES || self.known_order(id, archive).is_some() {
-            return self.cancel_order(id, reason, archive);
-        }
-        let shop = self.find_shop(entry);
-        let (at, wall, reason) = (self.now(), self.wall(), reason.chars().take(200).collect());
-        self.early_cancellations.rows.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
-        self.forget_early_cancellations(&shop);
-        // Reply `Unchanged`, because no order has changed. This reply also keeps early cancellations out of the audit log's `Orders`
-        // section, so that a flood of them can't push other records out of that section.
-        Ok(Reply::Unchanged)
+/// Cancels an order. Since rules version 6, the cancellation of an unknown order is remembered.
+pub(crate) fn cancel_or_remember(
+    kitchen: &mut Kitchen,
+    entry: &Entry,
+    id: &OrderId,
+    reason: &str,
+    archive: &dyn Archive,
+) -> Result<Reply, Refusal> {
+    if kitchen.rules() < Rules::ORDER_CHANGES || kitchen.orders.find_known(id, archive).is_some() {
+        return placing::cancel_order(kitchen, id, reason, archive);
     }
+    let shop = shops::find_shop(kitchen, entry);
+    let (at, wall, reason) = (kitchen.now(), kitchen.wall(), reason.chars().take(200).collect());
+    kitchen.early_cancellations.rows.insert((shop.clone(), id.clone()), EarlyCancellation { at, wall, reason });
+    forget_early_cancellations(kitchen, &shop);
+    // Reply `Unchanged`, because no order has changed. This reply also keeps early cancellations out of the audit log's `Orders`
+    // section, so that a flood of them can't push other records out of that section.
+    Ok(Reply::Unchanged)
+}
 
-    /// Removes early cancellations that have expired. If `shop` has more than `EARLY_CANCELLATIONS_MAX` early cancellations, also removes
-    /// the oldest of them.
-    fn forget_early_cancellations(&mut self, shop: &Option<String>) {
-        let own = || self.early_cancellations.iter().filter(|((owner, _), _)| owner == shop);
-        let surplus = own().min_by_key(|(_, early)| early.at).filter(|_| own().count() > EARLY_CANCELLATIONS_MAX);
-        let expired = self.early_cancellations.iter().filter(|(_, early)| self.has_expired(early));
-        for key in expired.chain(surplus).map(|(key, _)| key.clone()).collect::<Vec<_>>() {
-            self.early_cancellations.rows.remove(&key);
-        }
+/// Removes early cancellations that have expired. If `shop` has more than `EARLY_CANCELLATIONS_MAX` early cancellations, also removes
+/// the oldest of them.
+fn forget_early_cancellations(kitchen: &mut Kitchen, shop: &Option<String>) {
+    let own = || kitchen.early_cancellations.iter().filter(|((owner, _), _)| owner == shop);
+    let surplus = own().min_by_key(|(_, early)| early.at).filter(|_| own().count() > EARLY_CANCELLATIONS_MAX);
+    let expired = kitchen.early_cancellations.iter().filter(|(_, early)| has_expired(kitchen, early));
+    for key in expired.chain(surplus).map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+        kitchen.early_cancellations.rows.remove(&key);
     }
+}
 
-    /// Returns the cancellation reason if a cancellation arrived before the order did. The cancellation must have come from staff or from
-    /// the order's owner.
-    pub(super) fn take_early_cancellation(&mut self, id: &OrderId, owner: Option<String>) -> Option<String> {
-        let found = [owner, None].map(|shop| self.early_cancellations.rows.remove(&(shop, id.clone())));
-        found.into_iter().flatten().find(|early| !self.has_expired(early)).map(|early| early.reason)
-    }
+/// Returns the cancellation reason if a cancellation arrived before the order did. The cancellation must have come from staff or from
+/// the order's owner.
+pub(super) fn take_early_cancellation(kitchen: &mut Kitchen, id: &OrderId, owner: Option<String>) -> Option<String> {
+    let found = [owner, None].map(|shop| kitchen.early_cancellations.rows.remove(&(shop, id.clone())));
+    found.into_iter().flatten().find(|early| !has_expired(kitchen, early)).map(|early| early.reason)
+}
 
-    fn has_expired(&self, early: &EarlyCancellation) -> bool {
-        self.measure_age(early.at, early.wall) > EARLY_CANCELLATION_MS
-    }
+fn has_expired(kitchen: &Kitchen, early: &EarlyCancellation) -> bool {
+    measure_age(kitchen, early.at, early.wall) > EARLY_CANCELLATION_MS
 }
 
 fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'static str> {

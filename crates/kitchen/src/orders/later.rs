@@ -6,9 +6,10 @@
 
 use brigade_types::booking::{self, Booking};
 
+use super::spoil;
 use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
-use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal};
+use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, schedule};
 
 /// Bounds on the interval between reviews of scheduled orders. Each review needs a log entry.
 const REVIEW_MS_MIN: Millis = 100;
@@ -25,138 +26,130 @@ const MARGIN_MS_MAX: Millis = 30_000;
 /// of them early. Delaying the whole group brings the first order closer to its due time, at the cost of making the last one slightly late.
 const SHARED_MS_MAX: Millis = 90_000;
 
-impl Kitchen {
-    /// Returns the scheduled orders that have not been queued yet.
-    pub fn scheduled_orders(&self) -> impl Iterator<Item = &Order> {
-        self.orders.values().filter(|order| order.is_scheduled)
-    }
+/// Returns the time until a new order is due. For backend orders, the backend computes this value and sends it as `promise_ms`.
+pub(super) fn compute_due_in_ms(kitchen: &Kitchen, new: &NewOrder) -> Millis {
+    let until_ready = new.ready_wall.map(|wall| wall.saturating_sub(kitchen.wall()));
+    new.promise_ms.or(until_ready).unwrap_or(kitchen.settings().promise_ms)
+}
 
-    /// Returns the open orders, excluding those still scheduled for later.
-    pub fn active_orders(&self) -> impl Iterator<Item = &Order> {
-        self.orders.values().filter(|order| !order.is_scheduled)
+/// Checks that a scheduled order can be ready at the requested time.
+pub(super) fn admit_for_later(kitchen: &Kitchen, new: &NewOrder, ready_wall: u64) -> Result<(), Refusal> {
+    // The backend has already checked capacity and promised a time, so accept the order even if it will be late.
+    if let Some(due_in_ms) = new.promise_ms {
+        booking::check_time(due_in_ms, 0).map_err(|what| Refusal::Invalid { what })?;
+        let open: u32 = kitchen.scheduled_orders().map(|order| order.items.len() as u32).sum();
+        let max = booking::PIZZAS_MAX as u32;
+        return if open < max { Ok(()) } else { Err(Refusal::CapacityExceeded { open, max }) };
     }
-
-    /// Returns the time until a new order is due. For backend orders, the backend computes this value and sends it as `promise_ms`.
-    pub(super) fn compute_due_in_ms(&self, new: &NewOrder) -> Millis {
-        let until_ready = new.ready_wall.map(|wall| wall.saturating_sub(self.wall()));
-        new.promise_ms.or(until_ready).unwrap_or(self.settings().promise_ms)
+    let due_in_ms = booking::check_time(ready_wall, kitchen.wall()).map_err(|what| Refusal::Invalid { what })?;
+    let quote = schedule::quote(kitchen, &list_recipes(&new.items), new.priority, Some(due_in_ms));
+    if let Some(quote) = quote.filter(|quote| quote.p50_ms > due_in_ms + LATE_MS_MAX) {
+        return Err(Refusal::TooMuchAhead { ready_in_ms: quote.p50_ms, promise_ms: due_in_ms });
     }
+    check_room(kitchen, &new.items, kitchen.now() + due_in_ms, None)
+}
 
-    /// Checks that a scheduled order can be ready at the requested time.
-    pub(super) fn admit_for_later(&self, new: &NewOrder, ready_wall: u64) -> Result<(), Refusal> {
-        // The backend has already checked capacity and promised a time, so accept the order even if it will be late.
-        if let Some(due_in_ms) = new.promise_ms {
-            booking::check_time(due_in_ms, 0).map_err(|what| Refusal::Invalid { what })?;
-            let open: u32 = self.scheduled_orders().map(|order| order.items.len() as u32).sum();
-            let max = booking::PIZZAS_MAX as u32;
-            return if open < max { Ok(()) } else { Err(Refusal::CapacityExceeded { open, max }) };
+/// Checks that there is enough capacity to finish `items` by `due_at` (in kitchen time), given the other scheduled orders.
+pub(crate) fn check_room(
+    kitchen: &Kitchen,
+    items: &[Item],
+    due_at: Millis,
+    replaced: Option<&OrderId>,
+) -> Result<(), Refusal> {
+    let others: Vec<Booking> = kitchen.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
+    // Assume that devices that are switched off now will be running again by the time the order is due.
+    let status = kitchen.status();
+    let installed = Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of };
+    let new = Booking { due_at, pizzas: items.len() as u32 };
+    let has_room = booking::has_room(&others, new, compute_booking_rate(kitchen, items, installed), kitchen.now());
+    if has_room { Ok(()) } else { Err(Refusal::FullyBooked) }
+}
+
+/// Returns the line's throughput for a mix of pizzas that consists of all scheduled orders plus the items in `more`. If a stage has no
+/// devices, throughput is treated as unlimited.
+fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line) -> u64 {
+    let items = kitchen.scheduled_orders().flat_map(|order| &order.items).chain(more);
+    let mix: Mix = items.filter_map(|item| kitchen.recipes.get(&item.recipe)).collect();
+    steady_rate(&mix, line).map_or(u64::MAX, |rate| rate.milli_per_hour)
+}
+
+/// Queues the orders that are due to start, and schedules the next review.
+pub(crate) fn review_scheduled_orders(kitchen: &mut Kitchen) {
+    catch_up_with_wall_clock(kitchen);
+    let mut wait_ms = REVIEW_MS_MAX;
+    for (end_at, id) in plan_scheduled_orders(kitchen).into_iter().take(REVIEWED_MAX) {
+        let until_review_ms = kitchen.orders.get(&id).map_or(0, |order| compute_wait_ms(kitchen, order, end_at));
+        if until_review_ms == 0 {
+            release_order(kitchen, &id, end_at);
         }
-        let due_in_ms = booking::check_time(ready_wall, self.wall()).map_err(|what| Refusal::Invalid { what })?;
-        let quote = self.quote(&list_recipes(&new.items), new.priority, Some(due_in_ms));
-        if let Some(quote) = quote.filter(|quote| quote.p50_ms > due_in_ms + LATE_MS_MAX) {
-            return Err(Refusal::TooMuchAhead { ready_in_ms: quote.p50_ms, promise_ms: due_in_ms });
-        }
-        self.check_room(&new.items, self.now() + due_in_ms, None)
+        wait_ms = wait_ms.min(until_review_ms);
     }
+    let is_needed = kitchen.scheduled_orders().next().is_some();
+    kitchen.orders.review_at = is_needed.then_some(kitchen.now() + wait_ms.max(REVIEW_MS_MIN));
+}
 
-    /// Checks that there is enough capacity to finish `items` by `due_at` (in kitchen time), given the other scheduled orders.
-    pub fn check_room(&self, items: &[Item], due_at: Millis, replaced: Option<&OrderId>) -> Result<(), Refusal> {
-        let others: Vec<Booking> = self.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
-        // Assume that devices that are switched off now will be running again by the time the order is due.
-        let status = self.status();
-        let installed = Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of };
-        let new = Booking { due_at, pizzas: items.len() as u32 };
-        let has_room = booking::has_room(&others, new, self.compute_booking_rate(items, installed), self.now());
-        if has_room { Ok(()) } else { Err(Refusal::FullyBooked) }
-    }
+/// Returns each scheduled order with its planned finish time, earliest first.
+fn plan_scheduled_orders(kitchen: &Kitchen) -> Vec<(Millis, OrderId)> {
+    let bookings: Vec<Booking> = kitchen.scheduled_orders().map(book).collect();
+    let ends = booking::plan_ends(&bookings, compute_booking_rate(kitchen, &[], schedule::line(kitchen)));
+    let share = |(end_at, order): (Millis, &Order)| {
+        (end_at + ((order.promised_at - end_at) / 2).min(SHARED_MS_MAX), order.id.clone())
+    };
+    let mut plan: Vec<_> = ends.into_iter().zip(kitchen.scheduled_orders()).map(share).collect();
+    plan.sort_unstable();
+    plan
+}
 
-    /// Returns the line's throughput for a mix of pizzas that consists of all scheduled orders plus the items in `more`. If a stage has no
-    /// devices, throughput is treated as unlimited.
-    fn compute_booking_rate(&self, more: &[Item], line: Line) -> u64 {
-        let items = self.scheduled_orders().flat_map(|order| &order.items).chain(more);
-        let mix: Mix = items.filter_map(|item| self.recipes.get(&item.recipe)).collect();
-        steady_rate(&mix, line).map_or(u64::MAX, |rate| rate.milli_per_hour)
+/// Returns the time until the order must be reviewed again, or 0 if it must be queued now.
+fn compute_wait_ms(kitchen: &Kitchen, order: &Order, end_at: Millis) -> Millis {
+    let (recipes, left_ms) = (list_recipes(&order.items), end_at.saturating_sub(kitchen.now()));
+    let work_ms = recipes.iter().filter_map(|id| kitchen.recipes.get(id)).map(Recipe::work_ms).max().unwrap_or(0);
+    // Forecasts are expensive, so use a conservative estimate until the order is nearly due.
+    let lead_ms = match schedule::ready_by_rate(kitchen, &recipes).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
+        Some(generous_ms) => generous_ms,
+        None => schedule::quote(kitchen, &recipes, order.priority, Some(left_ms))
+            .map_or(work_ms, |quote| quote.p95_ms.min(quote.p50_ms + MARGIN_MS_MAX)),
+    };
+    // The forecast can change abruptly whenever another pizza is started, so review the order more often as its start time approaches.
+    match left_ms.saturating_sub(lead_ms) {
+        0 => 0,
+        slack_ms => (slack_ms / 8).max(work_ms / 64).clamp(1, slack_ms),
     }
+}
 
-    /// Queues the orders that are due to start, and schedules the next review.
-    pub(crate) fn review_scheduled_orders(&mut self) {
-        self.catch_up_with_wall_clock();
-        let mut wait_ms = REVIEW_MS_MAX;
-        for (end_at, id) in self.plan_scheduled_orders().into_iter().take(REVIEWED_MAX) {
-            let until_review_ms = self.orders.get(&id).map_or(0, |order| self.compute_wait_ms(order, end_at));
-            if until_review_ms == 0 {
-                self.release_order(&id, end_at);
-            }
-            wait_ms = wait_ms.min(until_review_ms);
-        }
-        let is_needed = self.scheduled_orders().next().is_some();
-        self.orders.review_at = is_needed.then_some(self.now() + wait_ms.max(REVIEW_MS_MIN));
-    }
+fn release_order(kitchen: &mut Kitchen, id: &OrderId, end_at: Millis) {
+    retime_pizzas(kitchen, id, end_at, false);
+    kitchen.event(Event::OrderReleased { order: id.clone() });
+}
 
-    /// Returns each scheduled order with its planned finish time, earliest first.
-    fn plan_scheduled_orders(&self) -> Vec<(Millis, OrderId)> {
-        let bookings: Vec<Booking> = self.scheduled_orders().map(book).collect();
-        let ends = booking::plan_ends(&bookings, self.compute_booking_rate(&[], self.line()));
-        let share = |(end_at, order): (Millis, &Order)| {
-            (end_at + ((order.promised_at - end_at) / 2).min(SHARED_MS_MAX), order.id.clone())
-        };
-        let mut plan: Vec<_> = ends.into_iter().zip(self.scheduled_orders()).map(share).collect();
-        plan.sort_unstable();
-        plan
+/// Moves scheduled orders earlier to make up for an outage of unknown length, during which kitchen time stood still. The correction is
+/// repeated on every review, because a machine that has just booted may have a wall clock that is behind for a while.
+fn catch_up_with_wall_clock(kitchen: &mut Kitchen) {
+    let find_earlier_time = |order: &Order| {
+        let due_at = kitchen.now() + order.ready_wall?.saturating_sub(kitchen.wall());
+        let is_earlier = kitchen.leadership.had_outage_after(order.placed_at) && due_at + 1_000 < order.promised_at;
+        is_earlier.then(|| (order.id.clone(), due_at))
+    };
+    for (id, due_at) in kitchen.scheduled_orders().filter_map(find_earlier_time).collect::<Vec<_>>() {
+        kitchen.orders.get_mut(&id).expect("it was just listed").promised_at = due_at;
+        retime_pizzas(kitchen, &id, due_at, true);
     }
+}
 
-    /// Returns the time until the order must be reviewed again, or 0 if it must be queued now.
-    fn compute_wait_ms(&self, order: &Order, end_at: Millis) -> Millis {
-        let (recipes, left_ms) = (list_recipes(&order.items), end_at.saturating_sub(self.now()));
-        let work_ms = recipes.iter().filter_map(|id| self.recipes.get(id)).map(Recipe::work_ms).max().unwrap_or(0);
-        // Forecasts are expensive, so use a conservative estimate until the order is nearly due.
-        let lead_ms = match self.ready_by_rate(&recipes).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
-            Some(generous_ms) => generous_ms,
-            None => self
-                .quote(&recipes, order.priority, Some(left_ms))
-                .map_or(work_ms, |quote| quote.p95_ms.min(quote.p50_ms + MARGIN_MS_MAX)),
-        };
-        // The forecast can change abruptly whenever another pizza is started, so review the order more often as its start time approaches.
-        match left_ms.saturating_sub(lead_ms) {
-            0 => 0,
-            slack_ms => (slack_ms / 8).max(work_ms / 64).clamp(1, slack_ms),
-        }
+fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Millis, is_scheduled: bool) {
+    let Some(order) = kitchen.orders.get_mut(id) else { return };
+    order.is_scheduled = is_scheduled;
+    for id in order.pizzas.clone() {
+        let Some(pizza) = spoil::take_pizza(kitchen, id) else { continue };
+        spoil::add_pizza(kitchen, crate::Pizza { promised_at, is_scheduled, since: kitchen.now(), ..pizza });
     }
+}
 
-    fn release_order(&mut self, id: &OrderId, end_at: Millis) {
-        self.retime_pizzas(id, end_at, false);
-        self.event(Event::OrderReleased { order: id.clone() });
-    }
-
-    /// Moves scheduled orders earlier to make up for an outage of unknown length, during which kitchen time stood still. The correction is
-    /// repeated on every review, because a machine that has just booted may have a wall clock that is behind for a while.
-    fn catch_up_with_wall_clock(&mut self) {
-        let find_earlier_time = |order: &Order| {
-            let due_at = self.now() + order.ready_wall?.saturating_sub(self.wall());
-            let is_earlier = self.leadership.had_outage_after(order.placed_at) && due_at + 1_000 < order.promised_at;
-            is_earlier.then(|| (order.id.clone(), due_at))
-        };
-        for (id, due_at) in self.scheduled_orders().filter_map(find_earlier_time).collect::<Vec<_>>() {
-            self.orders.get_mut(&id).expect("it was just listed").promised_at = due_at;
-            self.retime_pizzas(&id, due_at, true);
-        }
-    }
-
-    fn retime_pizzas(&mut self, id: &OrderId, promised_at: Millis, is_scheduled: bool) {
-        let Some(order) = self.orders.get_mut(id) else { return };
-        order.is_scheduled = is_scheduled;
-        for id in order.pizzas.clone() {
-            let Some(pizza) = self.take_pizza(id) else { continue };
-            self.add_pizza(crate::Pizza { promised_at, is_scheduled, since: self.now(), ..pizza });
-        }
-    }
-
-    /// Returns true if this order should be handed back to the backend when the kitchen can't cook. Orders that are scheduled far ahead are
-    /// kept, so that switching the robots off for the night does not cause them all to be handed back.
-    pub(super) fn should_return(&self, order: &Order) -> bool {
-        let is_far = order.is_scheduled && order.promised_at > self.now() + self.settings().promise_ms;
-        order.is_returnable() && !is_far
-    }
+/// Returns true if this order should be handed back to the backend when the kitchen can't cook. Orders that are scheduled far ahead are
+/// kept, so that switching the robots off for the night does not cause them all to be handed back.
+pub(super) fn should_return(kitchen: &Kitchen, order: &Order) -> bool {
+    let is_far = order.is_scheduled && order.promised_at > kitchen.now() + kitchen.settings().promise_ms;
+    order.is_returnable() && !is_far
 }
 
 fn book(order: &Order) -> Booking {

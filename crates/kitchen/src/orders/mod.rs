@@ -17,6 +17,20 @@ mod retention;
 mod shops;
 mod spoil;
 
+// Entry points for other folders.
+pub(crate) use changes::change_order;
+pub(crate) use identity::cancel_or_remember;
+pub(crate) use later::{check_room, review_scheduled_orders};
+pub(crate) use placing::{
+    abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, place_order, return_due_at,
+    return_orders,
+};
+pub(crate) use remake::remake_pizza;
+pub(crate) use restart::restart_orders;
+pub(crate) use retention::apply_retention_limits;
+pub(crate) use shops::{check_shop, find_order_owner};
+pub(crate) use spoil::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::assignment::Assignment;
@@ -198,5 +212,19 @@ impl Pizzas {
     /// Returns the pizzas that have been started but not packed yet, with their states.
     pub(crate) fn active(&self) -> &BTreeMap<PizzaId, PizzaState> {
         &self.active
+    }
+
+    /// Returns the pizzas that have been started but not packed yet.
+    pub(crate) fn in_progress(&self) -> impl Iterator<Item = &Pizza> {
+        self.active().keys().filter_map(|id| self.get(id))
+    }
+
+    /// Returns the pizzas in any of these states, in order of arrival.
+    pub(crate) fn ids_in(&self, states: &[PizzaState]) -> Vec<PizzaId> {
+        self.active().iter().filter(|(_, s)| states.contains(s)).map(|(id, _)| *id).collect()
+    }
+
+    fn has_started(&self, pizza: PizzaId) -> bool {
+        self.get(&pizza).is_some_and(|pizza| pizza.state != PizzaState::Queued)
     }
 }

@@ -4,6 +4,7 @@
 //! cancelled, and their lanes stay blocked until the attempts are confirmed to have ended. The device that holds the pizza throws it away.
 //! No failure is recorded against any device, because the person may not know which one caused the defect.
 
+use super::spoil;
 use crate::ids::{OrderId, PizzaId};
 use crate::order::{OrderStatus, RemakeRequest, archive_number_key};
 use crate::pizza::{DiscardReason, PizzaState};
@@ -12,72 +13,69 @@ use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, Order, Reply};
 
-impl Kitchen {
-    /// Discards a pizza that a person rejected. Each remake gets a new pizza ID (the ID includes the generation), so repeating the request
-    /// does not cause a second remake.
-    pub(crate) fn remake_pizza(
-        &mut self,
-        id: PizzaId,
-        actor: &str,
-        reason: &str,
-        archive: &dyn Archive,
-    ) -> Result<Reply, Refusal> {
-        let Some(pizza) = self.pizzas.get(&id) else { return self.reply_for_missing_pizza(id, archive) };
-        if pizza.state == PizzaState::Queued {
-            let hint = match pizza.parked {
-                Some(incident) => format!("work on it has not started: decide incident {incident}"),
-                None => "work on it has not started".to_owned(),
-            };
-            return Err(Refusal::NothingToRemake { pizza: id, state: "QUEUED".to_owned(), hint });
-        }
-        let order = pizza.order.clone();
-        self.discard(id, DiscardReason::JudgedBad, true);
-        let cut = |text: &str| text.chars().take(200).collect::<String>();
-        let word = RemakeRequest { actor: cut(actor), reason: cut(reason) };
-        if let Some(record) = self.orders.get_mut(&order).and_then(|order| order.discarded.last_mut()) {
-            record.word = Some(word);
-        }
-        Ok(Reply::Done)
-    }
-
-    /// Builds the reply when the pizza is not found in the kitchen's state. The pizza may have been remade, may have left the kitchen, or
-    /// may never have existed.
-    fn reply_for_missing_pizza(&self, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
-        let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
-        if let Some(order) = self.orders.values().find(|order| order.number == id.order) {
-            let remade = order.discarded.iter().any(is_same);
-            if remade {
-                check_not_removed(order, id)?;
-            }
-            return if remade { Ok(Reply::Unchanged) } else { Err(Refusal::UnknownPizza { pizza: id }) };
-        }
-        let name = archive.get(&archive_number_key(id.order)).and_then(|name| String::from_utf8(name).ok());
-        let ended =
-            name.and_then(|name| OrderId::try_from(name).ok()).and_then(|order| archived_order(archive, &order));
-        let Some(ended) = ended else { return Err(Refusal::UnknownPizza { pizza: id }) };
-        let followed = ended.order.pizzas.iter().any(|p| p.item == id.item && p.generation > id.generation);
-        if ended.order.discarded.iter().any(is_same) {
-            check_not_removed(&ended.order, id)?;
-            if followed {
-                return Ok(Reply::Unchanged);
-            }
-        }
-        if !ended.order.pizzas.contains(&id) {
-            return Err(Refusal::UnknownPizza { pizza: id });
-        }
-        let hint = match ended.order.status {
-            OrderStatus::Ready | OrderStatus::Collected => {
-                "the order has left the kitchen: place a new order for a replacement"
-            }
-            OrderStatus::Cancelled
-            | OrderStatus::Failed
-            | OrderStatus::Returned
-            | OrderStatus::Accepted
-            | OrderStatus::InProgress => "its order is already closed",
+/// Discards a pizza that a person rejected. Each remake gets a new pizza ID (the ID includes the generation), so repeating the request
+/// does not cause a second remake.
+pub(crate) fn remake_pizza(
+    kitchen: &mut Kitchen,
+    id: PizzaId,
+    actor: &str,
+    reason: &str,
+    archive: &dyn Archive,
+) -> Result<Reply, Refusal> {
+    let Some(pizza) = kitchen.pizzas.get(&id) else { return reply_for_missing_pizza(kitchen, id, archive) };
+    if pizza.state == PizzaState::Queued {
+        let hint = match pizza.parked {
+            Some(incident) => format!("work on it has not started: decide incident {incident}"),
+            None => "work on it has not started".to_owned(),
         };
-        let state = ended.order.status.as_str().to_owned();
-        Err(Refusal::NothingToRemake { pizza: id, state, hint: hint.to_owned() })
+        return Err(Refusal::NothingToRemake { pizza: id, state: "QUEUED".to_owned(), hint });
     }
+    let order = pizza.order.clone();
+    spoil::discard(kitchen, id, DiscardReason::JudgedBad, true);
+    let cut = |text: &str| text.chars().take(200).collect::<String>();
+    let word = RemakeRequest { actor: cut(actor), reason: cut(reason) };
+    if let Some(record) = kitchen.orders.get_mut(&order).and_then(|order| order.discarded.last_mut()) {
+        record.word = Some(word);
+    }
+    Ok(Reply::Done)
+}
+
+/// Builds the reply when the pizza is not found in the kitchen's state. The pizza may have been remade, may have left the kitchen, or
+/// may never have existed.
+fn reply_for_missing_pizza(kitchen: &Kitchen, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
+    let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
+    if let Some(order) = kitchen.orders.values().find(|order| order.number == id.order) {
+        let remade = order.discarded.iter().any(is_same);
+        if remade {
+            check_not_removed(order, id)?;
+        }
+        return if remade { Ok(Reply::Unchanged) } else { Err(Refusal::UnknownPizza { pizza: id }) };
+    }
+    let name = archive.get(&archive_number_key(id.order)).and_then(|name| String::from_utf8(name).ok());
+    let ended = name.and_then(|name| OrderId::try_from(name).ok()).and_then(|order| archived_order(archive, &order));
+    let Some(ended) = ended else { return Err(Refusal::UnknownPizza { pizza: id }) };
+    let followed = ended.order.pizzas.iter().any(|p| p.item == id.item && p.generation > id.generation);
+    if ended.order.discarded.iter().any(is_same) {
+        check_not_removed(&ended.order, id)?;
+        if followed {
+            return Ok(Reply::Unchanged);
+        }
+    }
+    if !ended.order.pizzas.contains(&id) {
+        return Err(Refusal::UnknownPizza { pizza: id });
+    }
+    let hint = match ended.order.status {
+        OrderStatus::Ready | OrderStatus::Collected => {
+            "the order has left the kitchen: place a new order for a replacement"
+        }
+        OrderStatus::Cancelled
+        | OrderStatus::Failed
+        | OrderStatus::Returned
+        | OrderStatus::Accepted
+        | OrderStatus::InProgress => "its order is already closed",
+    };
+    let state = ended.order.status.as_str().to_owned();
+    Err(Refusal::NothingToRemake { pizza: id, state, hint: hint.to_owned() })
 }
 
 /// Refuses to remake a pizza whose item has been removed from the order. Removing items requires rules version 6.

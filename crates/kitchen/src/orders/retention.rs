@@ -16,83 +16,81 @@ const DELETED_MAX: usize = 4;
 /// which each order was closed.
 const POSTPONED: &[u8] = b"l/";
 
-impl Kitchen {
-    /// Deletes the oldest orders and records if there are too many, but only a few at a time.
-    pub(crate) fn apply_retention_limits(&mut self, archive: &dyn Archive) {
-        if self.rules() < Rules::RETENTION {
-            return;
-        }
-        self.delete_postponed_order(archive);
-        for _ in 0..DELETED_MAX {
-            self.delete_oldest_order(archive);
-            self.delete_oldest_record();
-        }
+/// Deletes the oldest orders and records if there are too many, but only a few at a time.
+pub(crate) fn apply_retention_limits(kitchen: &mut Kitchen, archive: &dyn Archive) {
+    if kitchen.rules() < Rules::RETENTION {
+        return;
     }
+    delete_postponed_order(kitchen, archive);
+    for _ in 0..DELETED_MAX {
+        delete_oldest_order(kitchen, archive);
+        delete_oldest_record(kitchen);
+    }
+}
 
-    /// Records the log index at which a scheduled order closes, so that its retention is measured from that point. Normally, the orders
-    /// with the lowest numbers are deleted first. That rule would delete a scheduled order too soon, because such an order may be placed
-    /// long before it closes.
-    pub(crate) fn postpone_deletion(&mut self, order: &Order) {
-        if order.ready_wall.is_some() {
-            let key = [POSTPONED, &self.index().to_be_bytes(), &order.number.to_be_bytes()].concat();
-            self.scratch.archive.push(Row { key, value: Some(encode(&(self.index(), order.number, &order.id))) });
-        }
+/// Records the log index at which a scheduled order closes, so that its retention is measured from that point. Normally, the orders
+/// with the lowest numbers are deleted first. That rule would delete a scheduled order too soon, because such an order may be placed
+/// long before it closes.
+pub(super) fn postpone_deletion(kitchen: &mut Kitchen, order: &Order) {
+    if order.ready_wall.is_some() {
+        let key = [POSTPONED, &kitchen.index().to_be_bytes(), &order.number.to_be_bytes()].concat();
+        kitchen.scratch.archive.push(Row { key, value: Some(encode(&(kitchen.index(), order.number, &order.id))) });
     }
+}
 
-    fn has_too_many_orders(&self) -> bool {
-        let max = self.settings().archive_orders_max;
-        max > 0 && self.orders.ended.iter().sum::<u64>() - self.orders.deleted > u64::from(max)
-    }
+fn has_too_many_orders(kitchen: &Kitchen) -> bool {
+    let max = kitchen.settings().archive_orders_max;
+    max > 0 && kitchen.orders.ended.iter().sum::<u64>() - kitchen.orders.deleted > u64::from(max)
+}
 
-    fn delete_postponed_order(&mut self, archive: &dyn Archive) {
-        let first = self.has_too_many_orders().then(|| archive.next(POSTPONED)).flatten();
-        let Some((key, value)) = first.filter(|(key, _)| key.starts_with(POSTPONED)) else { return };
-        let (closed, number, id): (u64, u64, OrderId) = decode(&value).expect("only this module writes such rows");
-        if self.find_oldest_order(archive).is_some_and(|(oldest, _)| oldest < closed) {
-            return;
-        }
-        self.orders.deleted += 1;
-        // If the order was returned to the backend and then assigned again, the archive may hold a newer row under the same ID.
-        let is_current = archived_order(archive, &id).is_some_and(|archived| archived.order.number == number);
-        let keys = [key, archive_number_key(number)].into_iter().chain(is_current.then(|| archive_key(&id)));
-        self.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
+fn delete_postponed_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
+    let first = has_too_many_orders(kitchen).then(|| archive.next(POSTPONED)).flatten();
+    let Some((key, value)) = first.filter(|(key, _)| key.starts_with(POSTPONED)) else { return };
+    let (closed, number, id): (u64, u64, OrderId) = decode(&value).expect("only this module writes such rows");
+    if find_oldest_order(kitchen, archive).is_some_and(|(oldest, _)| oldest < closed) {
+        return;
     }
+    kitchen.orders.deleted += 1;
+    // If the order was returned to the backend and then assigned again, the archive may hold a newer row under the same ID.
+    let is_current = archived_order(archive, &id).is_some_and(|archived| archived.order.number == number);
+    let keys = [key, archive_number_key(number)].into_iter().chain(is_current.then(|| archive_key(&id)));
+    kitchen.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
+}
 
-    fn find_oldest_order(&self, archive: &dyn Archive) -> Option<(u64, Option<OrderId>)> {
-        let (key, id) = archive.next(&archive_number_key(self.orders.deleted_upto))?;
-        Some((number_of(&key)?, String::from_utf8(id).ok().and_then(|id| OrderId::try_from(id).ok())))
-    }
+fn find_oldest_order(kitchen: &Kitchen, archive: &dyn Archive) -> Option<(u64, Option<OrderId>)> {
+    let (key, id) = archive.next(&archive_number_key(kitchen.orders.deleted_upto))?;
+    Some((number_of(&key)?, String::from_utf8(id).ok().and_then(|id| OrderId::try_from(id).ok())))
+}
 
-    fn delete_oldest_order(&mut self, archive: &dyn Archive) {
-        // If the current log entry archives an order, that order is not visible in the archive yet. This is harmless, because that order is
-        // never the oldest.
-        let Some((number, id)) = self.has_too_many_orders().then(|| self.find_oldest_order(archive)).flatten() else {
-            return;
-        };
-        let archived = id.as_ref().and_then(|id| archived_order(archive, id));
-        if archived.is_some_and(|archived| archived.order.ready_wall.is_some()) {
-            self.orders.deleted_upto = number;
-            return;
-        }
-        // If the archive holds a scheduled order that was closed before this order was placed, the scheduled order must be deleted first.
-        let own_turn = [POSTPONED, &number.to_be_bytes()].concat();
-        if archive.next(POSTPONED).is_some_and(|(key, _)| key < own_turn) {
-            return;
-        }
-        self.orders.deleted += 1;
-        self.orders.deleted_upto = number;
-        self.scratch.archive.push(Row { key: archive_number_key(number), value: None });
-        self.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));
+fn delete_oldest_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
+    // If the current log entry archives an order, that order is not visible in the archive yet. This is harmless, because that order is
+    // never the oldest.
+    let Some((number, id)) = has_too_many_orders(kitchen).then(|| find_oldest_order(kitchen, archive)).flatten() else {
+        return;
+    };
+    let archived = id.as_ref().and_then(|id| archived_order(archive, id));
+    if archived.is_some_and(|archived| archived.order.ready_wall.is_some()) {
+        kitchen.orders.deleted_upto = number;
+        return;
     }
+    // If the archive holds a scheduled order that was closed before this order was placed, the scheduled order must be deleted first.
+    let own_turn = [POSTPONED, &number.to_be_bytes()].concat();
+    if archive.next(POSTPONED).is_some_and(|(key, _)| key < own_turn) {
+        return;
+    }
+    kitchen.orders.deleted += 1;
+    kitchen.orders.deleted_upto = number;
+    kitchen.scratch.archive.push(Row { key: archive_number_key(number), value: None });
+    kitchen.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));
+}
 
-    fn delete_oldest_record(&mut self) {
-        let max = self.settings().food_safety_records_max;
-        let chain = &mut self.orders.food;
-        if max == 0 || chain.records - chain.let_go <= u64::from(max) {
-            return;
-        }
-        chain.let_go += 1;
-        let key = food_safety::archive_key(chain.let_go);
-        self.scratch.archive.push(Row { key, value: None });
+fn delete_oldest_record(kitchen: &mut Kitchen) {
+    let max = kitchen.settings().food_safety_records_max;
+    let chain = &mut kitchen.orders.food;
+    if max == 0 || chain.records - chain.let_go <= u64::from(max) {
+        return;
     }
+    chain.let_go += 1;
+    let key = food_safety::archive_key(chain.let_go);
+    kitchen.scratch.archive.push(Row { key, value: None });
 }

@@ -10,36 +10,30 @@ impl Order {
     }
 }
 
-impl Kitchen {
-    /// Returns the owner name for an order that is placed by this log entry.
-    pub(crate) fn find_order_owner(&self, entry: &Entry) -> Option<String> {
-        let caller = entry.asked.as_ref().filter(|_| self.rules() >= Rules::OWNED_HOLDS);
-        caller.and_then(AuditContext::token_name).map(str::to_owned)
-    }
+/// Returns the owner name for an order that is placed by this log entry.
+pub(crate) fn find_order_owner(kitchen: &Kitchen, entry: &Entry) -> Option<String> {
+    let caller = entry.asked.as_ref().filter(|_| kitchen.rules() >= Rules::OWNED_HOLDS);
+    caller.and_then(AuditContext::token_name).map(str::to_owned)
+}
 
-    /// Returns the caller's name if the caller is a shop.
-    pub(super) fn find_shop(&self, entry: &Entry) -> Option<String> {
-        let is_shop = entry.asked.as_ref().is_some_and(|caller| caller.role == Some(Role::Shop));
-        self.find_order_owner(entry).filter(|_| is_shop)
-    }
+/// Returns the caller's name if the caller is a shop.
+pub(super) fn find_shop(kitchen: &Kitchen, entry: &Entry) -> Option<String> {
+    let is_shop = entry.asked.as_ref().is_some_and(|caller| caller.role == Some(Role::Shop));
+    find_order_owner(kitchen, entry).filter(|_| is_shop)
+}
 
-    /// Refuses a shop's command if it concerns another caller's order.
-    pub(crate) fn check_shop(&self, entry: &Entry, archive: &dyn Archive) -> Result<(), Refusal> {
-        let Some(shop) = self.find_shop(entry) else { return Ok(()) };
-        let is_foreign = |id| self.known_order(id, archive).is_some_and(|order| !order.belongs_to(&shop));
-        match &entry.command {
-            Command::PlaceOrder(new) if is_foreign(&new.id) => {
-                Err(Refusal::IdempotencyKeyReused { order: new.id.clone() })
-            }
-            Command::CancelOrder { order, .. }
-            | Command::CollectOrder { order }
-            | Command::ChangeOrder { order, .. }
-                if is_foreign(order) =>
-            {
-                Err(Refusal::UnknownOrder { order: order.clone() })
-            }
-            // The API accepts no other commands from shops.
-            _ => Ok(()),
+/// Refuses a shop's command if it concerns another caller's order.
+pub(crate) fn check_shop(kitchen: &Kitchen, entry: &Entry, archive: &dyn Archive) -> Result<(), Refusal> {
+    let Some(shop) = find_shop(kitchen, entry) else { return Ok(()) };
+    let is_foreign = |id| kitchen.orders.find_known(id, archive).is_some_and(|order| !order.belongs_to(&shop));
+    match &entry.command {
+        Command::PlaceOrder(new) if is_foreign(&new.id) => Err(Refusal::IdempotencyKeyReused { order: new.id.clone() }),
+        Command::CancelOrder { order, .. } | Command::CollectOrder { order } | Command::ChangeOrder { order, .. }
+            if is_foreign(order) =>
+        {
+            Err(Refusal::UnknownOrder { order: order.clone() })
         }
+        // The API accepts no other commands from shops.
+        _ => Ok(()),
     }
 }

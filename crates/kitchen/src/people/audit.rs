@@ -102,49 +102,53 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
 /// The action, object and detail of a record.
 type Description = (&'static str, String, String);
 
-impl Kitchen {
-    /// Appends a request to the audit log.
-    pub(crate) fn record_request(&mut self, entry: &Entry, asked: &AuditContext, reply: &Reply, archive: &dyn Archive) {
-        for description in describe(&entry.command).into_iter().chain(self.describe_withdrawals(&entry.command)) {
-            let record = self.build_record(entry, asked, reply, description);
-            self.scratch.archive.extend(self.audit.append(&record, self.leadership.rules(), archive));
-        }
+/// Appends a request to the audit log.
+pub(crate) fn record_request(
+    kitchen: &mut Kitchen,
+    entry: &Entry,
+    asked: &AuditContext,
+    reply: &Reply,
+    archive: &dyn Archive,
+) {
+    for description in describe(&entry.command).into_iter().chain(describe_withdrawals(kitchen, &entry.command)) {
+        let record = build_record(kitchen, entry, asked, reply, description);
+        kitchen.scratch.archive.extend(kitchen.audit.append(&record, kitchen.leadership.rules(), archive));
     }
+}
 
-    /// Returns an audit log description for each order that the main backend cancels or revokes. Since rules version 4.
-    fn describe_withdrawals(&self, command: &Command) -> Vec<Description> {
-        let Command::FollowBackend(answer) = command else { return Vec::new() };
-        if self.rules() < Rules::OWNED_HOLDS {
-            return Vec::new();
-        }
-        let revoked = answer.revoked.iter().map(|(order, _)| (order, "the backend took it back"));
-        let cancelled = answer.cancelled.iter().map(|(order, _, reason)| (order, reason.as_str()));
-        // Deduplicate, because a response can list the same order more than once.
-        let orders: BTreeMap<_, _> = cancelled.chain(revoked).collect();
-        orders.into_iter().map(|(order, why)| ("cancel_order", format!("orders/{order}"), why.to_owned())).collect()
+/// Returns an audit log description for each order that the main backend cancels or revokes. Since rules version 4.
+fn describe_withdrawals(kitchen: &Kitchen, command: &Command) -> Vec<Description> {
+    let Command::FollowBackend(answer) = command else { return Vec::new() };
+    if kitchen.rules() < Rules::OWNED_HOLDS {
+        return Vec::new();
     }
+    let revoked = answer.revoked.iter().map(|(order, _)| (order, "the backend took it back"));
+    let cancelled = answer.cancelled.iter().map(|(order, _, reason)| (order, reason.as_str()));
+    // Deduplicate, because a response can list the same order more than once.
+    let orders: BTreeMap<_, _> = cancelled.chain(revoked).collect();
+    orders.into_iter().map(|(order, why)| ("cancel_order", format!("orders/{order}"), why.to_owned())).collect()
+}
 
-    fn build_record(
-        &self,
-        entry: &Entry,
-        asked: &AuditContext,
-        reply: &Reply,
-        description: Description,
-    ) -> AuditRecord {
-        let (action, object, detail) = description;
-        let (outcome, refusal) = outcome(&entry.command, reply, self.rules());
-        let detail = if asked.change.is_empty() { detail } else { asked.change.clone() };
-        AuditRecord {
-            index: self.index(),
-            at: self.now(),
-            wall: self.wall(),
-            asked: asked.clone(),
-            action: action.to_owned(),
-            object,
-            detail,
-            outcome,
-            refusal,
-        }
+fn build_record(
+    kitchen: &Kitchen,
+    entry: &Entry,
+    asked: &AuditContext,
+    reply: &Reply,
+    description: Description,
+) -> AuditRecord {
+    let (action, object, detail) = description;
+    let (outcome, refusal) = outcome(&entry.command, reply, kitchen.rules());
+    let detail = if asked.change.is_empty() { detail } else { asked.change.clone() };
+    AuditRecord {
+        index: kitchen.index(),
+        at: kitchen.now(),
+        wall: kitchen.wall(),
+        asked: asked.clone(),
+        action: action.to_owned(),
+        object,
+        detail,
+        outcome,
+        refusal,
     }
 }
 

@@ -8,11 +8,19 @@ pub mod incident;
 mod incidents;
 mod zones;
 
+// Entry points for other folders.
+pub(crate) use audit::record_request;
+pub(crate) use incidents::{
+    ask_to_clear, close_cleared_lanes, close_incident, close_incidents_about, close_unanswered, decide_incident,
+    raise_incident, raise_once,
+};
+pub(crate) use zones::hold_zone;
+
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 
 pub(crate) use audit_sections::AuditLog;
-use incident::Incident;
+use incident::{Incident, Question};
 
 /// The incidents that are open or were recently closed.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -45,5 +53,11 @@ impl Incidents {
 
     fn remove(&mut self, id: &u64) {
         self.rows.remove(id);
+    }
+
+    pub(crate) fn update(&mut self, id: u64, question: Question) {
+        if let Some(incident) = self.get_mut(&id) {
+            incident.question = question;
+        }
     }
 }

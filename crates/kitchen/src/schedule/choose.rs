@@ -36,18 +36,16 @@ pub(super) fn cost(passage: &Passage, begun_in: Millis, slack_ms: Millis) -> u64
         + slack_ms / SLACK_SHARE
 }
 
-impl Kitchen {
-    /// Returns the minimum time that an after-oven robot needs for any of these pizzas. If a gap in the robot's schedule is shorter than
-    /// that, it can't be used.
-    pub(super) fn shortest_exit<'a>(&self, plan: &Plan<'_>, pizzas: impl Iterator<Item = &'a Pizza>) -> Millis {
-        let Some(robot) = plan.robots.first() else { return 0 };
-        let exits = pizzas.filter_map(|p| self.recipes.get(&p.recipe)).map(|r| robot.exit_ms(r));
-        exits.min().unwrap_or(0)
-    }
+/// Returns the minimum time that an after-oven robot needs for any of these pizzas. If a gap in the robot's schedule is shorter than
+/// that, it can't be used.
+pub(super) fn shortest_exit<'a>(kitchen: &Kitchen, plan: &Plan<'_>, pizzas: impl Iterator<Item = &'a Pizza>) -> Millis {
+    let Some(robot) = plan.robots.first() else { return 0 };
+    let exits = pizzas.filter_map(|p| kitchen.recipes.get(&p.recipe)).map(|r| robot.exit_ms(r));
+    exits.min().unwrap_or(0)
+}
 
-    /// Returns the mean and the 90th percentile of the time that this robot is expected to take to prepare the recipe.
-    pub(super) fn prep_ms(&self, recipe: &Recipe, robot: &DeviceId) -> (Millis, Millis) {
-        let pace = self.pace(robot, Action::Prep, &recipe.id);
-        (pace.mean_ms(recipe.prep_ms), pace.p90_ms(recipe.prep_ms))
-    }
+/// Returns the mean and the 90th percentile of the time that this robot is expected to take to prepare the recipe.
+pub(super) fn prep_ms(kitchen: &Kitchen, recipe: &Recipe, robot: &DeviceId) -> (Millis, Millis) {
+    let pace = kitchen.learned.pace(robot, Action::Prep, &recipe.id);
+    (pace.mean_ms(recipe.prep_ms), pace.p90_ms(recipe.prep_ms))
 }

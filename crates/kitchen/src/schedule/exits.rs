@@ -3,9 +3,10 @@
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::pizza::{Exit, Pizza, PizzaState};
 use crate::recipe::{NMinusOne, Recipe};
-use crate::{Action, Device, Kitchen};
+use crate::{Action, Device, Kitchen, devices, work};
 
 use super::plan::{Passage, Plan, planned_wait};
+use super::{conveyor, line};
 
 /// A pizza that is in an oven or about to be loaded. A robot must take it out between the times `from` and `until`. The `span` field is how
 /// long the robot is then busy with the pizza.
@@ -18,115 +19,116 @@ struct OvenStay {
     put_down: Millis,
 }
 
-impl Kitchen {
-    /// Reassigns exits whose robot is no longer available. If no replacement is found, a pizza that has not been loaded yet stays out of
-    /// the oven. A pizza that is already in the oven is taken out by the next free robot.
-    pub(super) fn renew_exits(&mut self) {
-        for id in &self.ids_in(&[PizzaState::Loading, PizzaState::Baking, PizzaState::Baked]) {
-            let Some(pizza) = self.pizzas.get(id) else { continue };
-            let kept =
-                pizza.exit.as_ref().and_then(|e| self.devices.get(&e.device)).is_some_and(|d| self.may_take_exits(d));
-            if kept {
-                continue;
-            }
-            let exit = self.find_replacement_exit(pizza);
-            if pizza.exit.is_some() || exit.is_some() {
-                self.pizzas.set_exit(*id, exit);
-            }
+/// Reassigns exits whose robot is no longer available. If no replacement is found, a pizza that has not been loaded yet stays out of
+/// the oven. A pizza that is already in the oven is taken out by the next free robot.
+pub(super) fn renew_exits(kitchen: &mut Kitchen) {
+    for id in &kitchen.pizzas.ids_in(&[PizzaState::Loading, PizzaState::Baking, PizzaState::Baked]) {
+        let Some(pizza) = kitchen.pizzas.get(id) else { continue };
+        let kept = pizza
+            .exit
+            .as_ref()
+            .and_then(|e| kitchen.devices.get(&e.device))
+            .is_some_and(|d| may_take_exits(kitchen, d));
+        if kept {
+            continue;
+        }
+        let exit = find_replacement_exit(kitchen, pizza);
+        if pizza.exit.is_some() || exit.is_some() {
+            kitchen.pizzas.set_exit(*id, exit);
         }
     }
+}
 
-    /// Finds a new exit for a pizza whose reserved robot is no longer available. If the pizza is not in the oven yet, the unload must be
-    /// scheduled to begin in the first half of the unloading window.
-    fn find_replacement_exit(&self, pizza: &Pizza) -> Option<Exit> {
-        let recipe = &self.recipe_in_oven(pizza)?;
-        let bake_end = pizza.bake_end.unwrap_or(self.now());
-        let plan = self.plan();
-        let offer = |(n, robot): (usize, &super::plan::Robot<'_>)| {
-            let span = robot.exit_ms(recipe);
-            let from = robot.gap(bake_end.max(self.now()), 0, span);
-            (from, n, from + span)
-        };
-        let (from, robot, until) = plan.robots.iter().enumerate().map(offer).min()?;
-        let may_wait = pizza.state != PizzaState::Loading || from <= bake_end + recipe.window_ms / 2;
-        may_wait.then(|| Exit { device: plan.robots[robot].id.clone(), from, until })
+/// Finds a new exit for a pizza whose reserved robot is no longer available. If the pizza is not in the oven yet, the unload must be
+/// scheduled to begin in the first half of the unloading window.
+fn find_replacement_exit(kitchen: &Kitchen, pizza: &Pizza) -> Option<Exit> {
+    let recipe = &conveyor::recipe_in_oven(kitchen, pizza)?;
+    let bake_end = pizza.bake_end.unwrap_or(kitchen.now());
+    let plan = line::build_plan(kitchen);
+    let offer = |(n, robot): (usize, &super::plan::Robot<'_>)| {
+        let span = robot.exit_ms(recipe);
+        let from = robot.gap(bake_end.max(kitchen.now()), 0, span);
+        (from, n, from + span)
+    };
+    let (from, robot, until) = plan.robots.iter().enumerate().map(offer).min()?;
+    let may_wait = pizza.state != PizzaState::Loading || from <= bake_end + recipe.window_ms / 2;
+    may_wait.then(|| Exit { device: plan.robots[robot].id.clone(), from, until })
+}
+
+/// Transfers the exit reservation to the robot that is actually unloading the pizza, which may differ from the robot originally
+/// reserved.
+pub(super) fn take_exit(kitchen: &mut Kitchen, id: PizzaId, device: &DeviceId, from: Millis) {
+    let Some(recipe) = kitchen.pizzas.get(&id).and_then(|pizza| kitchen.recipes.get(&pizza.recipe)) else { return };
+    let finish_ms = kitchen.learned.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
+    let until = from + devices::expected_ms(kitchen, device, Action::Unload, recipe.transfer_ms) + finish_ms;
+    kitchen.pizzas.set_exit(id, Some(Exit { device: device.clone(), from, until }));
+}
+
+/// Returns true if the robot can be relied on to unload and finish pizzas. A robot that keeps refusing tasks does not qualify, because
+/// a pizza that depends on it could burn in the oven.
+pub(crate) fn may_take_exits(kitchen: &Kitchen, device: &Device) -> bool {
+    device.is_up()
+        && !device.keeps_refusing()
+        && device.facts.can(Action::Unload)
+        && device.facts.can(Action::Finish)
+        && !kitchen.holds.covers_zone(&device.facts.zone)
+}
+
+/// Checks whether the ovens could still be emptied in time if this pizza were loaded and any one after-oven robot then failed. Returns
+/// the worst-case delay, or 0 if no pizza would be late.
+///
+/// Also returns 0 if only one robot is up. In that case, the kitchen continues to cook, and reports the risk in its status.
+pub(super) fn delay_after_loss(kitchen: &Kitchen, plan: &Plan<'_>, recipe: &Recipe, passage: &Passage) -> Millis {
+    if kitchen.settings().n_minus_one == NMinusOne::Off || plan.robots.len() < 2 {
+        return 0;
     }
+    let robot = &plan.robots[passage.robot];
+    let mut inside = oven_stays(kitchen);
+    let (from, span) = (passage.bake_end, robot.exit_ms(recipe));
+    let until = from + max_oven_wait_ms(recipe);
+    inside.push(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms });
+    inside.sort_unstable();
+    shorten_by_shelf(kitchen, &mut inside);
+    let at_work: Vec<Millis> = plan.robots.iter().map(|r| free_after_current_work(kitchen, r.id)).collect();
+    (0..at_work.len()).map(|lost| longest_delay(&inside, &at_work, lost, until)).max().unwrap_or(0)
+}
 
-    /// Transfers the exit reservation to the robot that is actually unloading the pizza, which may differ from the robot originally
-    /// reserved.
-    pub(super) fn take_exit(&mut self, id: PizzaId, device: &DeviceId, from: Millis) {
-        let Some(recipe) = self.pizzas.get(&id).and_then(|pizza| self.recipes.get(&pizza.recipe)) else { return };
-        let finish_ms = self.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
-        let until = from + self.expected_ms(device, Action::Unload, recipe.transfer_ms) + finish_ms;
-        self.pizzas.set_exit(id, Some(Exit { device: device.clone(), from, until }));
+/// Under the `shelf` policy, assumes that the most urgent pizzas go to the free shelf slots, and reduces their `span` to the time
+/// needed to unload and shelve them. A robot can shelve a pizza faster than it can finish one.
+fn shorten_by_shelf(kitchen: &Kitchen, inside: &mut [OvenStay]) {
+    if kitchen.settings().n_minus_one == NMinusOne::Shelf {
+        let slots = work::free_shelf_slots(kitchen).len();
+        inside.iter_mut().take(slots).for_each(|pizza| pizza.span = pizza.put_down);
     }
+}
 
-    /// Returns true if the robot can be relied on to unload and finish pizzas. A robot that keeps refusing tasks does not qualify, because
-    /// a pizza that depends on it could burn in the oven.
-    pub(crate) fn may_take_exits(&self, device: &Device) -> bool {
-        device.is_up()
-            && !device.keeps_refusing()
-            && device.facts.can(Action::Unload)
-            && device.facts.can(Action::Finish)
-            && !self.holds.covers_zone(&device.facts.zone)
-    }
+fn oven_stays(kitchen: &Kitchen) -> Vec<OvenStay> {
+    let inside = |p: &Pizza| {
+        let waits = matches!(p.state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
+        let recipe = &conveyor::recipe_in_oven(kitchen, p).filter(|_| waits)?;
+        let (from, exit) = (p.bake_end?.max(kitchen.now()), p.exit.as_ref()?);
+        let (until, span) = (p.bake_end? + max_oven_wait_ms(recipe), exit.until - exit.from);
+        Some(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms })
+    };
+    kitchen.pizzas.in_progress().filter_map(inside).collect()
+}
 
-    /// Checks whether the ovens could still be emptied in time if this pizza were loaded and any one after-oven robot then failed. Returns
-    /// the worst-case delay, or 0 if no pizza would be late.
-    ///
-    /// Also returns 0 if only one robot is up. In that case, the kitchen continues to cook, and reports the risk in its status.
-    pub(super) fn delay_after_loss(&self, plan: &Plan<'_>, recipe: &Recipe, passage: &Passage) -> Millis {
-        if self.settings().n_minus_one == NMinusOne::Off || plan.robots.len() < 2 {
-            return 0;
+/// Returns the time at which a robot will finish with the pizza that it is currently holding or unloading.
+fn free_after_current_work(kitchen: &Kitchen, id: &DeviceId) -> Millis {
+    let at = |p: &Pizza| {
+        let place = p.place().filter(|place| place.device == *id);
+        match p.state {
+            PizzaState::Unloading => p.exit.as_ref().filter(|e| e.device == *id).map(|e| e.until),
+            PizzaState::Unloaded => place.map(|_| kitchen.now() + finish_ms(kitchen, p)),
+            PizzaState::Finishing => place.map(|_| p.since + finish_ms(kitchen, p)),
+            _ => None,
         }
-        let robot = &plan.robots[passage.robot];
-        let mut inside = self.oven_stays();
-        let (from, span) = (passage.bake_end, robot.exit_ms(recipe));
-        let until = from + max_oven_wait_ms(recipe);
-        inside.push(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms });
-        inside.sort_unstable();
-        self.shorten_by_shelf(&mut inside);
-        let at_work: Vec<Millis> = plan.robots.iter().map(|r| self.free_after_current_work(r.id)).collect();
-        (0..at_work.len()).map(|lost| longest_delay(&inside, &at_work, lost, until)).max().unwrap_or(0)
-    }
+    };
+    kitchen.pizzas.in_progress().filter_map(at).max().unwrap_or(kitchen.now())
+}
 
-    /// Under the `shelf` policy, assumes that the most urgent pizzas go to the free shelf slots, and reduces their `span` to the time
-    /// needed to unload and shelve them. A robot can shelve a pizza faster than it can finish one.
-    fn shorten_by_shelf(&self, inside: &mut [OvenStay]) {
-        if self.settings().n_minus_one == NMinusOne::Shelf {
-            let slots = self.free_shelf_slots().len();
-            inside.iter_mut().take(slots).for_each(|pizza| pizza.span = pizza.put_down);
-        }
-    }
-
-    fn oven_stays(&self) -> Vec<OvenStay> {
-        let inside = |p: &Pizza| {
-            let waits = matches!(p.state, PizzaState::Loading | PizzaState::Baking | PizzaState::Baked);
-            let recipe = &self.recipe_in_oven(p).filter(|_| waits)?;
-            let (from, exit) = (p.bake_end?.max(self.now()), p.exit.as_ref()?);
-            let (until, span) = (p.bake_end? + max_oven_wait_ms(recipe), exit.until - exit.from);
-            Some(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms })
-        };
-        self.active_pizzas().filter_map(inside).collect()
-    }
-
-    /// Returns the time at which a robot will finish with the pizza that it is currently holding or unloading.
-    fn free_after_current_work(&self, id: &DeviceId) -> Millis {
-        let at = |p: &Pizza| {
-            let place = p.place().filter(|place| place.device == *id);
-            match p.state {
-                PizzaState::Unloading => p.exit.as_ref().filter(|e| e.device == *id).map(|e| e.until),
-                PizzaState::Unloaded => place.map(|_| self.now() + self.finish_ms(p)),
-                PizzaState::Finishing => place.map(|_| p.since + self.finish_ms(p)),
-                _ => None,
-            }
-        };
-        self.active_pizzas().filter_map(at).max().unwrap_or(self.now())
-    }
-
-    fn finish_ms(&self, pizza: &Pizza) -> Millis {
-        self.recipes.get(&pizza.recipe).map_or(0, |r| r.finish_ms)
-    }
+fn finish_ms(kitchen: &Kitchen, pizza: &Pizza) -> Millis {
+    kitchen.recipes.get(&pizza.recipe).map_or(0, |r| r.finish_ms)
 }
 
 /// Returns the maximum time that a baked pizza may wait in the oven. Used only to plan for a robot failure. The result is shorter than the

@@ -4,10 +4,11 @@
 use crate::ids::{DeviceId, Millis};
 use crate::order::Waiting;
 use crate::pizza::{Pizza, PizzaState, Place};
-use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId};
+use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, menu, status};
 
 use super::conveyor::{EntryWait, adapt_recipe};
 use super::plan::PassageRequest;
+use super::{choose, conveyor, exits, line, load, off_limits, outlook, prep};
 
 /// The reason for the current state of a device or a pizza.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,299 +29,286 @@ pub(super) fn seconds(ms: Millis) -> String {
     format!("{}.{} s", ms / 1_000, ms % 1_000 / 100)
 }
 
-impl Kitchen {
-    /// Returns one explanation for each attempt that the device is working on, or a single explanation if it is idle.
-    pub fn explain_device(&self, id: &DeviceId) -> Option<Vec<Explanation>> {
-        let device = self.devices.get(id)?;
-        let mut at_work: Vec<Explanation> =
-            self.attempts.values().filter(|a| a.device == *id).map(|a| self.explain_attempt(a)).collect();
-        at_work.splice(..0, self.explain_entry(device).filter(|_| self.may_begin(device)));
-        if !at_work.is_empty() {
-            return Some(at_work);
+/// Returns one explanation for each attempt that the device is working on, or a single explanation if it is idle.
+pub(crate) fn explain_device(kitchen: &Kitchen, id: &DeviceId) -> Option<Vec<Explanation>> {
+    let device = kitchen.devices.get(id)?;
+    let mut at_work: Vec<Explanation> =
+        kitchen.attempts.values().filter(|a| a.device == *id).map(|a| explain_attempt(kitchen, a)).collect();
+    at_work.splice(..0, explain_entry(kitchen, device).filter(|_| super::may_begin(kitchen, device)));
+    if !at_work.is_empty() {
+        return Some(at_work);
+    }
+    Some(vec![idle(kitchen, device)])
+}
+
+/// Explains why a conveyor can't accept a pizza at the moment.
+fn explain_entry(kitchen: &Kitchen, oven: &Device) -> Option<Explanation> {
+    let id = &oven.id;
+    Some(match conveyor::find_entry_wait(kitchen, oven)? {
+        EntryWait::Stray => why("belt-blocked", format!("{id} must first be cleared of a stray object"), None),
+        EntryWait::Loading => why("entry-taken", format!("a pizza is being put on {id}"), None),
+        EntryWait::Spacing(ms) => {
+            why("spacing", format!("{id} has room for the next pizza in {}", seconds(ms)), Some(ms))
         }
-        Some(vec![self.idle(device)])
-    }
+    })
+}
 
-    /// Explains why a conveyor can't accept a pizza at the moment.
-    fn explain_entry(&self, oven: &Device) -> Option<Explanation> {
-        let id = &oven.id;
-        Some(match self.find_entry_wait(oven)? {
-            EntryWait::Stray => why("belt-blocked", format!("{id} must first be cleared of a stray object"), None),
-            EntryWait::Loading => why("entry-taken", format!("a pizza is being put on {id}"), None),
-            EntryWait::Spacing(ms) => {
-                why("spacing", format!("{id} has room for the next pizza in {}", seconds(ms)), Some(ms))
+fn explain_attempt(kitchen: &Kitchen, attempt: &Attempt) -> Explanation {
+    let now = kitchen.now();
+    let (id, ms) = (attempt.id, attempt.typ_ms);
+    match (attempt.state, attempt.started_at) {
+        (AttemptState::Unknown, _) => {
+            let left = attempt.proof_at.map(|at| at.saturating_sub(now));
+            why(
+                "unknown",
+                format!("the result of {id} is unknown: its lane is blocked until the task is certain to have ended"),
+                left,
+            )
+        }
+        (_, Some(since)) => {
+            let is_belt = kitchen.devices.conveyor(&attempt.device).is_some();
+            let expected =
+                if is_belt { ms } else { devices::expected_ms(kitchen, &attempt.device, id.task.job.action(), ms) };
+            let left = (since + expected).saturating_sub(now);
+            why("working", format!("has been working on {id} for {}", seconds(now - since)), Some(left))
+        }
+        (AttemptState::Accepted, None) if attempt.has_after => {
+            why("reserved", format!("has accepted {id} and is waiting for the pizza"), None)
+        }
+        _ => why("told", format!("was told to do {id} {} ago", seconds(now - attempt.opened_at)), None),
+    }
+}
+
+fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
+    let now = kitchen.now();
+    if let Some(cause) = device.uncontrolled {
+        return why("unavailable", cause.describe(), None);
+    }
+    if matches!(device.standing, crate::Standing::Pending | crate::Standing::Retired) {
+        return why("unavailable", format!("it is {} and gets no work until it is adopted", device.state_word()), None);
+    }
+    if kitchen.holds.covers_zone(&device.facts.zone) {
+        // An empty zone name means the whole kitchen.
+        let all = kitchen.holds.covers_zone("");
+        let scope = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
+        return why("held", format!("{scope} is on hold"), None);
+    }
+    if let Some(at) = device.rest_until.filter(|_| device.is_up()) {
+        let text = "it refused a task, and gets new work after a short delay".to_owned();
+        return why("resting", text, Some(at.saturating_sub(now)));
+    }
+    if !device.may_work(kitchen.epoch()) {
+        let left = device.quarantine.and_then(|q| q.until).map(|at| at.saturating_sub(now));
+        return why("unavailable", format!("it is {} and gets no work", device.state_word()), left);
+    }
+    let held = device.lanes.keys().find_map(|lane| {
+        let place = Place { device: device.id.clone(), lane: *lane };
+        kitchen.pizzas.in_progress().find(|p| p.place() == Some(&place))
+    });
+    match held {
+        Some(pizza) => explain(kitchen, pizza),
+        None if device.facts.can(Action::Prep) => idle_before(kitchen, &device.id),
+        None if device.facts.can(Action::Bake) => idle_oven(kitchen),
+        None if device.facts.can(Action::Unload) => idle_after(kitchen, &device.id),
+        None => why("nothing-to-do", "there is nothing for it to do".to_owned(), None),
+    }
+}
+
+fn idle_before(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
+    let waiting = prep::prep_candidates(kitchen);
+    let lacks = |pizza: &Pizza| !menu::can_supply(kitchen, pizza, id);
+    let first = kitchen.pizzas.queue().first().and_then(|key| kitchen.pizzas.get(&key.2));
+    if first.is_some_and(lacks) && waiting.iter().copied().all(lacks) {
+        return why("no-ingredient", "it lacks an ingredient for the queued pizzas".to_owned(), None);
+    }
+    if waiting.is_empty() {
+        if kitchen.devices.has_conveyor()
+            && kitchen.pizzas.queue().first().is_some_and(|key| !prep::has_oven_for(kitchen, key.2))
+        {
+            return why("no-oven", "no available oven can bake the queued pizzas".to_owned(), None);
+        }
+        return why("nothing-waits", "no pizzas are queued".to_owned(), None);
+    }
+    if !status::can_bake_and_finish(kitchen) {
+        return why(
+            "no-exit",
+            "no pizza is started until an oven and an after-oven robot are available".to_owned(),
+            None,
+        );
+    }
+    let mut plan = line::build_plan(kitchen);
+    prep::book_prepared(kitchen, &mut plan);
+    let Some(lane) = kitchen.devices.get(id).and_then(Device::free_lane) else {
+        return why("lane-taken", "its lane is occupied".to_owned(), None);
+    };
+    if let Some(why) = outlook::explain_planned_prep(kitchen) {
+        return why;
+    }
+    match prep::next_choice(kitchen, &plan, &waiting, &[Place { device: id.clone(), lane }]) {
+        Some(choice) => {
+            let recipe = kitchen.pizzas.get(&choice.pizza).map_or("", |p| p.recipe.as_str());
+            let slot_in = seconds(plan.slots[choice.slot].free_at.saturating_sub(plan.now));
+            let text = format!(
+                "starts {} ({recipe}) in {}, so that it is ready when an oven slot becomes free in {slot_in}",
+                choice.pizza,
+                seconds(choice.begin_in)
+            );
+            why("just-in-time", text, Some(choice.begin_in))
+        }
+        None => why("no-slot", "no oven slot is available".to_owned(), None),
+    }
+}
+
+fn idle_oven(kitchen: &Kitchen) -> Explanation {
+    let ready = kitchen.pizzas.ids_in(&[PizzaState::Prepped]);
+    if let Some(pizza) = ready.first().and_then(|id| kitchen.pizzas.get(id)) {
+        return explain(kitchen, pizza);
+    }
+    let under_way = |p: &Pizza| {
+        let recipe = kitchen.recipes.get(&p.recipe)?;
+        let prep_ms = p.place().map(|place| choose::prep_ms(kitchen, recipe, &place.device).0)?;
+        Some((p.since + prep_ms).saturating_sub(kitchen.now()))
+    };
+    let next = kitchen.pizzas.in_progress().filter(|p| p.state == PizzaState::Prepping).filter_map(under_way).min();
+    match next {
+        Some(ms) => why("awaits-prep", format!("the next pizza will be ready to load in {}", seconds(ms)), Some(ms)),
+        None => why("nothing-waits", "no pizza is on its way to it".to_owned(), None),
+    }
+}
+
+fn idle_after(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
+    let next = kitchen
+        .pizzas
+        .in_progress()
+        .filter_map(|p| Some((p.exit.as_ref().filter(|e| e.device == *id)?.from, p.id)))
+        .min();
+    match next {
+        Some((at, pizza)) => {
+            let ms = at.saturating_sub(kitchen.now());
+            why("awaits-bake", format!("takes {pizza} out of its oven in {}", seconds(ms)), Some(ms))
+        }
+        None => why("nothing-bakes", "it is not reserved for any pizza in an oven".to_owned(), None),
+    }
+}
+
+/// Explains the state of a pizza and what it is waiting for.
+pub(crate) fn explain_pizza(kitchen: &Kitchen, id: PizzaId) -> Option<Explanation> {
+    kitchen.pizzas.get(&id).map(|pizza| explain(kitchen, pizza))
+}
+
+fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
+    let now = kitchen.now();
+    let id = pizza.id;
+    if let Some(incident) = pizza.parked.or(pizza.incident) {
+        return why("incident", format!("{id} is waiting for a person to resolve incident {incident}"), None);
+    }
+    if let Some(gate) = &pizza.gate {
+        return why("verdict", format!("{id} is waiting for a verdict ({})", gate.job.as_str()), None);
+    }
+    match pizza.state {
+        PizzaState::Queued => {
+            if let Some(why) = why_not_begun(kitchen, pizza) {
+                return why;
             }
-        })
-    }
-
-    fn explain_attempt(&self, attempt: &Attempt) -> Explanation {
-        let now = self.now();
-        let (id, ms) = (attempt.id, attempt.typ_ms);
-        match (attempt.state, attempt.started_at) {
-            (AttemptState::Unknown, _) => {
-                let left = attempt.proof_at.map(|at| at.saturating_sub(now));
-                why(
-                    "unknown",
-                    format!(
-                        "the result of {id} is unknown: its lane is blocked until the task is certain to have ended"
-                    ),
-                    left,
+            if !menu::has_ingredients(kitchen, id) {
+                return why("no-ingredient", format!("{id} is waiting for an ingredient to be refilled"), None);
+            }
+            if kitchen.devices.has_conveyor() && !prep::has_oven_for(kitchen, id) {
+                return why("no-oven", format!("{id} is waiting: no available oven can bake {}", pizza.recipe), None);
+            }
+            if let Some(why) = outlook::explain_planned_start(kitchen, pizza) {
+                return why;
+            }
+            let first = kitchen.pizzas.queue().first().is_some_and(|k| k.2 == id);
+            let text = if first { "will be started next" } else { "is queued behind more urgent pizzas" };
+            why("queued", format!("{id} {text}"), None)
+        }
+        PizzaState::Prepped => why_not_loaded(kitchen, pizza),
+        PizzaState::Baking | PizzaState::Loading => {
+            let exit = pizza.exit.as_ref().map_or("the next free robot".to_owned(), |e| {
+                format!(
+                    "{} between {} and {} from now",
+                    e.device,
+                    seconds(e.from.saturating_sub(now)),
+                    seconds(e.until.saturating_sub(now))
                 )
-            }
-            (_, Some(since)) => {
-                let is_belt = self.conveyor(&attempt.device).is_some();
-                let expected = if is_belt { ms } else { self.expected_ms(&attempt.device, id.task.job.action(), ms) };
-                let left = (since + expected).saturating_sub(now);
-                why("working", format!("has been working on {id} for {}", seconds(now - since)), Some(left))
-            }
-            (AttemptState::Accepted, None) if attempt.has_after => {
-                why("reserved", format!("has accepted {id} and is waiting for the pizza"), None)
-            }
-            _ => why("told", format!("was told to do {id} {} ago", seconds(now - attempt.opened_at)), None),
+            });
+            let left = pizza.bake_end.map(|at| at.saturating_sub(now));
+            why("baking", format!("{id} will be taken out by {exit}"), left)
+        }
+        PizzaState::Baked => {
+            let left = pizza.burn_at.map(|at| at.saturating_sub(now));
+            let is_held = pizza.oven.as_ref().is_some_and(|slot| off_limits::is_off_limits(kitchen, slot));
+            let fate = if kitchen.devices.ride_of(pizza).is_some() { "falls off the belt" } else { "burns" };
+            let awaited = if is_held { "its oven to be resumed" } else { "a robot" };
+            let text = format!("{id} is waiting for {awaited}, and {fate} in {}", left.map_or("-".to_owned(), seconds));
+            why("awaits-robot", text, left)
+        }
+        state => {
+            let word = format!("{state:?}").to_uppercase();
+            why("under-way", format!("{id} has been {word} for {}", seconds(now - pizza.since)), None)
         }
     }
+}
 
-    fn idle(&self, device: &Device) -> Explanation {
-        let now = self.now();
-        if let Some(cause) = device.uncontrolled {
-            return why("unavailable", cause.describe(), None);
-        }
-        if matches!(device.standing, crate::Standing::Pending | crate::Standing::Retired) {
-            return why(
-                "unavailable",
-                format!("it is {} and gets no work until it is adopted", device.state_word()),
-                None,
-            );
-        }
-        if self.holds.covers_zone(&device.facts.zone) {
-            // An empty zone name means the whole kitchen.
-            let all = self.holds.covers_zone("");
-            let scope = if all { "the whole kitchen".to_owned() } else { format!("its zone {:?}", device.facts.zone) };
-            return why("held", format!("{scope} is on hold"), None);
-        }
-        if let Some(at) = device.rest_until.filter(|_| device.is_up()) {
-            let text = "it refused a task, and gets new work after a short delay".to_owned();
-            return why("resting", text, Some(at.saturating_sub(now)));
-        }
-        if !device.may_work(self.epoch()) {
-            let left = device.quarantine.and_then(|q| q.until).map(|at| at.saturating_sub(now));
-            return why("unavailable", format!("it is {} and gets no work", device.state_word()), left);
-        }
-        let held = device.lanes.keys().find_map(|lane| {
-            let place = Place { device: device.id.clone(), lane: *lane };
-            self.active_pizzas().find(|p| p.place() == Some(&place))
-        });
-        match held {
-            Some(pizza) => self.explain(pizza),
-            None if device.facts.can(Action::Prep) => self.idle_before(&device.id),
-            None if device.facts.can(Action::Bake) => self.idle_oven(),
-            None if device.facts.can(Action::Unload) => self.idle_after(&device.id),
-            None => why("nothing-to-do", "there is nothing for it to do".to_owned(), None),
+/// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later or is waiting for the backend.
+fn why_not_begun(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
+    let order = kitchen.orders.get(&pizza.order)?;
+    let id = pizza.id;
+    if order.is_scheduled {
+        return Some(why("scheduled", format!("{id} belongs to a scheduled order, and will be started in time"), None));
+    }
+    if !backend::lease_allows(kitchen, id) {
+        let text =
+            format!("{id} is waiting: the assignment lease has expired, so the backend may have reassigned the order");
+        return Some(why("lease-over", text, None));
+    }
+    match order.waiting() {
+        Waiting::ToBegin => None,
+        Waiting::ToBeAnnounced => Some(why("queued", format!("{id} is queued behind more urgent pizzas"), None)),
+        Waiting::ToBeCleared => {
+            Some(why("awaits-backend", format!("{id} is waiting for the backend to acknowledge its start"), None))
         }
     }
+}
 
-    fn idle_before(&self, id: &DeviceId) -> Explanation {
-        let waiting = self.prep_candidates();
-        let lacks = |pizza: &Pizza| !self.can_supply(pizza, id);
-        let first = self.pizzas.queue().first().and_then(|key| self.pizzas.get(&key.2));
-        if first.is_some_and(lacks) && waiting.iter().copied().all(lacks) {
-            return why("no-ingredient", "it lacks an ingredient for the queued pizzas".to_owned(), None);
-        }
-        if waiting.is_empty() {
-            if self.has_conveyor() && self.pizzas.queue().first().is_some_and(|key| !self.has_oven_for(key.2)) {
-                return why("no-oven", "no available oven can bake the queued pizzas".to_owned(), None);
-            }
-            return why("nothing-waits", "no pizzas are queued".to_owned(), None);
-        }
-        if !self.can_bake_and_finish() {
-            return why(
-                "no-exit",
-                "no pizza is started until an oven and an after-oven robot are available".to_owned(),
-                None,
-            );
-        }
-        let mut plan = self.plan();
-        self.book_prepared(&mut plan);
-        let Some(lane) = self.devices.get(id).and_then(Device::free_lane) else {
-            return why("lane-taken", "its lane is occupied".to_owned(), None);
-        };
-        if let Some(why) = self.explain_planned_prep() {
-            return why;
-        }
-        match self.next_choice(&plan, &waiting, &[Place { device: id.clone(), lane }]) {
-            Some(choice) => {
-                let recipe = self.pizzas.get(&choice.pizza).map_or("", |p| p.recipe.as_str());
-                let slot_in = seconds(plan.slots[choice.slot].free_at.saturating_sub(plan.now));
-                let text = format!(
-                    "starts {} ({recipe}) in {}, so that it is ready when an oven slot becomes free in {slot_in}",
-                    choice.pizza,
-                    seconds(choice.begin_in)
-                );
-                why("just-in-time", text, Some(choice.begin_in))
-            }
-            None => why("no-slot", "no oven slot is available".to_owned(), None),
-        }
+fn why_not_loaded(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
+    let id = pizza.id;
+    let plan = line::build_plan(kitchen);
+    let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else {
+        return why("no-recipe", format!("{id} has no recipe any more"), None);
+    };
+    let request = PassageRequest { recipe, ready_at: plan.now, load_ms: load::load_ms(kitchen, pizza, recipe) };
+    let ovens = kitchen
+        .devices
+        .values()
+        .filter(|d| d.is_up() && d.facts.can(Action::Bake) && devices::may_bake(kitchen, d, recipe));
+    let waits: Option<Vec<Explanation>> = ovens.map(|oven| explain_entry(kitchen, oven)).collect();
+    if let Some(wait) = waits.into_iter().flatten().min_by_key(|wait| wait.changes_in_ms.unwrap_or(Millis::MAX)) {
+        return Explanation { text: format!("{id} is waiting: {}", wait.text), ..wait };
     }
-
-    fn idle_oven(&self) -> Explanation {
-        let ready = self.ids_in(&[PizzaState::Prepped]);
-        if let Some(pizza) = ready.first().and_then(|id| self.pizzas.get(id)) {
-            return self.explain(pizza);
-        }
-        let under_way = |p: &Pizza| {
-            let recipe = self.recipes.get(&p.recipe)?;
-            let prep_ms = p.place().map(|place| self.prep_ms(recipe, &place.device).0)?;
-            Some((p.since + prep_ms).saturating_sub(self.now()))
-        };
-        let next = self.active_pizzas().filter(|p| p.state == PizzaState::Prepping).filter_map(under_way).min();
-        match next {
-            Some(ms) => {
-                why("awaits-prep", format!("the next pizza will be ready to load in {}", seconds(ms)), Some(ms))
-            }
-            None => why("nothing-waits", "no pizza is on its way to it".to_owned(), None),
-        }
+    if let Some(why) = outlook::explain_planned_load(kitchen, pizza) {
+        return why;
     }
-
-    fn idle_after(&self, id: &DeviceId) -> Explanation {
-        let next =
-            self.active_pizzas().filter_map(|p| Some((p.exit.as_ref().filter(|e| e.device == *id)?.from, p.id))).min();
-        match next {
-            Some((at, pizza)) => {
-                let ms = at.saturating_sub(self.now());
-                why("awaits-bake", format!("takes {pizza} out of its oven in {}", seconds(ms)), Some(ms))
-            }
-            None => why("nothing-bakes", "it is not reserved for any pizza in an oven".to_owned(), None),
-        }
+    let slot = plan.next_slot(|slot| slot.suits(recipe));
+    let recipe = &*adapt_recipe(recipe, slot.and_then(|slot| plan.slots[slot].belt));
+    let passage = slot.and_then(|slot| plan.passage(request, slot, 0));
+    let Some(passage) = passage else {
+        return why("no-exit", format!("{id} is waiting: no oven or no after-oven robot is available"), None);
+    };
+    let left = passage.load_at.saturating_sub(plan.now);
+    if passage.held_ms > 0 {
+        let text = format!("{id} is waiting: no robot could take it out in time if it were loaded now");
+        return why("exit-taken", text, Some(left));
     }
-
-    /// Explains the state of a pizza and what it is waiting for.
-    pub fn explain_pizza(&self, id: PizzaId) -> Option<Explanation> {
-        self.pizzas.get(&id).map(|pizza| self.explain(pizza))
+    if left > 0 {
+        return why("slots-taken", format!("{id} is waiting for an oven slot"), Some(left));
     }
-
-    fn explain(&self, pizza: &Pizza) -> Explanation {
-        let now = self.now();
-        let id = pizza.id;
-        if let Some(incident) = pizza.parked.or(pizza.incident) {
-            return why("incident", format!("{id} is waiting for a person to resolve incident {incident}"), None);
-        }
-        if let Some(gate) = &pizza.gate {
-            return why("verdict", format!("{id} is waiting for a verdict ({})", gate.job.as_str()), None);
-        }
-        match pizza.state {
-            PizzaState::Queued => {
-                if let Some(why) = self.why_not_begun(pizza) {
-                    return why;
-                }
-                if !self.has_ingredients(id) {
-                    return why("no-ingredient", format!("{id} is waiting for an ingredient to be refilled"), None);
-                }
-                if self.has_conveyor() && !self.has_oven_for(id) {
-                    return why(
-                        "no-oven",
-                        format!("{id} is waiting: no available oven can bake {}", pizza.recipe),
-                        None,
-                    );
-                }
-                if let Some(why) = self.explain_planned_start(pizza) {
-                    return why;
-                }
-                let first = self.pizzas.queue().first().is_some_and(|k| k.2 == id);
-                let text = if first { "will be started next" } else { "is queued behind more urgent pizzas" };
-                why("queued", format!("{id} {text}"), None)
-            }
-            PizzaState::Prepped => self.why_not_loaded(pizza),
-            PizzaState::Baking | PizzaState::Loading => {
-                let exit = pizza.exit.as_ref().map_or("the next free robot".to_owned(), |e| {
-                    format!(
-                        "{} between {} and {} from now",
-                        e.device,
-                        seconds(e.from.saturating_sub(now)),
-                        seconds(e.until.saturating_sub(now))
-                    )
-                });
-                let left = pizza.bake_end.map(|at| at.saturating_sub(now));
-                why("baking", format!("{id} will be taken out by {exit}"), left)
-            }
-            PizzaState::Baked => {
-                let left = pizza.burn_at.map(|at| at.saturating_sub(now));
-                let is_held = pizza.oven.as_ref().is_some_and(|slot| self.is_off_limits(slot));
-                let fate = if self.ride_of(pizza).is_some() { "falls off the belt" } else { "burns" };
-                let awaited = if is_held { "its oven to be resumed" } else { "a robot" };
-                let text =
-                    format!("{id} is waiting for {awaited}, and {fate} in {}", left.map_or("-".to_owned(), seconds));
-                why("awaits-robot", text, left)
-            }
-            state => {
-                let word = format!("{state:?}").to_uppercase();
-                why("under-way", format!("{id} has been {word} for {}", seconds(now - pizza.since)), None)
-            }
-        }
+    let late_ms = exits::delay_after_loss(kitchen, &plan, recipe, &passage);
+    if late_ms > 0 {
+        let text =
+            format!("{id} is waiting: if it were loaded now, the loss of an after-oven robot would burn a pizza (n-1)");
+        return why("n-1", text, Some(late_ms));
     }
-
-    /// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later or is waiting for the backend.
-    fn why_not_begun(&self, pizza: &Pizza) -> Option<Explanation> {
-        let order = self.orders.get(&pizza.order)?;
-        let id = pizza.id;
-        if order.is_scheduled {
-            return Some(why(
-                "scheduled",
-                format!("{id} belongs to a scheduled order, and will be started in time"),
-                None,
-            ));
-        }
-        if !self.lease_allows(id) {
-            let text = format!(
-                "{id} is waiting: the assignment lease has expired, so the backend may have reassigned the order"
-            );
-            return Some(why("lease-over", text, None));
-        }
-        match order.waiting() {
-            Waiting::ToBegin => None,
-            Waiting::ToBeAnnounced => Some(why("queued", format!("{id} is queued behind more urgent pizzas"), None)),
-            Waiting::ToBeCleared => {
-                Some(why("awaits-backend", format!("{id} is waiting for the backend to acknowledge its start"), None))
-            }
-        }
-    }
-
-    fn why_not_loaded(&self, pizza: &Pizza) -> Explanation {
-        let id = pizza.id;
-        let plan = self.plan();
-        let Some(recipe) = self.recipes.get(&pizza.recipe) else {
-            return why("no-recipe", format!("{id} has no recipe any more"), None);
-        };
-        let request = PassageRequest { recipe, ready_at: plan.now, load_ms: self.load_ms(pizza, recipe) };
-        let ovens =
-            self.devices.values().filter(|d| d.is_up() && d.facts.can(Action::Bake) && self.may_bake(d, recipe));
-        let waits: Option<Vec<Explanation>> = ovens.map(|oven| self.explain_entry(oven)).collect();
-        if let Some(wait) = waits.into_iter().flatten().min_by_key(|wait| wait.changes_in_ms.unwrap_or(Millis::MAX)) {
-            return Explanation { text: format!("{id} is waiting: {}", wait.text), ..wait };
-        }
-        if let Some(why) = self.explain_planned_load(pizza) {
-            return why;
-        }
-        let slot = plan.next_slot(|slot| slot.suits(recipe));
-        let recipe = &*adapt_recipe(recipe, slot.and_then(|slot| plan.slots[slot].belt));
-        let passage = slot.and_then(|slot| plan.passage(request, slot, 0));
-        let Some(passage) = passage else {
-            return why("no-exit", format!("{id} is waiting: no oven or no after-oven robot is available"), None);
-        };
-        let left = passage.load_at.saturating_sub(plan.now);
-        if passage.held_ms > 0 {
-            let text = format!("{id} is waiting: no robot could take it out in time if it were loaded now");
-            return why("exit-taken", text, Some(left));
-        }
-        if left > 0 {
-            return why("slots-taken", format!("{id} is waiting for an oven slot"), Some(left));
-        }
-        let late_ms = self.delay_after_loss(&plan, recipe, &passage);
-        if late_ms > 0 {
-            let text = format!(
-                "{id} is waiting: if it were loaded now, the loss of an after-oven robot would burn a pizza (n-1)"
-            );
-            return why("n-1", text, Some(late_ms));
-        }
-        why("next", format!("{id} will be loaded next"), Some(0))
-    }
+    why("next", format!("{id} will be loaded next"), Some(0))
 }

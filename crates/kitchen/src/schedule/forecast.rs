@@ -14,8 +14,8 @@ use crate::pizza::{Pizza, PizzaState};
 use crate::recipe::Recipe;
 use crate::{Action, Kitchen, PizzaId};
 
-use super::QueueKey;
 use super::plan::{Pacing, PassageRequest, Plan};
+use super::{QueueKey, limit, line, outlook};
 
 /// Maximum number of queued pizzas that are simulated individually. If more are queued, the forecast simulates those closest to the new
 /// order.
@@ -32,63 +32,62 @@ pub struct Quote {
     pub pizzas_ahead: usize,
 }
 
-impl Kitchen {
-    /// Returns a quote for an order with these items, or None if a stage has no working device or a recipe is not on the menu.
-    pub fn quote(&self, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
-        let recipes: Vec<&Recipe> = items.iter().map(|id| self.recipes.get(id)).collect::<Option<_>>()?;
-        let promised_at = self.now() + promise_ms.unwrap_or(self.settings().promise_ms);
-        if self.plans_with_futures() {
-            return self.quote_from_futures(&recipes, priority, promised_at);
-        }
-        let last = recipes.iter().map(|r| key(priority, promised_at, r)).max()?;
-        let ahead: Vec<&Pizza> =
-            self.waiting_keys().into_iter().take_while(|k| *k < last).filter_map(|k| self.pizzas.get(&k.2)).collect();
-        let ready_in = |pacing| Some(self.forecast(pacing, &ahead, &recipes)?.saturating_sub(self.now()));
-        let p50_ms = ready_in(Pacing::Mean)?;
-        let p95_ms = ready_in(Pacing::Slow)?.max(p50_ms);
-        Some(Quote { p50_ms, p95_ms, pizzas_ahead: ahead.len() })
+/// Returns a quote for an order with these items, or None if a stage has no working device or a recipe is not on the menu.
+pub(crate) fn quote(kitchen: &Kitchen, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
+    let recipes: Vec<&Recipe> = items.iter().map(|id| kitchen.recipes.get(id)).collect::<Option<_>>()?;
+    let promised_at = kitchen.now() + promise_ms.unwrap_or(kitchen.settings().promise_ms);
+    if kitchen.plans_with_futures() {
+        return outlook::quote_from_futures(kitchen, &recipes, priority, promised_at);
     }
+    let last = recipes.iter().map(|r| key(priority, promised_at, r)).max()?;
+    let ahead: Vec<&Pizza> =
+        waiting_keys(kitchen).into_iter().take_while(|k| *k < last).filter_map(|k| kitchen.pizzas.get(&k.2)).collect();
+    let ready_in = |pacing| Some(forecast(kitchen, pacing, &ahead, &recipes)?.saturating_sub(kitchen.now()));
+    let p50_ms = ready_in(Pacing::Mean)?;
+    let p95_ms = ready_in(Pacing::Slow)?.max(p50_ms);
+    Some(Quote { p50_ms, p95_ms, pizzas_ahead: ahead.len() })
+}
 
-    /// Returns all waiting pizzas, most urgent first, including those that still need the backend's acknowledgement before they can start.
-    fn waiting_keys(&self) -> BTreeSet<QueueKey> {
-        self.pizzas
-            .queue()
-            .iter()
-            .chain(self.pizzas.unannounced().iter())
-            .chain(self.pizzas.announced())
-            .copied()
-            .collect()
-    }
+/// Returns all waiting pizzas, most urgent first, including those that still need the backend's acknowledgement before they can start.
+fn waiting_keys(kitchen: &Kitchen) -> BTreeSet<QueueKey> {
+    kitchen
+        .pizzas
+        .queue()
+        .iter()
+        .chain(kitchen.pizzas.unannounced().iter())
+        .chain(kitchen.pizzas.announced())
+        .copied()
+        .collect()
+}
 
-    fn forecast(&self, pacing: Pacing, ahead: &[&Pizza], own: &[&Recipe]) -> Option<Millis> {
-        let mut line = Forecast { kitchen: self, pacing, plan: self.plan_at(pacing), robots: VecDeque::new() };
-        if line.plan.slots.is_empty() || line.plan.robots.is_empty() {
-            return None;
-        }
-        line.add_prep_robots();
-        let (far, near) = ahead.split_at(ahead.len().saturating_sub(PLANNED_AHEAD));
-        line.delay_by_work_of(far);
-        for pizza in near {
-            let recipe = self.recipes.get(&pizza.recipe)?;
-            // Skip pizzas that no available oven can bake, because they don't delay the new order.
-            if line.plan.slots.iter().any(|slot| slot.suits(recipe)) {
-                line.cook(recipe)?;
-            }
-        }
-        own.iter().map(|recipe| line.cook(recipe)).try_fold(0, |latest, ready| Some(latest.max(ready?)))
+fn forecast(kitchen: &Kitchen, pacing: Pacing, ahead: &[&Pizza], own: &[&Recipe]) -> Option<Millis> {
+    let mut line = Forecast { kitchen: kitchen, pacing, plan: line::plan_at(kitchen, pacing), robots: VecDeque::new() };
+    if line.plan.slots.is_empty() || line.plan.robots.is_empty() {
+        return None;
     }
+    line.add_prep_robots();
+    let (far, near) = ahead.split_at(ahead.len().saturating_sub(PLANNED_AHEAD));
+    line.delay_by_work_of(far);
+    for pizza in near {
+        let recipe = kitchen.recipes.get(&pizza.recipe)?;
+        // Skip pizzas that no available oven can bake, because they don't delay the new order.
+        if line.plan.slots.iter().any(|slot| slot.suits(recipe)) {
+            line.cook(recipe)?;
+        }
+    }
+    own.iter().map(|recipe| line.cook(recipe)).try_fold(0, |latest, ready| Some(latest.max(ready?)))
+}
 
-    /// Estimates the time to finish all open pizzas plus `items`, assuming that the line runs at its steady-state throughput. The cost of
-    /// this call does not depend on the number of open pizzas.
-    pub(crate) fn ready_by_rate(&self, items: &[RecipeId]) -> Option<Millis> {
-        let recipe_of = |pizza| self.recipes.get(&self.pizzas.get(&pizza)?.recipe);
-        let mut mix = self.pizzas.queue().most_urgent_work(recipe_of);
-        mix.add(self.pizzas.unannounced().most_urgent_work(recipe_of));
-        mix.extend(items.iter().filter_map(|id| self.recipes.get(id)));
-        let (rate, longest) = (steady_rate(&mix, self.line())?, mix.longest_ms()?);
-        let pizzas = u64::from(self.pizzas.count_open()) + items.len() as u64;
-        Some(longest + (pizzas - 1) * 3_600_000_000 / rate.milli_per_hour)
-    }
+/// Estimates the time to finish all open pizzas plus `items`, assuming that the line runs at its steady-state throughput. The cost of
+/// this call does not depend on the number of open pizzas.
+pub(crate) fn ready_by_rate(kitchen: &Kitchen, items: &[RecipeId]) -> Option<Millis> {
+    let recipe_of = |pizza| kitchen.recipes.get(&kitchen.pizzas.get(&pizza)?.recipe);
+    let mut mix = kitchen.pizzas.queue().most_urgent_work(recipe_of);
+    mix.add(kitchen.pizzas.unannounced().most_urgent_work(recipe_of));
+    mix.extend(items.iter().filter_map(|id| kitchen.recipes.get(id)));
+    let (rate, longest) = (steady_rate(&mix, limit::line(kitchen))?, mix.longest_ms()?);
+    let pizzas = u64::from(kitchen.pizzas.count_open()) + items.len() as u64;
+    Some(longest + (pizzas - 1) * 3_600_000_000 / rate.milli_per_hour)
 }
 
 /// Returns the queue key for a newly ordered pizza.
@@ -112,7 +111,7 @@ impl Forecast<'_> {
         let kitchen = self.kitchen;
         let mut held: Vec<(Millis, &Recipe)> = Vec::new();
         let mut loading = 0;
-        for pizza in kitchen.active_pizzas() {
+        for pizza in kitchen.pizzas.in_progress() {
             let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { continue };
             match pizza.state {
                 PizzaState::Prepping => held.push((pizza.since + self.prep_ms(recipe), recipe)),
@@ -156,7 +155,7 @@ impl Forecast<'_> {
     /// Adds the time needed to make the pizzas in `far` as a delay to all before-oven robots and oven slots.
     fn delay_by_work_of(&mut self, far: &[&Pizza]) {
         let mix: Mix = far.iter().filter_map(|p| self.kitchen.recipes.get(&p.recipe)).collect();
-        let Some(rate) = steady_rate(&mix, self.kitchen.line()) else { return };
+        let Some(rate) = steady_rate(&mix, limit::line(self.kitchen)) else { return };
         let span = mix.pizzas() * 3_600_000_000 / rate.milli_per_hour;
         self.robots.iter_mut().for_each(|at| *at += span);
         self.plan.slots.iter_mut().for_each(|slot| slot.free_at += span);

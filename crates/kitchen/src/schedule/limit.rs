@@ -211,38 +211,36 @@ fn stage_bound(machines: u32, jobs: &[Job]) -> Millis {
     (smallest(|j| j.0) + work + smallest(|j| j.2)) / machines as Millis
 }
 
-impl Kitchen {
-    /// Returns the current throughput in thousandths of a pizza per hour. It is the average over the period from the oldest timestamp in
-    /// `packed_at` until `now`. The value falls whenever no pizzas are being packed, even if the kitchen is simply idle.
-    pub fn current_rate(&self, now: Millis) -> u64 {
-        let at = self.pizzas.packed_at();
-        let Some(first) = at.first().filter(|_| at.len() > 1) else { return 0 };
-        let span = now.max(self.now()) - first;
-        (at.len() as u64 - 1) * 3_600_000_000 / span.max(1)
-    }
+/// Returns the current throughput in thousandths of a pizza per hour. It is the average over the period from the oldest timestamp in
+/// `packed_at` until `now`. The value falls whenever no pizzas are being packed, even if the kitchen is simply idle.
+pub(crate) fn current_rate(kitchen: &Kitchen, now: Millis) -> u64 {
+    let at = kitchen.pizzas.packed_at();
+    let Some(first) = at.first().filter(|_| at.len() > 1) else { return 0 };
+    let span = now.max(kitchen.now()) - first;
+    (at.len() as u64 - 1) * 3_600_000_000 / span.max(1)
+}
 
-    /// Returns the steady-state throughput for the pizzas at the head of the queue. If the queue is empty, assumes one pizza of
-    /// each recipe.
-    pub fn current_limit(&self) -> Option<SteadyRate> {
-        let waiting = self.pizzas.values().filter(|p| p.is_in_queue()).take(MIX_MAX);
-        let mut mix: Mix = waiting.filter_map(|p| self.recipes.get(&p.recipe)).collect();
-        if mix.pizzas == 0 {
-            mix = self.recipes().collect();
-        }
-        steady_rate_with_belts(&mix, self.line(), &self.list_belts())
+/// Returns the steady-state throughput for the pizzas at the head of the queue. If the queue is empty, assumes one pizza of
+/// each recipe.
+pub(crate) fn current_limit(kitchen: &Kitchen) -> Option<SteadyRate> {
+    let waiting = kitchen.pizzas.values().filter(|p| p.is_in_queue()).take(MIX_MAX);
+    let mut mix: Mix = waiting.filter_map(|p| kitchen.recipes.get(&p.recipe)).collect();
+    if mix.pizzas == 0 {
+        mix = kitchen.recipes().collect();
     }
+    steady_rate_with_belts(&mix, line(kitchen), &list_belts(kitchen))
+}
 
-    /// Returns the conveyor ovens that are up.
-    pub fn list_belts(&self) -> Vec<Belt> {
-        let up = self.devices.values().filter(|device| device.is_up());
-        up.filter_map(|oven| Some(Belt { conveyor: oven.facts.conveyor?, lanes: oven.lanes.len() as u32 })).collect()
-    }
+/// Returns the conveyor ovens that are up.
+pub(crate) fn list_belts(kitchen: &Kitchen) -> Vec<Belt> {
+    let up = kitchen.devices.values().filter(|device| device.is_up());
+    up.filter_map(|oven| Some(Belt { conveyor: oven.facts.conveyor?, lanes: oven.lanes.len() as u32 })).collect()
+}
 
-    /// Returns the number of executors that are up at each stage.
-    pub fn line(&self) -> Line {
-        let status = self.status();
-        Line { before: status.prep.up, slots: status.bake.up, after: status.finish.up }
-    }
+/// Returns the number of executors that are up at each stage.
+pub(crate) fn line(kitchen: &Kitchen) -> Line {
+    let status = kitchen.status();
+    Line { before: status.prep.up, slots: status.bake.up, after: status.finish.up }
 }
 
 #[cfg(test)]

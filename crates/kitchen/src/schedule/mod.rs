@@ -33,12 +33,22 @@ mod shelve;
 mod timed_unload;
 mod unload;
 
+// Entry points for other folders.
+pub(crate) use conveyor::is_reachable;
+pub(crate) use exits::may_take_exits;
+pub(crate) use explain::{explain_device, explain_pizza};
+pub(crate) use forecast::{quote, ready_by_rate};
+pub(crate) use limit::{current_limit, current_rate, line, list_belts};
+pub(crate) use off_limits::is_off_limits;
+pub(crate) use outlook::{forecast_order, sample_quote};
+
 use super::ids::{Millis, PizzaId};
 use super::pizza::{Pizza, PizzaState, Place};
 use super::recipe::Recipe;
 use super::report::Content;
 use super::state::meta::keeps_in_meta;
 use super::{Device, Kitchen};
+use crate::{backend, devices, menu, status, work};
 
 /// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
@@ -71,83 +81,71 @@ impl Replan {
     }
 }
 
-impl Kitchen {
-    /// Starts every step that can start now. Higher-priority steps are started first, because all steps compete for the same robots and
-    /// slots.
-    pub(crate) fn settle(&mut self) {
-        self.replan.at = None;
-        if self.in_charge().is_some() {
-            // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
-            self.remake_missing_pizzas();
-            self.report_fallen_pizzas();
-            self.pass_gates();
-            self.cancel_off_limits_transfers();
-            // Replace lost exit reservations before loading anything, because no pizza may go into an oven without a reservation.
-            self.renew_exits();
-            self.open_loads();
-            // After-oven robots first finish or shelve the pizzas they are holding. Free robots then unload the ovens, which takes priority
-            // over fetching pizzas from the shelves.
-            self.finish_unloaded();
-            self.unload_baked();
-            self.fetch_shelved();
-            // The remaining slots and robots are used for new work, starting with prepared pizzas.
-            if self.plans_with_futures() {
-                self.follow_outlook();
-            } else {
-                self.reserve_slots();
-                self.begin_preps();
-            }
-            // Announce upcoming orders to the backend only after the scheduler has started as many orders as it can.
-            self.announce_starts();
-            // Send idle robots to clear lanes. Then start self-tests on devices that are returning to service.
-            self.clear_lanes();
-            self.test_returned_devices();
-            // Instruct any robots that are still idle to unload the pizzas whose bakes are about to end.
-            self.schedule_timed_unloads();
-            self.expire_marks();
-            self.review_stock();
+/// Starts every step that can start now. Higher-priority steps are started first, because all steps compete for the same robots and
+/// slots.
+pub(crate) fn settle(kitchen: &mut Kitchen) {
+    kitchen.replan.at = None;
+    if kitchen.in_charge().is_some() {
+        // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
+        devices::remake_missing_pizzas(kitchen);
+        devices::report_fallen_pizzas(kitchen);
+        work::pass_gates(kitchen);
+        off_limits::cancel_off_limits_transfers(kitchen);
+        // Replace lost exit reservations before loading anything, because no pizza may go into an oven without a reservation.
+        exits::renew_exits(kitchen);
+        load::open_loads(kitchen);
+        // After-oven robots first finish or shelve the pizzas they are holding. Free robots then unload the ovens, which takes priority
+        // over fetching pizzas from the shelves.
+        unload::finish_unloaded(kitchen);
+        unload::unload_baked(kitchen);
+        shelve::fetch_shelved(kitchen);
+        // The remaining slots and robots are used for new work, starting with prepared pizzas.
+        if kitchen.plans_with_futures() {
+            outlook::follow_outlook(kitchen);
+        } else {
+            load::reserve_slots(kitchen);
+            prep::begin_preps(kitchen);
         }
-        self.refresh_status();
+        // Announce upcoming orders to the backend only after the scheduler has started as many orders as it can.
+        backend::announce_starts(kitchen);
+        // Send idle robots to clear lanes. Then start self-tests on devices that are returning to service.
+        devices::clear_lanes(kitchen);
+        devices::test_returned_devices(kitchen);
+        // Instruct any robots that are still idle to unload the pizzas whose bakes are about to end.
+        timed_unload::schedule_timed_unloads(kitchen);
+        menu::expire_marks(kitchen);
+        menu::review_stock(kitchen);
     }
+    status::refresh_status(kitchen);
+}
 
-    /// Returns true if the device can be given new work now.
-    pub(crate) fn may_begin(&self, device: &Device) -> bool {
-        device.may_work(self.epoch()) && !self.holds.covers_zone(&device.facts.zone)
-    }
+/// Returns true if the device can be given new work now.
+pub(crate) fn may_begin(kitchen: &Kitchen, device: &Device) -> bool {
+    device.may_work(kitchen.epoch()) && !kitchen.holds.covers_zone(&device.facts.zone)
+}
 
-    fn recipe_of(&self, pizza: &Pizza) -> Option<Recipe> {
-        self.recipes.get(&pizza.recipe).cloned()
-    }
+fn recipe_of(kitchen: &Kitchen, pizza: &Pizza) -> Option<Recipe> {
+    kitchen.recipes.get(&pizza.recipe).cloned()
+}
 
-    /// Returns the pizzas that have been started but not packed yet.
-    pub(crate) fn active_pizzas(&self) -> impl Iterator<Item = &Pizza> {
-        self.pizzas.active().keys().filter_map(|id| self.pizzas.get(id))
-    }
+/// Returns the pizzas in this state, most urgent first.
+fn in_state(kitchen: &Kitchen, state: PizzaState) -> Vec<Pizza> {
+    let ids = kitchen.pizzas.ids_in(&[state]);
+    let mut found: Vec<Pizza> = ids.iter().filter_map(|id| kitchen.pizzas.get(id)).cloned().collect();
+    found.sort_by_key(queue_key);
+    found
+}
 
-    /// Returns the pizzas in any of these states, in order of arrival.
-    pub(crate) fn ids_in(&self, states: &[PizzaState]) -> Vec<PizzaId> {
-        self.pizzas.active().iter().filter(|(_, s)| states.contains(s)).map(|(id, _)| *id).collect()
-    }
+/// Returns true if the lane holds this pizza, no attempt is using the lane, and the device is allowed to keep working.
+fn lane_is_ready(kitchen: &Kitchen, place: &Place, pizza: PizzaId) -> bool {
+    let is_idle = |l: &super::device::LaneState| {
+        l.content == Some(Content::Pizza(pizza)) && l.busy.is_empty() && l.blocked.is_none()
+    };
+    let may = |d: &Device| d.may_continue(kitchen.epoch()) && !kitchen.holds.covers_zone(&d.facts.zone);
+    kitchen.devices.get(&place.device).is_some_and(may) && kitchen.devices.lane(place).is_some_and(is_idle)
+}
 
-    /// Returns the pizzas in this state, most urgent first.
-    fn in_state(&self, state: PizzaState) -> Vec<Pizza> {
-        let ids = self.ids_in(&[state]);
-        let mut found: Vec<Pizza> = ids.iter().filter_map(|id| self.pizzas.get(id)).cloned().collect();
-        found.sort_by_key(queue_key);
-        found
-    }
-
-    /// Returns true if the lane holds this pizza, no attempt is using the lane, and the device is allowed to keep working.
-    fn lane_is_ready(&self, place: &Place, pizza: PizzaId) -> bool {
-        let is_idle = |l: &super::device::LaneState| {
-            l.content == Some(Content::Pizza(pizza)) && l.busy.is_empty() && l.blocked.is_none()
-        };
-        let may = |d: &Device| d.may_continue(self.epoch()) && !self.holds.covers_zone(&d.facts.zone);
-        self.devices.get(&place.device).is_some_and(may) && self.devices.lane(place).is_some_and(is_idle)
-    }
-
-    pub(crate) fn replan_in(&mut self, ms: Millis) {
-        let at = self.now() + ms.max(REPLAN_MS_MIN);
-        self.replan.at = Some(self.replan.at.map_or(at, |before| before.min(at)));
-    }
+pub(crate) fn replan_in(kitchen: &mut Kitchen, ms: Millis) {
+    let at = kitchen.now() + ms.max(REPLAN_MS_MIN);
+    kitchen.replan.at = Some(kitchen.replan.at.map_or(at, |before| before.min(at)));
 }

@@ -7,22 +7,20 @@ use crate::attempt::Attempt;
 use crate::device::Standing;
 use crate::pizza::Place;
 use crate::report::AttemptId;
-use crate::{Kitchen, Rules};
+use crate::{Kitchen, Rules, work};
 
-impl Kitchen {
-    /// Returns true if no robot may reach into this place.
-    pub(crate) fn is_off_limits(&self, place: &Place) -> bool {
-        let in_maintenance = || self.devices.get(&place.device).is_some_and(|d| d.standing == Standing::Maintenance);
-        self.rules() >= Rules::OWNED_HOLDS && (self.is_held(&place.device) || in_maintenance())
-    }
+/// Returns true if no robot may reach into this place.
+pub(crate) fn is_off_limits(kitchen: &Kitchen, place: &Place) -> bool {
+    let in_maintenance = || kitchen.devices.get(&place.device).is_some_and(|d| d.standing == Standing::Maintenance);
+    kitchen.rules() >= Rules::OWNED_HOLDS && (kitchen.is_held(&place.device) || in_maintenance())
+}
 
-    /// Cancels transfers that have not started and would reach into an off-limits place.
-    pub(super) fn cancel_off_limits_transfers(&mut self) {
-        let reaches_in = |a: &&Attempt| a.touches.iter().any(|p| p.device != a.device && self.is_off_limits(p));
-        let waiting = self.attempts.values().filter(|attempt| attempt.started_at.is_none());
-        let ids: Vec<AttemptId> = waiting.filter(reaches_in).map(|attempt| attempt.id).collect();
-        for id in ids {
-            self.request_cancel(id);
-        }
+/// Cancels transfers that have not started and would reach into an off-limits place.
+pub(super) fn cancel_off_limits_transfers(kitchen: &mut Kitchen) {
+    let reaches_in = |a: &&Attempt| a.touches.iter().any(|p| p.device != a.device && is_off_limits(kitchen, p));
+    let waiting = kitchen.attempts.values().filter(|attempt| attempt.started_at.is_none());
+    let ids: Vec<AttemptId> = waiting.filter(reaches_in).map(|attempt| attempt.id).collect();
+    for id in ids {
+        work::request_cancel(kitchen, id);
     }
 }

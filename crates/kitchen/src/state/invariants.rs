@@ -7,7 +7,7 @@ use crate::access::{TOKENS_MAX, is_name};
 use crate::attempt::AttemptState;
 use crate::pizza::{Custody, PizzaState, Place};
 use crate::report::{Job, TaskId};
-use crate::{Kitchen, PizzaId};
+use crate::{Kitchen, PizzaId, schedule, work};
 
 /// An invariant. The error describes the violation.
 pub type Invariant = fn(&Kitchen) -> Result<(), String>;
@@ -205,7 +205,7 @@ fn lanes_and_attempts_agree(k: &Kitchen) -> Result<(), String> {
         if let Some(place) = attempt
             .touches
             .iter()
-            .filter(|p| !k.is_on_shelf(p))
+            .filter(|p| !work::is_on_shelf(k, p))
             .find(|p| !k.devices.lane(p).is_some_and(|l| l.busy.contains(&attempt.id)))
         {
             return Err(format!("{place} does not know that {} may touch it", attempt.id));
@@ -242,7 +242,7 @@ fn indexes_match_rows(k: &Kitchen) -> Result<(), String> {
     if again.pizzas != k.pizzas {
         return Err("the pizzas' indexes differ from what the rows give".to_owned());
     }
-    if again.ready_by_rate(&[]) != k.ready_by_rate(&[]) {
+    if schedule::ready_by_rate(&again, &[]) != schedule::ready_by_rate(k, &[]) {
         return Err("the work that waits first is remembered wrongly".to_owned());
     }
     if again != *k {

@@ -3,6 +3,7 @@
 pub(crate) mod clock;
 pub mod invariants;
 pub(crate) mod meta;
+mod queries;
 pub mod restored;
 pub mod rows;
 pub(crate) mod settings;

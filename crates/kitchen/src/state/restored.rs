@@ -6,7 +6,7 @@
 //! made from the beginning. The pizzas left in grippers and ovens no longer belong to an order, and are thrown away (`clearing`).
 
 use crate::rows::BadRow;
-use crate::{Epoch, Kitchen};
+use crate::{Epoch, Kitchen, menu, orders};
 
 impl Kitchen {
     /// Returns the initial state of a new incarnation whose log continues after `index`. The open orders are renumbered consecutively, and
@@ -17,8 +17,8 @@ impl Kitchen {
         self.leadership.restart(Epoch::new(incarnation, index), self.now());
         self.webhooks.restart();
         self.forget_work();
-        self.restart_orders();
-        self.review_stock();
+        orders::restart_orders(&mut self);
+        menu::review_stock(&mut self);
         // Round-trip the state through its rows to rebuild all derived data.
         Self::from_rows(self.rows())
     }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::state::meta::KeptInMeta;
 use crate::table::Stored;
-use crate::{Kitchen, Meta, Rules};
+use crate::{Kitchen, Meta, Rules, orders};
 
 /// Version of the encoding.
 const VERSION: u8 = 1;
@@ -313,7 +313,7 @@ impl Kitchen {
     /// Rebuilds the derived indexes.
     fn derive(&mut self) {
         for pizza in self.pizzas.keys().copied().collect::<Vec<_>>() {
-            self.index_pizza(pizza);
+            orders::index_pizza(self, pizza);
         }
     }
 }

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use crate::cluster::Cluster;
 use crate::feed::Outcome as FeedOutcome;
+use crate::learned::{Learned, Pace};
 use crate::menu::{Article, Mark};
 use crate::webhooks::Webhooks;
 use crate::{
-    Attempt, AttemptId, Device, DeviceId, Escalation, Hold, HoldTarget, Incident, Instruction, InstructionId, Kitchen,
-    Order, OrderId, Pizza, PizzaId, Recipe, RecipeId, Token, TokenId,
+    Action, Attempt, AttemptId, Device, DeviceId, Epoch, Escalation, Hold, HoldTarget, InCharge, Incident, Instruction,
+    InstructionId, Kitchen, KitchenStatus, Order, OrderId, Pizza, PizzaId, Recipe, RecipeId, Rules, Token, TokenId,
 };
 
 impl Kitchen {
@@ -22,6 +23,35 @@ impl Kitchen {
         self.clock.index()
     }
 
+    /// Returns the rules version that is in force.
+    pub fn rules(&self) -> Rules {
+        self.leadership.rules()
+    }
+
+    /// Returns true if the rules version is 3 or later. Under these rules, the kitchen discards food when in doubt.
+    pub(crate) fn has_safe_food_rules(&self) -> bool {
+        self.rules() >= Rules::SAFE_FOOD
+    }
+
+    pub(crate) fn plans_with_futures(&self) -> bool {
+        self.rules() >= Rules::FUTURES
+    }
+
+    /// Returns the current epoch, or 0 if no node has ever been in charge.
+    pub fn epoch(&self) -> Epoch {
+        self.in_charge().map_or(Epoch(0), |c| c.epoch)
+    }
+
+    /// Returns the node in charge.
+    pub fn in_charge(&self) -> Option<InCharge> {
+        self.leadership.in_charge()
+    }
+
+    /// Returns the status after the last entry.
+    pub fn status(&self) -> KitchenStatus {
+        self.status.current()
+    }
+
     /// Returns this cluster's identity, and its claim to the devices.
     pub fn cluster(&self) -> Cluster {
         self.leadership.cluster()
@@ -30,6 +60,16 @@ impl Kitchen {
     /// Returns the open orders, by ID.
     pub fn orders(&self) -> impl DoubleEndedIterator<Item = &Order> {
         self.orders.values()
+    }
+
+    /// Returns the scheduled orders that have not been queued yet.
+    pub fn scheduled_orders(&self) -> impl Iterator<Item = &Order> {
+        self.orders.values().filter(|order| order.is_scheduled)
+    }
+
+    /// Returns the open orders, excluding those still scheduled for later.
+    pub fn active_orders(&self) -> impl Iterator<Item = &Order> {
+        self.orders.values().filter(|order| !order.is_scheduled)
     }
 
     /// Returns an open order.
@@ -50,6 +90,21 @@ impl Kitchen {
     /// Returns the devices, by ID.
     pub fn devices(&self) -> impl DoubleEndedIterator<Item = &Device> {
         self.devices.values()
+    }
+
+    pub fn device(&self, id: &DeviceId) -> Option<&Device> {
+        self.devices.get(id)
+    }
+
+    /// Returns a device's learned timing statistics for an action. Falls back to the statistics for all devices if this device has not
+    /// completed the action yet.
+    pub fn learned(&self, device: &DeviceId, action: Action) -> Option<&Learned> {
+        self.learned.find(device, action)
+    }
+
+    /// Returns a device's expected pace for the given action and recipe.
+    pub fn pace(&self, device: &DeviceId, action: Action, recipe: &RecipeId) -> Pace {
+        self.learned.pace(device, action, recipe)
     }
 
     /// Returns the open attempts, including those in doubt.

@@ -8,7 +8,7 @@ use crate::attempt::{Attempt, Times};
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::report::{AttemptId, Job, TaskReport};
-use crate::{Kitchen, Rules};
+use crate::{Kitchen, devices, orders};
 
 /// A report is late if it is delayed by more than this many milliseconds (two heartbeats).
 const REPORT_DELAY_MS_MAX: Millis = 2_000;
@@ -36,134 +36,128 @@ pub(crate) fn compute_report_grace_ms(bake_ms: Millis) -> Millis {
     bake_ms / 100 + END_REPORT_MS
 }
 
-impl Kitchen {
-    /// Returns true if the rules version is 3 or later. Under these rules, the kitchen discards food when in doubt.
-    pub(crate) fn has_safe_food_rules(&self) -> bool {
-        self.rules() >= Rules::SAFE_FOOD
+/// Records when a task began and ended. Called before the task's new state is merged.
+pub(super) fn note_times(kitchen: &mut Kitchen, task: &TaskReport) {
+    let Some(ages) = task.ages.filter(|_| kitchen.has_safe_food_rules()) else { return };
+    let (now, floor) = (kitchen.now(), earliest_start(kitchen, task.attempt));
+    let is_unmeasured = kitchen.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
+    let Some(attempt) = kitchen.attempts.get_mut(&task.attempt) else { return };
+    let mut times = attempt.times.filter(|_| !is_unmeasured).unwrap_or_default();
+    // If the robot did not measure when an unload began and ended, assume that both happened now, which is the latest possible time.
+    // The pizza may have been in the oven until now.
+    let floor = if task.attempt.task.job == Job::Unload && !ages.is_measured { now } else { floor };
+    for (known, age_ms) in [(&mut times.began_at, ages.began_ms), (&mut times.ended_at, ages.ended_ms)] {
+        let Some(age_ms) = age_ms.filter(|_| known.is_none()) else { continue };
+        *known = Some(now.saturating_sub(age_ms).max(floor));
+        times.is_estimated |= !ages.is_measured && age_ms > REPORT_DELAY_MS_MAX;
     }
+    attempt.times = Some(times);
+}
 
-    /// Records when a task began and ended. Called before the task's new state is merged.
-    pub(super) fn note_times(&mut self, task: &TaskReport) {
-        let Some(ages) = task.ages.filter(|_| self.has_safe_food_rules()) else { return };
-        let (now, floor) = (self.now(), self.earliest_start(task.attempt));
-        let is_unmeasured = self.pizzas.get(&task.attempt.task.pizza).is_some_and(|p| p.unmeasured);
-        let Some(attempt) = self.attempts.get_mut(&task.attempt) else { return };
-        let mut times = attempt.times.filter(|_| !is_unmeasured).unwrap_or_default();
-        // If the robot did not measure when an unload began and ended, assume that both happened now, which is the latest possible time.
-        // The pizza may have been in the oven until now.
-        let floor = if task.attempt.task.job == Job::Unload && !ages.is_measured { now } else { floor };
-        for (known, age_ms) in [(&mut times.began_at, ages.began_ms), (&mut times.ended_at, ages.ended_ms)] {
-            let Some(age_ms) = age_ms.filter(|_| known.is_none()) else { continue };
-            *known = Some(now.saturating_sub(age_ms).max(floor));
-            times.is_estimated |= !ages.is_measured && age_ms > REPORT_DELAY_MS_MAX;
-        }
-        attempt.times = Some(times);
+/// Returns the earliest possible start of a task, which is when its attempt was opened. For a bake, returns the time at which the
+/// pizza's load attempt was opened. Returns 0 after downtime of unknown length, because the kitchen's own timestamps are then
+/// unreliable.
+fn earliest_start(kitchen: &Kitchen, id: AttemptId) -> Millis {
+    let pizza = kitchen.pizzas.get(&id.task.pizza);
+    if pizza.is_some_and(|p| p.unmeasured) {
+        return 0;
     }
+    let load = || {
+        let open = kitchen.attempts.latest(id.task.pizza, Job::Load).map(|load| load.opened_at);
+        open.or_else(|| pizza?.history.iter().rev().find(|past| past.job == Job::Load).map(|past| past.opened_at))
+    };
+    let loaded_at = if id.task.job == Job::Bake { load() } else { None };
+    loaded_at.or_else(|| kitchen.attempts.get(&id).map(|a| a.opened_at)).unwrap_or(0)
+}
 
-    /// Returns the earliest possible start of a task, which is when its attempt was opened. For a bake, returns the time at which the
-    /// pizza's load attempt was opened. Returns 0 after downtime of unknown length, because the kitchen's own timestamps are then
-    /// unreliable.
-    fn earliest_start(&self, id: AttemptId) -> Millis {
-        let pizza = self.pizzas.get(&id.task.pizza);
-        if pizza.is_some_and(|p| p.unmeasured) {
-            return 0;
-        }
-        let load = || {
-            let open = self.attempts.latest(id.task.pizza, Job::Load).map(|load| load.opened_at);
-            open.or_else(|| pizza?.history.iter().rev().find(|past| past.job == Job::Load).map(|past| past.opened_at))
+/// Returns the earliest possible end of a bake, and the time at which the pizza burns. If `ended` is None, the planned end is used.
+pub(super) fn window_after(kitchen: &Kitchen, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
+    let (now, pizza) = (kitchen.now(), kitchen.pizzas.get(&id));
+    let by_recipe = pizza.and_then(|p| kitchen.recipes.get(&p.recipe)).map_or(0, |recipe| recipe.window_ms);
+    if !kitchen.has_safe_food_rules() {
+        return (now, now + by_recipe);
+    }
+    let end = match ended {
+        Some(bake) => earliest_end(bake, now),
+        None => pizza.and_then(|p| p.bake_end).map_or(now, |planned| planned.min(now)),
+    };
+    let instructed = ended.or_else(|| kitchen.attempts.latest(id, Job::Bake)).and_then(|bake| bake.window_ms);
+    let falls_at = pizza.and_then(|p| kitchen.devices.ride_of(p)).map_or(Millis::MAX, |ride| ride.falls_at);
+    (end, falls_at.min(end + instructed.unwrap_or(by_recipe)))
+}
+
+/// Returns the deadline for the oven to report the end of a bake. After that, the kitchen assumes that the bake has ended.
+pub(super) fn bake_deadline(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> {
+    let bake = kitchen.attempts.latest(pizza.id, Job::Bake);
+    let grace_ms = bake.map_or(0, |bake| compute_report_grace_ms(bake.typ_ms));
+    pizza.bake_end.map(|end| end + if kitchen.attempts.is_bake_unmonitored(pizza) { 0 } else { grace_ms })
+}
+
+/// Returns the deadline for unloading a baked pizza. If the deadline is missed, the pizza is discarded. Returns None if the pizza has
+/// left the oven. Also returns None if a robot was told to unload it, but that robot has not yet reported to the current node in
+/// charge.
+pub(super) fn burn_deadline(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> {
+    if !kitchen.has_safe_food_rules() {
+        return pizza.burn_at;
+    }
+    let unload = kitchen.attempts.latest(pizza.id, Job::Unload);
+    let is_settled =
+        pizza.left_oven_at.is_some() || unload.is_some_and(|a| devices::has_yet_to_report(kitchen, &a.device));
+    let burns_at = pizza.burn_at.filter(|_| !is_settled)?;
+    let is_fetched = kitchen.attempts.latest(pizza.id, Job::Unload).is_some_and(|unload| unload.started_at.is_some());
+    let window_ms = burns_at.saturating_sub(pizza.bake_end.unwrap_or(burns_at));
+    Some(if is_fetched { burns_at + UNLOAD_GRACE_MS } else { burns_at - margin_ms(window_ms) })
+}
+
+/// Returns true if no robot can take a baked pizza out before it burns.
+pub(crate) fn will_burn(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+    let transfer_ms = kitchen.recipes.get(&pizza.recipe).map_or(0, |recipe| recipe.transfer_ms);
+    let out_at = kitchen.now() + transfer_ms / 2;
+    kitchen.has_safe_food_rules() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
+}
+
+/// Uses an oven's latest report to record which pizzas have left that oven.
+pub(crate) fn note_emptied_slots(kitchen: &mut Kitchen, oven: &DeviceId) {
+    // On a conveyor, an empty slot does not prove that the robot has picked up the right pizza. A robot that arrives late may pick up
+    // the next one instead.
+    if !kitchen.has_safe_food_rules() || kitchen.devices.conveyor(oven).is_some() {
+        return;
+    }
+    for id in kitchen.pizzas.ids_in(&[PizzaState::Unloading]) {
+        let Some(slot) = kitchen.pizzas.get(&id).and_then(|p| p.oven.clone()).filter(|s| s.device == *oven) else {
+            continue;
         };
-        let loaded_at = if id.task.job == Job::Bake { load() } else { None };
-        loaded_at.or_else(|| self.attempts.get(&id).map(|a| a.opened_at)).unwrap_or(0)
-    }
-
-    /// Returns the earliest possible end of a bake, and the time at which the pizza burns. If `ended` is None, the planned end is used.
-    pub(super) fn window_after(&self, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
-        let (now, pizza) = (self.now(), self.pizzas.get(&id));
-        let by_recipe = pizza.and_then(|p| self.recipes.get(&p.recipe)).map_or(0, |recipe| recipe.window_ms);
-        if !self.has_safe_food_rules() {
-            return (now, now + by_recipe);
-        }
-        let end = match ended {
-            Some(bake) => earliest_end(bake, now),
-            None => pizza.and_then(|p| p.bake_end).map_or(now, |planned| planned.min(now)),
-        };
-        let instructed = ended.or_else(|| self.attempts.latest(id, Job::Bake)).and_then(|bake| bake.window_ms);
-        let falls_at = pizza.and_then(|p| self.ride_of(p)).map_or(Millis::MAX, |ride| ride.falls_at);
-        (end, falls_at.min(end + instructed.unwrap_or(by_recipe)))
-    }
-
-    /// Returns the deadline for the oven to report the end of a bake. After that, the kitchen assumes that the bake has ended.
-    pub(super) fn bake_deadline(&self, pizza: &Pizza) -> Option<Millis> {
-        let bake = self.attempts.latest(pizza.id, Job::Bake);
-        let grace_ms = bake.map_or(0, |bake| compute_report_grace_ms(bake.typ_ms));
-        pizza.bake_end.map(|end| end + if self.is_bake_unmonitored(pizza) { 0 } else { grace_ms })
-    }
-
-    /// Returns the deadline for unloading a baked pizza. If the deadline is missed, the pizza is discarded. Returns None if the pizza has
-    /// left the oven. Also returns None if a robot was told to unload it, but that robot has not yet reported to the current node in
-    /// charge.
-    pub(super) fn burn_deadline(&self, pizza: &Pizza) -> Option<Millis> {
-        if !self.has_safe_food_rules() {
-            return pizza.burn_at;
-        }
-        let unload = self.attempts.latest(pizza.id, Job::Unload);
-        let is_settled = pizza.left_oven_at.is_some() || unload.is_some_and(|a| self.has_yet_to_report(&a.device));
-        let burns_at = pizza.burn_at.filter(|_| !is_settled)?;
-        let is_fetched = self.attempts.latest(pizza.id, Job::Unload).is_some_and(|unload| unload.started_at.is_some());
-        let window_ms = burns_at.saturating_sub(pizza.bake_end.unwrap_or(burns_at));
-        Some(if is_fetched { burns_at + UNLOAD_GRACE_MS } else { burns_at - margin_ms(window_ms) })
-    }
-
-    /// Returns true if no robot can take a baked pizza out before it burns.
-    pub(crate) fn will_burn(&self, pizza: &Pizza) -> bool {
-        let transfer_ms = self.recipes.get(&pizza.recipe).map_or(0, |recipe| recipe.transfer_ms);
-        let out_at = self.now() + transfer_ms / 2;
-        self.has_safe_food_rules() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
-    }
-
-    /// Uses an oven's latest report to record which pizzas have left that oven.
-    pub(crate) fn note_emptied_slots(&mut self, oven: &DeviceId) {
-        // On a conveyor, an empty slot does not prove that the robot has picked up the right pizza. A robot that arrives late may pick up
-        // the next one instead.
-        if !self.has_safe_food_rules() || self.conveyor(oven).is_some() {
-            return;
-        }
-        for id in self.ids_in(&[PizzaState::Unloading]) {
-            let Some(slot) = self.pizzas.get(&id).and_then(|p| p.oven.clone()).filter(|s| s.device == *oven) else {
-                continue;
-            };
-            if self.devices.holds(&slot, id) {
-                self.pizzas.note_still_in_oven(id);
-            } else {
-                self.pizzas.note_left_oven(id, self.now());
-            }
-        }
-    }
-
-    /// Returns true if a pizza may have burnt before a robot took it out. The oven's report and the robot's report each give an upper bound
-    /// on when the pizza left the oven. The earlier bound is used.
-    pub(super) fn was_unloaded_too_late(&self, id: PizzaId, unload: &Attempt) -> bool {
-        let Some(pizza) = self.pizzas.get(&id).filter(|_| self.has_safe_food_rules()) else { return false };
-        let robot_says = unload.ended_at(self.now());
-        let left_at = pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says));
-        pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)
-    }
-
-    /// Discards pizzas that an oven reports as overdue, even if the kitchen's own clock says otherwise.
-    pub(crate) fn discard_reported_overdue(&mut self, oven: &DeviceId, named: &[PizzaId]) {
-        let has_slot = |p: &Pizza| p.oven.as_ref().is_some_and(|slot| slot.device == *oven);
-        let burnt: Vec<PizzaId> = if named.is_empty() {
-            let is_waiting =
-                |p: &Pizza| matches!(p.state, PizzaState::Baked | PizzaState::Unloading) && p.left_oven_at.is_none();
-            self.active_pizzas().filter(|p| has_slot(p) && is_waiting(p)).map(|p| p.id).collect()
+        if kitchen.devices.holds(&slot, id) {
+            kitchen.pizzas.note_still_in_oven(id);
         } else {
-            // The report may arrive after a robot has unloaded the pizza.
-            let was_baked_here = |p: &Pizza| has_slot(p) || p.history.iter().any(|past| past.device == *oven);
-            named.iter().copied().filter(|id| self.pizzas.get(id).is_some_and(was_baked_here)).collect()
-        };
-        for pizza in burnt {
-            self.discard(pizza, DiscardReason::Burnt, true);
+            kitchen.pizzas.note_left_oven(id, kitchen.now());
         }
+    }
+}
+
+/// Returns true if a pizza may have burnt before a robot took it out. The oven's report and the robot's report each give an upper bound
+/// on when the pizza left the oven. The earlier bound is used.
+pub(super) fn was_unloaded_too_late(kitchen: &Kitchen, id: PizzaId, unload: &Attempt) -> bool {
+    let Some(pizza) = kitchen.pizzas.get(&id).filter(|_| kitchen.has_safe_food_rules()) else { return false };
+    let robot_says = unload.ended_at(kitchen.now());
+    let left_at = pizza.left_oven_at.map_or(robot_says, |oven_says| oven_says.min(robot_says));
+    pizza.burn_at.is_some_and(|burns_at| left_at + CLOCK_MARGIN_MS > burns_at)
+}
+
+/// Discards pizzas that an oven reports as overdue, even if the kitchen's own clock says otherwise.
+pub(crate) fn discard_reported_overdue(kitchen: &mut Kitchen, oven: &DeviceId, named: &[PizzaId]) {
+    let has_slot = |p: &Pizza| p.oven.as_ref().is_some_and(|slot| slot.device == *oven);
+    let burnt: Vec<PizzaId> = if named.is_empty() {
+        let is_waiting =
+            |p: &Pizza| matches!(p.state, PizzaState::Baked | PizzaState::Unloading) && p.left_oven_at.is_none();
+        kitchen.pizzas.in_progress().filter(|p| has_slot(p) && is_waiting(p)).map(|p| p.id).collect()
+    } else {
+        // The report may arrive after a robot has unloaded the pizza.
+        let was_baked_here = |p: &Pizza| has_slot(p) || p.history.iter().any(|past| past.device == *oven);
+        named.iter().copied().filter(|id| kitchen.pizzas.get(id).is_some_and(was_baked_here)).collect()
+    };
+    for pizza in burnt {
+        orders::discard(kitchen, pizza, DiscardReason::Burnt, true);
     }
 }
 

@@ -6,13 +6,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::opening;
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::{DeviceId, Lane, Millis, PizzaId};
 use crate::incident::Question;
 use crate::outbox::Op;
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{Content, Job};
-use crate::{Action, Kitchen, Life};
+use crate::{Action, Kitchen, Life, orders, people};
 
 /// How long to keep resending a `heat.off` instruction that the oven has not confirmed, in milliseconds.
 const HEAT_OFF_TTL_MS: Millis = 60_000;
@@ -39,137 +40,135 @@ impl Claim {
     }
 }
 
-impl Kitchen {
-    /// Returns the slot state that a robot's failure code implies, but only if that state conflicts with the oven's report.
-    pub(super) fn claim_of(&self, attempt: &Attempt, code: &str) -> Option<Claim> {
-        let slot = attempt.touches.get(1).filter(|_| self.has_safe_food_rules())?;
-        let oven = self.devices.get(&slot.device)?;
-        let speaks = oven.facts.can(Action::Bake) && oven.life == Life::Live && oven.fence == self.epoch();
-        let sees = speaks.then(|| self.devices.lane(slot))?.map(|lane| lane.content)?;
-        match (attempt.id.task.job, code) {
-            (Job::Load, "BLOCKED") if sees.is_none() => Some(Claim::Blocked),
-            (Job::Unload | Job::Discard, "NOTHING_THERE") if sees == Some(Content::Pizza(attempt.id.task.pizza)) => {
-                Some(Claim::FoundNothing)
-            }
-            _ => None,
+/// Returns the slot state that a robot's failure code implies, but only if that state conflicts with the oven's report.
+pub(super) fn claim_of(kitchen: &Kitchen, attempt: &Attempt, code: &str) -> Option<Claim> {
+    let slot = attempt.touches.get(1).filter(|_| kitchen.has_safe_food_rules())?;
+    let oven = kitchen.devices.get(&slot.device)?;
+    let speaks = oven.facts.can(Action::Bake) && oven.life == Life::Live && oven.fence == kitchen.epoch();
+    let sees = speaks.then(|| kitchen.devices.lane(slot))?.map(|lane| lane.content)?;
+    match (attempt.id.task.job, code) {
+        (Job::Load, "BLOCKED") if sees.is_none() => Some(Claim::Blocked),
+        (Job::Unload | Job::Discard, "NOTHING_THERE") if sees == Some(Content::Pizza(attempt.id.task.pizza)) => {
+            Some(Claim::FoundNothing)
         }
+        _ => None,
     }
+}
 
-    /// Blocks a disputed slot, switches off the heat in it, and asks a person to check it.
-    fn dispute_slot(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place, claim: Claim) {
-        if self.devices.lane(slot).is_none_or(|lane| lane.blocked.is_some()) {
-            return;
-        }
-        let question = Question::SlotDisputed { pizza, robot: robot.clone(), place: slot.clone(), claim };
-        let incident = self.raise_incident(question, None);
-        self.devices.block_lane(slot, incident);
-        self.cut_heat(slot);
+/// Blocks a disputed slot, switches off the heat in it, and asks a person to check it.
+fn dispute_slot(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place, claim: Claim) {
+    if kitchen.devices.lane(slot).is_none_or(|lane| lane.blocked.is_some()) {
+        return;
     }
+    let question = Question::SlotDisputed { pizza, robot: robot.clone(), place: slot.clone(), claim };
+    let incident = people::raise_incident(kitchen, question, None);
+    kitchen.devices.block_lane(slot, incident);
+    cut_heat(kitchen, slot);
+}
 
-    /// Handles a conflict between the robot's and the oven's reports. If the robot found the slot empty, the pizza is remade. If
-    /// the slot was blocked, the robot still holds the pizza and can load it elsewhere.
-    pub(super) fn settle_claim(&mut self, attempt: &Attempt, claim: Claim) {
-        let (pizza, slot) = (attempt.id.task.pizza, attempt.touches[1].clone());
-        self.dispute_slot(pizza, &attempt.device, &slot, claim);
-        if claim == Claim::FoundNothing {
-            self.discard(pizza, DiscardReason::Lost, true);
-        }
+/// Handles a conflict between the robot's and the oven's reports. If the robot found the slot empty, the pizza is remade. If
+/// the slot was blocked, the robot still holds the pizza and can load it elsewhere.
+pub(super) fn settle_claim(kitchen: &mut Kitchen, attempt: &Attempt, claim: Claim) {
+    let (pizza, slot) = (attempt.id.task.pizza, attempt.touches[1].clone());
+    dispute_slot(kitchen, pizza, &attempt.device, &slot, claim);
+    if claim == Claim::FoundNothing {
+        orders::discard(kitchen, pizza, DiscardReason::Lost, true);
     }
+}
 
-    /// Remakes a pizza if a robot reports having loaded it, but the oven does not detect it. A person is asked to check the slot.
-    pub(super) fn remake_undetected_pizza(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
-        self.dispute_slot(pizza, robot, slot, Claim::PutIn);
-        self.discard(pizza, DiscardReason::Lost, true);
+/// Remakes a pizza if a robot reports having loaded it, but the oven does not detect it. A person is asked to check the slot.
+pub(super) fn remake_undetected_pizza(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
+    dispute_slot(kitchen, pizza, robot, slot, Claim::PutIn);
+    orders::discard(kitchen, pizza, DiscardReason::Lost, true);
+}
+
+/// Returns true if a blocked lane no longer needs manual attention: the lane is empty, or the oven now agrees with the robot
+/// about the disputed slot.
+pub(crate) fn is_block_resolved(kitchen: &Kitchen, incident: u64, content: Option<Content>) -> bool {
+    match kitchen.incidents.get(&incident).map(|i| &i.question) {
+        Some(Question::SlotDisputed { claim, .. }) => claim.oven_reports_occupied() != content.is_some(),
+        _ => content.is_none(),
     }
+}
 
-    /// Returns true if a blocked lane no longer needs manual attention: the lane is empty, or the oven now agrees with the robot
-    /// about the disputed slot.
-    pub(crate) fn is_block_resolved(&self, incident: u64, content: Option<Content>) -> bool {
-        match self.incidents.get(&incident).map(|i| &i.question) {
-            Some(Question::SlotDisputed { claim, .. }) => claim.oven_reports_occupied() != content.is_some(),
-            _ => content.is_none(),
-        }
+/// If a discarded pizza is still in an oven, switches off the heat in its slot. Also asks a person to remove the pizza, in case no
+/// robot does.
+pub(crate) fn clear_oven_of(kitchen: &mut Kitchen, pizza: &Pizza) {
+    if let Custody::Between(gripper, slot) = &pizza.custody {
+        dispute_if_undetected(kitchen, pizza.id, &gripper.device, slot);
     }
-
-    /// If a discarded pizza is still in an oven, switches off the heat in its slot. Also asks a person to remove the pizza, in case no
-    /// robot does.
-    pub(crate) fn clear_oven_of(&mut self, pizza: &Pizza) {
-        if let Custody::Between(gripper, slot) = &pizza.custody {
-            self.dispute_if_undetected(pizza.id, &gripper.device, slot);
-        }
-        let is_inside = matches!(pizza.state, PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading)
-            && pizza.left_oven_at.is_none();
-        // If the pizza is still baking on a conveyor, don't request its removal yet. `clear_lanes` does that once the bake has ended.
-        let is_inside = is_inside && (pizza.state != PizzaState::Baking || self.ride_of(pizza).is_none());
-        if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && self.devices.holds(slot, pizza.id)) {
-            self.request_removal(pizza.id, slot);
-        }
+    let is_inside = matches!(pizza.state, PizzaState::Baking | PizzaState::Baked | PizzaState::Unloading)
+        && pizza.left_oven_at.is_none();
+    // If the pizza is still baking on a conveyor, don't request its removal yet. `clear_lanes` does that once the bake has ended.
+    let is_inside = is_inside && (pizza.state != PizzaState::Baking || kitchen.devices.ride_of(pizza).is_none());
+    if let Some(slot) = pizza.oven.as_ref().filter(|slot| is_inside && kitchen.devices.holds(slot, pizza.id)) {
+        request_removal(kitchen, pizza.id, slot);
     }
+}
 
-    /// Switches off the heat in a slot that holds a discarded pizza, and raises an incident. Does nothing if the incident is already open.
-    pub(crate) fn request_removal(&mut self, pizza: PizzaId, slot: &Place) {
-        let question = Question::RemoveFromOven { pizza, place: slot.clone() };
-        if self.has_safe_food_rules() && self.incidents.open().all(|incident| incident.question != question) {
-            self.cut_heat(slot);
-            self.raise_incident(question, None);
-        }
+/// Switches off the heat in a slot that holds a discarded pizza, and raises an incident. Does nothing if the incident is already open.
+pub(crate) fn request_removal(kitchen: &mut Kitchen, pizza: PizzaId, slot: &Place) {
+    let question = Question::RemoveFromOven { pizza, place: slot.clone() };
+    if kitchen.has_safe_food_rules() && kitchen.incidents.open().all(|incident| incident.question != question) {
+        cut_heat(kitchen, slot);
+        people::raise_incident(kitchen, question, None);
     }
+}
 
-    /// Blocks the slot if a robot has loaded an already discarded pizza, but the oven does not detect that pizza.
-    pub(super) fn check_discarded_load(&mut self, attempt: &Attempt, outcome: &Outcome) {
-        let pizza = attempt.id.task.pizza;
-        let was_loaded = attempt.id.task.job == Job::Load && matches!(outcome, Outcome::Succeeded(_));
-        if was_loaded && !self.pizzas.contains(&pizza) {
-            self.dispute_if_undetected(pizza, &attempt.device, &attempt.touches[1]);
-        }
+/// Blocks the slot if a robot has loaded an already discarded pizza, but the oven does not detect that pizza.
+pub(super) fn check_discarded_load(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
+    let pizza = attempt.id.task.pizza;
+    let was_loaded = attempt.id.task.job == Job::Load && matches!(outcome, Outcome::Succeeded(_));
+    if was_loaded && !kitchen.pizzas.contains(&pizza) {
+        dispute_if_undetected(kitchen, pizza, &attempt.device, &attempt.touches[1]);
     }
+}
 
-    fn dispute_if_undetected(&mut self, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
-        if self.has_safe_food_rules() && self.devices.lane(slot).is_some_and(|lane| lane.content.is_none()) {
-            self.dispute_slot(pizza, robot, slot, Claim::PutIn);
-        }
+fn dispute_if_undetected(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
+    if kitchen.has_safe_food_rules() && kitchen.devices.lane(slot).is_some_and(|lane| lane.content.is_none()) {
+        dispute_slot(kitchen, pizza, robot, slot, Claim::PutIn);
     }
+}
 
-    /// Handles an oven's rejection of `heat.off`. Discards the pizza in the slot, so that a robot or a person takes it out.
-    pub(super) fn heat_off_rejected(&mut self, slot: &Place) {
-        if let Some(Content::Pizza(pizza)) = self.devices.lane(slot).and_then(|lane| lane.content) {
-            self.discard(pizza, DiscardReason::BakeFailed, true);
-        }
+/// Handles an oven's rejection of `heat.off`. Discards the pizza in the slot, so that a robot or a person takes it out.
+pub(super) fn heat_off_rejected(kitchen: &mut Kitchen, slot: &Place) {
+    if let Some(Content::Pizza(pizza)) = kitchen.devices.lane(slot).and_then(|lane| lane.content) {
+        orders::discard(kitchen, pizza, DiscardReason::BakeFailed, true);
     }
+}
 
-    /// Switches off the heat in a slot, except on a conveyor, where doing so would spoil the other pizzas.
-    fn cut_heat(&mut self, slot: &Place) {
-        if self.conveyor(&slot.device).is_none() {
-            self.send_heat_off(slot);
-        }
+/// Switches off the heat in a slot, except on a conveyor, where doing so would spoil the other pizzas.
+fn cut_heat(kitchen: &mut Kitchen, slot: &Place) {
+    if kitchen.devices.conveyor(&slot.device).is_none() {
+        send_heat_off(kitchen, slot);
     }
+}
 
-    /// Tells an oven to switch off the heat in a slot, unless that instruction is already in the outbox.
-    fn send_heat_off(&mut self, slot: &Place) {
-        let op = Op::HeatOff(slot.lane);
-        if !self.outbox.contains_op(&slot.device, &op) {
-            self.instruct(&slot.device, op, HEAT_OFF_TTL_MS);
-        }
+/// Tells an oven to switch off the heat in a slot, unless that instruction is already in the outbox.
+fn send_heat_off(kitchen: &mut Kitchen, slot: &Place) {
+    let op = Op::HeatOff(slot.lane);
+    if !kitchen.outbox.contains_op(&slot.device, &op) {
+        opening::instruct(kitchen, &slot.device, op, HEAT_OFF_TTL_MS);
     }
+}
 
-    /// Switches off the heat in every slot of an oven, at an operator's request. Any bakes in progress are cancelled, and their pizzas are
-    /// remade.
-    pub(crate) fn cut_all_heat(&mut self, oven: &DeviceId) {
-        let lanes: Vec<Lane> = self.devices.get(oven).map(|d| d.lanes.keys().copied().collect()).unwrap_or_default();
-        for lane in lanes {
-            self.send_heat_off(&Place { device: oven.clone(), lane });
-        }
+/// Switches off the heat in every slot of an oven, at an operator's request. Any bakes in progress are cancelled, and their pizzas are
+/// remade.
+pub(crate) fn cut_all_heat(kitchen: &mut Kitchen, oven: &DeviceId) {
+    let lanes: Vec<Lane> = kitchen.devices.get(oven).map(|d| d.lanes.keys().copied().collect()).unwrap_or_default();
+    for lane in lanes {
+        send_heat_off(kitchen, &Place { device: oven.clone(), lane });
     }
+}
 
-    /// Closes `RemoveFromOven` incidents once the oven reports that the pizza is gone.
-    pub(crate) fn close_emptied_ovens(&mut self, oven: &DeviceId) {
-        let is_gone = |question: &Question| match question {
-            Question::RemoveFromOven { pizza, place } => place.device == *oven && !self.devices.holds(place, *pizza),
-            _ => false,
-        };
-        let open = self.incidents.open().filter(|i| is_gone(&i.question));
-        for incident in open.map(|i| i.id).collect::<Vec<_>>() {
-            self.close_incident(incident, "the oven reports that it is out", "", "");
-        }
+/// Closes `RemoveFromOven` incidents once the oven reports that the pizza is gone.
+pub(crate) fn close_emptied_ovens(kitchen: &mut Kitchen, oven: &DeviceId) {
+    let is_gone = |question: &Question| match question {
+        Question::RemoveFromOven { pizza, place } => place.device == *oven && !kitchen.devices.holds(place, *pizza),
+        _ => false,
+    };
+    let open = kitchen.incidents.open().filter(|i| is_gone(&i.question));
+    for incident in open.map(|i| i.id).collect::<Vec<_>>() {
+        people::close_incident(kitchen, incident, "the oven reports that it is out", "", "");
     }
 }

@@ -1,6 +1,7 @@
 //! Runs camera inspections. After a step, the pizza waits at a gate for a camera's verdict. If no verdict arrives, the recipe determines
 //! whether a person decides or the pizza continues unverified.
 
+use super::{opening, outcome};
 use crate::device::Device;
 use crate::event::Event;
 use crate::ids::PizzaId;
@@ -10,7 +11,7 @@ use crate::pizza::{DiscardReason, Input, Judgement, Pizza, PizzaState, Place};
 use crate::recipe::{Gate, Recipe};
 use crate::report::{AttemptId, Job, TaskId, TaskReport, TaskState};
 use crate::vocabulary::Verdict;
-use crate::{Action, Kitchen};
+use crate::{Action, Kitchen, devices, orders, people, schedule};
 
 /// Maximum number of inconclusive inspections per step.
 const INSPECTIONS_MAX: u8 = 2;
@@ -37,142 +38,140 @@ fn stage_of(job: Job) -> &'static str {
     }
 }
 
-impl Kitchen {
-    /// Starts inspections for pizzas that are waiting for a verdict. Releases finished pizzas that need no further inspection.
-    pub(crate) fn pass_gates(&mut self) {
-        // Pizzas wait for a verdict only in these states.
-        for id in &self.ids_in(&[PizzaState::Prepped, PizzaState::Unloaded, PizzaState::Finished]) {
-            let Some(pizza) = self.pizzas.get(id) else { continue };
-            match &pizza.gate {
-                Some(gate) if self.attempts.latest(*id, gate.job).is_none() && gate.incident.is_none() => {
-                    let pizza = pizza.clone();
-                    self.start_inspection(&pizza);
-                }
-                Some(_) => {}
-                None if pizza.state == PizzaState::Finished => self.release(*id),
-                None => {}
+/// Starts inspections for pizzas that are waiting for a verdict. Releases finished pizzas that need no further inspection.
+pub(crate) fn pass_gates(kitchen: &mut Kitchen) {
+    // Pizzas wait for a verdict only in these states.
+    for id in &kitchen.pizzas.ids_in(&[PizzaState::Prepped, PizzaState::Unloaded, PizzaState::Finished]) {
+        let Some(pizza) = kitchen.pizzas.get(id) else { continue };
+        match &pizza.gate {
+            Some(gate) if kitchen.attempts.latest(*id, gate.job).is_none() && gate.incident.is_none() => {
+                let pizza = pizza.clone();
+                start_inspection(kitchen, &pizza);
             }
+            Some(_) => {}
+            None if pizza.state == PizzaState::Finished => release(kitchen, *id),
+            None => {}
         }
     }
+}
 
-    fn start_inspection(&mut self, pizza: &Pizza) {
-        let Some(gate) = &pizza.gate else { return };
-        let sees = |d: &&Device| {
-            d.facts.can(Action::Inspect)
-                && (d.facts.stages.is_empty() || d.facts.stages.iter().any(|s| s == stage_of(gate.job)))
+fn start_inspection(kitchen: &mut Kitchen, pizza: &Pizza) {
+    let Some(gate) = &pizza.gate else { return };
+    let sees = |d: &&Device| {
+        d.facts.can(Action::Inspect)
+            && (d.facts.stages.is_empty() || d.facts.stages.iter().any(|s| s == stage_of(gate.job)))
+    };
+    let free = kitchen.devices.values().filter(sees).find_map(|d| {
+        let lane = schedule::may_begin(kitchen, d).then(|| d.free_lane()).flatten()?;
+        Some((
+            Place { device: d.id.clone(), lane },
+            d.facts.actions.iter().find(|a| a.action == Action::Inspect)?.typ_ms,
+        ))
+    });
+    if let Some((camera, ms)) = free {
+        let params = Params {
+            ms,
+            station: station_of(kitchen, pizza),
+            stage: Some(stage_of(gate.job).to_owned()),
+            ..Params::default()
         };
-        let free = self.devices.values().filter(sees).find_map(|d| {
-            let lane = self.may_begin(d).then(|| d.free_lane()).flatten()?;
-            Some((
-                Place { device: d.id.clone(), lane },
-                d.facts.actions.iter().find(|a| a.action == Action::Inspect)?.typ_ms,
-            ))
-        });
-        if let Some((camera, ms)) = free {
-            let params = Params {
-                ms,
-                station: self.station_of(pizza),
-                stage: Some(stage_of(gate.job).to_owned()),
-                ..Params::default()
-            };
-            let start = self.start(gate.job, vec![camera], params);
-            self.open_attempt(pizza.id, start);
-        } else if !self.devices.values().filter(sees).any(|d| d.is_up() && !d.keeps_refusing()) {
-            // No camera is available. Don't wait for one, because the pizza would tie up a gripper that is needed to unload the ovens.
-            self.handle_missing_verdict(pizza.id);
-        }
+        let start = opening::plan_start(kitchen, gate.job, vec![camera], params);
+        opening::open_attempt(kitchen, pizza.id, start);
+    } else if !kitchen.devices.values().filter(sees).any(|d| d.is_up() && !d.keeps_refusing()) {
+        // No camera is available. Don't wait for one, because the pizza would tie up a gripper that is needed to unload the ovens.
+        handle_missing_verdict(kitchen, pizza.id);
     }
+}
 
-    /// Returns the lane that a camera must inspect. This is normally the lane that holds the pizza. For a packed pizza, it is the lane of
-    /// the robot that packed it.
-    fn station_of(&self, pizza: &Pizza) -> Option<Place> {
-        if let Some(place) = pizza.place() {
-            return Some(place.clone());
-        }
-        let packed_by = pizza.history.iter().rev().find(|a| a.job == Job::Finish).map(|a| a.device.clone())?;
-        let lane = *self.devices.get(&packed_by)?.lanes.keys().next()?;
-        Some(Place { device: packed_by, lane })
+/// Returns the lane that a camera must inspect. This is normally the lane that holds the pizza. For a packed pizza, it is the lane of
+/// the robot that packed it.
+fn station_of(kitchen: &Kitchen, pizza: &Pizza) -> Option<Place> {
+    if let Some(place) = pizza.place() {
+        return Some(place.clone());
     }
+    let packed_by = pizza.history.iter().rev().find(|a| a.job == Job::Finish).map(|a| a.device.clone())?;
+    let lane = *kitchen.devices.get(&packed_by)?.lanes.keys().next()?;
+    Some(Place { device: packed_by, lane })
+}
 
-    /// Records the verdict of an inspection. `verdict` is None if the inspection ended without one.
-    pub(crate) fn record_verdict(&mut self, id: PizzaId, job: Job, verdict: Option<Verdict>) {
-        let at = self.now();
-        let is_late = self.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
-        if is_late && verdict == Some(Verdict::Fail) && self.has_safe_food_rules() {
-            return self.reject(id, job);
-        }
-        let Some(looks) = self.pizzas.count_inspection(id, job) else { return };
-        self.pizzas.add_judgement(id, Judgement { job, verdict, at });
-        match verdict {
-            Some(Verdict::Pass) => self.close_gate(id),
-            Some(Verdict::Fail) => self.reject(id, job),
-            Some(Verdict::Unsure) | None if looks >= INSPECTIONS_MAX => self.handle_missing_verdict(id),
-            Some(Verdict::Unsure) | None => {}
-        }
+/// Records the verdict of an inspection. `verdict` is None if the inspection ended without one.
+pub(crate) fn record_verdict(kitchen: &mut Kitchen, id: PizzaId, job: Job, verdict: Option<Verdict>) {
+    let at = kitchen.now();
+    let is_late = kitchen.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
+    if is_late && verdict == Some(Verdict::Fail) && kitchen.has_safe_food_rules() {
+        return reject(kitchen, id, job);
     }
-
-    /// Accepts a camera's FAIL verdict even if the kitchen has already ended the inspection. This keeps a rejected pizza from reaching a
-    /// customer. An inspection can end early if the kitchen assumes that the camera has rebooted, or if two cameras have the same ID. Since
-    /// rules version 3.
-    pub(crate) fn accept_late_rejection(&mut self, task: &TaskReport) {
-        let TaskId { pizza, job } = task.attempt.task;
-        let is_rejection = job.action() == Action::Inspect && task.state == TaskState::Finished && task.code == "FAIL";
-        if is_rejection && self.has_safe_food_rules() {
-            self.record_verdict(pizza, job, Some(Verdict::Fail));
-        }
+    let Some(looks) = kitchen.pizzas.count_inspection(id, job) else { return };
+    kitchen.pizzas.add_judgement(id, Judgement { job, verdict, at });
+    match verdict {
+        Some(Verdict::Pass) => close_gate(kitchen, id),
+        Some(Verdict::Fail) => reject(kitchen, id, job),
+        Some(Verdict::Unsure) | None if looks >= INSPECTIONS_MAX => handle_missing_verdict(kitchen, id),
+        Some(Verdict::Unsure) | None => {}
     }
+}
 
-    /// Remakes a pizza after one of its steps has failed inspection. A failure is recorded for the device that performed the step.
-    fn reject(&mut self, id: PizzaId, job: Job) {
-        let done_by = match job {
-            Job::InspectPrep => Job::Prep,
-            Job::InspectBake => Job::Bake,
-            _ => Job::Finish,
-        };
-        let Some(pizza) = self.pizzas.get(&id) else { return };
-        let culprit = pizza.history.iter().rev().find(|a| a.job == done_by).map(|a| a.device.clone());
-        if let Some(culprit) = culprit {
-            self.pizzas.note_failure_on(id, &culprit);
-            let what = format!("{id} was judged bad after {}", done_by.as_str());
-            self.device_failed(&culprit, &what, Some((id.order, id.item)));
-        }
-        self.discard(id, DiscardReason::JudgedBad, true);
+/// Accepts a camera's FAIL verdict even if the kitchen has already ended the inspection. This keeps a rejected pizza from reaching a
+/// customer. An inspection can end early if the kitchen assumes that the camera has rebooted, or if two cameras have the same ID. Since
+/// rules version 3.
+pub(crate) fn accept_late_rejection(kitchen: &mut Kitchen, task: &TaskReport) {
+    let TaskId { pizza, job } = task.attempt.task;
+    let is_rejection = job.action() == Action::Inspect && task.state == TaskState::Finished && task.code == "FAIL";
+    if is_rejection && kitchen.has_safe_food_rules() {
+        record_verdict(kitchen, pizza, job, Some(Verdict::Fail));
     }
+}
 
-    /// Handles an inspection that produced no verdict. Depending on the recipe, the pizza either continues unverified or is inspected by a
-    /// person.
-    pub(super) fn handle_missing_verdict(&mut self, id: PizzaId) {
-        let Some(pizza) = self.pizzas.get(&id) else { return };
-        let Some(gate) = pizza.gate.clone() else { return };
-        let required = self.recipes.get(&pizza.recipe).is_some_and(|r| gate_of(r, gate.job) == Gate::Required);
-        if let Some(look) = self.attempts.latest(id, gate.job).map(|a| a.id) {
-            self.request_cancel(look);
-        }
-        if !required {
-            self.pizzas.add_judgement(id, Judgement { job: gate.job, verdict: None, at: self.now() });
-            self.event(Event::Unverified { pizza: id, step: stage_of(gate.job).to_owned() });
-            self.close_gate(id);
-        } else if gate.incident.is_none() {
-            let incident = self.raise_incident(Question::JudgePizza { pizza: id, job: gate.job }, None);
-            self.pizzas.await_manual_verdict(id, incident);
-        }
+/// Remakes a pizza after one of its steps has failed inspection. A failure is recorded for the device that performed the step.
+fn reject(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
+    let done_by = match job {
+        Job::InspectPrep => Job::Prep,
+        Job::InspectBake => Job::Bake,
+        _ => Job::Finish,
+    };
+    let Some(pizza) = kitchen.pizzas.get(&id) else { return };
+    let culprit = pizza.history.iter().rev().find(|a| a.job == done_by).map(|a| a.device.clone());
+    if let Some(culprit) = culprit {
+        kitchen.pizzas.note_failure_on(id, &culprit);
+        let what = format!("{id} was judged bad after {}", done_by.as_str());
+        devices::record_failure(kitchen, &culprit, &what, Some((id.order, id.item)));
     }
+    orders::discard(kitchen, id, DiscardReason::JudgedBad, true);
+}
 
-    fn close_gate(&mut self, id: PizzaId) {
-        if let Some(incident) = self.pizzas.close_gate(id).and_then(|gate| gate.incident) {
-            self.close_incident(incident, "a camera judged it after all", "", "");
-        }
-        if self.pizzas.get(&id).is_some_and(|p| p.state == PizzaState::Finished) {
-            self.release(id);
-        }
+/// Handles an inspection that produced no verdict. Depending on the recipe, the pizza either continues unverified or is inspected by a
+/// person.
+pub(super) fn handle_missing_verdict(kitchen: &mut Kitchen, id: PizzaId) {
+    let Some(pizza) = kitchen.pizzas.get(&id) else { return };
+    let Some(gate) = pizza.gate.clone() else { return };
+    let required = kitchen.recipes.get(&pizza.recipe).is_some_and(|r| gate_of(r, gate.job) == Gate::Required);
+    if let Some(look) = kitchen.attempts.latest(id, gate.job).map(|a| a.id) {
+        outcome::request_cancel(kitchen, look);
     }
+    if !required {
+        kitchen.pizzas.add_judgement(id, Judgement { job: gate.job, verdict: None, at: kitchen.now() });
+        kitchen.event(Event::Unverified { pizza: id, step: stage_of(gate.job).to_owned() });
+        close_gate(kitchen, id);
+    } else if gate.incident.is_none() {
+        let incident = people::raise_incident(kitchen, Question::JudgePizza { pizza: id, job: gate.job }, None);
+        kitchen.pizzas.await_manual_verdict(id, incident);
+    }
+}
 
-    /// Releases a packed pizza, so that it can be handed over to the customer. Since rules version 3, a pizza is not released until all of
-    /// its inspections have ended, because a verdict may arrive late.
-    fn release(&mut self, id: PizzaId) {
-        let is_look = |attempt: &AttemptId| attempt.task.job.action() == Action::Inspect;
-        if !self.has_safe_food_rules() || !self.attempts.ids_of(id).iter().any(is_look) {
-            self.apply_pizza_input(id, Input::Released);
-        }
+fn close_gate(kitchen: &mut Kitchen, id: PizzaId) {
+    if let Some(incident) = kitchen.pizzas.close_gate(id).and_then(|gate| gate.incident) {
+        people::close_incident(kitchen, incident, "a camera judged it after all", "", "");
+    }
+    if kitchen.pizzas.get(&id).is_some_and(|p| p.state == PizzaState::Finished) {
+        release(kitchen, id);
+    }
+}
+
+/// Releases a packed pizza, so that it can be handed over to the customer. Since rules version 3, a pizza is not released until all of
+/// its inspections have ended, because a verdict may arrive late.
+fn release(kitchen: &mut Kitchen, id: PizzaId) {
+    let is_look = |attempt: &AttemptId| attempt.task.job.action() == Action::Inspect;
+    if !kitchen.has_safe_food_rules() || !kitchen.attempts.ids_of(id).iter().any(is_look) {
+        orders::apply_pizza_input(kitchen, id, Input::Released);
     }
 }

@@ -9,17 +9,15 @@ use crate::{Kitchen, Rules};
 /// Failure code for a timeout that was caused by a hold. It is recorded instead of the `WATCHDOG` code that the device reported.
 pub const HELD_TOO_LONG: &str = "HELD_TOO_LONG";
 
-impl Kitchen {
-    /// For each device on hold, marks its attempts as interrupted. The mark is needed because a watchdog may expire shortly after the hold
-    /// has ended.
-    pub(crate) fn mark_held_attempts(&mut self) {
-        if self.rules() < Rules::BLAMELESS_HOLDS {
-            return;
-        }
-        let held = self.attempts().filter(|attempt| !attempt.was_held && self.is_held(&attempt.device));
-        for id in held.map(|attempt| attempt.id).collect::<Vec<_>>() {
-            self.attempts.get_mut(&id).expect("it was listed above").was_held = true;
-        }
+/// For each device on hold, marks its attempts as interrupted. The mark is needed because a watchdog may expire shortly after the hold
+/// has ended.
+pub(crate) fn mark_held_attempts(kitchen: &mut Kitchen) {
+    if kitchen.rules() < Rules::BLAMELESS_HOLDS {
+        return;
+    }
+    let held = kitchen.attempts().filter(|attempt| !attempt.was_held && kitchen.is_held(&attempt.device));
+    for id in held.map(|attempt| attempt.id).collect::<Vec<_>>() {
+        kitchen.attempts.get_mut(&id).expect("it was listed above").was_held = true;
     }
 }
 

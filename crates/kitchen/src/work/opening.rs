@@ -6,7 +6,7 @@ use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
 use crate::outbox::{After, Instruction, Op, Params, Task};
 use crate::pizza::Place;
 use crate::report::{AttemptId, Job, TaskId};
-use crate::{Action, Kitchen};
+use crate::{Action, Kitchen, devices, menu};
 
 /// Parameters of an attempt that is about to be opened.
 pub(crate) struct Start {
@@ -21,88 +21,79 @@ pub(crate) struct Start {
     pub start_within_ms: Millis,
 }
 
-impl Kitchen {
-    pub(crate) fn start(&self, job: Job, touches: Vec<Place>, params: Params) -> Start {
-        Start {
-            job,
-            device: touches[0].device.clone(),
-            touches,
-            params,
-            has_watchdog: true,
-            after: None,
-            start_within_ms: self.settings().start_within_ms,
-        }
+pub(crate) fn plan_start(kitchen: &Kitchen, job: Job, touches: Vec<Place>, params: Params) -> Start {
+    Start {
+        job,
+        device: touches[0].device.clone(),
+        touches,
+        params,
+        has_watchdog: true,
+        after: None,
+        start_within_ms: kitchen.settings().start_within_ms,
     }
+}
 
-    /// Opens an attempt: blocks its lanes and puts its instruction into the outbox.
-    pub(crate) fn open_attempt(&mut self, pizza: PizzaId, start: Start) -> AttemptId {
-        let number = self.next_number(pizza, start.job);
-        let id = AttemptId { task: TaskId { pizza, job: start.job }, number };
-        let max_ms = start.has_watchdog.then(|| self.watchdog_ms(&start.device, start.job.action(), start.params.ms));
-        let task = Task {
-            attempt: id,
-            action: start.job.action(),
-            lane: start.touches[0].lane,
-            params: Params { details: self.find_details(pizza, start.job.action()), ..start.params.clone() },
-            start_within_ms: start.start_within_ms,
-            max_ms: max_ms.unwrap_or(0),
-            after: start.after,
-        };
-        let instruction = self.instruct(&start.device, Op::Start(task), start.start_within_ms);
-        let attempt = Attempt {
-            id,
-            device: start.device.clone(),
-            touches: start.touches,
-            state: AttemptState::Planned,
-            instruction,
-            epoch: self.epoch(),
-            opened_at: self.now(),
-            started_at: None,
-            typ_ms: start.params.ms,
-            max_ms,
-            has_after: start.after.is_some(),
-            due_at: Some(self.now() + start.start_within_ms + self.settings().stuck_grace_ms),
-            proof_at: None,
-            cancel: None,
-            temp_dc: None,
-            window_ms: start.params.window_ms.filter(|_| self.has_safe_food_rules()),
-            times: None,
-            was_held: false,
-        };
-        self.devices.occupy_lanes(&attempt);
-        self.attempts.insert(attempt);
-        self.event(Event::AttemptOpened { attempt: id, device: start.device, instruction });
-        id
-    }
+/// Opens an attempt: blocks its lanes and puts its instruction into the outbox.
+pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) -> AttemptId {
+    let number = next_number(kitchen, pizza, start.job);
+    let id = AttemptId { task: TaskId { pizza, job: start.job }, number };
+    let max_ms = start.has_watchdog.then(|| watchdog_ms(kitchen, &start.device, start.job.action(), start.params.ms));
+    let task = Task {
+        attempt: id,
+        action: start.job.action(),
+        lane: start.touches[0].lane,
+        params: Params { details: menu::find_details(kitchen, pizza, start.job.action()), ..start.params.clone() },
+        start_within_ms: start.start_within_ms,
+        max_ms: max_ms.unwrap_or(0),
+        after: start.after,
+    };
+    let instruction = instruct(kitchen, &start.device, Op::Start(task), start.start_within_ms);
+    let attempt = Attempt {
+        id,
+        device: start.device.clone(),
+        touches: start.touches,
+        state: AttemptState::Planned,
+        instruction,
+        epoch: kitchen.epoch(),
+        opened_at: kitchen.now(),
+        started_at: None,
+        typ_ms: start.params.ms,
+        max_ms,
+        has_after: start.after.is_some(),
+        due_at: Some(kitchen.now() + start.start_within_ms + kitchen.settings().stuck_grace_ms),
+        proof_at: None,
+        cancel: None,
+        temp_dc: None,
+        window_ms: start.params.window_ms.filter(|_| kitchen.has_safe_food_rules()),
+        times: None,
+        was_held: false,
+    };
+    kitchen.devices.occupy_lanes(&attempt);
+    kitchen.attempts.insert(attempt);
+    kitchen.event(Event::AttemptOpened { attempt: id, device: start.device, instruction });
+    id
+}
 
-    /// Returns the watchdog timeout for an action: twice the expected time plus two seconds. Since rules version 3, the result is
-    /// at least the maximum duration that the device declares.
-    pub(crate) fn watchdog_ms(&self, device: &DeviceId, action: Action, ms: Millis) -> Millis {
-        let by_pace = 2 * self.expected_ms(device, action, ms).max(ms) + 2_000;
-        if self.has_safe_food_rules() { by_pace.max(self.declared_ms(device, action).1) } else { by_pace }
-    }
+/// Returns the watchdog timeout for an action: twice the expected time plus two seconds. Since rules version 3, the result is
+/// at least the maximum duration that the device declares.
+pub(crate) fn watchdog_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, ms: Millis) -> Millis {
+    let by_pace = 2 * devices::expected_ms(kitchen, device, action, ms).max(ms) + 2_000;
+    if kitchen.has_safe_food_rules() { by_pace.max(kitchen.devices.declared_ms(device, action).1) } else { by_pace }
+}
 
-    /// Returns a device's declared typical and maximum durations for an action. Both are 0 if the action is not declared.
-    pub(crate) fn declared_ms(&self, device: &DeviceId, action: Action) -> (Millis, Millis) {
-        let facts = self.devices.get(device).map(|d| &d.facts.actions);
-        let fact = facts.and_then(|actions| actions.iter().find(|fact| fact.action == action));
-        fact.map_or((0, 0), |fact| (fact.typ_ms, fact.max_ms))
+fn next_number(kitchen: &mut Kitchen, pizza: PizzaId, job: Job) -> u32 {
+    if job == Job::Discard {
+        kitchen.attempts.discards += 1;
+        return kitchen.attempts.discards;
     }
+    kitchen.pizzas.count_attempt(pizza, job).expect("attempts are opened only for pizzas in the state")
+}
 
-    fn next_number(&mut self, pizza: PizzaId, job: Job) -> u32 {
-        if job == Job::Discard {
-            self.attempts.discards += 1;
-            return self.attempts.discards;
-        }
-        self.pizzas.count_attempt(pizza, job).expect("attempts are opened only for pizzas in the state")
-    }
-
-    /// Queues an instruction in the outbox, tagged with the device's current boot ID.
-    pub(crate) fn instruct(&mut self, device: &DeviceId, op: Op, ttl_ms: Millis) -> InstructionId {
-        let id = self.next_instruction();
-        let boot = self.devices.get(device).and_then(|d| d.boot).unwrap_or(0);
-        let created_at = self.now();
-        self.outbox.insert(Instruction { id, device: device.clone(), boot, created_at, ttl_ms, op });
-        id
-    }
+/// Queues an instruction in the outbox, tagged with the device's current boot ID.
+pub(crate) fn instruct(kitchen: &mut Kitchen, device: &DeviceId, op: Op, ttl_ms: Millis) -> InstructionId {
+    let id = kitchen.next_instruction();
+    let boot = kitchen.devices.get(device).and_then(|d| d.boot).unwrap_or(0);
+    let created_at = kitchen.now();
+    kitchen.outbox.insert(Instruction { id, device: device.clone(), boot, created_at, ttl_ms, op });
+    id
 }

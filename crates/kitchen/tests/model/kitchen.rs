@@ -162,7 +162,7 @@ impl Kitchen {
         }
     }
 
-    /// Mirrors `device_lost` and `device_stuck`: marks the device's attempts as UNKNOWN. If the kitchen knows that no lease has ever listed
+    /// Mirrors `handle_lost_device` and `handle_stuck_device`: marks the device's attempts as UNKNOWN. If the kitchen knows that no lease has ever listed
     /// an attempt, that attempt is ended instead.
     pub fn mark_attempts_unknown(
         &mut self,

@@ -13,6 +13,7 @@ pub mod text;
 use serde::{Deserialize, Serialize};
 
 use crate::order::ArchivedOrder;
+use crate::orders::Orders;
 use crate::rows::{Row, decode, encode};
 use crate::{Kitchen, Millis, is_zero};
 
@@ -68,35 +69,35 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.strip_prefix(b"f/")?.try_into().ok()?))
 }
 
-impl Kitchen {
-    /// Writes a record for each pizza of a closed order. Discarded pizzas come first, in the order in which they were discarded. Pizzas
-    /// that were never started are skipped, because no food was produced.
-    pub(crate) fn record_pizzas(&mut self, ended: &ArchivedOrder) {
-        let format = if self.has_safe_food_rules() { FORMAT } else { 1 };
-        for pizza in record::recorded_pizzas(ended, format) {
-            let incidents: Vec<_> = self.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
-            let chain = &self.orders.food;
-            let wall = self.wall();
-            let fields = pizza.fields(chain, wall, &ended.order, &incidents);
-            let line = text::seal(&fields, chain.head());
-            self.append_record(KeptRecord { wall, line });
-        }
-    }
-
-    fn append_record(&mut self, record: KeptRecord) {
-        let chain = &mut self.orders.food;
-        chain.records += 1;
-        chain.last = text::hash_of(&record.line).unwrap_or_default().to_owned();
-        let key = archive_key(chain.records);
-        self.scratch.archive.push(Row { key, value: Some(encode(&record)) });
-    }
-
+impl Orders {
     /// Sets the kitchen's name, as configured on the node that is taking charge.
     pub(crate) fn name_kitchen(&mut self, name: &str) {
         if !name.is_empty() {
-            name.clone_into(&mut self.orders.food.kitchen);
+            name.clone_into(&mut self.food.kitchen);
         }
     }
+}
+
+/// Writes a record for each pizza of a closed order. Discarded pizzas come first, in the order in which they were discarded. Pizzas
+/// that were never started are skipped, because no food was produced.
+pub(super) fn record_pizzas(kitchen: &mut Kitchen, ended: &ArchivedOrder) {
+    let format = if kitchen.has_safe_food_rules() { FORMAT } else { 1 };
+    for pizza in record::recorded_pizzas(ended, format) {
+        let incidents: Vec<_> = kitchen.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
+        let chain = &kitchen.orders.food;
+        let wall = kitchen.wall();
+        let fields = pizza.fields(chain, wall, &ended.order, &incidents);
+        let line = text::seal(&fields, chain.head());
+        append_record(kitchen, KeptRecord { wall, line });
+    }
+}
+
+fn append_record(kitchen: &mut Kitchen, record: KeptRecord) {
+    let chain = &mut kitchen.orders.food;
+    chain.records += 1;
+    chain.last = text::hash_of(&record.line).unwrap_or_default().to_owned();
+    let key = archive_key(chain.records);
+    kitchen.scratch.archive.push(Row { key, value: Some(encode(&record)) });
 }
 
 /// Converts a kitchen time to wall-clock time. `known` and `known_wall` give the same reference point on both clocks.

@@ -16,17 +16,23 @@ mod stations;
 mod survey;
 mod times;
 
+// Entry points for other folders.
+pub(super) use quotes::quote_from_futures;
+pub(crate) use quotes::{forecast_order, sample_quote};
+pub(super) use reasons::{explain_planned_load, explain_planned_prep, explain_planned_start};
+pub(super) use shelf::{may_fetch, should_shelve};
+
 use brigade_planner::{Decision, Load, Ms, decide, mix};
 use serde::{Deserialize, Serialize};
 
 use crate::pizza::Exit;
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, Rules};
+use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, devices, menu, status};
 
 use super::conveyor::adapt_recipe;
 use super::load::Entry;
-use super::{LOOK_AHEAD, queue_key};
+use super::{LOOK_AHEAD, conveyor, load, prep, queue_key};
 pub use quotes::Calibration;
 use reasons::Reason;
 use survey::Survey;
@@ -95,153 +101,153 @@ impl StoredOutlook {
     }
 }
 
-impl Kitchen {
-    pub(crate) fn plans_with_futures(&self) -> bool {
-        self.rules() >= Rules::FUTURES
+/// Starts the loads and preparations that are due.
+pub(super) fn follow_outlook(kitchen: &mut Kitchen) {
+    let ready: Vec<PizzaId> = load::ready_to_load(kitchen).iter().map(|pizza| pizza.id).collect();
+    if !status::can_bake_and_finish(kitchen) || (kitchen.pizzas.queue().is_empty() && !has_pizza_in_gripper(kitchen)) {
+        return kitchen.outlook.clear();
     }
+    let is_current = |outlook: &Outlook| {
+        outlook.review_at.is_none_or(|at| at > kitchen.now()) && outlook.situation == hash_situation(kitchen, &ready)
+    };
+    if !kitchen.outlook.current().is_some_and(is_current) {
+        renew_outlook(kitchen, &ready);
+    }
+    if let Some(at) = kitchen.outlook.current().and_then(|outlook| outlook.review_at) {
+        super::replan_in(kitchen, at - kitchen.now());
+    }
+    if !ready.is_empty() {
+        conveyor::replan_after_spacing(kitchen);
+    }
+}
 
-    /// Starts the loads and preparations that are due.
-    pub(super) fn follow_outlook(&mut self) {
-        let ready: Vec<PizzaId> = self.ready_to_load().iter().map(|pizza| pizza.id).collect();
-        if !self.can_bake_and_finish() || (self.pizzas.queue().is_empty() && !self.has_pizza_in_gripper()) {
-            return self.outlook.clear();
+fn has_pizza_in_gripper(kitchen: &Kitchen) -> bool {
+    kitchen.pizzas.active().values().any(|state| matches!(state, PizzaState::Prepping | PizzaState::Prepped))
+}
+
+fn renew_outlook(kitchen: &mut Kitchen, ready: &[PizzaId]) {
+    let (now, queued) = (kitchen.now(), list_next_pizzas(kitchen));
+    let mut survey = Survey::new(kitchen, ready);
+    queued.iter().for_each(|pizza| survey.add_queued(pizza));
+    survey.line.has_backlog =
+        kitchen.pizzas.queue().iter().len() + kitchen.pizzas.unannounced().iter().len() > queued.len();
+    let owed = kitchen.outlook.current().map_or(0, |outlook| outlook.effort_earned_at.saturating_sub(now) / EFFORT_MS);
+    let effort = EFFORT_SAVED_MAX.saturating_sub(owed).clamp(EFFORT_MIN, EFFORT_MAX);
+    let plan = survey.steps_in_stored_order();
+    let decision = decide(std::mem::take(&mut survey.line), plan, effort, mix(kitchen.index(), now));
+
+    let steps = list_steps(kitchen, &survey, &decision);
+    let entries: Vec<Entry> = decision.loads.iter().filter_map(|load| build_entry(kitchen, &survey, load)).collect();
+    let preps: Vec<_> =
+        decision.preps.iter().map(|(job, n)| (survey.jobs[*job].id, survey.grippers[*n].clone())).collect();
+    entries.into_iter().for_each(|entry| load::reserve(kitchen, entry));
+    preps.iter().for_each(|(pizza, gripper)| prep::begin_prep(kitchen, *pizza, gripper.clone()));
+
+    // The plan is out of date if a planned preparation was skipped. This can happen when another preparation has just used the same
+    // ingredients.
+    let is_outdated = preps.iter().any(|(pizza, _)| !kitchen.pizzas.active().contains_key(pizza));
+    let review_at = is_outdated.then_some(now).or(decision.review_at.map(|ms| resolve_time(kitchen, ms)));
+    let effort_earned_at = now + (owed + decision.effort).min(EFFORT_SAVED_MAX) * EFFORT_MS;
+    kitchen.outlook.replace(Outlook { steps, situation: hash_situation(kitchen, ready), review_at, effort_earned_at });
+}
+
+/// Returns the most urgent pizzas that can be started.
+fn list_next_pizzas(kitchen: &Kitchen) -> Vec<&Pizza> {
+    let count = PLANNED.max(kitchen.status().prep.up as usize).min(LOOK_AHEAD);
+    let mut waiting = prep::list_startable(kitchen);
+    let mut next: Vec<&Pizza> = waiting.by_ref().take(count).collect();
+    let last = next.last().map(|pizza| pizza.id.order);
+    next.extend(waiting.by_ref().take(PLANNED / 2).take_while(|pizza| Some(pizza.id.order) == last));
+    // If an oven can't bake any of the selected pizzas, add some that it can bake, so that it does not sit idle.
+    for oven in kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && d.is_up()) {
+        let suits =
+            |pizza: &&Pizza| kitchen.recipes.get(&pizza.recipe).is_some_and(|r| devices::may_bake(kitchen, oven, r));
+        if next.len() >= count && !next.iter().any(suits) {
+            next.extend(prep::list_startable(kitchen).take(LOOK_AHEAD).filter(suits).take(2));
+            next.sort_by_key(|pizza| queue_key(pizza));
         }
-        let is_current = |outlook: &Outlook| {
-            outlook.review_at.is_none_or(|at| at > self.now()) && outlook.situation == self.hash_situation(&ready)
-        };
-        if !self.outlook.current().is_some_and(is_current) {
-            self.renew_outlook(&ready);
+    }
+    ration_ingredients(kitchen, &mut next);
+    next
+}
+
+/// Removes a pizza from the list if making it could leave too little of an ingredient for more urgent pizzas.
+fn ration_ingredients(kitchen: &Kitchen, pizzas: &mut Vec<&Pizza>) {
+    let mut claimed = std::collections::BTreeMap::new();
+    pizzas.retain(|pizza| {
+        pizza.uses.iter().all(|(id, amount)| {
+            let is_first = !claimed.contains_key(id);
+            let sum_in_use = || menu::list_preparations(kitchen).filter_map(|other| other.uses.get(id)).sum::<u64>();
+            let total = claimed.entry(id.clone()).or_insert_with(sum_in_use);
+            *total += amount;
+            is_first || menu::find_level(kitchen, id).is_none_or(|level| *total <= level)
+        })
+    });
+}
+
+/// Hashes all state that determines whether a task can start. Most device reports leave the hash unchanged.
+fn hash_situation(kitchen: &Kitchen, ready: &[PizzaId]) -> u64 {
+    let hash_id = |id: PizzaId| mix(id.order, u64::from(id.item) << 16 | u64::from(id.generation));
+    let active = kitchen.pizzas.active().iter().map(|(id, state)| {
+        mix(hash_id(*id), 2 * *state as u64 + u64::from(*state == PizzaState::Prepped && ready.contains(id)))
+    });
+    let queued = list_next_pizzas(kitchen).into_iter().map(|pizza| hash_id(pizza.id));
+    let devices = kitchen.devices.values().filter(|d| d.facts.kind != crate::DeviceKind::Camera).map(|d| {
+        let flags = [
+            d.is_up(),
+            super::may_begin(kitchen, d),
+            d.keeps_refusing(),
+            conveyor::find_entry_wait(kitchen, d).is_none(),
+        ];
+        d.lanes
+            .values()
+            .map(|lane| lane.is_free())
+            .chain(flags)
+            .map(u64::from)
+            .chain(d.hoppers.values().copied())
+            .fold(0, mix)
+    });
+    active.chain(queued).chain(devices).fold(0, mix)
+}
+
+fn list_steps(kitchen: &Kitchen, survey: &Survey<'_>, decision: &Decision) -> Vec<PlannedStep> {
+    let steps = decision.plan.iter().map(|(step, at, wait)| {
+        let pizza = survey.jobs[step.job].id;
+        let overtakes = |job: usize| job > step.job && survey.jobs[job].id.order != pizza.order;
+        let overtaken = decision.preps.iter().filter(|(job, _)| overtakes(*job)).count() as i64;
+        PlannedStep {
+            pizza,
+            at: resolve_time(kitchen, *at),
+            reason: (*wait).into(),
+            hold_until: if step.hold_until > 0 { resolve_time(kitchen, step.hold_until) } else { 0 },
+            overtaken: overtaken + find_planned_step(kitchen, pizza).map_or(0, |before| before.overtaken),
         }
-        if let Some(at) = self.outlook.current().and_then(|outlook| outlook.review_at) {
-            self.replan_in(at - self.now());
-        }
-        if !ready.is_empty() {
-            self.replan_after_spacing();
-        }
-    }
+    });
+    steps.collect()
+}
 
-    fn has_pizza_in_gripper(&self) -> bool {
-        self.pizzas.active().values().any(|state| matches!(state, PizzaState::Prepping | PizzaState::Prepped))
-    }
+fn build_entry(kitchen: &Kitchen, survey: &Survey<'_>, load: &Load) -> Option<Entry> {
+    let (pizza, slot) = (survey.jobs[load.job].clone(), survey.slots[load.slot].clone());
+    let recipe = adapt_recipe(kitchen.recipes.get(&pizza.recipe)?, kitchen.devices.conveyor(&slot.device)).into_owned();
+    let (from, until) = (resolve_time(kitchen, load.exit_from), resolve_time(kitchen, load.exit_until));
+    let exit = Exit { device: survey.robots[load.robot].device.id.clone(), from, until };
+    Some(Entry { pizza, recipe, slot, exit, bake_end: resolve_time(kitchen, load.bake_end) })
+}
 
-    fn renew_outlook(&mut self, ready: &[PizzaId]) {
-        let (now, queued) = (self.now(), self.list_next_pizzas());
-        let mut survey = Survey::new(self, ready);
-        queued.iter().for_each(|pizza| survey.add_queued(pizza));
-        survey.line.has_backlog =
-            self.pizzas.queue().iter().len() + self.pizzas.unannounced().iter().len() > queued.len();
-        let owed = self.outlook.current().map_or(0, |outlook| outlook.effort_earned_at.saturating_sub(now) / EFFORT_MS);
-        let effort = EFFORT_SAVED_MAX.saturating_sub(owed).clamp(EFFORT_MIN, EFFORT_MAX);
-        let plan = survey.steps_in_stored_order();
-        let decision = decide(std::mem::take(&mut survey.line), plan, effort, mix(self.index(), now));
+fn list_planned_steps(kitchen: &Kitchen) -> &[PlannedStep] {
+    kitchen.outlook.current().map_or(&[], |outlook| &outlook.steps)
+}
 
-        let steps = self.list_steps(&survey, &decision);
-        let entries: Vec<Entry> = decision.loads.iter().filter_map(|load| self.build_entry(&survey, load)).collect();
-        let preps: Vec<_> =
-            decision.preps.iter().map(|(job, n)| (survey.jobs[*job].id, survey.grippers[*n].clone())).collect();
-        entries.into_iter().for_each(|entry| self.reserve(entry));
-        preps.iter().for_each(|(pizza, gripper)| self.begin_prep(*pizza, gripper.clone()));
+fn find_planned_step(kitchen: &Kitchen, pizza: PizzaId) -> Option<&PlannedStep> {
+    list_planned_steps(kitchen).iter().find(|step| step.pizza == pizza)
+}
 
-        // The plan is out of date if a planned preparation was skipped. This can happen when another preparation has just used the same
-        // ingredients.
-        let is_outdated = preps.iter().any(|(pizza, _)| !self.pizzas.active().contains_key(pizza));
-        let review_at = is_outdated.then_some(now).or(decision.review_at.map(|ms| self.resolve_time(ms)));
-        let effort_earned_at = now + (owed + decision.effort).min(EFFORT_SAVED_MAX) * EFFORT_MS;
-        self.outlook.replace(Outlook { steps, situation: self.hash_situation(ready), review_at, effort_earned_at });
-    }
+/// Converts planner time to kitchen time.
+fn resolve_time(kitchen: &Kitchen, ms: Ms) -> Millis {
+    kitchen.now().saturating_add_signed(ms)
+}
 
-    /// Returns the most urgent pizzas that can be started.
-    fn list_next_pizzas(&self) -> Vec<&Pizza> {
-        let count = PLANNED.max(self.status().prep.up as usize).min(LOOK_AHEAD);
-        let mut waiting = self.list_startable();
-        let mut next: Vec<&Pizza> = waiting.by_ref().take(count).collect();
-        let last = next.last().map(|pizza| pizza.id.order);
-        next.extend(waiting.by_ref().take(PLANNED / 2).take_while(|pizza| Some(pizza.id.order) == last));
-        // If an oven can't bake any of the selected pizzas, add some that it can bake, so that it does not sit idle.
-        for oven in self.devices.values().filter(|d| d.facts.can(Action::Bake) && d.is_up()) {
-            let suits = |pizza: &&Pizza| self.recipes.get(&pizza.recipe).is_some_and(|r| self.may_bake(oven, r));
-            if next.len() >= count && !next.iter().any(suits) {
-                next.extend(self.list_startable().take(LOOK_AHEAD).filter(suits).take(2));
-                next.sort_by_key(|pizza| queue_key(pizza));
-            }
-        }
-        self.ration_ingredients(&mut next);
-        next
-    }
-
-    /// Removes a pizza from the list if making it could leave too little of an ingredient for more urgent pizzas.
-    fn ration_ingredients(&self, pizzas: &mut Vec<&Pizza>) {
-        let mut claimed = std::collections::BTreeMap::new();
-        pizzas.retain(|pizza| {
-            pizza.uses.iter().all(|(id, amount)| {
-                let is_first = !claimed.contains_key(id);
-                let sum_in_use = || self.list_preparations().filter_map(|other| other.uses.get(id)).sum::<u64>();
-                let total = claimed.entry(id.clone()).or_insert_with(sum_in_use);
-                *total += amount;
-                is_first || self.find_level(id).is_none_or(|level| *total <= level)
-            })
-        });
-    }
-
-    /// Hashes all state that determines whether a task can start. Most device reports leave the hash unchanged.
-    fn hash_situation(&self, ready: &[PizzaId]) -> u64 {
-        let hash_id = |id: PizzaId| mix(id.order, u64::from(id.item) << 16 | u64::from(id.generation));
-        let active = self.pizzas.active().iter().map(|(id, state)| {
-            mix(hash_id(*id), 2 * *state as u64 + u64::from(*state == PizzaState::Prepped && ready.contains(id)))
-        });
-        let queued = self.list_next_pizzas().into_iter().map(|pizza| hash_id(pizza.id));
-        let devices = self.devices.values().filter(|d| d.facts.kind != crate::DeviceKind::Camera).map(|d| {
-            let flags = [d.is_up(), self.may_begin(d), d.keeps_refusing(), self.find_entry_wait(d).is_none()];
-            d.lanes
-                .values()
-                .map(|lane| lane.is_free())
-                .chain(flags)
-                .map(u64::from)
-                .chain(d.hoppers.values().copied())
-                .fold(0, mix)
-        });
-        active.chain(queued).chain(devices).fold(0, mix)
-    }
-
-    fn list_steps(&self, survey: &Survey<'_>, decision: &Decision) -> Vec<PlannedStep> {
-        let steps = decision.plan.iter().map(|(step, at, wait)| {
-            let pizza = survey.jobs[step.job].id;
-            let overtakes = |job: usize| job > step.job && survey.jobs[job].id.order != pizza.order;
-            let overtaken = decision.preps.iter().filter(|(job, _)| overtakes(*job)).count() as i64;
-            PlannedStep {
-                pizza,
-                at: self.resolve_time(*at),
-                reason: (*wait).into(),
-                hold_until: if step.hold_until > 0 { self.resolve_time(step.hold_until) } else { 0 },
-                overtaken: overtaken + self.find_planned_step(pizza).map_or(0, |before| before.overtaken),
-            }
-        });
-        steps.collect()
-    }
-
-    fn build_entry(&self, survey: &Survey<'_>, load: &Load) -> Option<Entry> {
-        let (pizza, slot) = (survey.jobs[load.job].clone(), survey.slots[load.slot].clone());
-        let recipe = adapt_recipe(self.recipes.get(&pizza.recipe)?, self.conveyor(&slot.device)).into_owned();
-        let (from, until) = (self.resolve_time(load.exit_from), self.resolve_time(load.exit_until));
-        let exit = Exit { device: survey.robots[load.robot].device.id.clone(), from, until };
-        Some(Entry { pizza, recipe, slot, exit, bake_end: self.resolve_time(load.bake_end) })
-    }
-
-    fn list_planned_steps(&self) -> &[PlannedStep] {
-        self.outlook.current().map_or(&[], |outlook| &outlook.steps)
-    }
-
-    fn find_planned_step(&self, pizza: PizzaId) -> Option<&PlannedStep> {
-        self.list_planned_steps().iter().find(|step| step.pizza == pizza)
-    }
-
-    /// Converts planner time to kitchen time.
-    fn resolve_time(&self, ms: Ms) -> Millis {
-        self.now().saturating_add_signed(ms)
-    }
-
-    /// Converts kitchen time to planner time.
-    fn measure_until(&self, at: Millis) -> Ms {
-        at as Ms - self.now() as Ms
-    }
+/// Converts kitchen time to planner time.
+fn measure_until(kitchen: &Kitchen, at: Millis) -> Ms {
+    at as Ms - kitchen.now() as Ms
 }

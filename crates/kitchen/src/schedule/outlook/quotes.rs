@@ -7,9 +7,10 @@ use brigade_planner as planner;
 use serde::{Deserialize, Serialize};
 
 use crate::schedule::forecast::Quote;
-use crate::schedule::{LOOK_AHEAD, QueueKey, queue_key};
+use crate::schedule::{LOOK_AHEAD, QueueKey, forecast, queue_key};
 use crate::{Kitchen, Millis, Order, OrderId, PizzaId, PizzaState, Recipe};
 
+use super::survey;
 use super::survey::{Survey, average_work};
 
 /// Minimum interval between two orders that are sampled to check the accuracy of forecasts. Each sample requires a forecast. Without this
@@ -60,89 +61,88 @@ impl Calibration {
     }
 }
 
-impl Kitchen {
-    /// Returns the quoted 95th-percentile completion time for a new order, or None if the order is not sampled for calibration.
-    pub(crate) fn sample_quote(&mut self, order: &Order) -> Option<Millis> {
-        let now = self.now();
-        if !self.plans_with_futures() || order.is_scheduled || now < self.outlook.calibration.next_sample_at {
-            return None;
-        }
-        self.outlook.calibration.next_sample_at = now + SAMPLING_MS;
-        Some(
-            now + self
-                .quote(
-                    &crate::item::list_recipes(&order.items),
-                    order.priority,
-                    Some(order.promised_at.saturating_sub(now)),
-                )?
-                .p95_ms,
-        )
+/// Returns the quoted 95th-percentile completion time for a new order, or None if the order is not sampled for calibration.
+pub(crate) fn sample_quote(kitchen: &mut Kitchen, order: &Order) -> Option<Millis> {
+    let now = kitchen.now();
+    if !kitchen.plans_with_futures() || order.is_scheduled || now < kitchen.outlook.calibration.next_sample_at {
+        return None;
     }
+    kitchen.outlook.calibration.next_sample_at = now + SAMPLING_MS;
+    Some(
+        now + forecast::quote(
+            kitchen,
+            &crate::item::list_recipes(&order.items),
+            order.priority,
+            Some(order.promised_at.saturating_sub(now)),
+        )?
+        .p95_ms,
+    )
+}
 
-    pub(in crate::schedule) fn quote_from_futures(
-        &self,
-        recipes: &[&Recipe],
-        priority: i8,
-        promised_at: Millis,
-    ) -> Option<Quote> {
-        let last = (-i16::from(priority), promised_at as i64, PizzaId { order: u64::MAX, item: 0, generation: 0 });
-        let mut survey = Survey::new(self, &self.ids_in(&[PizzaState::Prepped]));
-        let ahead = self.add_pizzas_ahead(&mut survey, last);
-        let order = (!recipes.is_empty()).then_some(survey.line.orders.len())?;
-        survey.line.orders.push(planner::Order {
-            due: self.rank_order(priority, promised_at),
-            target: self.measure_until(promised_at),
-            is_timed: false,
-            size: recipes.len() as i64,
-            work_ms: average_work(recipes.iter().copied()),
-            packed_at: Vec::new(),
-        });
-        let mut recipes = recipes.to_vec();
-        recipes.sort_by_key(|recipe| std::cmp::Reverse(recipe.work_ms()));
-        for recipe in recipes {
-            let recipe = survey.index_recipe(recipe, survey.loaders.iter().map(|robot| robot.device.is_up()).collect());
-            survey.line.jobs.push(planner::Job { recipe, order, ..Default::default() });
-        }
-        self.run_forecast(&survey, order, ahead)
+pub(in crate::schedule) fn quote_from_futures(
+    kitchen: &Kitchen,
+    recipes: &[&Recipe],
+    priority: i8,
+    promised_at: Millis,
+) -> Option<Quote> {
+    let last = (-i16::from(priority), promised_at as i64, PizzaId { order: u64::MAX, item: 0, generation: 0 });
+    let mut survey = Survey::new(kitchen, &kitchen.pizzas.ids_in(&[PizzaState::Prepped]));
+    let ahead = add_pizzas_ahead(kitchen, &mut survey, last);
+    let order = (!recipes.is_empty()).then_some(survey.line.orders.len())?;
+    survey.line.orders.push(planner::Order {
+        due: survey::rank_order(kitchen, priority, promised_at),
+        target: super::measure_until(kitchen, promised_at),
+        is_timed: false,
+        size: recipes.len() as i64,
+        work_ms: average_work(recipes.iter().copied()),
+        packed_at: Vec::new(),
+    });
+    let mut recipes = recipes.to_vec();
+    recipes.sort_by_key(|recipe| std::cmp::Reverse(recipe.work_ms()));
+    for recipe in recipes {
+        let recipe = survey.index_recipe(recipe, survey.loaders.iter().map(|robot| robot.device.is_up()).collect());
+        survey.line.jobs.push(planner::Job { recipe, order, ..Default::default() });
     }
+    run_forecast(kitchen, &survey, order, ahead)
+}
 
-    /// Estimates the time until an open order is ready. Returns None if the order is waiting for a person or a device, or is scheduled for
-    /// later.
-    pub fn forecast_order(&self, id: &OrderId) -> Option<Quote> {
-        let pizzas =
-            || self.orders.get(id).into_iter().flat_map(|order| &order.pizzas).filter_map(|id| self.pizzas.get(id));
-        let first = pizzas().next().filter(|pizza| self.plans_with_futures() && !pizza.is_scheduled)?;
-        let mut survey = Survey::new(self, &self.ids_in(&[PizzaState::Prepped]));
-        let queued: Vec<_> = pizzas().filter(|pizza| pizza.state == PizzaState::Queued).collect();
-        let ahead =
-            queued.iter().map(|pizza| queue_key(pizza)).min().map_or(0, |key| self.add_pizzas_ahead(&mut survey, key));
-        let expected = survey.jobs.len() + queued.len();
-        queued.iter().filter(|pizza| pizza.parked.is_none()).for_each(|pizza| survey.add_queued(pizza));
-        let order = survey.index_order(first);
-        let is_planned = survey.jobs.len() == expected && pizzas().all(|pizza| pizza.incident.is_none());
-        self.run_forecast(&survey, order, ahead).filter(|_| is_planned)
-    }
+/// Estimates the time until an open order is ready. Returns None if the order is waiting for a person or a device, or is scheduled for
+/// later.
+pub(crate) fn forecast_order(kitchen: &Kitchen, id: &OrderId) -> Option<Quote> {
+    let pizzas =
+        || kitchen.orders.get(id).into_iter().flat_map(|order| &order.pizzas).filter_map(|id| kitchen.pizzas.get(id));
+    let first = pizzas().next().filter(|pizza| kitchen.plans_with_futures() && !pizza.is_scheduled)?;
+    let mut survey = Survey::new(kitchen, &kitchen.pizzas.ids_in(&[PizzaState::Prepped]));
+    let queued: Vec<_> = pizzas().filter(|pizza| pizza.state == PizzaState::Queued).collect();
+    let ahead =
+        queued.iter().map(|pizza| queue_key(pizza)).min().map_or(0, |key| add_pizzas_ahead(kitchen, &mut survey, key));
+    let expected = survey.jobs.len() + queued.len();
+    queued.iter().filter(|pizza| pizza.parked.is_none()).for_each(|pizza| survey.add_queued(pizza));
+    let order = survey.index_order(first);
+    let is_planned = survey.jobs.len() == expected && pizzas().all(|pizza| pizza.incident.is_none());
+    run_forecast(kitchen, &survey, order, ahead).filter(|_| is_planned)
+}
 
-    /// Adds the pizzas that are queued ahead of `last` to `survey`. If there are too many, adds an evenly spaced sample instead. Returns
-    /// the total number of pizzas ahead of `last`.
-    fn add_pizzas_ahead<'k>(&'k self, survey: &mut Survey<'k>, last: QueueKey) -> usize {
-        let queues = [self.pizzas.queue().iter(), self.pizzas.announced().iter(), self.pizzas.unannounced().iter()];
-        let keys: Vec<&QueueKey> = queues.into_iter().flat_map(|keys| keys.take_while(|key| **key < last)).collect();
-        let count = keys.len().min(LOOK_AHEAD);
-        // Pick groups of consecutive pizzas rather than single ones, so that a repeating pattern of recipes does not bias the sample.
-        let sample = (0..count).map(|n| keys[n / 8 * 8 * keys.len() / count + n % 8]);
-        sample.filter_map(|key| self.pizzas.get(&key.2)).for_each(|pizza| survey.add_queued(pizza));
-        keys.len()
-    }
+/// Adds the pizzas that are queued ahead of `last` to `survey`. If there are too many, adds an evenly spaced sample instead. Returns
+/// the total number of pizzas ahead of `last`.
+fn add_pizzas_ahead<'k>(kitchen: &'k Kitchen, survey: &mut Survey<'k>, last: QueueKey) -> usize {
+    let queues =
+        [kitchen.pizzas.queue().iter(), kitchen.pizzas.announced().iter(), kitchen.pizzas.unannounced().iter()];
+    let keys: Vec<&QueueKey> = queues.into_iter().flat_map(|keys| keys.take_while(|key| **key < last)).collect();
+    let count = keys.len().min(LOOK_AHEAD);
+    // Pick groups of consecutive pizzas rather than single ones, so that a repeating pattern of recipes does not bias the sample.
+    let sample = (0..count).map(|n| keys[n / 8 * 8 * keys.len() / count + n % 8]);
+    sample.filter_map(|key| kitchen.pizzas.get(&key.2)).for_each(|pizza| survey.add_queued(pizza));
+    keys.len()
+}
 
-    fn run_forecast(&self, survey: &Survey<'_>, order: usize, pizzas_ahead: usize) -> Option<Quote> {
-        let forecast = planner::forecast(
-            &survey.line,
-            &survey.steps_in_stored_order(),
-            order,
-            pizzas_ahead.saturating_sub(LOOK_AHEAD),
-        )?;
-        let margin_ms = forecast.p50 * self.outlook.calibration.compute_margin() / 1_000;
-        Some(Quote { p50_ms: forecast.p50 as Millis, p95_ms: (forecast.p95 + margin_ms) as Millis, pizzas_ahead })
-    }
+fn run_forecast(kitchen: &Kitchen, survey: &Survey<'_>, order: usize, pizzas_ahead: usize) -> Option<Quote> {
+    let forecast = planner::forecast(
+        &survey.line,
+        &survey.steps_in_stored_order(),
+        order,
+        pizzas_ahead.saturating_sub(LOOK_AHEAD),
+    )?;
+    let margin_ms = forecast.p50 * kitchen.outlook.calibration.compute_margin() / 1_000;
+    Some(Quote { p50_ms: forecast.p50 as Millis, p95_ms: (forecast.p95 + margin_ms) as Millis, pizzas_ahead })
 }

@@ -5,6 +5,7 @@ use brigade_planner::Wait;
 use serde::{Deserialize, Serialize};
 
 use crate::schedule::explain::{Explanation, seconds, why};
+use crate::schedule::prep;
 use crate::{Kitchen, Pizza, PizzaState};
 
 /// Stored form of `Wait`.
@@ -29,69 +30,66 @@ impl From<Wait> for Reason {
     }
 }
 
-impl Kitchen {
-    /// Explains why a pizza has not been loaded yet. Returns None if it is not in the plan.
-    pub(in crate::schedule) fn explain_planned_load(&self, pizza: &Pizza) -> Option<Explanation> {
-        let step = self.find_planned_step(pizza.id)?;
-        let (reason, text) = match step.reason {
-            Reason::Slot => ("slots-taken", "the oven slots are occupied or planned for other pizzas"),
-            Reason::Exit => ("exit-taken", "no robot could take it out in time if it were loaded now"),
-            Reason::Together => ("together", "it would otherwise get cold before the rest of its order is ready"),
-            Reason::Risk => ("burn-risk", "timings vary, and the risk of burning a pizza outweighs the delay"),
-            Reason::Reserve => {
-                ("n-1", "if it were loaded now, the loss of an after-oven robot could burn a pizza (n-1)")
-            }
-        };
-        Some(why(reason, format!("{} is waiting: {text}", pizza.id), Some(step.at.saturating_sub(self.now()))))
-    }
+/// Explains why a pizza has not been loaded yet. Returns None if it is not in the plan.
+pub(in crate::schedule) fn explain_planned_load(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
+    let step = super::find_planned_step(kitchen, pizza.id)?;
+    let (reason, text) = match step.reason {
+        Reason::Slot => ("slots-taken", "the oven slots are occupied or planned for other pizzas"),
+        Reason::Exit => ("exit-taken", "no robot could take it out in time if it were loaded now"),
+        Reason::Together => ("together", "it would otherwise get cold before the rest of its order is ready"),
+        Reason::Risk => ("burn-risk", "timings vary, and the risk of burning a pizza outweighs the delay"),
+        Reason::Reserve => ("n-1", "if it were loaded now, the loss of an after-oven robot could burn a pizza (n-1)"),
+    };
+    Some(why(reason, format!("{} is waiting: {text}", pizza.id), Some(step.at.saturating_sub(kitchen.now()))))
+}
 
-    /// Explains when a queued pizza will start. If a newer order is planned ahead of the pizza, also explains why that order goes first.
-    /// Returns None if the pizza is not in the plan.
-    pub(in crate::schedule) fn explain_planned_start(&self, pizza: &Pizza) -> Option<Explanation> {
-        let (id, step) = (pizza.id, self.find_planned_step(pizza.id)?);
-        let left = step.at.saturating_sub(self.now());
-        let start = format!("{id} is planned to start in {}", seconds(left));
-        let earlier = self.list_planned_steps().iter().filter(|other| other.at < step.at);
-        let mut ahead = earlier.filter_map(|other| self.pizzas.get(&other.pizza)).chain(self.active_pizzas());
-        match ahead.find(|other| other.id.order > id.order) {
-            Some(other) => {
-                let text = format!(
-                    "{start}. Order {} goes first because {}",
-                    other.order,
-                    self.justify_overtaking(other, pizza)
-                );
-                Some(why("overtaken", text, Some(left)))
-            }
-            None if step.reason == Reason::Together => self.explain_planned_load(pizza),
-            None => Some(why("queued", start, Some(left))),
+/// Explains when a queued pizza will start. If a newer order is planned ahead of the pizza, also explains why that order goes first.
+/// Returns None if the pizza is not in the plan.
+pub(in crate::schedule) fn explain_planned_start(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
+    let (id, step) = (pizza.id, super::find_planned_step(kitchen, pizza.id)?);
+    let left = step.at.saturating_sub(kitchen.now());
+    let start = format!("{id} is planned to start in {}", seconds(left));
+    let earlier = super::list_planned_steps(kitchen).iter().filter(|other| other.at < step.at);
+    let mut ahead = earlier.filter_map(|other| kitchen.pizzas.get(&other.pizza)).chain(kitchen.pizzas.in_progress());
+    match ahead.find(|other| other.id.order > id.order) {
+        Some(other) => {
+            let text = format!(
+                "{start}. Order {} goes first because {}",
+                other.order,
+                justify_overtaking(kitchen, other, pizza)
+            );
+            Some(why("overtaken", text, Some(left)))
         }
+        None if step.reason == Reason::Together => explain_planned_load(kitchen, pizza),
+        None => Some(why("queued", start, Some(left))),
     }
+}
 
-    fn justify_overtaking(&self, winner: &Pizza, loser: &Pizza) -> &'static str {
-        if winner.priority > loser.priority {
-            "it has a higher priority"
-        } else if winner.promised_at < loser.promised_at {
-            "it is promised earlier"
-        } else if loser.id.generation > 0 && winner.state != PizzaState::Queued {
-            "this pizza had to be remade"
-        } else if winner.state == PizzaState::Queued && self.is_begun(winner) {
-            "its other pizzas have been started, and would get cold"
-        } else {
-            "its timings suit the free ovens and robots better, which reduces waiting for devices and packed pizzas"
-        }
+fn justify_overtaking(kitchen: &Kitchen, winner: &Pizza, loser: &Pizza) -> &'static str {
+    if winner.priority > loser.priority {
+        "it has a higher priority"
+    } else if winner.promised_at < loser.promised_at {
+        "it is promised earlier"
+    } else if loser.id.generation > 0 && winner.state != PizzaState::Queued {
+        "this pizza had to be remade"
+    } else if winner.state == PizzaState::Queued && prep::is_begun(kitchen, winner) {
+        "its other pizzas have been started, and would get cold"
+    } else {
+        "its timings suit the free ovens and robots better, which reduces waiting for devices and packed pizzas"
     }
+}
 
-    /// Explains why a before-oven robot is idle. Returns None if no preparation is planned.
-    pub(in crate::schedule) fn explain_planned_prep(&self) -> Option<Explanation> {
-        let steps = self.list_planned_steps().iter().filter_map(|step| Some((step.at, self.pizzas.get(&step.pizza)?)));
-        let (at, pizza) = steps.filter(|(_, pizza)| pizza.state == PizzaState::Queued).min_by_key(|(at, _)| *at)?;
-        let left = at.saturating_sub(self.now());
-        let text = format!(
-            "starts {} ({}) in {}, so that it is ready when it can be loaded",
-            pizza.id,
-            pizza.recipe,
-            seconds(left)
-        );
-        Some(why("just-in-time", text, Some(left)))
-    }
+/// Explains why a before-oven robot is idle. Returns None if no preparation is planned.
+pub(in crate::schedule) fn explain_planned_prep(kitchen: &Kitchen) -> Option<Explanation> {
+    let steps =
+        super::list_planned_steps(kitchen).iter().filter_map(|step| Some((step.at, kitchen.pizzas.get(&step.pizza)?)));
+    let (at, pizza) = steps.filter(|(_, pizza)| pizza.state == PizzaState::Queued).min_by_key(|(at, _)| *at)?;
+    let left = at.saturating_sub(kitchen.now());
+    let text = format!(
+        "starts {} ({}) in {}, so that it is ready when it can be loaded",
+        pizza.id,
+        pizza.recipe,
+        seconds(left)
+    );
+    Some(why("just-in-time", text, Some(left)))
 }

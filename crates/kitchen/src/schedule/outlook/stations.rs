@@ -5,6 +5,7 @@ use brigade_planner::{Belt, Gripper, Ms, Slot, Time};
 use crate::device::LaneState;
 use crate::schedule::conveyor::EntryWait;
 use crate::schedule::line::CLEARING_MS;
+use crate::schedule::{conveyor, exits};
 use crate::{Action, Content, Device, Place};
 
 use super::survey::Survey;
@@ -19,10 +20,10 @@ impl<'k> Survey<'k> {
         if device.facts.can(Action::Prep) {
             self.add_grippers(device);
         }
-        if device.facts.can(Action::Bake) && device.is_up() && !kitchen.may_have_untracked_object(device) {
+        if device.facts.can(Action::Bake) && device.is_up() && !conveyor::may_have_untracked_object(kitchen, device) {
             self.add_oven(device);
         }
-        if kitchen.may_take_exits(device) {
+        if exits::may_take_exits(kitchen, device) {
             self.robots.push(Station::new(kitchen, device, Action::Finish, Some(Action::Unload)));
             self.line.robots.push(Time::default());
         }
@@ -44,7 +45,7 @@ impl<'k> Survey<'k> {
         let belt =
             oven.facts.conveyor.map(|belt| Belt { spacing_ms: belt.spacing_ms as Ms, lanes: lanes.len() as i64 });
         if let Some(belt) = belt {
-            let entry_at = match self.kitchen.find_entry_wait(oven) {
+            let entry_at = match conveyor::find_entry_wait(self.kitchen, oven) {
                 None => 0,
                 Some(EntryWait::Spacing(ms)) => ms as Ms,
                 Some(EntryWait::Loading | EntryWait::Stray) => 1 + belt.spacing_ms,
@@ -65,7 +66,7 @@ impl<'k> Survey<'k> {
         if needs_person || !lane.content.is_none_or(is_known) {
             return if needs_person || lane.busy.is_empty() { CLEARING_MS as Ms } else { RETURN_MS };
         }
-        if !self.kitchen.may_begin(device) {
+        if !super::super::may_begin(self.kitchen, device) {
             return RETURN_MS;
         }
         let bake_end = lane
@@ -73,6 +74,6 @@ impl<'k> Survey<'k> {
             .iter()
             .filter(|_| device.facts.conveyor.is_some())
             .find_map(|attempt| self.kitchen.pizzas.get(&attempt.task.pizza)?.bake_end);
-        bake_end.map_or(0, |at| self.kitchen.measure_until(at)).max(Ms::from(!lane.is_free()))
+        bake_end.map_or(0, |at| super::measure_until(self.kitchen, at)).max(Ms::from(!lane.is_free()))
     }
 }

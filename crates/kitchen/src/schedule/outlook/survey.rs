@@ -3,7 +3,7 @@
 use brigade_planner::{self as planner, Bake, Line, Ms, Risk, Stay, Step, Time};
 
 use crate::recipe::{BURN_PRICE_MAX, NMinusOne};
-use crate::{Action, Job, Kitchen, Pizza, PizzaId, PizzaState, Place, Recipe};
+use crate::{Action, Job, Kitchen, Pizza, PizzaId, PizzaState, Place, Recipe, devices, menu, work};
 
 use super::times::Station;
 
@@ -31,11 +31,11 @@ impl<'k> Survey<'k> {
     /// Collects the state of the devices and of the pizzas in progress. Only the pizzas in `ready` can be loaded now.
     pub fn new(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
         let line =
-            Line { overtake_ms: kitchen.settings().overtake_ms as Ms, risk: kitchen.assess_risk(), ..Line::default() };
+            Line { overtake_ms: kitchen.settings().overtake_ms as Ms, risk: assess_risk(kitchen), ..Line::default() };
         let (grippers, loaders, slots, ovens, robots, jobs, recipes, orders) = Default::default();
         let mut survey = Self { kitchen, line, grippers, loaders, slots, ovens, robots, jobs, recipes, orders };
         kitchen.devices.values().for_each(|device| survey.add_device(device));
-        for pizza in kitchen.active_pizzas() {
+        for pizza in kitchen.pizzas.in_progress() {
             survey.add_active(pizza, ready.contains(&pizza.id));
         }
         survey
@@ -61,13 +61,13 @@ impl<'k> Survey<'k> {
 
     fn add_held(&mut self, pizza: &'k Pizza, recipe: &'k Recipe, is_ready: bool) -> Option<()> {
         let gripper = find_place(&self.grippers, pizza.place())?;
-        let elapsed = -self.kitchen.measure_until(pizza.since);
+        let elapsed = -super::measure_until(self.kitchen, pizza.since);
         let prep = self.loaders[gripper].estimate_prep(recipe).time;
         // If preparation is overdue, assume that the longer it has been overdue, the more time it still needs.
         let remaining = prep.deduct(elapsed).mean.max(elapsed - 2 * prep.mean);
         let ready_at =
             if pizza.state == PizzaState::Prepping { remaining } else { Ms::from(!is_ready) * (1 + elapsed) };
-        let stale_at = pizza.stale_at.map(|at| self.kitchen.measure_until(at));
+        let stale_at = pizza.stale_at.map(|at| super::measure_until(self.kitchen, at));
         let allowed =
             self.loaders.iter().enumerate().map(|(n, loader)| n == gripper || loader.device.is_up()).collect();
         // The planner uses this `free_at` time only if no oven can bake the pizza.
@@ -86,12 +86,12 @@ impl<'k> Survey<'k> {
         let kitchen = self.kitchen;
         let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { return };
         let robots = || self.loaders.iter().map(|loader| loader.device);
-        let is_able = |robot: &crate::Device| robot.is_up() && kitchen.can_supply(pizza, &robot.id);
+        let is_able = |robot: &crate::Device| robot.is_up() && menu::can_supply(kitchen, pizza, &robot.id);
         let is_preferred = |robot: &crate::Device| is_able(robot) && !pizza.failed_on.contains(&robot.id);
         let has_choice =
             robots().zip(&self.line.grippers).any(|(robot, lane)| is_preferred(robot) && lane.free_at == 0);
         let allowed = robots().map(|robot| if has_choice { is_preferred(robot) } else { is_able(robot) }).collect();
-        let overtaken = kitchen.find_planned_step(pizza.id).map_or(0, |step| step.overtaken);
+        let overtaken = super::find_planned_step(kitchen, pizza.id).map_or(0, |step| step.overtaken);
         self.add_job(pizza, recipe, allowed, planner::Job { overtaken, ..Default::default() });
     }
 
@@ -111,11 +111,16 @@ impl<'k> Survey<'k> {
         let oven = kitchen.devices.get(&pizza.oven.as_ref()?.device)?;
         let bake =
             Station::new(kitchen, oven, Action::Bake, None).estimate_bake(recipe, self.estimate_slowest_load(recipe));
-        let timer = kitchen.measure_until(pizza.bake_end?);
+        let timer = super::measure_until(kitchen, pizza.bake_end?);
         let bake = if pizza.state == PizzaState::Loading {
             bake.delay(self.add_load(pizza, recipe))
         } else if let Some(burn_at) = pizza.burn_at {
-            Bake { end: Time::exact(timer), timer, window_ms: (kitchen.measure_until(burn_at) - timer).max(0), ..bake }
+            Bake {
+                end: Time::exact(timer),
+                timer,
+                window_ms: (super::measure_until(kitchen, burn_at) - timer).max(0),
+                ..bake
+            }
         } else {
             Bake { end: bake.end.deduct(bake.timer - timer), timer, ..bake }
         };
@@ -131,7 +136,7 @@ impl<'k> Survey<'k> {
         let Some(gripper) = find_place(&self.grippers, load.map(|load| load.lane()).or(pizza.place())) else {
             return 0;
         };
-        let began_at = load.and_then(|load| load.started_at).map_or(0, |at| self.kitchen.measure_until(at));
+        let began_at = load.and_then(|load| load.started_at).map_or(0, |at| super::measure_until(self.kitchen, at));
         let end = (began_at + self.loaders[gripper].estimate_prep(recipe).load_ms).max(1);
         self.line.grippers[gripper].free_at = end;
         end
@@ -143,7 +148,7 @@ impl<'k> Survey<'k> {
         let jobs = [Job::Finish, Job::Shelve, Job::Fetch, Job::Unload];
         let attempt = jobs.into_iter().find_map(|job| kitchen.attempts.latest(pizza.id, job));
         let robot = self.find_robot(&attempt.map(|attempt| attempt.lane()).or(pizza.place())?.device)?;
-        let elapsed = attempt.and_then(|attempt| attempt.started_at).map_or(0, |at| -kitchen.measure_until(at));
+        let elapsed = attempt.and_then(|attempt| attempt.started_at).map_or(0, |at| -super::measure_until(kitchen, at));
         let exit = self.robots[robot].estimate_exit(recipe);
         let transfer = exit.unload.deduct(elapsed);
         let busy = match attempt.map(|attempt| attempt.id.task.job) {
@@ -176,7 +181,7 @@ impl<'k> Survey<'k> {
             return n;
         }
         let load_ms = self.estimate_slowest_load(recipe);
-        let suits = |oven: &Station<'_>| !allowed.is_empty() && self.kitchen.may_bake(oven.device, recipe);
+        let suits = |oven: &Station<'_>| !allowed.is_empty() && devices::may_bake(self.kitchen, oven.device, recipe);
         self.line.recipes.push(planner::Recipe {
             preps: self
                 .loaders
@@ -203,13 +208,13 @@ impl<'k> Survey<'k> {
         let target =
             order.and_then(|order| order.quoted_p95_at).map_or(pizza.promised_at, |at| at.min(pizza.promised_at));
         self.line.orders.push(planner::Order {
-            due: kitchen.rank_order(pizza.priority, pizza.promised_at),
-            target: kitchen.measure_until(target),
+            due: rank_order(kitchen, pizza.priority, pizza.promised_at),
+            target: super::measure_until(kitchen, target),
             is_timed: kitchen.rules() >= crate::Rules::TIMED_ORDERS
                 && order.is_some_and(|order| order.ready_wall.is_some()),
             size: order.map_or(1, |order| order.pizzas.len() as i64),
             work_ms: average_work(recipes),
-            packed_at: packed.map(|pizza| kitchen.measure_until(pizza.since)).collect(),
+            packed_at: packed.map(|pizza| super::measure_until(kitchen, pizza.since)).collect(),
         });
         self.orders.push(pizza.id.order);
         self.orders.len() - 1
@@ -217,10 +222,10 @@ impl<'k> Survey<'k> {
 
     /// Returns the jobs in the same sequence as in the stored plan. New jobs come last.
     pub fn steps_in_stored_order(&self) -> Vec<Step> {
-        let stored = self.kitchen.list_planned_steps();
+        let stored = super::list_planned_steps(self.kitchen);
         let recall = |job: usize| {
             let position = self.jobs.get(job).and_then(|pizza| stored.iter().position(|step| step.pizza == pizza.id));
-            let hold_until = position.map_or(0, |n| self.kitchen.measure_until(stored[n].hold_until).max(0));
+            let hold_until = position.map_or(0, |n| super::measure_until(self.kitchen, stored[n].hold_until).max(0));
             (position.unwrap_or(usize::MAX), Step { job, hold_until })
         };
         let mut plan: Vec<(usize, Step)> = (0..self.line.jobs.len()).map(recall).collect();
@@ -238,26 +243,24 @@ fn find_place(places: &[Place], wanted: Option<&Place>) -> Option<usize> {
     places.iter().position(|place| Some(place) == wanted)
 }
 
-impl Kitchen {
-    pub(super) fn rank_order(&self, priority: i8, promised_at: crate::Millis) -> Ms {
-        self.measure_until(promised_at) - Ms::from(priority) * PRIORITY_MS
-    }
+pub(super) fn rank_order(kitchen: &Kitchen, priority: i8, promised_at: crate::Millis) -> Ms {
+    super::measure_until(kitchen, promised_at) - Ms::from(priority) * PRIORITY_MS
+}
 
-    /// Converts the N−1 policy (spare capacity for a robot failure) to the planner's risk model. The older policies correspond to the
-    /// model's two extremes: a robot either never fails or is certain to fail.
-    fn assess_risk(&self) -> Risk {
-        let (price, shelf_slots) = (self.settings().burn_price, self.free_shelf_slots().len());
-        let (price, mtbf_ms, shelf_slots) = match self.settings().n_minus_one {
-            NMinusOne::Priced => (price, Some(self.learned.reliability().estimate_mtbf_ms() as Ms), shelf_slots),
-            NMinusOne::Off => (price, None, 0),
-            NMinusOne::Shelf => (BURN_PRICE_MAX, Some(0), shelf_slots),
-            NMinusOne::Strict => (BURN_PRICE_MAX, Some(0), 0),
-        };
-        Risk {
-            burn_price: price.into(),
-            mtbf_ms,
-            shelf_slots,
-            remake_permille: self.outlook.calibration.remake_permille(),
-        }
+/// Converts the N−1 policy (spare capacity for a robot failure) to the planner's risk model. The older policies correspond to the
+/// model's two extremes: a robot either never fails or is certain to fail.
+fn assess_risk(kitchen: &Kitchen) -> Risk {
+    let (price, shelf_slots) = (kitchen.settings().burn_price, work::free_shelf_slots(kitchen).len());
+    let (price, mtbf_ms, shelf_slots) = match kitchen.settings().n_minus_one {
+        NMinusOne::Priced => (price, Some(kitchen.learned.reliability().estimate_mtbf_ms() as Ms), shelf_slots),
+        NMinusOne::Off => (price, None, 0),
+        NMinusOne::Shelf => (BURN_PRICE_MAX, Some(0), shelf_slots),
+        NMinusOne::Strict => (BURN_PRICE_MAX, Some(0), 0),
+    };
+    Risk {
+        burn_price: price.into(),
+        mtbf_ms,
+        shelf_slots,
+        remake_permille: kitchen.outlook.calibration.remake_permille(),
     }
 }

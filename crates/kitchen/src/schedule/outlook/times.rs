@@ -7,7 +7,7 @@ use crate::learned::Learned;
 use crate::schedule::conveyor::adapt_recipe;
 use crate::schedule::plan::VERDICT_MS;
 use crate::work::burning::compute_report_grace_ms;
-use crate::{Action, Device, Gate, Kitchen, Millis, Recipe};
+use crate::{Action, Device, Gate, Kitchen, Millis, Recipe, devices};
 
 /// A device, with timing statistics for its main action and its transfers.
 pub(super) struct Station<'k> {
@@ -23,13 +23,15 @@ impl<'k> Station<'k> {
     pub fn new(kitchen: &'k Kitchen, device: &'k Device, work: Action, transfer: Option<Action>) -> Self {
         let read = |learned: Option<&Learned>| learned.map(|l| l.overall.variation).unwrap_or_default();
         let refine = |action, own| read(kitchen.learned.get(&(None, action))).refine(read(own));
-        let own = kitchen.learned(&device.id, work);
+        let own = kitchen.learned.find(&device.id, work);
         Self {
             device,
             own,
             work: refine(work, own),
-            transfer: transfer.map(|action| refine(action, kitchen.learned(&device.id, action))).unwrap_or_default(),
-            declared_ms: transfer.map_or(0, |action| kitchen.provisional_ms(&device.id, action)),
+            transfer: transfer
+                .map(|action| refine(action, kitchen.learned.find(&device.id, action)))
+                .unwrap_or_default(),
+            declared_ms: transfer.map_or(0, |action| devices::provisional_ms(kitchen, &device.id, action)),
         }
     }
 

@@ -1,0 +1,129 @@
+//! Answers the questions of the leader and the API. Each method calls the function of the same name in its subject's folder.
+
+use crate::dish::Amounts;
+use crate::ids::IngredientId;
+use crate::limit::{Belt, Line, SteadyRate};
+use crate::menu::{Outlook, SoldOutCause};
+use crate::schedule::explain::Explanation;
+use crate::schedule::forecast::Quote;
+use crate::{DeviceId, Item, Kitchen, Millis, OrderId, PizzaId, Recipe, RecipeId, Refusal, Rival};
+use crate::{backend, devices, leadership, menu, orders, schedule, work};
+
+impl Kitchen {
+    /// Returns true if the assignment lease has expired. In that case, no more backend orders are started.
+    pub fn lease_is_over(&self) -> bool {
+        backend::lease_is_over(self)
+    }
+
+    /// Returns true if a device is alive but has not yet reported to the node that is now in charge. Its reports to the previous node may
+    /// be stale. Since rules version 3.
+    pub fn has_yet_to_report(&self, id: &DeviceId) -> bool {
+        devices::has_yet_to_report(self, id)
+    }
+
+    /// Returns true if at least one device is suspect and none is live. This usually means that all brokers are down.
+    pub fn are_devices_silent(&self) -> bool {
+        devices::are_devices_silent(self)
+    }
+
+    /// Returns the current incarnation, or the next one if a takeover is about to begin.
+    pub fn incarnation(&self) -> u32 {
+        leadership::incarnation(self)
+    }
+
+    /// Returns true if a device has obeyed this cluster, or an operator has ordered a takeover. Always false while this cluster has yielded
+    /// to a rival.
+    pub fn is_established(&self) -> bool {
+        leadership::is_established(self)
+    }
+
+    /// Returns true if `Command::NoteRival` would change the state.
+    pub fn is_rival_unrecorded(&self, rival: Rival) -> bool {
+        leadership::is_rival_unrecorded(self, rival)
+    }
+
+    /// Checks whether the kitchen can accept `items`, which are due in `due_in_ms` milliseconds. `replaced` lists the queued pizzas that
+    /// these items replace. The ingredients reserved for those pizzas are treated as available.
+    pub fn admit_items(&self, items: &[Item], replaced: &[PizzaId], due_in_ms: Millis) -> Result<(), Refusal> {
+        menu::admit_items(self, items, replaced, due_in_ms)
+    }
+
+    /// Returns the reason why an item is sold out. If several sold-out marks apply, uses the one that expires last.
+    pub fn find_sold_out_cause(
+        &self,
+        recipe: &Recipe,
+        item: &Item,
+        reserved: &Amounts,
+        due_in_ms: Millis,
+    ) -> Option<SoldOutCause> {
+        menu::find_sold_out_cause(self, recipe, item, reserved, due_in_ms)
+    }
+
+    /// Returns how many more pizzas can be ordered, and which ingredient limits that number. Returns None if there is no limit.
+    pub fn count_pizzas_left<'a>(&self, uses: &'a Amounts, reserved: &Amounts) -> Option<(u64, &'a IngredientId)> {
+        menu::count_pizzas_left(self, uses, reserved)
+    }
+
+    /// Returns a forecast for every ingredient that is used in a recipe, has a stock count, or is reported by a device.
+    pub fn forecast_stock(&self) -> Vec<Outlook> {
+        menu::forecast_stock(self)
+    }
+
+    /// Returns the ingredients that are reserved for pizzas that are queued or being prepared.
+    pub fn sum_reserved(&self) -> Amounts {
+        menu::sum_reserved(self)
+    }
+
+    /// Checks that there is enough capacity to finish `items` by `due_at` (in kitchen time), given the other scheduled orders.
+    pub fn check_room(&self, items: &[Item], due_at: Millis, replaced: Option<&OrderId>) -> Result<(), Refusal> {
+        orders::check_room(self, items, due_at, replaced)
+    }
+
+    /// Returns one explanation for each attempt that the device is working on, or a single explanation if it is idle.
+    pub fn explain_device(&self, id: &DeviceId) -> Option<Vec<Explanation>> {
+        schedule::explain_device(self, id)
+    }
+
+    /// Explains the state of a pizza and what it is waiting for.
+    pub fn explain_pizza(&self, id: PizzaId) -> Option<Explanation> {
+        schedule::explain_pizza(self, id)
+    }
+
+    /// Returns a quote for an order with these items, or None if a stage has no working device or a recipe is not on the menu.
+    pub fn quote(&self, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
+        schedule::quote(self, items, priority, promise_ms)
+    }
+
+    /// Returns the current throughput in thousandths of a pizza per hour. It is the average over the period from the oldest timestamp in
+    /// `packed_at` until `now`. The value falls whenever no pizzas are being packed, even if the kitchen is simply idle.
+    pub fn current_rate(&self, now: Millis) -> u64 {
+        schedule::current_rate(self, now)
+    }
+
+    /// Returns the steady-state throughput for the pizzas at the head of the queue. If the queue is empty, assumes one pizza of each
+    /// recipe.
+    pub fn current_limit(&self) -> Option<SteadyRate> {
+        schedule::current_limit(self)
+    }
+
+    /// Returns the conveyor ovens that are up.
+    pub fn list_belts(&self) -> Vec<Belt> {
+        schedule::list_belts(self)
+    }
+
+    /// Returns the number of executors that are up at each stage.
+    pub fn line(&self) -> Line {
+        schedule::line(self)
+    }
+
+    /// Estimates the time until an open order is ready. Returns None if the order is waiting for a person or a device, or is scheduled for
+    /// later.
+    pub fn forecast_order(&self, id: &OrderId) -> Option<Quote> {
+        schedule::forecast_order(self, id)
+    }
+
+    /// Returns the earliest deadline, in kitchen time. The leader proposes `DeadlinesDue` at that time.
+    pub fn next_deadline(&self) -> Option<Millis> {
+        work::next_deadline(self)
+    }
+}
