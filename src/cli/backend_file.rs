@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use figment::Figment;
-use figment::providers::{Format, Serialized, Toml};
+use figment::providers::Serialized;
 
 use crate::backend::Options;
 
@@ -17,10 +17,11 @@ pub fn read(path: Option<&Path>) -> Result<Options, Error> {
     let text = path.map(std::fs::read_to_string).transpose();
     let shown = path.unwrap_or(Path::new("the environment"));
     let text = text.map_err(|source| Error::File { path: shown.to_owned(), source })?.unwrap_or_default();
-    toml::from_str::<toml::Table>(&text).map_err(|why| error::syntax(shown, &text, &why))?;
+    let file: toml::Table = toml::from_str(&text).map_err(|why| error::syntax(shown, &text, &why))?;
     // Ignore variables such as BRIGADE_BACKEND__URL (two underscores), which belong to the controller's configuration.
     let environment = read_settings("BRIGADE_BACKEND_").filter(|key| !key.starts_with("_")).split("__");
-    let figment = Figment::from(Serialized::defaults(Options::default())).merge(Toml::string(&text)).merge(environment);
+    let figment =
+        Figment::from(Serialized::defaults(Options::default())).merge(Serialized::defaults(file)).merge(environment);
     figment.extract().map_err(|why: figment::Error| error::form(shown, &why))
 }
 

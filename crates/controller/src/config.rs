@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use figment::Figment;
-use figment::providers::{Format, Toml};
+use figment::providers::Serialized;
 use serde::{Deserialize, Serialize};
 
 use crate::node::{backups, traces};
@@ -270,12 +270,12 @@ impl Config {
     /// Parses the text of a configuration file and applies the environment variables. `path` is used only in error
     /// messages.
     pub fn parse(path: &Path, text: &str) -> Result<Self, Error> {
-        toml::from_str::<toml::Table>(text).map_err(|why| error::syntax(path, text, &why))?;
+        let file: toml::Table = toml::from_str(text).map_err(|why| error::syntax(path, text, &why))?;
         // Variables such as BRIGADE_BACKEND_LEASE_MS belong to the main backend. The controller's own backend settings
         // use a double underscore, as in BRIGADE_BACKEND__URLS.
         let environment = environment::read_settings("BRIGADE_").split("__").ignore(&NON_CONFIG_KEYS);
         let environment = environment.filter(|key| !key.as_str().to_ascii_lowercase().starts_with("backend_"));
-        let figment = Figment::from(Toml::string(text)).merge(environment);
+        let figment = Figment::from(Serialized::defaults(file)).merge(environment);
         figment.extract().map_err(|why: figment::Error| error::form(path, &why))
     }
 
