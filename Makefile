@@ -23,7 +23,7 @@ demo: build ## Run a kitchen on this machine until Ctrl-C: DEMO="--kitchens 2"
 	$(CARGO) run --quiet -- demo $(DEMO)
 
 test: deps ## Run the tests that every change must pass
-	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 $(TEST)
+	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 scripts/test
 
 verify: deps ## Check formatting, lints, prose, advisories and the list of deliberate defects
 	$(CARGO) fmt --check
