@@ -165,7 +165,7 @@ pub enum Command {
     /// Tenure: records the facts that a device declares about itself.
     RecordFacts {
         device: DeviceId,
-        /// Boot ID of the device.
+        /// Boot ID of the device. The kitchen ignores it, but earlier releases require the field in log entries.
         boot: u64,
         facts: Facts,
     },

@@ -4,8 +4,8 @@
 //! uses no clock, random numbers, logging, floats, hash maps or I/O, and knows nothing about nodes, brokers or disks. It is
 //! called by `state_machine` in the `replica` crate, by tests and by simulations.
 //!
-//! Reading order: `pizza` (the state machine of one pizza), `command` and `event` (input and output), `schedule` (which step
-//! starts next), `outcome` and `steps` (the effects of a report), `liveness` (lost, stuck and rebooted devices).
+//! Reading order: `orders::pizza` (the state machine of one pizza), `command` and `event` (input and output), `schedule` (which step starts
+//! next), `work::outcome` and `work::steps` (the effects of a report), `devices::liveness` (lost, stuck and rebooted devices).
 
 pub mod backend;
 pub mod command;
@@ -95,8 +95,8 @@ struct Scratch {
 /// The state machine. Change it only through `apply`.
 ///
 /// Each field except `scratch` is a part that owns its table and counters. Any code can read a part, but its fields are private to its
-/// folder. Code in other folders must change the part through its methods. A step that involves several parts is a function in the folder of
-/// its subject, and each folder's `mod.rs` lists the steps that other folders may call.
+/// folder. Code in other folders must change the part through its methods. A step that involves several parts is a function in the folder
+/// of its subject, and each folder's `mod.rs` lists the steps that other folders may call.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Kitchen {
     clock: state::clock::Clock,

@@ -1,7 +1,7 @@
 //! Receives orders from the main backend and reports outcomes back to it.
 
 pub mod assignment;
-pub mod assignments;
+mod assignments;
 pub mod feed;
 
 // Entry points for other folders.

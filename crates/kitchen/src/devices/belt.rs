@@ -101,7 +101,7 @@ pub(super) fn handle_belt_change(kitchen: &mut Kitchen, oven: &DeviceId, declare
         return;
     }
     let inside =
-        kitchen.pizzas.in_progress().filter(|pizza| pizza.oven.as_ref().is_some_and(|slot| slot.device == *oven));
+        kitchen.pizzas.list_active().filter(|pizza| pizza.oven.as_ref().is_some_and(|slot| slot.device == *oven));
     for pizza in inside.map(|pizza| pizza.id).collect::<Vec<_>>() {
         orders::discard(kitchen, pizza, crate::DiscardReason::BakeFailed, true);
     }

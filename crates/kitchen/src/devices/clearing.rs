@@ -89,7 +89,7 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
     let ms = kitchen.recipes.values().next().map_or(8_000, |r| r.transfer_ms);
     if device.facts.can(Action::Discard) {
         if may_begin {
-            let start = work::plan_start(kitchen, Job::Discard, vec![place], Params { ms, ..Params::default() });
+            let start = work::build_start(kitchen, Job::Discard, vec![place], Params { ms, ..Params::default() });
             work::open_attempt(kitchen, gone, start);
         }
         return;
@@ -106,7 +106,7 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
         .filter(|_| schedule::is_reachable(kitchen, &place, ms) && !schedule::is_off_limits(kitchen, &place));
     if let Some(gripper) = gripper {
         let params = Params { ms, oven: Some(place.clone()), ..Params::default() };
-        let start = work::plan_start(kitchen, Job::Discard, vec![gripper, place], params);
+        let start = work::build_start(kitchen, Job::Discard, vec![gripper, place], params);
         work::open_attempt(kitchen, gone, start);
     }
 }

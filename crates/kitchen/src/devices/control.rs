@@ -53,7 +53,8 @@ impl Uncontrolled {
 impl Device {
     /// Returns true if the device obeys another cluster, and would ignore instructions that carry `epoch`.
     pub fn is_foreign_to(&self, epoch: Epoch) -> bool {
-        matches!(self.uncontrolled, Some(Uncontrolled::Foreign { incarnation, .. }) if incarnation >= epoch.incarnation())
+        let own = epoch.incarnation();
+        matches!(self.uncontrolled, Some(Uncontrolled::Foreign { incarnation, .. }) if incarnation >= own)
     }
 }
 

@@ -111,7 +111,7 @@ pub(crate) fn end_quarantine(kitchen: &mut Kitchen, id: &DeviceId) {
 }
 
 /// Clears a device's backoff and quarantine if they have expired.
-pub(crate) fn handle_expiry(kitchen: &mut Kitchen, id: &DeviceId) {
+pub(crate) fn end_expired_waits(kitchen: &mut Kitchen, id: &DeviceId) {
     let now = kitchen.now();
     let Some(device) = kitchen.devices.get_mut(id) else { return };
     if device.rest_until.is_some_and(|at| at <= now) {

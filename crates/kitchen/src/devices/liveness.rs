@@ -174,7 +174,7 @@ fn discard_baking_pizzas(kitchen: &mut Kitchen, id: &DeviceId) {
     let inside = |p: &crate::Pizza| {
         matches!(p.state, PizzaState::Baking | PizzaState::Baked) && p.oven.as_ref().is_some_and(|o| o.device == *id)
     };
-    let spoiled: Vec<PizzaId> = kitchen.pizzas.in_progress().filter(|p| inside(p)).map(|p| p.id).collect();
+    let spoiled: Vec<PizzaId> = kitchen.pizzas.list_active().filter(|p| inside(p)).map(|p| p.id).collect();
     for pizza in spoiled {
         orders::discard(kitchen, pizza, DiscardReason::BakeFailed, true);
     }
@@ -187,7 +187,7 @@ pub(super) fn discard_overdue(kitchen: &mut Kitchen, id: &DeviceId) {
         p.state == PizzaState::Baked
             && p.oven.as_ref().is_some_and(|o| o.device == *id && kitchen.devices.slot_is_quiet(o))
     };
-    let burnt: Vec<PizzaId> = kitchen.pizzas.in_progress().filter(|p| overdue(p)).map(|p| p.id).collect();
+    let burnt: Vec<PizzaId> = kitchen.pizzas.list_active().filter(|p| overdue(p)).map(|p| p.id).collect();
     for pizza in burnt {
         if kitchen.pizzas.get(&pizza).and_then(|p| p.burn_at).is_some_and(|at| at <= kitchen.now() + 1_000) {
             orders::discard(kitchen, pizza, DiscardReason::Burnt, true);

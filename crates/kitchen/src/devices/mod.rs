@@ -24,7 +24,7 @@ pub(crate) use control::{
 };
 pub(crate) use directives::direct_device;
 pub(crate) use discipline::{
-    end_quarantine, forget_item_failures, handle_expiry, quarantine, record_failure, record_refusal,
+    end_expired_waits, end_quarantine, forget_item_failures, quarantine, record_failure, record_refusal,
 };
 pub(crate) use learned::{expected_ms, learn_from_attempt, provisional_ms};
 pub(crate) use liveness::{

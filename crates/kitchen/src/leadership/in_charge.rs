@@ -137,7 +137,7 @@ fn handle_unmeasured_gap(kitchen: &mut Kitchen) {
             | PizzaState::Finishing
             | PizzaState::Finished
             | PizzaState::Packed
-            | PizzaState::Uncertain => {}
+            | PizzaState::Uncertain => kitchen.pizzas.touch(id),
         }
     }
 }

@@ -137,7 +137,7 @@ pub(super) fn is_split_across_hoppers(kitchen: &Kitchen, id: &IngredientId) -> b
 }
 
 pub(crate) fn list_preparations(kitchen: &Kitchen) -> impl Iterator<Item = &Pizza> {
-    kitchen.pizzas.in_progress().filter(|pizza| pizza.state == PizzaState::Prepping)
+    kitchen.pizzas.list_active().filter(|pizza| pizza.state == PizzaState::Prepping)
 }
 
 /// Returns the ingredients that are reserved for queued pizzas.

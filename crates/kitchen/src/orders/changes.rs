@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{identity, later, placing, spoil};
+use super::{identity, later, lifecycle, placing};
 use crate::feed::News;
 use crate::order::archive_key;
 use crate::placing::archived_order;
@@ -205,7 +205,7 @@ fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &
 
 fn edit_items(kitchen: &mut Kitchen, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
     let unstarted = removed.iter().filter(|pizza| !kitchen.pizzas.has_started(**pizza)).count();
-    removed.iter().for_each(|pizza| spoil::discard(kitchen, *pizza, DiscardReason::Cancelled, false));
+    removed.iter().for_each(|pizza| lifecycle::discard(kitchen, *pizza, DiscardReason::Cancelled, false));
     // Don't count unstarted pizzas as discarded, because no food was thrown away.
     kitchen.pizzas.discarded -= unstarted as u64;
     let Some(order) = kitchen.orders.get_mut(id) else { return };
@@ -230,7 +230,7 @@ fn add_item(kitchen: &mut Kitchen, id: &OrderId, item: Item) {
     order.items.push(item.clone());
     let work_ms = kitchen.recipes.get(&item.recipe).map_or(0, Recipe::work_ms);
     let pizza = Pizza::new(id, order, item, work_ms, kitchen.clock.now());
-    spoil::add_pizza(kitchen, pizza);
+    lifecycle::add_pizza(kitchen, pizza);
 }
 
 fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) -> Result<Reply, Refusal> {

@@ -6,7 +6,7 @@
 
 use brigade_types::booking::{self, Booking};
 
-use super::spoil;
+use super::lifecycle;
 use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
 use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, schedule};
@@ -140,8 +140,8 @@ fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Millis, is_sc
     let Some(order) = kitchen.orders.get_mut(id) else { return };
     order.is_scheduled = is_scheduled;
     for id in order.pizzas.clone() {
-        let Some(pizza) = spoil::take_pizza(kitchen, id) else { continue };
-        spoil::add_pizza(kitchen, crate::Pizza { promised_at, is_scheduled, since: kitchen.now(), ..pizza });
+        let Some(pizza) = lifecycle::take_pizza(kitchen, id) else { continue };
+        lifecycle::add_pizza(kitchen, crate::Pizza { promised_at, is_scheduled, since: kitchen.now(), ..pizza });
     }
 }
 

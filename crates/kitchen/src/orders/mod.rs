@@ -6,6 +6,7 @@ pub mod changes;
 pub mod food_safety;
 mod identity;
 mod later;
+mod lifecycle;
 pub mod order;
 pub mod pizza;
 pub mod placing;
@@ -15,12 +16,12 @@ mod remake;
 mod restart;
 mod retention;
 mod shops;
-mod spoil;
 
 // Entry points for other folders.
 pub(crate) use changes::change_order;
 pub(crate) use identity::cancel_or_remember;
 pub(crate) use later::{check_room, review_scheduled_orders};
+pub(crate) use lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
 pub(crate) use placing::{
     abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, place_order, return_due_at,
     return_orders,
@@ -29,7 +30,6 @@ pub(crate) use remake::remake_pizza;
 pub(crate) use restart::restart_orders;
 pub(crate) use retention::apply_retention_limits;
 pub(crate) use shops::{check_shop, find_order_owner};
-pub(crate) use spoil::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -215,7 +215,7 @@ impl Pizzas {
     }
 
     /// Returns the pizzas that have been started but not packed yet.
-    pub(crate) fn in_progress(&self) -> impl Iterator<Item = &Pizza> {
+    pub(crate) fn list_active(&self) -> impl Iterator<Item = &Pizza> {
         self.active().keys().filter_map(|id| self.get(id))
     }
 

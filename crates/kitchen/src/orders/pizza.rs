@@ -396,7 +396,7 @@ impl Pizza {
         self.state == PizzaState::Queued && !self.is_scheduled
     }
 
-    /// Returns true if the pizza counts towards `Meta::open_pizzas`.
+    /// Returns true if the pizza counts towards `Pizzas::count_open`.
     pub(crate) fn is_open(&self) -> bool {
         self.state != PizzaState::Packed && !self.is_scheduled
     }

@@ -1,6 +1,6 @@
-//! Places, cancels and closes orders, and records that they have been collected.
+//! Places, cancels and closes orders, and records that they have been collected. Also starts and ends draining.
 
-use super::{food_safety, identity, later, retention, spoil};
+use super::{food_safety, identity, later, lifecycle, retention};
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::event::Event;
@@ -63,7 +63,7 @@ pub(crate) fn add_order(
     // Insert the order first, because indexing a pizza requires the `Waiting` state of its order.
     kitchen.orders.insert(order);
     for pizza in pizzas {
-        spoil::add_pizza(kitchen, pizza);
+        lifecycle::add_pizza(kitchen, pizza);
     }
 }
 
@@ -168,7 +168,7 @@ pub(crate) fn cancel_order(
     };
     for pizza in order.pizzas.clone() {
         if kitchen.pizzas.get(&pizza).is_some_and(|p| p.state != PizzaState::Packed) {
-            spoil::discard(kitchen, pizza, DiscardReason::Cancelled, false);
+            lifecycle::discard(kitchen, pizza, DiscardReason::Cancelled, false);
         }
     }
     let reason: String = reason.chars().take(200).collect();
@@ -201,7 +201,7 @@ pub(crate) fn fail_order(kitchen: &mut Kitchen, order: &OrderId) {
     let Some(pizzas) = kitchen.orders.get(order).map(|o| o.pizzas.clone()) else { return };
     for pizza in pizzas {
         if kitchen.pizzas.get(&pizza).is_some_and(|p| p.state != PizzaState::Packed) {
-            spoil::discard(kitchen, pizza, DiscardReason::Cancelled, false);
+            lifecycle::discard(kitchen, pizza, DiscardReason::Cancelled, false);
         }
     }
     end_order(kitchen, order, OrderStatus::Failed, Some("it fails on different devices".to_owned()));
@@ -210,7 +210,7 @@ pub(crate) fn fail_order(kitchen: &mut Kitchen, order: &OrderId) {
 /// Closes an order that will not be made here.
 pub(crate) fn abandon_order(kitchen: &mut Kitchen, id: &OrderId, end: OrderStatus, why: &str) {
     for pizza in kitchen.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
-        spoil::discard(kitchen, pizza, DiscardReason::Cancelled, false);
+        lifecycle::discard(kitchen, pizza, DiscardReason::Cancelled, false);
     }
     end_order(kitchen, id, end, Some(why.to_owned()));
 }
@@ -232,7 +232,7 @@ fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: O
     order.is_scheduled = false;
     order.ended_at = Some(kitchen.now());
     order.ended_wall = Some(kitchen.wall());
-    let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| spoil::take_pizza(kitchen, *p)).collect();
+    let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| lifecycle::take_pizza(kitchen, *p)).collect();
     if kitchen.has_safe_food_rules() {
         pizzas.iter_mut().for_each(|pizza| record_and_cancel_attempts(kitchen, pizza));
     }

@@ -1,7 +1,7 @@
 //! Records a pizza's progress: its location, reservations, deadlines and inspections.
 //!
-//! Code outside `orders` changes a pizza only through these methods and `apply_pizza_input`. Each method ignores an unknown pizza, because
-//! a report may arrive after the pizza has been discarded.
+//! Code outside `orders` changes a pizza only through these methods and the entry points in `mod.rs`. Each method ignores an unknown
+//! pizza, because a report may arrive after the pizza has been discarded.
 
 use super::Pizzas;
 use crate::pizza::{Exit, Judgement, OpenGate, PastAttempt};
@@ -13,6 +13,12 @@ const HISTORY_MAX: usize = 64;
 impl Pizzas {
     fn change<T>(&mut self, id: PizzaId, change: impl FnOnce(&mut Pizza) -> T) -> Option<T> {
         self.get_mut(&id).map(change)
+    }
+
+    /// Writes the pizza's row again without changing it. Earlier releases do so in two places, and during an upgrade, the history checker
+    /// compares the rows that each replica writes.
+    pub(crate) fn touch(&mut self, id: PizzaId) {
+        self.get_mut(&id);
     }
 
     pub(crate) fn set_custody(&mut self, id: PizzaId, custody: Custody) {

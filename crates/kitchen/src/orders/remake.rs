@@ -4,7 +4,7 @@
 //! cancelled, and their lanes stay blocked until the attempts are confirmed to have ended. The device that holds the pizza throws it away.
 //! No failure is recorded against any device, because the person may not know which one caused the defect.
 
-use super::spoil;
+use super::lifecycle;
 use crate::ids::{OrderId, PizzaId};
 use crate::order::{OrderStatus, RemakeRequest, archive_number_key};
 use crate::pizza::{DiscardReason, PizzaState};
@@ -31,7 +31,7 @@ pub(crate) fn remake_pizza(
         return Err(Refusal::NothingToRemake { pizza: id, state: "QUEUED".to_owned(), hint });
     }
     let order = pizza.order.clone();
-    spoil::discard(kitchen, id, DiscardReason::JudgedBad, true);
+    lifecycle::discard(kitchen, id, DiscardReason::JudgedBad, true);
     let cut = |text: &str| text.chars().take(200).collect::<String>();
     let word = RemakeRequest { actor: cut(actor), reason: cut(reason) };
     if let Some(record) = kitchen.orders.get_mut(&order).and_then(|order| order.discarded.last_mut()) {

@@ -110,7 +110,7 @@ fn oven_stays(kitchen: &Kitchen) -> Vec<OvenStay> {
         let (until, span) = (p.bake_end? + max_oven_wait_ms(recipe), exit.until - exit.from);
         Some(OvenStay { until, from, span, put_down: 2 * recipe.transfer_ms })
     };
-    kitchen.pizzas.in_progress().filter_map(inside).collect()
+    kitchen.pizzas.list_active().filter_map(inside).collect()
 }
 
 /// Returns the time at which a robot will finish with the pizza that it is currently holding or unloading.
@@ -124,7 +124,7 @@ fn free_after_current_work(kitchen: &Kitchen, id: &DeviceId) -> Millis {
             _ => None,
         }
     };
-    kitchen.pizzas.in_progress().filter_map(at).max().unwrap_or(kitchen.now())
+    kitchen.pizzas.list_active().filter_map(at).max().unwrap_or(kitchen.now())
 }
 
 fn finish_ms(kitchen: &Kitchen, pizza: &Pizza) -> Millis {

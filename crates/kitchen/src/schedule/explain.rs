@@ -103,7 +103,7 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
     }
     let held = device.lanes.keys().find_map(|lane| {
         let place = Place { device: device.id.clone(), lane: *lane };
-        kitchen.pizzas.in_progress().find(|p| p.place() == Some(&place))
+        kitchen.pizzas.list_active().find(|p| p.place() == Some(&place))
     });
     match held {
         Some(pizza) => explain(kitchen, pizza),
@@ -169,7 +169,7 @@ fn idle_oven(kitchen: &Kitchen) -> Explanation {
         let prep_ms = p.place().map(|place| choose::prep_ms(kitchen, recipe, &place.device).0)?;
         Some((p.since + prep_ms).saturating_sub(kitchen.now()))
     };
-    let next = kitchen.pizzas.in_progress().filter(|p| p.state == PizzaState::Prepping).filter_map(under_way).min();
+    let next = kitchen.pizzas.list_active().filter(|p| p.state == PizzaState::Prepping).filter_map(under_way).min();
     match next {
         Some(ms) => why("awaits-prep", format!("the next pizza will be ready to load in {}", seconds(ms)), Some(ms)),
         None => why("nothing-waits", "no pizza is on its way to it".to_owned(), None),
@@ -179,7 +179,7 @@ fn idle_oven(kitchen: &Kitchen) -> Explanation {
 fn idle_after(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
     let next = kitchen
         .pizzas
-        .in_progress()
+        .list_active()
         .filter_map(|p| Some((p.exit.as_ref().filter(|e| e.device == *id)?.from, p.id)))
         .min();
     match next {

@@ -61,7 +61,7 @@ fn waiting_keys(kitchen: &Kitchen) -> BTreeSet<QueueKey> {
 }
 
 fn forecast(kitchen: &Kitchen, pacing: Pacing, ahead: &[&Pizza], own: &[&Recipe]) -> Option<Millis> {
-    let mut line = Forecast { kitchen: kitchen, pacing, plan: line::plan_at(kitchen, pacing), robots: VecDeque::new() };
+    let mut line = Forecast { kitchen, pacing, plan: line::plan_at(kitchen, pacing), robots: VecDeque::new() };
     if line.plan.slots.is_empty() || line.plan.robots.is_empty() {
         return None;
     }
@@ -111,7 +111,7 @@ impl Forecast<'_> {
         let kitchen = self.kitchen;
         let mut held: Vec<(Millis, &Recipe)> = Vec::new();
         let mut loading = 0;
-        for pizza in kitchen.pizzas.in_progress() {
+        for pizza in kitchen.pizzas.list_active() {
             let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { continue };
             match pizza.state {
                 PizzaState::Prepping => held.push((pizza.since + self.prep_ms(recipe), recipe)),

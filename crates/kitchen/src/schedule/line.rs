@@ -35,7 +35,7 @@ fn plan_robots<'k>(kitchen: &'k Kitchen, pace: Pacing) -> Vec<Robot<'k>> {
     let mut robots: Vec<Robot<'k>> =
         kitchen.devices.values().filter(|d| exits::may_take_exits(kitchen, d)).map(robot).collect();
     let by_id: BTreeMap<&DeviceId, usize> = robots.iter().enumerate().map(|(n, r)| (r.id, n)).collect();
-    for pizza in kitchen.pizzas.in_progress() {
+    for pizza in kitchen.pizzas.list_active() {
         let taken = executor(pizza).and_then(|id| by_id.get(id));
         if let Some(robot) = taken.map(|n| &mut robots[*n])
             && let Some(span) = reserved_span(kitchen, pizza, robot)
@@ -116,7 +116,7 @@ fn plan_entry<'a>(kitchen: &'a Kitchen, oven: &Device, slots: &[Slot<'_>]) -> Op
         Some((pizza.since + kitchen.recipes.get(&pizza.recipe)?.transfer_ms).max(kitchen.now()))
     };
     let spaced_at =
-        kitchen.pizzas.in_progress().find_map(loaded_at).map_or(oven.entry_free_at, |at| at + belt.spacing_ms);
+        kitchen.pizzas.list_active().find_map(loaded_at).map_or(oven.entry_free_at, |at| at + belt.spacing_ms);
     let free_at = slots.iter().map(|slot| slot.free_at).min()?.max(spaced_at);
     Some(Slot { lanes: slots.len() as u64, ..plan_slot(kitchen, &oven.id, free_at) })
 }
@@ -124,7 +124,7 @@ fn plan_entry<'a>(kitchen: &'a Kitchen, oven: &Device, slots: &[Slot<'_>]) -> Op
 fn plan_slots(kitchen: &Kitchen, pace: Pacing) -> Vec<Slot<'_>> {
     let now = kitchen.now();
     let inside: BTreeMap<&Place, &Pizza> =
-        kitchen.pizzas.in_progress().filter_map(|p| Some((p.oven.as_ref()?, p))).collect();
+        kitchen.pizzas.list_active().filter_map(|p| Some((p.oven.as_ref()?, p))).collect();
     let mut slots = Vec::new();
     for oven in kitchen.devices.values().filter(|d| d.is_up() && d.facts.can(Action::Bake)) {
         let (bake, first) = (kitchen.learned.find(&oven.id, Action::Bake), slots.len());

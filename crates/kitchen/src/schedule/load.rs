@@ -59,7 +59,7 @@ fn open_load(kitchen: &mut Kitchen, pizza: &Pizza, gripper: Place, slot: Place) 
     let Some(recipe) = super::recipe_of(kitchen, pizza) else { return };
     let params = Params { ms: recipe.transfer_ms, oven: Some(slot.clone()), ..Params::default() };
     devices::begin_ride(kitchen, &slot);
-    let start = work::plan_start(kitchen, Job::Load, vec![gripper, slot], params);
+    let start = work::build_start(kitchen, Job::Load, vec![gripper, slot], params);
     work::open_attempt(kitchen, pizza.id, start);
 }
 
@@ -169,7 +169,7 @@ pub(super) fn reserve(kitchen: &mut Kitchen, entry: Entry) {
         travel_ms: kitchen.devices.conveyor(&slot.device).map(|belt| belt.travel_ms),
         ..Params::default()
     };
-    let mut start = work::plan_start(kitchen, Job::Bake, vec![slot.clone()], params);
+    let mut start = work::build_start(kitchen, Job::Bake, vec![slot.clone()], params);
     start.has_watchdog = false;
     start.after = Some(After::Loaded(slot.lane));
     start.start_within_ms = 2 * kitchen.settings().start_within_ms + loaded_within_ms(kitchen, &pizza, &recipe);

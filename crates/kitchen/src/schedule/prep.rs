@@ -70,7 +70,7 @@ fn plan_preps(kitchen: &Kitchen, mut robots: Vec<Place>) -> Preps {
 /// Reserves the next free oven slots for the pizzas that are being prepared or are waiting in grippers.
 pub(super) fn book_prepared(kitchen: &Kitchen, plan: &mut Plan<'_>) {
     let mut ready: Vec<(Millis, &Pizza, &Recipe)> = Vec::new();
-    for pizza in kitchen.pizzas.in_progress() {
+    for pizza in kitchen.pizzas.list_active() {
         let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { continue };
         match pizza.state {
             PizzaState::Prepped => ready.push((plan.now, pizza, recipe)),
@@ -178,7 +178,7 @@ pub(super) fn begin_prep(kitchen: &mut Kitchen, id: PizzaId, robot: Place) {
         return super::replan_in(kitchen, 0);
     }
     let params = Params { ms: recipe.prep_ms, recipe: Some(pizza.recipe.to_string()), ..Params::default() };
-    let start = work::plan_start(kitchen, Job::Prep, vec![robot.clone()], params);
+    let start = work::build_start(kitchen, Job::Prep, vec![robot.clone()], params);
     work::open_attempt(kitchen, id, start);
     kitchen.pizzas.set_custody(id, Custody::On(robot));
     orders::apply_pizza_input(kitchen, id, Input::PrepOpened);

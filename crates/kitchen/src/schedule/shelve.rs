@@ -19,7 +19,7 @@ pub(super) fn shelve(kitchen: &mut Kitchen, pizza: &Pizza, gripper: &Place, reci
         return false;
     };
     let params = Params { ms: recipe.transfer_ms, shelf: Some(slot.clone()), ..Params::default() };
-    let start = work::plan_start(kitchen, Job::Shelve, vec![gripper.clone(), slot], params);
+    let start = work::build_start(kitchen, Job::Shelve, vec![gripper.clone(), slot], params);
     work::open_attempt(kitchen, pizza.id, start);
     true
 }
@@ -34,7 +34,7 @@ fn shelving_prevents_burn(kitchen: &Kitchen, robot: &DeviceId, pizza: &Pizza, re
     let waits_for_it = |p: &Pizza| {
         matches!(p.state, PizzaState::Baking | PizzaState::Baked) && p.exit.as_ref().is_none_or(|e| e.device == *robot)
     };
-    kitchen.pizzas.in_progress().filter(|p| p.id != pizza.id && waits_for_it(p)).any(|p| {
+    kitchen.pizzas.list_active().filter(|p| p.id != pizza.id && waits_for_it(p)).any(|p| {
         let window_ms = conveyor::recipe_in_oven(kitchen, p).map_or(0, |r| r.window_ms);
         let burns_at = p.bake_end.map_or(Millis::MAX, |end| end + window_ms);
         now + finish_ms > burns_at && now + recipe.transfer_ms <= burns_at
@@ -61,7 +61,7 @@ pub(super) fn fetch_shelved(kitchen: &mut Kitchen) {
         };
         let Some(gripper) = kitchen.devices.values().find_map(idle) else { return };
         let params = Params { ms: recipe.transfer_ms, oven: Some(slot.clone()), ..Params::default() };
-        let start = work::plan_start(kitchen, Job::Fetch, vec![gripper, slot], params);
+        let start = work::build_start(kitchen, Job::Fetch, vec![gripper, slot], params);
         work::open_attempt(kitchen, id, start);
     }
 }

@@ -6,7 +6,7 @@ use crate::outbox::Params;
 use crate::pizza::{Input, Pizza, PizzaState, Place};
 use crate::recipe::Recipe;
 use crate::report::{AttemptId, Job, TaskId};
-use crate::work::opening::Start;
+use crate::work::Start;
 use crate::{Action, Device, Kitchen, devices, orders, work};
 
 /// Finishes the pizzas that after-oven robots are holding, except for pizzas that are waiting for a verdict. If finishing a pizza would
@@ -22,7 +22,7 @@ pub(super) fn finish_unloaded(kitchen: &mut Kitchen) {
             continue;
         }
         let params = Params { ms: recipe.finish_ms, recipe: Some(pizza.recipe.to_string()), ..Params::default() };
-        let start = work::plan_start(kitchen, Job::Finish, vec![place], params);
+        let start = work::build_start(kitchen, Job::Finish, vec![place], params);
         work::open_attempt(kitchen, pizza.id, start);
         orders::apply_pizza_input(kitchen, pizza.id, Input::FinishOpened);
     }
@@ -49,7 +49,7 @@ pub(super) fn unload_baked(kitchen: &mut Kitchen) {
 /// Builds the parameters of an unload attempt. `touches` contains the gripper and the oven slot.
 pub(super) fn start_unload(kitchen: &Kitchen, touches: Vec<Place>, transfer_ms: Millis) -> Start {
     let params = Params { ms: transfer_ms, oven: touches.last().cloned(), ..Params::default() };
-    work::plan_start(kitchen, Job::Unload, touches, params)
+    work::build_start(kitchen, Job::Unload, touches, params)
 }
 
 /// Picks a robot to unload the pizza. Prefers the reserved robot. The second choice is a free robot that will not be needed for another
@@ -79,7 +79,7 @@ pub(super) fn is_needed_elsewhere(kitchen: &Kitchen, robot: &DeviceId, pizza: &P
     let busy_ms = devices::expected_ms(kitchen, robot, Action::Unload, recipe.transfer_ms)
         + kitchen.learned.pace(robot, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
     let done_at = kitchen.now() + busy_ms;
-    kitchen.pizzas.in_progress().filter(|p| p.id != pizza.id).any(|p| {
+    kitchen.pizzas.list_active().filter(|p| p.id != pizza.id).any(|p| {
         let waits = matches!(p.state, PizzaState::Baking | PizzaState::Baked);
         let by_it = p.exit.as_ref().is_some_and(|e| e.device == *robot);
         let window_ms = conveyor::recipe_in_oven(kitchen, p).map_or(0, |r| r.window_ms);

@@ -150,7 +150,7 @@ pub(crate) fn discard_reported_overdue(kitchen: &mut Kitchen, oven: &DeviceId, n
     let burnt: Vec<PizzaId> = if named.is_empty() {
         let is_waiting =
             |p: &Pizza| matches!(p.state, PizzaState::Baked | PizzaState::Unloading) && p.left_oven_at.is_none();
-        kitchen.pizzas.in_progress().filter(|p| has_slot(p) && is_waiting(p)).map(|p| p.id).collect()
+        kitchen.pizzas.list_active().filter(|p| has_slot(p) && is_waiting(p)).map(|p| p.id).collect()
     } else {
         // The report may arrive after a robot has unloaded the pizza.
         let was_baked_here = |p: &Pizza| has_slot(p) || p.history.iter().any(|past| past.device == *oven);

@@ -63,7 +63,7 @@ pub(crate) fn handle_deadlines(kitchen: &mut Kitchen) -> Result<Reply, Refusal> 
 fn deadlines(kitchen: &Kitchen) -> Vec<(Millis, Due)> {
     let mut all = Vec::new();
     kitchen.attempts.values().for_each(|a| attempt_deadlines(a, &mut all));
-    kitchen.pizzas.in_progress().for_each(|p| pizza_deadlines(kitchen, p, &mut all));
+    kitchen.pizzas.list_active().for_each(|p| pizza_deadlines(kitchen, p, &mut all));
     kitchen.devices.values().for_each(|d| device_deadlines(d, &mut all));
     let open = kitchen.incidents.open();
     all.extend(open.filter_map(|i| Some((i.decides_itself_at?, Due::Incident(i.id)))));
@@ -160,7 +160,7 @@ fn handle_due(kitchen: &mut Kitchen, due: Due) {
         Due::Stale(id) => orders::discard(kitchen, id, DiscardReason::Stale, true),
         Due::Transfer(id) => transfer_due(kitchen, id),
         Due::Verdict(id) => gates::handle_missing_verdict(kitchen, id),
-        Due::Device(id) => devices::handle_expiry(kitchen, &id),
+        Due::Device(id) => devices::end_expired_waits(kitchen, &id),
         Due::Incident(id) => people::close_unanswered(kitchen, id),
         Due::Instruction(id) => {
             expire_instruction(kitchen, id);

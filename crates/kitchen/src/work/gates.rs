@@ -75,7 +75,7 @@ fn start_inspection(kitchen: &mut Kitchen, pizza: &Pizza) {
             stage: Some(stage_of(gate.job).to_owned()),
             ..Params::default()
         };
-        let start = opening::plan_start(kitchen, gate.job, vec![camera], params);
+        let start = opening::build_start(kitchen, gate.job, vec![camera], params);
         opening::open_attempt(kitchen, pizza.id, start);
     } else if !kitchen.devices.values().filter(sees).any(|d| d.is_up() && !d.keeps_refusing()) {
         // No camera is available. Don't wait for one, because the pizza would tie up a gripper that is needed to unload the ovens.

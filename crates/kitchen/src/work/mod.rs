@@ -4,28 +4,28 @@
 //! happens to the pizza next.
 
 pub mod attempt;
-pub(crate) mod burning;
+mod burning;
 mod deadline;
 pub mod disputes;
 mod doubt;
 mod gates;
 mod held;
 mod merge;
-pub(crate) mod opening;
+mod opening;
 pub mod outbox;
 mod outcome;
 mod shelves;
 mod steps;
 
 // Entry points for other folders.
-pub(crate) use burning::{discard_reported_overdue, note_emptied_slots, will_burn};
+pub(crate) use burning::{compute_report_grace_ms, discard_reported_overdue, note_emptied_slots, will_burn};
 pub(crate) use deadline::{cancel_expired_unloads, extend_report_deadlines, handle_deadlines, next_deadline};
 pub(crate) use disputes::{clear_oven_of, close_emptied_ovens, cut_all_heat, is_block_resolved, request_removal};
 pub(crate) use doubt::{mark_attempts_unknown, proof_ms};
 pub(crate) use gates::{accept_late_rejection, pass_gates, record_verdict};
 pub(crate) use held::mark_held_attempts;
 pub(crate) use merge::{merge_results, merge_tasks};
-pub(crate) use opening::{instruct, open_attempt, plan_start, watchdog_ms};
+pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms};
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use shelves::{ask_about_shelf_of, free_shelf_slots, is_on_shelf, shelved};
 pub(crate) use steps::abandon_bake;

@@ -1,4 +1,4 @@
-//! Opens attempts: assigns their numbers, blocks their lanes, and puts their instructions into the outbox.
+//! Opens attempts: assigns their numbers, occupies their lanes, and puts their instructions into the outbox.
 
 use crate::attempt::{Attempt, AttemptState};
 use crate::event::Event;
@@ -21,7 +21,8 @@ pub(crate) struct Start {
     pub start_within_ms: Millis,
 }
 
-pub(crate) fn plan_start(kitchen: &Kitchen, job: Job, touches: Vec<Place>, params: Params) -> Start {
+/// Returns the usual parameters for an attempt: it has a watchdog, and starts as soon as it has a lease.
+pub(crate) fn build_start(kitchen: &Kitchen, job: Job, touches: Vec<Place>, params: Params) -> Start {
     Start {
         job,
         device: touches[0].device.clone(),
@@ -33,7 +34,7 @@ pub(crate) fn plan_start(kitchen: &Kitchen, job: Job, touches: Vec<Place>, param
     }
 }
 
-/// Opens an attempt: blocks its lanes and puts its instruction into the outbox.
+/// Opens an attempt: occupies its lanes and puts its instruction into the outbox.
 pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) -> AttemptId {
     let number = next_number(kitchen, pizza, start.job);
     let id = AttemptId { task: TaskId { pizza, job: start.job }, number };

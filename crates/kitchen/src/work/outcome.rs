@@ -45,6 +45,7 @@ fn bake_started(kitchen: &mut Kitchen, id: AttemptId, first: bool) {
         devices::restart_spacing(kitchen, &slot.device);
     }
     let Some(&Pizza { state, unmeasured, .. }) = kitchen.pizzas.get(&pizza_id) else { return };
+    kitchen.pizzas.touch(pizza_id);
     if first || unmeasured {
         kitchen.pizzas.set_bake_end(pizza_id, began_at + bake_ms);
     }

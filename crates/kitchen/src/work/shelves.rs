@@ -29,7 +29,7 @@ pub(crate) fn free_shelf_slots(kitchen: &Kitchen) -> Vec<Place> {
 
 fn shelf_slot_is_free(kitchen: &Kitchen, slot: &Place) -> bool {
     let asked = |q: &Question| matches!(q, Question::ClearLane { place } if place == slot);
-    !kitchen.pizzas.in_progress().any(|p| p.place() == Some(slot))
+    !kitchen.pizzas.list_active().any(|p| p.place() == Some(slot))
         && !kitchen.attempts.values().any(|a| a.touches[1..].contains(slot))
         && !kitchen.incidents.open().any(|i| asked(&i.question))
 }
@@ -85,7 +85,7 @@ pub(crate) fn ask_about_shelf_of(kitchen: &mut Kitchen, pizza: &Pizza) {
 /// Returns the shelved pizzas that are not being fetched, oldest first.
 pub(crate) fn shelved(kitchen: &Kitchen) -> Vec<PizzaId> {
     let mut shelved: Vec<&Pizza> =
-        kitchen.pizzas.in_progress().filter(|p| p.state == crate::PizzaState::Shelved).collect();
+        kitchen.pizzas.list_active().filter(|p| p.state == crate::PizzaState::Shelved).collect();
     shelved.retain(|p| kitchen.attempts.latest(p.id, Job::Fetch).is_none());
     shelved.sort_by_key(|p| (p.since, p.id));
     shelved.into_iter().map(|p| p.id).collect()

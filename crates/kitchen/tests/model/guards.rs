@@ -24,14 +24,14 @@ pub struct Guards {
     /// Leases do not list overdue attempts (`lease::answer`). The wait that proves that an attempt has ended starts at the entry that marks
     /// the attempt as overdue. A lease granted after that entry must therefore not allow the attempt to start.
     pub overdue_unnamed: bool,
-    /// Attempts on a lost device stay UNKNOWN until there is proof that they have ended (`Kitchen::mark_attempt_unknown`).
+    /// Attempts on a lost device stay UNKNOWN until there is proof that they have ended (`work::doubt::mark_attempt_unknown`).
     pub proof: bool,
     /// If an attempt dates from a previous tenure, the kitchen assumes the worst case: that the attempt was listed in a lease granted at
-    /// the very end of that tenure (`Kitchen::mark_attempts_unknown`).
+    /// the very end of that tenure (`work::doubt::mark_attempts_unknown`).
     pub former_names: bool,
-    /// The proof deadline includes a safety margin (`Kitchen::proof_by_time`).
+    /// The proof deadline includes a safety margin (`work::doubt::proof_by_time`).
     pub margin: bool,
-    /// For tasks with `after`, the proof deadline also includes `orphan_ms` (`Kitchen::proof_by_time`).
+    /// For tasks with `after`, the proof deadline also includes `orphan_ms` (`work::doubt::proof_by_time`).
     pub orphan: bool,
     /// Instructions are sent only after they have been committed and applied.
     pub commit_first: bool,

@@ -50,7 +50,7 @@ pub(in crate::schedule) fn explain_planned_start(kitchen: &Kitchen, pizza: &Pizz
     let left = step.at.saturating_sub(kitchen.now());
     let start = format!("{id} is planned to start in {}", seconds(left));
     let earlier = super::list_planned_steps(kitchen).iter().filter(|other| other.at < step.at);
-    let mut ahead = earlier.filter_map(|other| kitchen.pizzas.get(&other.pizza)).chain(kitchen.pizzas.in_progress());
+    let mut ahead = earlier.filter_map(|other| kitchen.pizzas.get(&other.pizza)).chain(kitchen.pizzas.list_active());
     match ahead.find(|other| other.id.order > id.order) {
         Some(other) => {
             let text = format!(

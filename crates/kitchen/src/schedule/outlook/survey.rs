@@ -35,7 +35,7 @@ impl<'k> Survey<'k> {
         let (grippers, loaders, slots, ovens, robots, jobs, recipes, orders) = Default::default();
         let mut survey = Self { kitchen, line, grippers, loaders, slots, ovens, robots, jobs, recipes, orders };
         kitchen.devices.values().for_each(|device| survey.add_device(device));
-        for pizza in kitchen.pizzas.in_progress() {
+        for pizza in kitchen.pizzas.list_active() {
             survey.add_active(pizza, ready.contains(&pizza.id));
         }
         survey

@@ -6,7 +6,7 @@ use crate::devices::variation::Variation;
 use crate::learned::Learned;
 use crate::schedule::conveyor::adapt_recipe;
 use crate::schedule::plan::VERDICT_MS;
-use crate::work::burning::compute_report_grace_ms;
+use crate::work::compute_report_grace_ms;
 use crate::{Action, Device, Gate, Kitchen, Millis, Recipe, devices};
 
 /// A device, with timing statistics for its main action and its transfers.
