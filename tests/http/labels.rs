@@ -1,6 +1,6 @@
 //! Tests box labels. After running the tests with `UPDATE_GOLDEN=1`, inspect tests/golden/label.png and scan its QR code.
 
-use brigade_label::Label;
+use brigade_controller::label::Label;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use brigade::kitchen::webhooks::{Delivery, Secret, SendResult, Webhook};
-use brigade_webhook::{Job, Options, Sender, sign_message};
+use brigade_web::webhook::{Job, Options, Sender, sign_message};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, StatusCode};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use brigade_webhook::{Options, Secret, sign_message};
+use brigade_web::webhook::{Options, Secret, sign_message};
 use serde_json::Value;
 use tokio::sync::watch;
 

@@ -39,7 +39,7 @@ impl Backend {
     /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode.
     pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
         let (rounds, changes) = (self.clone().rounds(), self.clone().follow_changes());
-        let webhooks = brigade_webhook::dispatch(self.store().clone(), self.0.webhook_sender.clone());
+        let webhooks = brigade_web::webhook::dispatch(self.store().clone(), self.0.webhook_sender.clone());
         let poller = Poller::new(self, &dialer);
         tokio::select! {
             () = stop.cancelled() => {}

@@ -84,7 +84,7 @@ struct Inner {
     booking: tokio::sync::Mutex<()>,
     streams: Arc<Semaphore>,
     limits: access::Limits,
-    webhook_sender: Arc<brigade_webhook::Sender>,
+    webhook_sender: Arc<brigade_web::webhook::Sender>,
     /// Cancelling this token stops all waiting requests and tasks.
     stop: CancellationToken,
 }
@@ -101,7 +101,7 @@ impl Backend {
         let backend = Self(Arc::new(Inner {
             limits: access::Limits::new(&options),
             webhook_sender: Arc::new(
-                brigade_webhook::Sender::new(options.webhooks.clone()).map_err(Error::WebhookAuthority)?,
+                brigade_web::webhook::Sender::new(options.webhooks.clone()).map_err(Error::WebhookAuthority)?,
             ),
             options,
             store,

@@ -57,8 +57,8 @@ pub struct Options {
     /// Maximum number of PostgreSQL connections, 2 to 200. Has no effect on SQLite, which uses one writer and four readers.
     pub connections: u32,
     /// Addresses that webhooks may connect to, and the CAs used to verify receivers.
-    #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
-    pub webhooks: brigade_webhook::Options,
+    #[serde(default, skip_serializing_if = "brigade_web::webhook::Options::is_default")]
+    pub webhooks: brigade_web::webhook::Options,
     /// Mappings from other platforms' products to menu items.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub imports: BTreeMap<Platform, Mapping>,

@@ -144,8 +144,8 @@ pub struct Config {
     #[serde(default)]
     pub traces: Option<traces::Options>,
     /// Allowed destination addresses for webhooks, and the CAs used to verify the receivers' certificates.
-    #[serde(default, skip_serializing_if = "brigade_webhook::Options::is_default")]
-    pub webhooks: brigade_webhook::Options,
+    #[serde(default, skip_serializing_if = "brigade_web::webhook::Options::is_default")]
+    pub webhooks: brigade_web::webhook::Options,
     /// Log format and filter.
     #[serde(default)]
     pub log: telemetry::Options,

@@ -6,6 +6,7 @@ pub mod config;
 mod forecasts;
 mod headline;
 pub mod http;
+pub mod label;
 pub mod leader;
 pub mod node;
 mod offers;

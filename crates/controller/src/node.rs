@@ -45,7 +45,7 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let (_, api_address) = config.listen_addresses()?;
     let access = config.access_options()?;
     let signing_key = config.read_signing_key()?;
-    let webhook_sender = brigade_webhook::Sender::new(config.webhooks.clone()).context("webhooks.ca")?;
+    let webhook_sender = brigade_web::webhook::Sender::new(config.webhooks.clone()).context("webhooks.ca")?;
     config.unsafe_notes().iter().for_each(|note| warn!("{note}"));
     let _own = claim(&config.data_dir)?;
     let Opened { tls, broker, peers, api, chronicle, node } = open(&config).await?;

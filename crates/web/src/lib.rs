@@ -1,5 +1,5 @@
-//! Shared code for all HTTP APIs in this project: the server with its limits, problem documents, strict JSON parsing, and timestamp
-//! formatting.
+//! Shared code for all HTTP APIs in this project: the server with its limits, problem documents, strict JSON parsing, timestamp
+//! formatting, and webhooks.
 //!
 //! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 
@@ -20,6 +20,7 @@ mod stream;
 pub mod telemetry;
 pub mod timestamp;
 mod wall;
+pub mod webhook;
 
 pub use describe::{Conventions, Header, Shape, complete, stream_message};
 pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};

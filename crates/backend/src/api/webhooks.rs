@@ -8,7 +8,7 @@ use axum::{Extension, Json as JsonBody};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_types::webhook::{Secret, Webhook};
-use brigade_webhook::api::{
+use brigade_web::webhook::api::{
     DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
 };
 

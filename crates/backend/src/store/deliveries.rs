@@ -9,8 +9,8 @@ use sqlx::any::AnyRow;
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id;
 use brigade_types::webhook::{Delivery, DeliveryState, Notice, SendResult};
-use brigade_webhook::api::DeliveryQuery;
-use brigade_webhook::{IN_FLIGHT_MAX, Job, Queue};
+use brigade_web::webhook::api::DeliveryQuery;
+use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue};
 
 use super::webhooks::webhook_of;
 use super::{AuditEntry, Change, Error, Store, add_audit, int, json, number, text, to_json};

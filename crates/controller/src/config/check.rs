@@ -149,7 +149,7 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
     faults.extend(config.site.faults().map(Error::Value));
     faults.extend(config.tls.as_ref().and_then(|tls| tls.load().err()));
     faults.extend(config.traces.as_ref().and_then(|traces| traces.fault()).map(Error::Value));
-    let sender = brigade_webhook::Sender::new(config.webhooks.clone());
+    let sender = brigade_web::webhook::Sender::new(config.webhooks.clone());
     faults.extend(sender.err().map(|error| Error::Value(format!("webhooks.ca: {error}"))));
     let listens = config.listen_addresses().ok().map(|(_, api)| api);
     faults.extend(config.access.faults(listens).into_iter().map(Error::Value));

@@ -7,8 +7,8 @@ use serde::Deserialize;
 use tokio::sync::Semaphore;
 use utoipa::{IntoParams, ToSchema};
 
+use crate::label::Label;
 use brigade_kitchen::{ArchivedOrder, Kitchen, Order, Pizza, PizzaId};
-use brigade_label::Label;
 
 use super::Api;
 use super::access::Caller;

@@ -97,7 +97,7 @@ pub struct Sources {
     /// requests are rejected.
     pub polled: Option<ChangeLimits>,
     /// Addresses that webhooks are allowed to target.
-    pub webhooks: brigade_webhook::Options,
+    pub webhooks: brigade_web::webhook::Options,
     /// Process-level metrics from the metrics recorder.
     pub more_metrics: Option<MoreMetrics>,
     /// Cancelled at shutdown to close event streams.

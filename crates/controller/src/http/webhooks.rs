@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use brigade_kitchen::webhooks::{DeliveryState, Secret, WebhookChange};
 use brigade_kitchen::{AuditContext, Command};
 use brigade_protocol::Id as IdText;
-use brigade_webhook::api::{
+use brigade_web::webhook::api::{
     DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
 };
 

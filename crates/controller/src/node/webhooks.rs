@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 use brigade_kitchen::Command;
 use brigade_kitchen::webhooks::{SendResult, Webhook, WebhookChange};
 use brigade_replica::RaftNode;
-use brigade_webhook::{IN_FLIGHT_MAX, Job, Queue, Sender, dispatch};
+use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue, Sender, dispatch};
 
 /// Runs until `stop` is cancelled.
 pub async fn run(node: RaftNode, sender: Sender, stop: CancellationToken) {

@@ -12,7 +12,7 @@ use tracing::{debug, warn};
 
 use brigade_types::webhook::{Delivery, FAILURES_MAX, SendResult, Webhook};
 
-use crate::Sender;
+use super::Sender;
 
 /// Maximum number of concurrent requests. The limit is per webhook, so a slow receiver does not delay the others.
 pub const IN_FLIGHT_MAX: usize = 16;

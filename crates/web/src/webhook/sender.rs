@@ -12,8 +12,8 @@ use brigade_net::tls::{self, Dialer};
 use brigade_types::text::escape_controls;
 use brigade_types::webhook::SendResult;
 
-use crate::message::{WebhookMessage, identify_message, sign_message};
-use crate::{Job, Options};
+use super::message::{WebhookMessage, identify_message, sign_message};
+use super::{Job, Options};
 
 /// Timeout for one attempt, including the time to connect.
 const TIMEOUT: Duration = Duration::from_secs(15);

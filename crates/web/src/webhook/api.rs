@@ -4,11 +4,11 @@ use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
+use crate::access::token::check_name;
+use crate::{Fault, page_limit, rfc3339};
 use brigade_types::webhook::{Delivery, DeliveryState, Secret, Webhook};
-use brigade_web::access::token::check_name;
-use brigade_web::{Fault, page_limit, rfc3339};
 
-use crate::message::{WebhookMessage, format_secret, identify_message};
+use super::message::{WebhookMessage, format_secret, identify_message};
 
 /// An endpoint that is notified of order status changes.
 #[derive(Debug, Deserialize, ToSchema)]

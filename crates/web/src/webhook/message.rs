@@ -44,7 +44,7 @@ impl WebhookMessage {
         let Notice { order, status, wall, reason, kitchen, display_number, reference } = delivery.notice.clone();
         Self {
             r#type: format!("order.{}", status.to_lowercase()),
-            timestamp: brigade_web::rfc3339(wall),
+            timestamp: crate::rfc3339(wall),
             data: WebhookOrder {
                 id: order,
                 status,

@@ -8,7 +8,7 @@ use unicode_normalization::char::is_combining_mark;
 use unicode_width::UnicodeWidthChar;
 use unifont_bitmap::Unifont;
 
-use crate::{Bitmap, MARGIN};
+use super::{Bitmap, MARGIN};
 
 const GLYPH_HEIGHT: usize = 16;
 
