@@ -1,11 +1,11 @@
 //! Runs one controller process: starts all components, and stops them in the right order.
 //!
 //! This module makes no decisions about the kitchen. It starts the components in this order: the broker, the replica, the server that other
-//! replicas connect to, the API and the leader task. The leader task stops first, because it must hand over leadership while the replica is
-//! still running. The servers, the replica and the broker stop afterwards.
+//! replicas connect to, the API and the leader task. `supervisor` stops them.
 
 pub mod backups;
 mod chronicle;
+mod supervisor;
 pub mod syslog;
 pub mod traces;
 mod webhooks;
@@ -14,14 +14,12 @@ use std::fs::{File, TryLockError};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use axum::routing::get;
 use axum::{Json, Router};
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, watch};
-use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
 
@@ -36,9 +34,7 @@ use brigade_web::telemetry;
 use brigade_web::{Limits, serve_with};
 
 use chronicle::HistoryRecorder;
-
-/// Shutdown timeout for background tasks.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
+use supervisor::Supervisor;
 
 /// Runs one controller until `stop` is cancelled, or until its storage can no longer be trusted.
 pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
@@ -52,64 +48,58 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let (peers_dialer, dialer) = dialers(tls.as_ref());
     let (acceptor, peers_acceptor) = tls.as_ref().map(|tls| (tls.acceptor.clone(), tls.peers_acceptor.clone())).unzip();
 
-    let mut services = Services::default();
+    let mut supervisor = Supervisor::new(node.clone(), broker);
     let recorder = Arc::new(HeartbeatRecorder::default());
     let status = Arc::new(watch::Sender::new(leader::Status { node: config.node, ..leader::Status::default() }));
-    let recording = chronicle.map(|chronicle| services.spawn(chronicle.follow(status.subscribe())));
-    services.spawn(serve_peers(peers, node.clone(), recorder.clone(), peers_acceptor, services.stop.clone()));
+    if let Some(chronicle) = chronicle {
+        supervisor.spawn_observer(chronicle.follow(status.subscribe()));
+    }
+    supervisor.spawn(|stop| serve_peers(peers, node.clone(), recorder.clone(), peers_acceptor, stop));
     if let Some(tls) = tls {
-        services.spawn(tls.revocations.follow(services.stop.clone()));
-        services.spawn(tls::follow(vec![tls.public, tls.peer], services.stop.clone()));
+        supervisor.spawn(|stop| tls.revocations.follow(stop));
+        supervisor.spawn(|stop| tls::follow(vec![tls.public, tls.peer], stop));
     }
     node.bootstrap().await?;
     let (handovers, requests) = mpsc::channel(4);
-    let sources = http::Sources {
+    let sources = |stop| http::Sources {
         node: node.clone(),
         handovers,
         leader: status.subscribe(),
-        cluster: http::ClusterInfo {
-            kitchen: config.kitchen.to_string(),
-            site: config.site.clone(),
-            version: env!("CARGO_PKG_VERSION").to_owned(),
-        },
+        cluster: describe_cluster(&config),
         dialer: dialer.clone(),
         access: access.clone(),
         polled: config.backend.as_ref().filter(|b| b.mode == Mode::Poll).map(BackendConfig::change_limits),
         webhooks: config.webhooks.clone(),
         more_metrics: Some(Arc::new(telemetry::record())),
-        stop: services.stop.clone(),
+        stop,
     };
-    services.spawn(serve_api(api, sources, acceptor));
-    services.spawn(http::access::ensure_admin_token(node.clone(), access, services.stop.clone()));
-    services.spawn(webhooks::run(node.clone(), webhook_sender, services.stop.clone()));
-    if let Some(traces) = config.traces.clone() {
-        services.spawn(traces::follow(node.clone(), config.kitchen.to_string(), traces, services.stop.clone()));
-    }
-    if let Some(address) = config.access.audit_syslog.clone() {
-        services.spawn(syslog::follow(node.clone(), address, services.stop.clone()));
-    }
-    if let Some(backup) = config.backup.clone() {
-        services.spawn(backups::run(node.clone(), backup, services.stop.clone()));
-    }
+    supervisor.spawn(|stop| serve_api(api, sources(stop), acceptor));
+    supervisor.spawn(|stop| http::access::ensure_admin_token(node.clone(), access, stop));
+    supervisor.spawn(|stop| webhooks::run(node.clone(), webhook_sender, stop));
+    spawn_optional_services(&mut supervisor, &config, &node);
     let options =
         leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
-    let leading = tokio::spawn(leader::run(Arc::new(options), node.clone(), recorder, status, requests, stop.clone()));
+    let leading = tokio::spawn(leader::run(Arc::new(options), node, recorder, status, requests, stop.clone()));
     info!("Node {} of kitchen {} is listening on {api_address}", config.node, config.kitchen);
+    supervisor.supervise(leading, &stop).await.map_or(Ok(()), |why| Err(Stopped(why).into()))
+}
 
-    let fatal = wait_for_end(&node, &stop).await;
-    if fatal.is_some() {
-        leading.abort();
+fn describe_cluster(config: &Config) -> http::ClusterInfo {
+    let version = env!("CARGO_PKG_VERSION").to_owned();
+    http::ClusterInfo { kitchen: config.kitchen.to_string(), site: config.site.clone(), version }
+}
+
+/// Starts the export of traces and audit records, and the scheduled backups, if they are configured.
+fn spawn_optional_services(supervisor: &mut Supervisor, config: &Config, node: &RaftNode) {
+    if let Some(traces) = config.traces.clone() {
+        supervisor.spawn(|stop| traces::follow(node.clone(), config.kitchen.to_string(), traces, stop));
     }
-    // The leader task also reacts to `stop`, and hands over leadership while this replica is still running.
-    let _ = leading.await;
-    // The leader task has ended, so there are no more status changes to record.
-    recording.inspect(AbortHandle::abort);
-    services.end().await;
-    node.shutdown().await;
-    if let Some(broker) = broker {
-        let _ = tokio::task::spawn_blocking(move || broker.stop()).await;
+    if let Some(address) = config.access.audit_syslog.clone() {
+        supervisor.spawn(|stop| syslog::follow(node.clone(), address, stop));
     }
-    fatal.map_or(Ok(()), |why| Err(Stopped(why).into()))
+    if let Some(backup) = config.backup.clone() {
+        supervisor.spawn(|stop| backups::run(node.clone(), backup, stop));
+    }
 }
 
 /// Resources acquired at startup. Acquiring any of them can fail because of a configuration or system error.
@@ -144,27 +134,6 @@ async fn open(config: &Config) -> Result<Opened> {
 /// Returns two sets of TLS settings: one for connections between replicas, and one for all other connections.
 fn dialers(tls: Option<&tls::Node>) -> (Dialer, Dialer) {
     tls.map(|tls| (tls.peers.clone(), tls.dialer.clone())).unwrap_or_default()
-}
-
-/// All background tasks of the process except the leader task.
-#[derive(Default)]
-struct Services {
-    tasks: JoinSet<()>,
-    stop: CancellationToken,
-}
-
-impl Services {
-    fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) -> AbortHandle {
-        self.tasks.spawn(task)
-    }
-
-    /// Signals all tasks to stop, and aborts any that are still running when the shutdown timeout expires.
-    async fn end(mut self) {
-        self.stop.cancel();
-        let ended = async { while self.tasks.join_next().await.is_some() {} };
-        let _ = tokio::time::timeout(SHUTDOWN_TIMEOUT, ended).await;
-        self.tasks.shutdown().await;
-    }
 }
 
 /// Returns the exit code, which tells operators and systemd what kind of failure occurred. 70 means that the storage
@@ -243,16 +212,6 @@ async fn serve_api(listener: TcpListener, sources: http::Sources, acceptor: Opti
     let stop = sources.stop.clone();
     if let Err(error) = http::serve_with(listener, http::Api::router(sources), limits, acceptor, stop).await {
         error!(%error, "The API server failed");
-    }
-}
-
-/// Waits until `stop` is cancelled or the replica has a fatal error. Returns the error, or None if `stop` was
-/// cancelled.
-async fn wait_for_end(node: &RaftNode, stop: &CancellationToken) -> Option<Arc<str>> {
-    let mut fatal = node.watch_fatal();
-    tokio::select! {
-        () = stop.cancelled() => None,
-        raised = fatal.wait_for(Option::is_some) => raised.ok().and_then(|why| why.clone()),
     }
 }
 
