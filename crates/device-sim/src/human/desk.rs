@@ -79,6 +79,30 @@ pub enum Light {
     Nobody,
 }
 
+/// The task that the tablet shows, if any.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub enum Activity {
+    #[default]
+    Idle,
+    /// The task is in progress, or is waiting for the person to start it.
+    Assigned(OpenTask),
+    /// The person has been told to stop the task.
+    Stopping(OpenTask),
+}
+
+impl Activity {
+    pub fn task(&self) -> Option<&OpenTask> {
+        match self {
+            Self::Idle => None,
+            Self::Assigned(task) | Self::Stopping(task) => Some(task),
+        }
+    }
+
+    pub fn is_stopping(&self) -> bool {
+        matches!(self, Self::Stopping(_))
+    }
+}
+
 /// The tablet's state: everything that the page and the session share.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Desk {
@@ -89,10 +113,7 @@ pub struct Desk {
     pub headline: Option<brigade_protocol::Headline>,
     /// True while the device is on hold.
     pub is_held: bool,
-    /// The current task, which is either in progress or waiting for the person to start it.
-    pub task: Option<OpenTask>,
-    /// True if the person has been told to stop the task.
-    pub stops: bool,
+    pub activity: Activity,
     /// Pizza in the person's hands.
     pub hands: Option<Id>,
     /// Result of the last task, as shown on the tablet.
@@ -165,7 +186,7 @@ impl Desk {
 
     /// Applies the person's response. Fails if `attempt` is not the current attempt.
     pub fn apply_answer(&mut self, attempt: &Attempt, word: PersonAnswer) -> Result<(), Refused> {
-        let task = self.task.as_ref().filter(|task| task.order.attempt == *attempt).ok_or(Refused::NotNow)?;
+        let task = self.activity.task().filter(|task| task.order.attempt == *attempt).ok_or(Refused::NotNow)?;
         let (order, is_waiting) = (task.order.clone(), task.state == TaskState::Waiting);
         let action = order.act.known().ok_or(Refused::NotNow)?;
         match word {
@@ -175,7 +196,7 @@ impl Desk {
                 let reason = reasons(action).iter().find(|r| r.code == code).ok_or(Refused::NoReason)?;
                 self.failed(&order, reason, detail);
             }
-            PersonAnswer::Stopped if self.stops => self.end(&order, End::Cancelled, "stopped"),
+            PersonAnswer::Stopped if self.activity.is_stopping() => self.end(&order, End::Cancelled, "stopped"),
             PersonAnswer::Start | PersonAnswer::Done(_) | PersonAnswer::Failed(..) | PersonAnswer::Stopped => {
                 return Err(Refused::NotNow);
             }
@@ -218,12 +239,12 @@ impl Desk {
     fn end(&mut self, order: &TaskStart, end: End, how: &str) {
         self.events.push(DeviceEvent::Ended { attempt: order.attempt.clone(), end });
         self.last = Some(describe_result(how, order));
-        (self.task, self.stops) = (None, false);
+        self.activity = Activity::Idle;
         self.begins.clear();
     }
 
     fn is_moving(&self) -> bool {
-        self.task.as_ref().is_some_and(|task| task.state != TaskState::Waiting)
+        self.activity.task().is_some_and(|task| task.state != TaskState::Waiting)
     }
 }
 
@@ -257,7 +278,9 @@ impl Desk {
 
     /// Tells the person to stop this task.
     pub fn stop(&mut self, attempt: &Attempt) {
-        self.stops = self.task.as_ref().is_some_and(|task| task.order.attempt == *attempt);
+        if let Some(task) = self.activity.task().filter(|task| task.order.attempt == *attempt) {
+            self.activity = Activity::Stopping(task.clone());
+        }
     }
 
     /// Updates the displayed task. A task that disappears without a response from the person has either timed out or been cancelled.
@@ -269,15 +292,15 @@ impl Desk {
                 .any(|h| matches!(h, DeviceEvent::Ended { attempt, .. } if *attempt == task.order.attempt))
         };
         let open = open.filter(|task| !ended(task));
-        let is_same = |now: &OpenTask, before: &OpenTask| now.order.attempt == before.order.attempt;
-        let before = self.task.take();
-        if let Some(before) = before.filter(|before| !open.as_ref().is_some_and(|now| is_same(now, before))) {
-            let why = if before.state == TaskState::Waiting { "not_started" } else { "too_late" };
-            self.last = Some(describe_result(why, &before.order));
-            self.stops = false;
+        let before = std::mem::take(&mut self.activity);
+        let is_same = |before: &OpenTask| open.as_ref().is_some_and(|now| now.order.attempt == before.order.attempt);
+        let is_stopping = before.is_stopping() && before.task().is_some_and(is_same);
+        if let Some(gone) = before.task().filter(|before| !is_same(before)) {
+            let why = if gone.state == TaskState::Waiting { "not_started" } else { "too_late" };
+            self.last = Some(describe_result(why, &gone.order));
             self.begins.clear();
         }
-        self.task = open;
+        self.activity = open.map_or(Activity::Idle, if is_stopping { Activity::Stopping } else { Activity::Assigned });
     }
 
     /// Records that a task expired without a response. After several such tasks in a row, the person is marked unresponsive.

@@ -269,7 +269,7 @@ fn cancelled_task_ends_when_person_confirms_stop() {
     bench.answer("t1", PersonAnswer::Start).unwrap();
     assert_eq!(bench.answer("t1", PersonAnswer::Stopped), Err(Refused::NotNow));
     bench.cmd(Op::TaskCancel(attempt("t1")));
-    assert!(bench.person.desk.snapshot().1.stops);
+    assert!(bench.person.desk.snapshot().1.activity.is_stopping());
     assert_eq!(
         bench.state_of("t1"),
         Some(TaskState::Running),
@@ -288,7 +288,7 @@ fn watchdog_ends_unfinished_task() {
     bench.advance_with_page(21_000);
     assert_eq!(bench.state_of("t1"), Some(TaskState::Failed));
     let desk = bench.person.desk.snapshot().1;
-    assert_eq!((desk.task, desk.last.unwrap().to_english().as_str()), (None, "Too late: unload"));
+    assert_eq!((desk.activity.task(), desk.last.unwrap().to_english().as_str()), (None, "Too late: unload"));
     assert_eq!(bench.answer("t1", PersonAnswer::Done(None)), Err(Refused::NotNow));
 }
 

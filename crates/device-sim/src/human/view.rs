@@ -67,9 +67,9 @@ struct TaskView {
 impl View {
     /// Creates the page's data from the tablet's state.
     pub fn of(change: u64, desk: Desk, identity: Identity, now: Millis) -> Self {
-        let task = desk.task.as_ref().map(|task| {
+        let task = desk.activity.task().map(|task| {
             let (order, ends) = (&task.order, task.ends_at.map(|at| at.saturating_sub(now)));
-            TaskView::of(order, task.state, ends, desk.stops)
+            TaskView::of(order, task.state, ends, desk.activity.is_stopping())
         });
         Self {
             change,
