@@ -12,6 +12,15 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use serde::de::DeserializeOwned;
 
+/// Tells a client what to do if its request has no `Idempotency-Key` header.
+pub const SEND_KEY: &str =
+    "send an idempotency-key header with an ID of your choice, and send the same ID when you retry";
+
+/// Returns the value of the `Idempotency-Key` header, without quotes.
+pub fn idempotency_key(headers: &HeaderMap) -> Option<&str> {
+    Some(headers.get("idempotency-key")?.to_str().ok()?.trim().trim_matches('"'))
+}
+
 /// Reason why a request could not be parsed. Each API maps these errors to its own problem kinds.
 #[derive(Debug, thiserror::Error)]
 pub enum Fault {

@@ -8,6 +8,7 @@ use axum::http::HeaderMap;
 use axum::http::request::Parts;
 
 use brigade_web::access::Denial;
+use brigade_web::extract::{SEND_KEY, idempotency_key};
 
 use crate::access::Caller;
 use crate::store::{Holder, Role};
@@ -71,8 +72,6 @@ pub fn forbidden(holder: &Holder, needed: &str) -> Problem {
 
 /// Parses the `Idempotency-Key` header, which contains the ID of a new order or token.
 pub fn key_of(headers: &HeaderMap) -> Result<brigade_protocol::Id, Problem> {
-    let key = headers.get("idempotency-key").and_then(|v| v.to_str().ok()).map(|v| v.trim().trim_matches('"'));
-    let detail = "send an idempotency-key header with an ID of your choice, and send the same ID when you retry";
-    let key = key.ok_or_else(|| Problem::new(Kind::MissingIdempotencyKey, detail))?;
+    let key = idempotency_key(headers).ok_or_else(|| Problem::new(Kind::MissingIdempotencyKey, SEND_KEY))?;
     key.parse().map_err(|e| Problem::new(Kind::BadId, e))
 }

@@ -71,7 +71,12 @@ pub async fn wait_for(
         ),
     ),
     responses(
-        (status = 200, description = "The history of the order, as server-sent events.", content_type = "text/event-stream", body = HistoryMessage),
+        (
+            status = 200,
+            description = "The history of the order, as server-sent events.",
+            content_type = "text/event-stream",
+            body = HistoryMessage,
+        ),
     ),
     extensions(("x-problems" = json!([Kind::BadQuery, Kind::UnknownOrder, Kind::TooManyStreams]))),
 )]

@@ -44,7 +44,10 @@ const PROMISE_MS_MIN: u64 = 10 * 60_000;
     responses(
         (status = 201, body = OrderView, description = "The order was placed."),
         (status = 200, body = OrderView, description = "The order already exists, or its cancellation was requested."),
-        (status = 204, description = "There is nothing to make. The order is a draft, is unpaid or finished, contains only ignored products, or was cancelled before it was imported."),
+        (
+            status = 204,
+            description = "There is nothing to make. The order is a draft, is unpaid or finished, contains only ignored products, or was cancelled before it was imported.",
+        ),
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::OrderEnded,

@@ -38,7 +38,11 @@ pub struct ItemsBody {
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body = ItemsBody,
     responses(
-        (status = 202, body = OrderView, description = "The change is awaiting the kitchen's confirmation. Poll the order until `requested_items` is null."),
+        (
+            status = 202,
+            body = OrderView,
+            description = "The change is awaiting the kitchen's confirmation. Poll the order until `requested_items` is null.",
+        ),
         (status = 200, body = OrderView, description = "The order's items match the request. No change is pending."),
     ),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut]))),

@@ -70,7 +70,10 @@ pub struct KitchenTokenView {
     tag = "kitchens",
     params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
     request_body = NewKitchen,
-    responses((status = 201, body = KitchenTokenView), (status = 200, body = KitchenView)),
+    responses(
+        (status = 201, body = KitchenTokenView),
+        (status = 200, body = KitchenView),
+    ),
 )]
 pub async fn put(
     State(backend): State<Backend>,

@@ -30,7 +30,10 @@ use super::views::{OrderView, RevisionView};
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body = NewOrder,
-    responses((status = 201, body = OrderView), (status = 200, body = OrderView)),
+    responses(
+        (status = 201, body = OrderView),
+        (status = 200, body = OrderView),
+    ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
         Kind::OrderEnded,
@@ -64,7 +67,10 @@ pub async fn place(
     tag = "orders",
     params(("Idempotency-Key" = protocol::Id, Header, description = "Order ID, chosen by the client. Retries must use the same ID.")),
     request_body = NewOrder,
-    responses((status = 201, body = OrderView), (status = 200, body = OrderView)),
+    responses(
+        (status = 201, body = OrderView),
+        (status = 200, body = OrderView),
+    ),
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::NoKitchen,

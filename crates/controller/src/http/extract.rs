@@ -10,6 +10,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use brigade_kitchen::ids::{BadId, is_dot_segment};
 use brigade_kitchen::text::refuse_controls;
+use brigade_web::extract::{SEND_KEY, idempotency_key};
 
 use super::problems::{Kind, Problem};
 
@@ -65,11 +66,8 @@ pub struct Plain {
 
 /// Returns the ID from the `Idempotency-Key` header. `what` names the kind of object being created, and is used in the error message.
 pub fn key_of<T: FromStr<Err: std::fmt::Display>>(headers: &HeaderMap, what: &str) -> Result<T, Problem> {
-    let key = headers.get("idempotency-key").and_then(|v| v.to_str().ok()).map(|v| v.trim().trim_matches('"'));
-    let key = key.ok_or_else(|| {
-        let detail = format!("send an idempotency-key header with an ID of your choice, and send the same ID when you retry. It becomes the ID of the {what}");
-        Problem::new(Kind::MissingIdempotencyKey, detail)
-    })?;
+    let missing = || Problem::new(Kind::MissingIdempotencyKey, format!("{SEND_KEY}. It becomes the ID of the {what}"));
+    let key = idempotency_key(headers).ok_or_else(missing)?;
     key.parse().map_err(|e: T::Err| Problem::new(Kind::BadId, e))
 }
 

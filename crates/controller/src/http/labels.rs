@@ -49,7 +49,11 @@ enum LabelFormat {
     operation_id = "show_label",
     tag = "orders",
     params(PizzaPath, LabelQuery),
-    responses((status = 200, description = "The label, as PNG or ZPL.", content((Vec<u8> = "image/png"), (String = "text/plain")))),
+    responses((
+        status = 200,
+        description = "The label, as PNG or ZPL.",
+        content((Vec<u8> = "image/png"), (String = "text/plain")),
+    )),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::Storage]))),
 )]
 pub async fn show(

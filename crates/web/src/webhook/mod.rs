@@ -1,7 +1,7 @@
 //! Sends signed webhooks for the kitchen and the main backend.
 //!
-//! This crate stores nothing. The kitchen and the backend each implement `Queue`, and store a delivery together with the status change that
-//! caused it. The crate never connects to an internal address unless that address is in `Options::allow`. The `api` module defines the JSON
+//! This module stores nothing. The kitchen and the backend each implement `Queue`, and store a delivery together with the status change that
+//! caused it. The sender never connects to an internal address unless that address is in `Options::allow`. The `api` module defines the JSON
 //! types that are common to the kitchen's API and the backend's API.
 
 pub mod api;
