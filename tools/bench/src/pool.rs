@@ -1,11 +1,12 @@
 //! Simulated kitchens and clients for the backend benchmark. They run as tasks in this process.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
+use parking_lot::Mutex;
 use serde_json::json;
 use tokio::task::JoinSet;
 
@@ -55,13 +56,13 @@ impl Bench {
 
     /// Returns the delivery times since the last call, in milliseconds.
     pub(super) fn delivered(&self) -> Vec<f64> {
-        std::mem::take(&mut *self.delivered_ms.lock().expect("no task panics"))
+        std::mem::take(&mut *self.delivered_ms.lock())
     }
 
     fn arrived(&self, order: &str) {
-        let asked = self.asked.lock().expect("no task panics").remove(order);
+        let asked = self.asked.lock().remove(order);
         if let Some(asked) = asked {
-            self.delivered_ms.lock().expect("no task panics").push(asked.elapsed().as_secs_f64() * 1_000.0);
+            self.delivered_ms.lock().push(asked.elapsed().as_secs_f64() * 1_000.0);
         }
     }
 }
@@ -130,7 +131,7 @@ pub(super) async fn load(bench: &Arc<Bench>, run: &str, clients_max: usize, span
             while Instant::now() < until {
                 let order = format!("o{run}-{clients_max}-{client}-{}", took_ms.len());
                 let asked = Instant::now();
-                bench.asked.lock().expect("no task panics").insert(order.clone(), asked);
+                bench.asked.lock().insert(order.clone(), asked);
                 let request = bench.http.put(format!("{}/v1/orders/{order}", bench.url)).bearer_auth(TOKEN);
                 request.json(&json!({ "items": ["margherita"] })).send().await?.error_for_status()?;
                 took_ms.push(asked.elapsed().as_secs_f64() * 1_000.0);

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
+use parking_lot::Mutex;
 use tempfile::NamedTempFile;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
@@ -103,7 +104,7 @@ impl BusyKitchen {
     pub(super) async fn end(mut self, figures: &mut Figures) -> Result<()> {
         self.stop_ordering.cancel();
         self.customers.await?;
-        let placed = self.accepted.lock().expect("no task panics while holding this lock").clone();
+        let placed = self.accepted.lock().clone();
         let limit = Instant::now() + DRAIN_TIMEOUT;
         while self.open.client.open_orders().await != Some(0) && Instant::now() < limit {
             self.open.processes.revive()?;
@@ -152,7 +153,7 @@ async fn place_orders(client: Client, accepted: Arc<Mutex<Vec<Placed>>>, stop_or
         }
         let order = Placed { id: format!("bench-{n}"), items: vec!["margherita".to_owned(), "funghi".to_owned()] };
         if client.place(&order).await.is_ok() {
-            accepted.lock().expect("no task panics while holding this lock").push(order);
+            accepted.lock().push(order);
         }
         if stop_ordering.is_cancelled() {
             return;
