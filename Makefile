@@ -13,7 +13,7 @@ ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long simulate chaos fleet later power conform adapter-test api-test page monitoring mutants \
+	long long-simulate long-chaos long-fleet long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
 	bench bench-schedule bench-system bench-archive \
 	release-build image deb compose-test kubernetes-test package-test \
 	examples example-opcua example-ros film
@@ -55,44 +55,46 @@ help-all:
 ## Long tests
 long: ## Run the long tests that CI runs, with fixed seeds
 	$(MAKE) examples
-	$(MAKE) power ROUNDS=20 SEED=4200
-	$(MAKE) chaos KILLS=20 SEED=2000
+	$(MAKE) long-power ROUNDS=20 SEED=4200
+	$(MAKE) long-chaos KILLS=20 SEED=2000
+	$(MAKE) long-fleet ORDERS=200 SEED=7
+	$(MAKE) long-later
 
-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
+long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) $(if $(SEED),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
 
-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
+long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
 		$(TEST) --test chaos random -- --ignored --nocapture
 
-fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
+long-fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet -- --ignored --nocapture
 
-later: deps ## Simulate orders for later at 80% load, and measure their punctuality
+long-later: deps ## Simulate orders for later at 80% load, and measure their punctuality
 	$(TEST) --test later -- --ignored --nocapture
 
-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
+long-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
 	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --test power -- --nocapture every_acknowledged_order
 
-conform: deps ## Test the conformance kit with 87 devices that each break one rule
+long-conform: deps ## Test the conformance kit with 87 devices that each break one rule
 	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --include-ignored --nocapture
 
-adapter-test: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
+long-adapter: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
 	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
 
-api-test: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7
+long-api: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) scripts/api-test
 
-page: build ## Test the web pages in Chromium, and save screenshots in target/page
+long-page: build ## Test the web pages in Chromium, and save screenshots in target/page
 	@scripts/install-deps page
 	npm install --silent --no-audit --ignore-scripts --prefix $(TARGET)/axe axe-core@4.14.1
 	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page $(TARGET)/axe/node_modules/axe-core/axe.min.js
 	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
 
-monitoring: deps ## Check the metrics, alerts and dashboard with promtool
+long-monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(TEST) --test monitoring
 
-mutants: deps ## Apply each deliberate defect and run the test that must catch it: DEFECTS="lease-ignored no-fence-check"
+long-mutants: deps ## Apply each deliberate defect and run the test that must catch it: DEFECTS="lease-ignored no-fence-check"
 	scripts/mutants $(DEFECTS)
 
 ## Examples

@@ -44,7 +44,7 @@ fn scheduled_orders_are_ready_within_two_minutes_of_requested_time() {
 }
 
 #[test]
-#[ignore = "simulates 160 hours: make later"]
+#[ignore = "simulates 160 hours: make long-later"]
 fn scheduled_orders_are_on_time_across_many_simulated_days() {
     assert_punctual("2/4/2", 8, 15);
     assert_punctual("4/8/4", 8, 5);

@@ -95,7 +95,7 @@ fn runbook_covers_every_alert() {
     }
 }
 
-/// Returns a command that runs promtool, or None if it is not installed. `make monitoring` installs it.
+/// Returns a command that runs promtool, or None if it is not installed. `make long-monitoring` installs it.
 fn promtool(args: &[&str]) -> Option<Command> {
     let path = std::env::var("BRIGADE_NEEDS_PROMTOOL").ok();
     let mut command = Command::new(path.as_deref().unwrap_or("promtool"));

@@ -185,7 +185,7 @@ def main():
         if not work(program, schemathesis, int(seconds * share), seed):
             failed.append(name)
     if failed:
-        print(f"Failed: {', '.join(failed)}. To repeat the same requests: make api-test SEED={seed} SECONDS={seconds}")
+        print(f"Failed: {', '.join(failed)}. To repeat the same requests: make long-api SEED={seed} SECONDS={seconds}")
     sys.exit(bool(failed))
 
 

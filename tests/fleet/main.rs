@@ -70,12 +70,12 @@ async fn pending_orders_of_disconnected_kitchen_are_reassigned_without_duplicate
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes minutes; `make fleet` runs it"]
+#[ignore = "takes minutes; `make long-fleet` runs it"]
 async fn orders_are_closed_exactly_once_despite_random_kills() {
     let seed: u64 = setting("FLEET_SEED").unwrap_or_else(rand::random);
     let orders: usize = setting("FLEET_ORDERS").unwrap_or(500);
     let polled = setting("FLEET_POLLED").unwrap_or(false);
-    println!("To repeat this run: make fleet ORDERS={orders} SEED={seed} POLLED={polled}");
+    println!("To repeat this run: make long-fleet ORDERS={orders} SEED={seed} POLLED={polled}");
     let mut rng = StdRng::seed_from_u64(seed);
     let mut fleet = Fleet::open(Plan { polled, ..Plan::of(3) }).await;
     let per_round = 20.min(orders);

@@ -33,7 +33,7 @@ async fn conveyor_rejects_wrong_travel_time_and_messages_from_other_clusters() {
 }
 
 #[tokio::test]
-#[ignore = "takes minutes; `make adapter-test` runs it"]
+#[ignore = "takes minutes; `make long-adapter` runs it"]
 async fn adapter_follows_every_rule_for_each_device_kind_and_interface() {
     let kinds =
         [("robot.before_oven", ""), ("robot.after_oven", ""), ("oven", "status = 'cat sensor'"), ("camera", "")];

@@ -20,7 +20,7 @@ async fn repeatedly_killing_adapter_never_causes_overlapping_motions() {
 }
 
 #[tokio::test]
-#[ignore = "takes minutes; `make adapter-test` runs it"]
+#[ignore = "takes minutes; `make long-adapter` runs it"]
 async fn killing_adapter_200_times_never_causes_overlapping_motions() {
     let seed = std::env::var("ADAPTER_SEED").ok().and_then(|seed| seed.parse().ok()).unwrap_or_else(rand::random);
     futures::future::join_all(FORMS.map(|form| kill_repeatedly(form, 200, seed))).await;

@@ -1,4 +1,4 @@
-//! Injects random faults into busy kitchens. `make chaos MINUTES=10 SEED=7` runs this test.
+//! Injects random faults into busy kitchens. `make long-chaos MINUTES=10 SEED=7` runs this test.
 //!
 //! A run consists of two-minute rounds, each with a new kitchen and its own seed. This keeps each history short enough to read, and allows
 //! a failed round to be repeated on its own. With `KILLS=200`, the test kills the leader 200 times, and injects no other faults.
@@ -31,7 +31,7 @@ fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
 }
 
 #[test]
-#[ignore = "takes minutes; `make chaos` runs it"]
+#[ignore = "takes minutes; `make long-chaos` runs it"]
 fn random_faults_cause_no_loss_or_duplication() {
     let seed: u64 = setting("CHAOS_SEED").unwrap_or_else(rand::random);
     let minutes: f64 = setting("CHAOS_MINUTES").unwrap_or(10.0);
@@ -45,12 +45,12 @@ fn random_faults_cause_no_loss_or_duplication() {
         }
         let seed = seed.wrapping_add(round);
         let replay = kills.map_or("MINUTES=2".to_owned(), |_| format!("KILLS={KILLS_PER_ROUND}"));
-        println!("Round {round}. To repeat it: make chaos {replay} SEED={seed}");
+        println!("Round {round}. To repeat it: make long-chaos {replay} SEED={seed}");
         let left = until.saturating_duration_since(Instant::now()).min(ROUND);
         let is_good = run_round(seed, left, kills.map(|kills| kills - report.kills_of_leaders()), &mut report);
         if !is_good {
             println!("{report}");
-            panic!("round {round} failed. To repeat it: make chaos {replay} SEED={seed}");
+            panic!("round {round} failed. To repeat it: make long-chaos {replay} SEED={seed}");
         }
     }
     println!("{report}");

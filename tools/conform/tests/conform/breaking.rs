@@ -165,7 +165,7 @@ fn power_up(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str) -> Hands 
 const PARALLEL_MAX: usize = 27;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes 90 s and may fail on a busy machine; `make conform` runs it"]
+#[ignore = "takes 90 s and may fail on a busy machine; `make long-conform` runs it"]
 async fn report_lists_the_broken_rule_for_each_flawed_device() {
     let broker = AnyBroker::all().remove(0);
     let mut wrong = Vec::new();

@@ -71,7 +71,7 @@ fn assert_conforms(name: &str, report: &Report, other_kinds: &[&str]) {
 /// The simulated devices and the Python robot share one test, so that they run in parallel even with only two cores. The test takes 90 s,
 /// most of which is spent waiting to confirm that forbidden events don't occur.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes 90 s and may fail on a busy machine; `make conform` runs it"]
+#[ignore = "takes 90 s and may fail on a busy machine; `make long-conform` runs it"]
 async fn simulated_devices_and_python_robot_follow_every_rule() {
     futures::future::join(judge_simulated_devices(), judge_robot()).await;
 }

@@ -1,7 +1,7 @@
 //! Simulates a whole kitchen in virtual time. All random choices are derived from a seed. The state machine, the decision logic and the
 //! device sessions are real; the machines are simulated. There are no sockets or threads.
 //!
-//! `make simulate SEEDS=10000` runs many seeds. `SEED=17 make simulate` runs a single seed and prints its trace.
+//! `make long-simulate SEEDS=10000` runs many seeds. `SEED=17 make long-simulate` runs a single seed and prints its trace.
 
 mod agenda;
 mod ambush;

@@ -101,7 +101,7 @@ fn report_failures(mut failed: Vec<Outcome>) {
     let Some(first) = failed.first() else { return };
     let again = run(first.seed, true);
     panic!(
-        "{}\n\n{} of the seeds failed; seed {}: {}\nreplay: SEED={} make simulate",
+        "{}\n\n{} of the seeds failed; seed {}: {}\nreplay: SEED={} make long-simulate",
         again.trace.tail(TAIL),
         failed.len(),
         first.seed,
