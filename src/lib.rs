@@ -15,16 +15,11 @@ pub use brigade_backend as backend;
 pub use brigade_controller::{config, http, leader, node};
 pub use brigade_history as history;
 pub use brigade_kitchen as kitchen;
+pub use brigade_mqtt as mqtt;
 pub use brigade_net::{clock, files, loopback, secret, shutdown, tls};
 pub use brigade_protocol as protocol;
 pub use brigade_replica as raft;
 pub use brigade_web::{self as web, telemetry};
-
-/// MQTT client and embedded broker.
-pub mod mqtt {
-    pub use brigade_broker::{self as broker, password, testing};
-    pub use brigade_mqtt::*;
-}
 
 /// The device library and the simulated devices.
 pub mod device {

@@ -89,7 +89,7 @@ fn secured_demo_rejects_unknown_clients_and_completes_orders_across_failovers() 
 
 #[test]
 fn demo_works_with_real_mosquitto() {
-    let broker = brigade::mqtt::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
+    let broker = brigade::mqtt::broker::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
     let (report, output) = run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "30", "--broker", &broker.url()]);
     assert_all_delivered_once(&report, 2, 4);
     assert!(output.status.success());
@@ -108,7 +108,7 @@ const LINE_WITHOUT_PREP: &str = r#"
 
 #[test]
 fn third_party_robots_work_in_demo() {
-    let broker = brigade::mqtt::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
+    let broker = brigade::mqtt::broker::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let line = dir.path().join("line.toml");
     std::fs::write(&line, LINE_WITHOUT_PREP).expect("the directory is writable");

@@ -16,7 +16,7 @@ mod secrets;
 use brigade::kitchen::recipe::SPAN_MS_MAX;
 use std::time::{Duration, Instant};
 
-use brigade::mqtt::testing::{AnyBroker, Mosquitto};
+use brigade::mqtt::broker::testing::{AnyBroker, Mosquitto};
 use brigade::mqtt::{Client, Event, Options, Publication, Qos};
 use process::{Kitchen, wait_for};
 use serde_json::json;

@@ -10,7 +10,7 @@ mod session_controller;
 
 use brigade::device::line::{self, Line, LineHandle};
 use brigade::history::DeviceFact;
-use brigade::mqtt::testing::AnyBroker;
+use brigade::mqtt::broker::testing::AnyBroker;
 use brigade::protocol::*;
 use python::Robot;
 use session_controller::{Controller, task};

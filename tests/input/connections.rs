@@ -3,8 +3,8 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
+use brigade::mqtt::broker::password;
 use brigade::mqtt::broker::{Access, Broker, Options};
-use brigade::mqtt::password;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::process::PATIENCE;

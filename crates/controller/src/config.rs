@@ -25,10 +25,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::node::{backups, traces};
 use crate::{http, leader};
-use brigade_broker as broker;
 use brigade_kitchen::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Millis, NodeId, Recipe, Rules, Settings};
+use brigade_mqtt::broker;
 use brigade_net::tls::{self, ClusterSecret, Dialer, Identity};
 use brigade_protocol as protocol;
 use brigade_replica as raft;

@@ -26,7 +26,7 @@ use tracing::{error, info, warn};
 use crate::config::{BackendConfig, Config, Mode};
 use crate::http;
 use crate::leader::{self, HeartbeatRecorder};
-use brigade_broker::{Broker, Options as BrokerOptions};
+use brigade_mqtt::broker::{Broker, Options as BrokerOptions};
 use brigade_net::files;
 use brigade_net::tls::{self, Acceptor, Dialer};
 use brigade_replica::{self as raft, RaftNode};

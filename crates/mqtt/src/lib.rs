@@ -1,10 +1,12 @@
-//! An MQTT client that never reconnects.
+//! An MQTT client that never reconnects. The feature `broker` adds the embedded broker.
 //!
 //! A `Client` represents a single connection. When the connection is lost, the client shuts down and drops all queued messages. It never
 //! resends them on another connection, so messages queued by a former leader are not delivered later. To reconnect, create a new client.
 //!
 //! This crate knows nothing about topics or the kitchen. No other crate uses the MQTT client library directly.
 
+#[cfg(feature = "broker")]
+pub mod broker;
 mod client;
 mod events;
 mod options;

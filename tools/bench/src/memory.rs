@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::kitchen::RunningKitchen;
 use super::process::resident_mib;
 use brigade::cli::local::{Placed, Plan};
-use brigade_broker::{Broker, Options as BrokerOptions};
+use brigade_mqtt::broker::{Broker, Options as BrokerOptions};
 
 /// Number of concurrent clients.
 const CLIENTS: u32 = 64;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use brigade_broker::Access;
+use brigade_mqtt::broker::Access;
 
 /// Password and ACL files for the embedded broker, in mosquitto's format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
-use brigade_broker::Broker;
+use brigade_mqtt::broker::Broker;
 use brigade_replica::RaftNode;
 
 /// Shutdown timeout for services.

@@ -1,11 +1,11 @@
-//! Reads and writes mosquitto's password file, which has one line per user: `name:$7$rounds$salt$hash` (see `mqtt::password`). All other
+//! Reads and writes mosquitto's password file, which has one line per user: `name:$7$rounds$salt$hash` (see `mqtt::broker::password`). All other
 //! lines are preserved.
 
 use std::io;
 use std::path::Path;
 
 use crate::files;
-use crate::mqtt::password::{hash, is_hash_of};
+use crate::mqtt::broker::password::{hash, is_hash_of};
 
 /// Number of hash iterations, the same as in `mosquitto_passwd`. This is enough because the passwords are 256-bit keys. A higher count
 /// would delay messages, because mosquitto is single-threaded and blocks while it checks a password.

@@ -3,9 +3,9 @@
 
 use std::sync::{Arc, Mutex};
 
-use brigade_broker::testing::AnyBroker;
 use brigade_conform::{Error, Hand, Hands};
 use brigade_device_sim::sim::{Place, Record, World};
+use brigade_mqtt::broker::testing::AnyBroker;
 use brigade_protocol::{DeviceId, DeviceKind};
 
 use crate::broken::{DEVICE, FlawedDevice};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use brigade_broker::testing::AnyBroker;
 use brigade_conform::{Hand, Hands, Report};
 use brigade_device_sim::line::{self, DeviceLine, Line, LineHandle};
 use brigade_device_sim::sim::{Faults, Place};
+use brigade_mqtt::broker::testing::AnyBroker;
 use brigade_protocol::{DeviceId, DeviceKind};
 use tokio_util::sync::CancellationToken;
 

@@ -111,7 +111,7 @@ fn covers(outer: &str, inner: &str) -> bool {
 mod tests {
     use super::*;
 
-    const EXAMPLE: &str = include_str!("../../../cluster/mosquitto.acl");
+    const EXAMPLE: &str = include_str!("../../../../cluster/mosquitto.acl");
 
     fn topic(rest: &str) -> String {
         format!("brigade/v1/main-street/{rest}")

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use super::password;
 use super::rules::Rules;
-use crate::password;
 
 /// Paths of the password and ACL files.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -18,8 +18,8 @@ use mqtt5::protocol::v5::reason_codes::ReasonCode;
 use parking_lot::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
 
 use super::access::{Access, AccessFiles};
+use super::password;
 use super::rules::Rules;
-use crate::password;
 
 /// Interval between reloads of the files.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(2);

@@ -1,13 +1,12 @@
 //! Tests the MQTT broker behaviour that Brigade relies on. Most tests run against both the embedded broker and a real mosquitto.
 
-#[path = "support/mqtt_v311.rs"]
 mod mqtt_v311;
 
 use std::time::Duration;
 
-use brigade::loopback::Claim;
-use brigade::mqtt::testing::AnyBroker;
-use brigade::mqtt::{Acks, Client, Error, Event, Message, Options, Publication, Qos, Session};
+use brigade_mqtt::broker::testing::AnyBroker;
+use brigade_mqtt::{Acks, Client, Error, Event, Message, Options, Publication, Qos, Session};
+use brigade_net::loopback::Claim;
 use mqtt_v311::V311;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -255,7 +254,7 @@ async fn client_stops_if_broker_is_unreachable() {
 
 #[tokio::test]
 async fn embedded_broker_shutdown_disconnects_clients_and_frees_port() {
-    use brigade::mqtt::broker::{self, Broker};
+    use brigade_mqtt::broker::{self, Broker};
     let broker = Broker::start(broker::Options::loopback()).unwrap();
     let address = broker.address();
     let (mut client, _) = connect(Options::new(broker.url(), "client")).await;
@@ -267,7 +266,7 @@ async fn embedded_broker_shutdown_disconnects_clients_and_frees_port() {
 
 #[tokio::test]
 async fn embedded_broker_with_storage_keeps_retained_messages() {
-    use brigade::mqtt::broker::{self, Broker};
+    use brigade_mqtt::broker::{self, Broker};
     let directory = tempfile::tempdir().unwrap();
     let options = || broker::Options { storage: Some(directory.path().into()), ..broker::Options::loopback() };
     let broker = Broker::start(options()).unwrap();
