@@ -8,6 +8,7 @@
 //! The program consists of the libraries in `crates/`, re-exported here under short names for tests and benchmarks.
 //! docs/develop/architecture.md shows how they depend on each other.
 
+mod adapter;
 pub mod cli;
 pub mod simulate;
 

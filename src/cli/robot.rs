@@ -1,13 +1,13 @@
-//! `brigade robot`: connects a robot, an oven or a camera to a kitchen. The adapter itself is in crates/adapter.
+//! `brigade robot`: connects a robot, an oven or a camera to a kitchen. The adapter itself is in src/adapter.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail, ensure};
-use brigade_adapter::{Cell, Machine, discover_kitchen, run_cell, send_last_stop};
 use clap::ValueEnum;
 use serde_json::json;
 
+use crate::adapter::{Cell, Machine, discover_kitchen, run_cell, send_last_stop};
 use crate::protocol::{DeviceId, DeviceKind, Id, Lane};
 use crate::{shutdown, telemetry};
 

@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use brigade_device::{Device, DeviceEvent, End, Session, Status};
-use brigade_protocol::{Action, Attempt, Facts, Hold, Id, Lane, Millis, TaskStart};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::facts::limit_motion_ms;
-use crate::lanes::{Content, Source};
-use crate::panel::{Panel, Problem};
-use crate::worker::Work;
+use super::facts::limit_motion_ms;
+use super::lanes::{Content, Source};
+use super::panel::{Panel, Problem};
+use super::worker::Work;
+use crate::device::{Device, DeviceEvent, End, Session, Status};
+use crate::protocol::{Action, Attempt, Facts, Hold, Id, Lane, Millis, TaskStart};
 
 /// Capacity of a lane's queue. A lane has at most one task; the extra room is for repeated `heat.off` instructions, which can safely be
 /// dropped.

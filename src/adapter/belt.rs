@@ -3,10 +3,9 @@
 
 use std::time::{Duration, Instant};
 
-use brigade_protocol::Lane;
-
-use crate::message::Failure;
-use crate::panel::Panel;
+use super::message::Failure;
+use super::panel::Panel;
+use crate::protocol::Lane;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 

@@ -7,7 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use brigade_protocol::{Fault, Hold, Id, Lane, Level};
+use crate::protocol::{Fault, Hold, Id, Lane, Level};
 
 pub(crate) struct Lanes {
     places: BTreeMap<Lane, Place>,

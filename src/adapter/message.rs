@@ -2,9 +2,10 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use brigade_protocol::{DeviceId, Id, Lane, Millis, Mode, TaskStart, Verdict};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
+
+use crate::protocol::{DeviceId, Id, Lane, Millis, Mode, TaskStart, Verdict};
 
 /// Time limit for requests other than actions.
 pub(crate) const CONTROL_MS: Millis = 10_000;

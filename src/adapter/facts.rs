@@ -1,11 +1,10 @@
 //! Builds the `facts` that the adapter announces for a machine.
 
-use brigade_device_sim::line::{DeviceLine, Line};
-use brigade_protocol::{Action, DeviceKind, Facts, Millis};
-
-use crate::config::is_robot;
-use crate::message::CONTROL_MS;
-use crate::{Error, Machine};
+use super::config::is_robot;
+use super::message::CONTROL_MS;
+use super::{Error, Machine};
+use crate::device::line::{DeviceLine, Line};
+use crate::protocol::{Action, DeviceKind, Facts, Millis};
 
 /// Default for an action's typical duration. It is deliberately short, so that the kitchen uses the recipe's durations for planning until
 /// the machine's speed has been measured.

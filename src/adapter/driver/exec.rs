@@ -4,14 +4,14 @@ use std::pin::pin;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use brigade_protocol::DeviceId;
 use serde_json::json;
 use tokio::process::ChildStdout;
 
 use super::Listener;
 use super::output::Output;
 use super::shell::{Program, Shell, describe_exit};
-use crate::message::{Answer, Failure, Message, Request};
+use crate::adapter::message::{Answer, Failure, Message, Request};
+use crate::protocol::DeviceId;
 
 /// Timeout for reading the remaining output after the program exits. A child process that has left the process group could otherwise keep
 /// the pipes open forever.

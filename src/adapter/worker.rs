@@ -3,20 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use brigade_device::{DeviceEvent, End};
-use brigade_device_sim::sim::ForeignAction;
-use brigade_protocol::{Action, DeviceKind, Lane, Millis, TaskStart, Verdict};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::driver::{Driver, Listener};
-use crate::handover::Handover;
-use crate::message::{Answer, Failure, Message, Request};
-use crate::panel::{Panel, Problem};
-use crate::world::World;
-use crate::{Error, belt};
+use super::driver::{Driver, Listener};
+use super::handover::Handover;
+use super::message::{Answer, Failure, Message, Request};
+use super::panel::{Panel, Problem};
+use super::world::World;
+use super::{Error, belt};
+use crate::device::sim::ForeignAction;
+use crate::device::{DeviceEvent, End};
+use crate::protocol::{Action, DeviceKind, Lane, Millis, TaskStart, Verdict};
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// Grace period after a bake's expected end. The kitchen waits this long, plus 1% of the baking time, and then assumes that the bake has

@@ -14,7 +14,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::{Child, Command};
 
-use crate::message::{CONTROL_MS, Failure};
+use crate::adapter::message::{CONTROL_MS, Failure};
 
 /// Time that a `--lines` program is given to stop its machine, measured from when the program's input is closed.
 pub(super) const GRACE: Duration = Duration::from_secs(2);

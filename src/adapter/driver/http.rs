@@ -2,13 +2,13 @@
 
 use std::error::Error as _;
 
-use brigade_net::tls::Dialer;
 use reqwest::{Client, RequestBuilder, Response, redirect};
 
 use super::Listener;
 use super::output::MESSAGE_BYTES_MAX;
-use crate::Error;
-use crate::message::{Answer, Failure, Message, Request};
+use crate::adapter::Error;
+use crate::adapter::message::{Answer, Failure, Message, Request};
+use crate::tls::Dialer;
 
 pub(super) struct Http {
     client: Client,

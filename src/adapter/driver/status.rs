@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use brigade_protocol::DeviceKind;
-
 use super::{Driver, Form, Listener, limit_time};
-use crate::message::{Failure, Request};
-use crate::panel::Problem;
+use crate::adapter::message::{Failure, Request};
+use crate::adapter::panel::Problem;
+use crate::protocol::DeviceKind;
 
 const INTERVAL: Duration = Duration::from_millis(200);
 /// Number of consecutive failures after which the device is stopped. A single lost request should not interrupt the kitchen.

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use brigade_protocol::DeviceId;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
 
-use crate::message::Failure;
+use crate::adapter::message::Failure;
+use crate::protocol::DeviceId;
 
 pub(super) const MESSAGE_BYTES_MAX: usize = 64 * 1_024;
 const WINDOW: Duration = Duration::from_secs(10);

@@ -8,9 +8,9 @@ use std::{env, io};
 use super::Listener;
 use super::http::Http;
 use super::shell::Shell;
-use crate::Error;
-use crate::message::Request;
-use crate::panel::Panel;
+use crate::adapter::Error;
+use crate::adapter::message::Request;
+use crate::adapter::panel::Panel;
 
 /// Arranges for the robot to be stopped if the adapter dies. Does nothing if neither `command` nor `url` is set. In that case, the robot is
 /// controlled by a `--lines` program, and that program stops the robot itself when its standard input is closed.

@@ -13,16 +13,17 @@ use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
-use brigade_protocol::Lane;
 use tokio_util::sync::CancellationToken;
 
 use self::http::Http;
 use self::lines::Lines;
+use crate::protocol::Lane;
+
 pub use self::sentinel::send_last_stop;
 use self::shell::Shell;
-use crate::message::{Answer, CONTROL_MS, Failure, Message, Request};
-use crate::panel::Panel;
-use crate::{Error, Machine};
+use crate::adapter::message::{Answer, CONTROL_MS, Failure, Message, Request};
+use crate::adapter::panel::Panel;
+use crate::adapter::{Error, Machine};
 
 pub(crate) struct Driver {
     form: Form,

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use brigade_device_sim::line::{self, DeviceLine, Line};
-use brigade_protocol::{Action, DeviceId, DeviceKind, Millis};
 use serde::Deserialize;
 use toml::{Table, Value};
 
-use crate::Error;
+use super::Error;
+use crate::device::line::{self, DeviceLine, Line};
+use crate::protocol::{Action, DeviceId, DeviceKind, Millis};
 
 /// The devices of one adapter process.
 pub struct Cell {
@@ -76,7 +76,7 @@ impl Cell {
         }
         self.devices().try_for_each(|(device, machine)| match self.find_config_error(device, machine) {
             Some(mistake) => Err(Error::Config(format!("device {}: {mistake}", device.id))),
-            None => crate::facts::build_facts(&self.line, device, machine).map(drop),
+            None => super::facts::build_facts(&self.line, device, machine).map(drop),
         })
     }
 

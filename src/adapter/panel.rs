@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use brigade_device::{DeviceEvent, Status};
-use brigade_protocol::{Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::lanes::{Lanes, Source};
-use crate::message::{Failure, Message};
+use super::lanes::{Lanes, Source};
+use super::message::{Failure, Message};
+use crate::device::{DeviceEvent, Status};
+use crate::protocol::{Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
 
 pub(crate) struct Panel {
     pub(crate) id: DeviceId,
@@ -57,7 +57,7 @@ impl Panel {
     }
 
     pub(crate) fn is_robot(&self) -> bool {
-        crate::config::is_robot(self.facts.kind)
+        super::config::is_robot(self.facts.kind)
     }
 
     pub(crate) fn require_stop(&self) {
@@ -107,7 +107,7 @@ impl Panel {
             reported.condition = is_stopped.then_some(Condition::Stopped);
         }
         if let Some(hoppers) = &message.hoppers {
-            reported.hoppers = brigade_protocol::read_hoppers(hoppers);
+            reported.hoppers = crate::protocol::read_hoppers(hoppers);
         }
         reported.telem = message.telem.clone().or(reported.telem.take());
     }

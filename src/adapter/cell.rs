@@ -7,22 +7,22 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use brigade_device::runtime::{Options, Runtime};
-use brigade_device_sim::line::DeviceLine;
-use brigade_net::tls::Dialer;
-use brigade_protocol::{DeviceId, DeviceKind};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::device::Adapter;
-use crate::driver::Driver;
-use crate::facts::build_facts;
-use crate::lanes::Source;
-use crate::panel::Panel;
-use crate::worker::Worker;
-use crate::world::World;
-use crate::{Cell, Error, Machine};
+use super::device::Adapter;
+use super::driver::Driver;
+use super::facts::build_facts;
+use super::lanes::Source;
+use super::panel::Panel;
+use super::worker::Worker;
+use super::world::World;
+use super::{Cell, Error, Machine};
+use crate::device::line::DeviceLine;
+use crate::device::runtime::{Options, Runtime};
+use crate::protocol::{DeviceId, DeviceKind};
+use crate::tls::Dialer;
 
 /// Timeout for acquiring a device's lock. After an adapter is killed, the programs that it started can keep holding the lock: they have 2 s
 /// to exit, and the stop command can take another 10 s. The timeout must be longer than the sum of the two.
@@ -59,7 +59,7 @@ pub async fn run_cell(cell: &Cell, state_dir: &Path, shutdown: &CancellationToke
 /// Waits until the device is no longer controlled by another adapter, or by a program that an earlier adapter started.
 async fn lock_device(id: &DeviceId, dir: &Path) -> Result<File, Error> {
     let describe = |source| Error::State { path: dir.to_owned(), source };
-    brigade_net::files::create_private_directory(dir).map_err(describe)?;
+    crate::files::create_private_directory(dir).map_err(describe)?;
     let lock = File::create(dir.join("lock")).map_err(describe)?;
     let (deadline, mut is_logged) = (Instant::now() + LOCK_TIMEOUT, false);
     while Instant::now() < deadline {

@@ -5,13 +5,12 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use brigade_device_sim::sim::ForeignAction;
-use brigade_protocol::{Action, Lane, TaskStart};
-
-use crate::lanes::{Content, Source};
-use crate::message::Failure;
-use crate::panel::Panel;
-use crate::world::World;
+use super::lanes::{Content, Source};
+use super::message::Failure;
+use super::panel::Panel;
+use super::world::World;
+use crate::device::sim::ForeignAction;
+use crate::protocol::{Action, Lane, TaskStart};
 
 /// The effect of one task on the location of its pizza.
 pub(crate) struct Handover {
@@ -41,7 +40,7 @@ impl Handover {
             self.set_gripper(self.name_pizza());
         }
         let dir = panel.dir.clone();
-        tokio::task::spawn_blocking(move || brigade_net::files::sync_directory(&dir)).await?
+        tokio::task::spawn_blocking(move || crate::files::sync_directory(&dir)).await?
     }
 
     pub(crate) fn release_destination(&self) {

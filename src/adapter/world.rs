@@ -7,18 +7,18 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use brigade_device_sim::sim::{ForeignAction, ForeignFact};
-use brigade_mqtt::{Event, Publication, Qos};
-use brigade_net::tls::Dialer;
-use brigade_protocol::{DeviceKind, Id, Lane, TaskStart};
 use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::time::{interval, sleep};
 
-use crate::Cell;
-use crate::discovery::subscribe;
-use crate::lanes::{Content, Source};
-use crate::panel::Panel;
+use super::Cell;
+use super::discovery::subscribe;
+use super::lanes::{Content, Source};
+use super::panel::Panel;
+use crate::device::sim::{ForeignAction, ForeignFact};
+use crate::mqtt::{Event, Publication, Qos};
+use crate::protocol::{DeviceKind, Id, Lane, TaskStart};
+use crate::tls::Dialer;
 
 /// Capacity of the report queue, which is large enough to ride out a broker outage. If no simulation is running, the queue fills up and
 /// further reports are dropped.

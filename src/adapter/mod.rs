@@ -23,7 +23,7 @@ mod world;
 
 use std::path::PathBuf;
 
-use brigade_protocol::DeviceId;
+use crate::protocol::DeviceId;
 
 pub use cell::run_cell;
 pub use config::{Cell, Machine};
@@ -34,7 +34,7 @@ pub use driver::send_last_stop;
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
-    File(#[from] brigade_device_sim::line::Error),
+    File(#[from] crate::device::line::Error),
     #[error("{0}")]
     Config(String),
     #[error("can't use {}: {source}. Choose another directory with --state-dir", path.display())]

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use brigade_mqtt::{Client, Event, Options, Qos};
-use brigade_net::tls::Dialer;
-use brigade_protocol::{Id, Topic};
 use tokio::time::{Instant, sleep, timeout_at};
 
-use crate::Error;
+use super::Error;
+use crate::mqtt::{Client, Event, Options, Qos};
+use crate::protocol::{Id, Topic};
+use crate::tls::Dialer;
 
 /// How long to wait for retained messages. MQTT does not indicate when all of them have been sent.
 const LISTENING_TIME: Duration = Duration::from_millis(500);
@@ -35,7 +35,7 @@ pub async fn discover_kitchen(brokers: &[String]) -> Result<Option<Id>, Error> {
     Ok(None)
 }
 
-async fn list_kitchens(broker: &str, dialer: &Dialer) -> Result<BTreeSet<Id>, brigade_mqtt::Error> {
+async fn list_kitchens(broker: &str, dialer: &Dialer) -> Result<BTreeSet<Id>, crate::mqtt::Error> {
     let mut client = subscribe(broker, dialer, "brigade/v1/+/ctl/leader".to_owned())?;
     let (mut names, mut deadline) = (BTreeSet::new(), None);
     loop {
@@ -54,7 +54,7 @@ async fn list_kitchens(broker: &str, dialer: &Dialer) -> Result<BTreeSet<Id>, br
 }
 
 /// Connects without credentials.
-pub(crate) fn subscribe(broker: &str, dialer: &Dialer, filter: String) -> Result<Client, brigade_mqtt::Error> {
+pub(crate) fn subscribe(broker: &str, dialer: &Dialer, filter: String) -> Result<Client, crate::mqtt::Error> {
     let mut options = Options::new(broker, format!("adapter.{:08x}", rand::random::<u32>()));
     options.dialer = dialer.clone();
     options.subscriptions = vec![(filter, Qos::AtMostOnce)];

@@ -18,8 +18,8 @@ use super::Listener;
 use super::exec::wait_for_exit;
 use super::output::Output;
 use super::shell::{GRACE, Program, Shell, describe_exit};
-use crate::message::{Answer, Failure, Message, Request};
-use crate::panel::{Panel, Problem};
+use crate::adapter::message::{Answer, Failure, Message, Request};
+use crate::adapter::panel::{Panel, Problem};
 
 /// Minimum interval between restarts of a failing program.
 const RESTART_INTERVAL: Duration = Duration::from_secs(1);
