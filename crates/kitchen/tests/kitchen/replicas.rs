@@ -1,6 +1,6 @@
-//! Tests that the harness detects diverging replicas.
+//! Tests that replicas of different releases write the same rows, and that the harness detects diverging replicas.
 
-use brigade_kitchen::{Command, Entry};
+use brigade_kitchen::{Command, Entry, PizzaState, rows};
 
 use crate::line::Line;
 
@@ -11,4 +11,16 @@ fn harness_detects_replica_that_missed_entry() {
     line.main.apply(line.index + 1, &entry);
     line.order("x", &["plain"]);
     assert!(line.wrong().is_some());
+}
+
+#[test]
+fn take_charge_after_unmeasured_gap_rewrites_unchanged_pizza() {
+    let mut line = Line::new(1, 1, 1, 0);
+    line.order("o1", &["plain"]);
+    line.until_state(PizzaState::Finishing);
+    let row = Some(rows::encode(line.pizza()));
+    let command = Command::TakeCharge { node: 2, incarnation: 1, gap_measured: false, kitchen: "naples".to_owned() };
+    let entry = Entry { at: line.now, wall: 0, epoch: None, asked: None, command };
+    let applied = line.main.apply(line.index + 1, &entry);
+    assert!(applied.rows.iter().any(|written| written.value == row));
 }
