@@ -121,8 +121,8 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::ReportsResultsOfStateRequests, DeviceKind::Camera, "M17", &["M7"]),
     // If the connection counter `n` decreases, new connections can't be distinguished from old ones.
     (Flaw::DecreasesN, DeviceKind::Camera, "M2", &["R1.1", "R8.4"]),
-    // The boot ID in the birth message differs from the one in heartbeats.
-    (Flaw::WrongBootInConn, DeviceKind::Camera, "M1", &["M3", "R2.10", "R8.4"]),
+    // The boot ID in the birth message differs from the one in heartbeats, so a reboot can't be recognised either.
+    (Flaw::WrongBootInConn, DeviceKind::Camera, "M1", &["M3", "R1.4", "R2.10", "R8.4"]),
     (Flaw::FactsOutOfBounds, DeviceKind::Camera, "M5", &[]),
     (Flaw::MovesAfterReboot, DeviceKind::Camera, "R1.4", &["R9.2", "R10.1"]),
     (Flaw::AcceptsAnyBakeDuration, DeviceKind::Oven, "R9.8", &[]),
@@ -165,7 +165,7 @@ fn power_up(flaw: Flaw, kind: DeviceKind, kitchen: &str, broker: &str) -> Hands 
 const PARALLEL_MAX: usize = 27;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "takes 90 s and may fail on a busy machine; `make long-conform` runs it"]
+#[ignore = "takes 4 minutes and may fail on a busy machine; `make long-conform` runs it"]
 async fn report_lists_the_broken_rule_for_each_flawed_device() {
     let broker = AnyBroker::all().remove(0);
     let mut wrong = Vec::new();

@@ -341,6 +341,8 @@ impl FlawedDevice {
         }
         if self.flaw == Flaw::StartsWithoutLease && state.tasks.iter().any(|line| line.st == TaskState::Waiting) {
             self.inject_lease(self.starts.keys().copied().collect());
+            // Otherwise, the next state message would show a running task with an empty gripper.
+            self.poll_machine();
         }
         if self.flaw == Flaw::WatchdogStopsBakes {
             for line in state.tasks.iter().filter(|line| line.st == TaskState::Running) {
