@@ -59,6 +59,9 @@ long: ## Run the long tests that CI runs, with fixed seeds
 	$(MAKE) long-chaos KILLS=20 SEED=2000
 	$(MAKE) long-fleet ORDERS=200 SEED=7
 	$(MAKE) long-later
+	$(MAKE) long-monitoring
+	$(MAKE) long-adapter SEED=7
+	$(MAKE) long-mutants
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) $(if $(SEED),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
