@@ -80,7 +80,7 @@ long-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=
 	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --test power -- --nocapture every_acknowledged_order
 
 long-conform: deps ## Test the conformance kit with 87 devices that each break one rule
-	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --include-ignored --nocapture
+	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --ignored --nocapture --test-threads 1
 
 long-adapter: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
 	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
