@@ -1,7 +1,7 @@
 //! Renders a run as SVG. The upper chart shows the tasks on each lane, and the lower chart shows how long each order took.
 //!
-//! The charts share a time axis, so that a backlog can be correlated with device activity. The SVG is written directly, because each task and
-//! order has a tooltip, which `plotters` can't draw. A white background keeps it readable in dark mode.
+//! The charts share a time axis, so that a backlog can be correlated with device activity. The SVG is written directly, because each task
+//! and order has a tooltip, which `plotters` can't draw. A white background keeps it readable in dark mode.
 
 mod chart;
 mod comparison;

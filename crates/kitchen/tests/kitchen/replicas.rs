@@ -1,4 +1,4 @@
-//! Tests that replicas of different releases write the same rows, and that the harness detects diverging replicas.
+//! Tests that the harness detects diverging replicas, and that a takeover rewrites unchanged pizzas, as earlier releases do.
 
 use brigade_kitchen::{Command, Entry, PizzaState, rows};
 

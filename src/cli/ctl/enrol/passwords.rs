@@ -1,5 +1,5 @@
-//! Reads and writes mosquitto's password file, which has one line per user: `name:$7$rounds$salt$hash` (see `mqtt::broker::password`). All other
-//! lines are preserved.
+//! Reads and writes mosquitto's password file, which has one line per user: `name:$7$rounds$salt$hash` (see `mqtt::broker::password`).
+//! All other lines are preserved.
 
 use std::io;
 use std::path::Path;
