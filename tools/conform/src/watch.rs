@@ -23,6 +23,9 @@ pub(super) struct Watch {
     acknowledged: BTreeSet<Attempt>,
     /// True if the connection has dropped since the last state message, so messages may have been missed.
     is_gap: bool,
+    /// The `rev` before and after an unexplained jump. It breaks M7 only if a heartbeat arrives before the next `conn` message, because a
+    /// reconnecting device may deliver a queued state ahead of its birth message.
+    rev_jump: Option<(u64, u64)>,
     violations: BTreeMap<&'static str, (String, String)>,
 }
 
@@ -96,7 +99,7 @@ impl Watch {
     }
 
     fn check_conn(&mut self, conn: &Conn) {
-        self.is_gap = true;
+        (self.is_gap, self.rev_jump) = (true, None);
         // Ignore will messages here, because the will from an old connection may arrive after the birth message of a new one. The contents
         // of will messages are validated by the check for rule M4.
         if conn.st != ConnState::Online {
@@ -109,6 +112,9 @@ impl Watch {
     }
 
     fn check_heartbeat(&mut self, beat: &Heartbeat) {
+        if let Some((from, to)) = self.rev_jump.take() {
+            self.check_rule(false, "M7", || (format!("rev {from} or {}", from + 1), format!("rev {to}")));
+        }
         if let Some(before) = self.beat.replace(beat.clone()).filter(|before| before.boot == beat.boot) {
             let is_next = beat.seq > before.seq;
             self.check_rule(is_next, "M11", || (format!("s above {}", before.seq), beat.seq.to_string()));
@@ -145,10 +151,12 @@ impl Watch {
         self.check_rule(!is_same || state == before, "M7", || {
             (format!("no state change while rev is {}: {}", before.rev, shown(before)), shown(state))
         });
-        let is_next = is_same || state.rev == before.rev + 1 || is_gap && state.rev > before.rev;
-        self.check_rule(is_next, "M7", || {
-            (format!("rev {} or {}", before.rev, before.rev + 1), format!("rev {}", state.rev))
+        self.check_rule(state.rev >= before.rev, "M7", || {
+            (format!("rev of at least {}", before.rev), format!("rev {}", state.rev))
         });
+        if !is_gap && state.rev.saturating_sub(before.rev) > 1 {
+            self.rev_jump.get_or_insert((before.rev, state.rev));
+        }
         for was in &before.tasks {
             match state.tasks.iter().find(|line| line.attempt == was.attempt) {
                 Some(is) => self.check_rule(is_forward(was.st, is.st), "R6.1", || {
@@ -177,4 +185,64 @@ fn is_forward(from: TaskState, to: TaskState) -> bool {
 
 fn shown(state: &State) -> String {
     serde_json::to_string(state).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    const BOOT: u64 = 7;
+
+    fn watch_revs(revs: &[u64]) -> Watch {
+        let mut watch = Watch::default();
+        revs.iter().for_each(|rev| watch.check_state(&state(*rev)));
+        watch
+    }
+
+    fn state(rev: u64) -> State {
+        let state = json!({
+            "boot": format!("{BOOT:016x}"), "rev": rev, "mode": "AUTOMATIC", "cond": "IDLE", "estop": false,
+            "fence": { "epoch": 1 }, "holds": [], "tasks": [], "cmds": [], "errors": [],
+        });
+        from_value(state).unwrap()
+    }
+
+    fn breaks_m7_at_next_heartbeat(mut watch: Watch) -> bool {
+        watch.check_heartbeat(&Heartbeat { boot: BOOT, seq: 1, rev: 1, up_ms: 0 });
+        watch.violation("M7").is_some()
+    }
+
+    fn birth() -> Conn {
+        Conn { boot: BOOT, n: 2, st: ConnState::Online }
+    }
+
+    #[test]
+    fn skipped_rev_without_reconnect_breaks_m7() {
+        assert!(breaks_m7_at_next_heartbeat(watch_revs(&[1, 3, 4])));
+        assert!(!breaks_m7_at_next_heartbeat(watch_revs(&[1, 2, 2, 3])));
+    }
+
+    #[test]
+    fn skipped_rev_after_birth_message_is_allowed() {
+        let mut watch = watch_revs(&[1]);
+        watch.check_conn(&birth());
+        watch.check_state(&state(3));
+        assert!(!breaks_m7_at_next_heartbeat(watch));
+    }
+
+    #[test]
+    fn skipped_rev_just_before_birth_message_is_allowed() {
+        let mut watch = watch_revs(&[1, 3]);
+        watch.check_conn(&birth());
+        assert!(!breaks_m7_at_next_heartbeat(watch));
+    }
+
+    #[test]
+    fn lower_rev_breaks_m7_despite_reconnect() {
+        let mut watch = watch_revs(&[3, 2]);
+        watch.check_conn(&birth());
+        assert!(breaks_m7_at_next_heartbeat(watch));
+    }
 }
