@@ -167,20 +167,27 @@ const TRIES: u32 = 6;
 /// failure.
 async fn try_rule(bench: &mut Bench, check: &Check, rule: &Rule) -> Result<Finding, Error> {
     let begun = clock::boottime_ms();
-    let mut tried = try_once(bench, check).await;
+    let mut verdict = judge_once(bench, check).await?;
     for _ in 1..TRIES {
-        if !(matches!(tried, Err(Stop::Failed { .. })) && bench.is_late()) {
+        if !(matches!(verdict, Verdict::Failed { .. }) && bench.is_late()) {
             break;
         }
-        tried = try_once(bench, check).await;
+        match judge_once(bench, check).await? {
+            // A skipped retry says nothing about the device, so the failure stands.
+            Verdict::Skipped { .. } => break,
+            retried => verdict = retried,
+        }
     }
-    let verdict = match tried {
-        Ok(()) => Verdict::Passed,
-        Err(Stop::Failed { expected, came }) => Verdict::Failed { expected, came, trace: bench.trace() },
-        Err(Stop::Skipped(reason)) => Verdict::Skipped { reason },
-        Err(Stop::Broken(error)) => return Err(error),
-    };
     Ok(Finding::new(rule, verdict, clock::boottime_ms() - begun))
+}
+
+async fn judge_once(bench: &mut Bench, check: &Check) -> Result<Verdict, Error> {
+    match try_once(bench, check).await {
+        Ok(()) => Ok(Verdict::Passed),
+        Err(Stop::Failed { expected, came }) => Ok(Verdict::Failed { expected, came, trace: bench.trace() }),
+        Err(Stop::Skipped(reason)) => Ok(Verdict::Skipped { reason }),
+        Err(Stop::Broken(error)) => Err(error),
+    }
 }
 
 async fn try_once(bench: &mut Bench, check: &Check) -> Result<(), Stop> {

@@ -2,6 +2,7 @@
 //! them too.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use brigade_conform::{Error, Hand, Hands};
 use brigade_device_sim::sim::{Place, Record, World};
@@ -10,7 +11,7 @@ use brigade_protocol::{DeviceId, DeviceKind};
 
 use crate::broken::{DEVICE, FlawedDevice};
 use crate::flaws::Flaw;
-use crate::support::{failures, judge, judge_signed, try_to_judge};
+use crate::support::{failures, judge, judge_signed, reasons, try_to_judge};
 
 /// Test cases. Each consists of a flaw, the kind of device, the rule that the flaw breaks, and other rules that the flaw may also break.
 const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
@@ -204,6 +205,26 @@ async fn device_without_keys_accepts_signed_messages_but_fails_signature_rules()
     let hands = power_up(Flaw::None, DeviceKind::Camera, "unsigned", &broker.url());
     let report = judge_signed(&broker.url(), "unsigned", DEVICE, hands, &["T1", "R12"]).await;
     assert_eq!(report.failed(), ["R12.1", "R12.2", "R12.3", "R12.4"], "{}", failures(&report));
+}
+
+/// On a busy machine, a failed check is repeated. The retry of C2 is skipped, because the first attempt couldn't cut the connection.
+#[tokio::test]
+async fn failure_on_busy_machine_is_reported_if_retry_is_skipped() {
+    let broker = AnyBroker::all().remove(0);
+    let hands = power_up(Flaw::WrongClientId, DeviceKind::Camera, "busy", &broker.url());
+    tokio::spawn(block_runtime_repeatedly());
+    let report = try_to_judge(&broker.url(), "busy", DEVICE, hands, &["C2"]).await.unwrap();
+    assert_eq!(report.failed(), ["C2"], "{}", reasons(&report));
+    assert!(failures(&report).contains("ms late"), "the timers were never late, so this run proves nothing");
+}
+
+/// Delays all timers of a single-threaded runtime, as a busy machine does.
+async fn block_runtime_repeatedly() {
+    let mut interval = tokio::time::interval(Duration::from_secs(2));
+    loop {
+        interval.tick().await;
+        std::thread::sleep(Duration::from_millis(100));
+    }
 }
 
 /// A device can't be tested at all if its messages can't be decoded. The error must say which rule the messages violate.
