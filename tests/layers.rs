@@ -85,6 +85,20 @@ fn device_library_depends_on_no_database() {
     }
 }
 
+/// The adapter runs beside a machine, so it must learn about the kitchen only through the device protocol.
+#[test]
+fn adapter_uses_only_device_side_modules() {
+    let allowed = ["adapter", "clock", "device", "files", "mqtt", "protocol", "tls"];
+    let mut paths = Vec::new();
+    sources(&root().join("src/adapter"), &mut paths);
+    for path in paths {
+        let text = fs::read_to_string(&path).expect("the source file is readable");
+        let mut modules = ["crate::", "brigade_"].iter().flat_map(|prefix| text.split(prefix).skip(1));
+        let other = modules.find(|module| !allowed.iter().any(|name| module.starts_with(name)));
+        assert_eq!(other.and_then(|rest| rest.lines().next()), None, "{} may use only {allowed:?}", path.display());
+    }
+}
+
 /// An HTTP client created without the dialer could trust the wrong certificates, or panic because no cryptography provider is installed.
 #[test]
 fn only_dialer_creates_http_clients() {

@@ -15,7 +15,7 @@ fn find_exit_time(panel: &Panel) -> Option<Duration> {
 }
 
 /// Waits for any sign that the belt has stopped. Never returns if the device is not a conveyor.
-pub(crate) async fn wait_for_standstill(panel: &Panel) -> Failure {
+pub(super) async fn wait_for_standstill(panel: &Panel) -> Failure {
     if find_exit_time(panel).is_none() {
         return std::future::pending().await;
     }
@@ -29,7 +29,7 @@ pub(crate) async fn wait_for_standstill(panel: &Panel) -> Failure {
 }
 
 /// Records that a pizza has reached the exit. Does nothing if the device is not a conveyor.
-pub(crate) fn record_arrival(panel: &Panel, lane: Lane) {
+pub(super) fn record_arrival(panel: &Panel, lane: Lane) {
     if let Some(exit_time) = find_exit_time(panel) {
         panel.lanes.lock().schedule_fall(lane, Instant::now() + exit_time);
     }

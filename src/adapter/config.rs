@@ -61,7 +61,7 @@ impl Cell {
         Ok(Self { line: Line::parse(&table.to_string()).map_err(list_machine_keys)?, machines, is_simulated: false })
     }
 
-    pub(crate) fn devices(&self) -> impl Iterator<Item = (&DeviceLine, &Machine)> {
+    pub(super) fn devices(&self) -> impl Iterator<Item = (&DeviceLine, &Machine)> {
         self.line.devices.iter().zip(&self.machines)
     }
 
@@ -109,7 +109,7 @@ impl Cell {
     }
 }
 
-pub(crate) fn is_robot(kind: DeviceKind) -> bool {
+pub(super) fn is_robot(kind: DeviceKind) -> bool {
     matches!(kind, DeviceKind::BeforeOven | DeviceKind::AfterOven)
 }
 

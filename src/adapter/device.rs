@@ -21,7 +21,7 @@ const QUEUE_MAX: usize = 8;
 /// Number of heartbeat intervals that may pass without a lease before a warning is logged.
 const SILENT_BEATS_MAX: Millis = 5;
 
-pub(crate) struct Adapter {
+pub(super) struct Adapter {
     panel: Arc<Panel>,
     kitchen: Id,
     shutdown: CancellationToken,
@@ -33,12 +33,12 @@ pub(crate) struct Adapter {
 }
 
 impl Adapter {
-    pub(crate) fn new(panel: Arc<Panel>, kitchen: Id, shutdown: CancellationToken) -> Self {
+    pub(super) fn new(panel: Arc<Panel>, kitchen: Id, shutdown: CancellationToken) -> Self {
         let (queues, latest_tasks, logged_lanes) = Default::default();
         Self { panel, kitchen, shutdown, queues, latest_tasks, first_step_at: None, logged_contact: None, logged_lanes }
     }
 
-    pub(crate) fn open_queue(&mut self, lane: Lane) -> mpsc::Receiver<Work> {
+    pub(super) fn open_queue(&mut self, lane: Lane) -> mpsc::Receiver<Work> {
         let (sender, queue) = mpsc::channel(QUEUE_MAX);
         self.queues.insert(lane, sender);
         queue

@@ -54,7 +54,7 @@ async fn list_kitchens(broker: &str, dialer: &Dialer) -> Result<BTreeSet<Id>, cr
 }
 
 /// Connects without credentials.
-pub(crate) fn subscribe(broker: &str, dialer: &Dialer, filter: String) -> Result<Client, crate::mqtt::Error> {
+pub(super) fn subscribe(broker: &str, dialer: &Dialer, filter: String) -> Result<Client, crate::mqtt::Error> {
     let mut options = Options::new(broker, format!("adapter.{:08x}", rand::random::<u32>()));
     options.dialer = dialer.clone();
     options.subscriptions = vec![(filter, Qos::AtMostOnce)];

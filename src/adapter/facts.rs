@@ -12,7 +12,7 @@ const TYPICAL_MS: Millis = 100;
 /// Longest action duration that the protocol allows (rule M5).
 const LONGEST_MS: Millis = 4 * 3_600_000;
 
-pub(crate) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -> Result<Facts, Error> {
+pub(super) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -> Result<Facts, Error> {
     let mut facts = Facts { model: Some("brigade robot".to_owned()), ..line.describe_device(device) };
     let reject = |why: String| Err(Error::Config(format!("device {}: {why}", device.id)));
     if let Some(name) = machine.typ_ms.keys().chain(machine.max_ms.keys()).find(|name| facts.action(**name).is_none()) {
@@ -37,7 +37,7 @@ pub(crate) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -
 ///
 /// If `max_ms` is less than `declared_ms`, the limit is `declared_ms` minus the braking time, capped at `max_ms`. Only tests and old
 /// controllers send such a low `max_ms`.
-pub(crate) fn limit_motion_ms(kind: DeviceKind, declared_ms: Millis, max_ms: Millis) -> Millis {
+pub(super) fn limit_motion_ms(kind: DeviceKind, declared_ms: Millis, max_ms: Millis) -> Millis {
     (max_ms.max(declared_ms) - find_braking_ms(kind)).min(max_ms)
 }
 

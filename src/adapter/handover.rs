@@ -13,9 +13,9 @@ use crate::device::sim::ForeignAction;
 use crate::protocol::{Action, Lane, TaskStart};
 
 /// The effect of one task on the location of its pizza.
-pub(crate) struct Handover {
-    pub(crate) task: TaskStart,
-    pub(crate) action: Action,
+pub(super) struct Handover {
+    pub(super) task: TaskStart,
+    pub(super) action: Action,
     device: Arc<Panel>,
     /// The oven slot that the task uses. Set only if the oven's contents are inferred from this robot's tasks.
     slot: Option<(Arc<Panel>, Lane)>,
@@ -24,7 +24,7 @@ pub(crate) struct Handover {
 }
 
 impl Handover {
-    pub(crate) fn new(task: TaskStart, device: Arc<Panel>, ovens: &[Arc<Panel>], world: World) -> Self {
+    pub(super) fn new(task: TaskStart, device: Arc<Panel>, ovens: &[Arc<Panel>], world: World) -> Self {
         let action = task.act.known().expect("the session accepts only known actions");
         let oven = ovens.iter().find(|oven| Some(&oven.id) == task.params.oven.as_ref());
         let slot = oven.filter(|oven| oven.lanes.lock().source == Source::Memory).cloned().zip(task.params.slot);
@@ -32,7 +32,7 @@ impl Handover {
     }
 
     /// Durably records that the destination may be occupied. The machine must not move until this has succeeded.
-    pub(crate) async fn reserve_destination(&self) -> io::Result<()> {
+    pub(super) async fn reserve_destination(&self) -> io::Result<()> {
         self.world.report_action(ForeignAction::Started, &self.task);
         let Some((panel, lane)) = self.find_destination() else { return Ok(()) };
         panel.lanes.lock().expect_pizza(lane, Some(self.task.pizza.clone()))?;
@@ -43,7 +43,7 @@ impl Handover {
         tokio::task::spawn_blocking(move || crate::files::sync_directory(&dir)).await?
     }
 
-    pub(crate) fn release_destination(&self) {
+    pub(super) fn release_destination(&self) {
         if let Some((panel, lane)) = self.find_destination() {
             // It is safe to ignore an error, because a leftover file only marks the lane as possibly occupied.
             let _ = panel.lanes.lock().expect_pizza(lane, None);
@@ -60,7 +60,7 @@ impl Handover {
     }
 
     /// Records that the pizza has reached its destination. Further calls have no effect.
-    pub(crate) fn record_move(&self) {
+    pub(super) fn record_move(&self) {
         if self.is_complete.swap(true, Ordering::Relaxed) {
             return;
         }
@@ -81,7 +81,7 @@ impl Handover {
         self.world.report_action(deed, &self.task);
     }
 
-    pub(crate) fn record_failure(&self, failure: &Failure) {
+    pub(super) fn record_failure(&self, failure: &Failure) {
         if !self.is_complete.load(Ordering::Relaxed) {
             self.record_interrupted_move(failure.holds);
         }

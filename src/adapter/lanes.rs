@@ -9,9 +9,9 @@ use std::time::Instant;
 
 use crate::protocol::{Fault, Hold, Id, Lane, Level};
 
-pub(crate) struct Lanes {
+pub(super) struct Lanes {
     places: BTreeMap<Lane, Place>,
-    pub(crate) source: Source,
+    pub(super) source: Source,
     /// Incremented whenever a pizza is handed over. Used to detect stale sensor readings. A reading is stale if it was requested before the
     /// latest handover.
     version: u64,
@@ -19,14 +19,14 @@ pub(crate) struct Lanes {
 
 /// The source of information about which lanes are occupied. Later variants take precedence over earlier ones.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
-pub(crate) enum Source {
+pub(super) enum Source {
     Memory,
     Sensor,
     Simulation,
 }
 
 #[derive(Clone, PartialEq)]
-pub(crate) enum Content {
+pub(super) enum Content {
     Empty,
     Pizza(Id),
     /// An unidentified object. If a pending bake task is waiting for a pizza in this oven slot, the session assumes that the object is that
@@ -48,7 +48,7 @@ struct Place {
 }
 
 impl Lanes {
-    pub(crate) fn read_files(dir: &Path, lanes: &[Lane]) -> Self {
+    pub(super) fn read_files(dir: &Path, lanes: &[Lane]) -> Self {
         let create = |lane: &Lane| {
             let file = dir.join(format!("occupied-{lane}"));
             (
@@ -69,7 +69,7 @@ impl Lanes {
     }
 
     /// Updates the lanes to match any lane files that a person has created or deleted by hand.
-    pub(crate) fn follow_files(&mut self) {
+    pub(super) fn follow_files(&mut self) {
         for place in self.places.values_mut().filter(|_| self.source == Source::Memory) {
             if place.file.try_exists().is_ok_and(|exists| exists != place.has_file) {
                 place.has_file = !place.has_file;
@@ -78,26 +78,26 @@ impl Lanes {
         }
     }
 
-    pub(crate) fn schedule_fall(&mut self, lane: Lane, at: Instant) {
+    pub(super) fn schedule_fall(&mut self, lane: Lane, at: Instant) {
         if let Some(place) = self.places.get_mut(&lane).filter(|_| self.source == Source::Memory) {
             place.falls_at = Some(at);
         }
     }
 
-    pub(crate) fn remove_fallen_pizzas(&mut self) {
+    pub(super) fn remove_fallen_pizzas(&mut self) {
         let fallen = self.places.values_mut().filter(|place| place.falls_at.is_some_and(|at| at <= Instant::now()));
         fallen.for_each(|place| place.store_content(Content::Empty));
     }
 
     /// Marks a slot as overdue. Called when a bake is still running although the pizza should already have been taken out. The session
     /// can't detect this case itself, because it checks the unloading window only after a bake has finished.
-    pub(crate) fn mark_overdue(&mut self, lane: Lane) {
+    pub(super) fn mark_overdue(&mut self, lane: Lane) {
         if let Some(place) = self.places.get_mut(&lane) {
             place.is_overdue = place.content != Content::Empty;
         }
     }
 
-    pub(crate) fn list_overdue(&self) -> Vec<Fault> {
+    pub(super) fn list_overdue(&self) -> Vec<Fault> {
         let describe = |(lane, _)| {
             let detail = format!("slot {lane} was not emptied in time");
             Fault { code: "OVERDUE".to_owned(), lvl: Level::Critical, task: None, detail }
@@ -105,24 +105,24 @@ impl Lanes {
         self.places.iter().filter(|(_, place)| place.is_overdue).map(describe).collect()
     }
 
-    pub(crate) fn version(&self) -> u64 {
+    pub(super) fn version(&self) -> u64 {
         self.version
     }
 
-    pub(crate) fn expect_pizza(&mut self, lane: Lane, pizza: Option<Id>) -> io::Result<()> {
+    pub(super) fn expect_pizza(&mut self, lane: Lane, pizza: Option<Id>) -> io::Result<()> {
         let Some(place) = self.places.get_mut(&lane) else { return Ok(()) };
         place.expected = pizza;
         place.update_file()
     }
 
-    pub(crate) fn set_content(&mut self, lane: Lane, content: Content) {
+    pub(super) fn set_content(&mut self, lane: Lane, content: Content) {
         self.version += 1;
         if let Some(place) = self.places.get_mut(&lane) {
             place.store_content(content);
         }
     }
 
-    pub(crate) fn apply_reading(&mut self, source: Source, occupied: &[Lane]) {
+    pub(super) fn apply_reading(&mut self, source: Source, occupied: &[Lane]) {
         if source < self.source {
             return;
         }
@@ -136,7 +136,7 @@ impl Lanes {
         }
     }
 
-    pub(crate) fn list_holds(&self) -> Vec<Hold> {
+    pub(super) fn list_holds(&self) -> Vec<Hold> {
         let describe = |(&lane, place): (&Lane, &Place)| match &place.content {
             Content::Empty => None,
             Content::Pizza(pizza) => Some(Hold { lane, pizza: Some(pizza.clone()) }),
@@ -149,7 +149,7 @@ impl Lanes {
     }
 
     /// Returns the lanes that stay occupied until a person clears them.
-    pub(crate) fn list_blocked(&self) -> Vec<Lane> {
+    pub(super) fn list_blocked(&self) -> Vec<Lane> {
         let is_blocked = |place: &Place| {
             self.source == Source::Memory && matches!(place.content, Content::Object | Content::Uncertain)
         };

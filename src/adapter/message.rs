@@ -8,16 +8,16 @@ use serde_json::{Map, Value, json};
 use crate::protocol::{DeviceId, Id, Lane, Millis, Mode, TaskStart, Verdict};
 
 /// Time limit for requests other than actions.
-pub(crate) const CONTROL_MS: Millis = 10_000;
+pub(super) const CONTROL_MS: Millis = 10_000;
 /// Length limits that keep the device's `state` message within its maximum size.
 const DETAIL_CHARS_MAX: usize = 160;
 const TELEMETRY_BYTES_MAX: usize = 2_048;
 
 #[derive(Serialize)]
-pub(crate) struct Request {
+pub(super) struct Request {
     #[serde(rename = "do")]
-    pub(crate) verb: String,
-    pub(crate) job: String,
+    pub(super) verb: String,
+    pub(super) job: String,
     id: DeviceId,
     lane: Lane,
     #[serde(flatten)]
@@ -25,7 +25,7 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    pub(crate) fn for_task(id: &DeviceId, task: &TaskStart) -> Self {
+    pub(super) fn for_task(id: &DeviceId, task: &TaskStart) -> Self {
         let mut params = list_fields(&task.params);
         if let Some(lane) = params.remove("lane") {
             params.insert("station_lane".to_owned(), lane);
@@ -36,19 +36,19 @@ impl Request {
     }
 
     /// Creates a `stop`, `heat_off` or `status` request.
-    pub(crate) fn for_control(id: &DeviceId, verb: &str, lane: Lane) -> Self {
+    pub(super) fn for_control(id: &DeviceId, verb: &str, lane: Lane) -> Self {
         static NEXT: AtomicU64 = AtomicU64::new(1);
         let job = format!("{verb}#{}", NEXT.fetch_add(1, Ordering::Relaxed));
         let params = list_fields(&json!({ "ms": 0, "max_ms": CONTROL_MS }));
         Self { verb: verb.to_owned(), job, id: id.clone(), lane, params }
     }
 
-    pub(crate) fn is_action(&self) -> bool {
+    pub(super) fn is_action(&self) -> bool {
         self.params.contains_key("pizza")
     }
 
     /// Returns the request as environment variables.
-    pub(crate) fn list_variables(&self) -> Vec<(String, String)> {
+    pub(super) fn list_variables(&self) -> Vec<(String, String)> {
         let ms = self.params.get("ms").and_then(Value::as_u64).unwrap_or(0);
         let seconds = ("seconds".to_owned(), json!(format!("{}.{:03}", ms / 1_000, ms % 1_000)));
         let convert = |(name, value): (String, Value)| {
@@ -72,30 +72,30 @@ fn list_fields(object: &impl Serialize) -> Map<String, Value> {
 
 /// A message from a machine. Unknown fields are ignored.
 #[derive(Debug, Default, PartialEq, Deserialize)]
-pub(crate) struct Message {
-    pub(crate) job: Option<String>,
-    pub(crate) done: Option<bool>,
-    pub(crate) verdict: Option<Verdict>,
-    pub(crate) temp_dc: Option<f64>,
-    pub(crate) failed: Option<Id>,
-    pub(crate) detail: Option<String>,
-    pub(crate) holds: Option<bool>,
-    pub(crate) moved: Option<bool>,
-    pub(crate) pct: Option<f64>,
-    pub(crate) occupied: Option<Vec<Lane>>,
-    pub(crate) mode: Option<Mode>,
-    pub(crate) estop: Option<bool>,
-    pub(crate) stopped: Option<bool>,
-    pub(crate) hoppers: Option<Value>,
-    pub(crate) paused: Option<bool>,
-    pub(crate) telem: Option<Map<String, Value>>,
+pub(super) struct Message {
+    pub(super) job: Option<String>,
+    pub(super) done: Option<bool>,
+    pub(super) verdict: Option<Verdict>,
+    pub(super) temp_dc: Option<f64>,
+    pub(super) failed: Option<Id>,
+    pub(super) detail: Option<String>,
+    pub(super) holds: Option<bool>,
+    pub(super) moved: Option<bool>,
+    pub(super) pct: Option<f64>,
+    pub(super) occupied: Option<Vec<Lane>>,
+    pub(super) mode: Option<Mode>,
+    pub(super) estop: Option<bool>,
+    pub(super) stopped: Option<bool>,
+    pub(super) hoppers: Option<Value>,
+    pub(super) paused: Option<bool>,
+    pub(super) telem: Option<Map<String, Value>>,
 }
 
 /// The result of a request.
-pub(crate) type Answer = Result<Message, Failure>;
+pub(super) type Answer = Result<Message, Failure>;
 
 impl Message {
-    pub(crate) fn parse(text: &str) -> Answer {
+    pub(super) fn parse(text: &str) -> Answer {
         let invalid = |error| Failure::bad_output(format!("invalid message ({error}): {text}"));
         let message: Self = serde_json::from_str(text).map_err(invalid)?;
         if json!(message.telem).to_string().len() > TELEMETRY_BYTES_MAX {
@@ -104,12 +104,12 @@ impl Message {
         Ok(message)
     }
 
-    pub(crate) fn ends_job(&self) -> bool {
+    pub(super) fn ends_job(&self) -> bool {
         self.failed.is_some() || self.done.unwrap_or(self.verdict.is_some())
     }
 
     /// Interprets this message as the final response to a request.
-    pub(crate) fn into_answer(self) -> Answer {
+    pub(super) fn into_answer(self) -> Answer {
         match self.failed.as_ref().map(Id::as_str).or((self.done == Some(false)).then_some("NOT_DONE")) {
             Some(code) => Err(Failure { holds: self.holds, ..Failure::new(code, self.detail.unwrap_or_default()) }),
             None => Ok(self),
@@ -119,24 +119,24 @@ impl Message {
 
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 #[error("{code} ({detail})")]
-pub(crate) struct Failure {
-    pub(crate) code: String,
-    pub(crate) detail: String,
+pub(super) struct Failure {
+    pub(super) code: String,
+    pub(super) detail: String,
     /// Whether the gripper is occupied. None if the machine did not say.
-    pub(crate) holds: Option<bool>,
+    pub(super) holds: Option<bool>,
 }
 
 impl Failure {
-    pub(crate) fn new(code: impl Into<String>, detail: impl AsRef<str>) -> Self {
+    pub(super) fn new(code: impl Into<String>, detail: impl AsRef<str>) -> Self {
         let detail = detail.as_ref().chars().filter(|c| !c.is_control()).take(DETAIL_CHARS_MAX).collect();
         Self { code: code.into(), detail, holds: None }
     }
 
-    pub(crate) fn bad_output(detail: impl AsRef<str>) -> Self {
+    pub(super) fn bad_output(detail: impl AsRef<str>) -> Self {
         Self::new("BAD_OUTPUT", detail)
     }
 
-    pub(crate) fn unreachable(cause: impl ToString) -> Self {
+    pub(super) fn unreachable(cause: impl ToString) -> Self {
         Self::new("UNREACHABLE", cause.to_string())
     }
 }

@@ -11,22 +11,22 @@ use super::message::{Failure, Message};
 use crate::device::{DeviceEvent, Status};
 use crate::protocol::{Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
 
-pub(crate) struct Panel {
-    pub(crate) id: DeviceId,
-    pub(crate) facts: Facts,
+pub(super) struct Panel {
+    pub(super) id: DeviceId,
+    pub(super) facts: Facts,
     /// The device's state directory.
-    pub(crate) dir: PathBuf,
-    pub(crate) lanes: Mutex<Lanes>,
+    pub(super) dir: PathBuf,
+    pub(super) lanes: Mutex<Lanes>,
     /// The pizza that is being prepared. While this is set, the gripper is treated as occupied, even if no sensor detects the pizza yet.
-    pub(crate) preparing: Mutex<Option<Hold>>,
+    pub(super) preparing: Mutex<Option<Hold>>,
     /// Queue of events, which the session drains every 20 ms. The queue needs no limit of its own, because the amount of output accepted
     /// from a program is already limited.
-    pub(crate) events: Mutex<Vec<DeviceEvent>>,
-    pub(crate) is_held: watch::Sender<bool>,
+    pub(super) events: Mutex<Vec<DeviceEvent>>,
+    pub(super) is_held: watch::Sender<bool>,
     /// True while a robot may still be executing a request that an earlier process sent to it.
-    pub(crate) needs_stop: watch::Sender<bool>,
+    pub(super) needs_stop: watch::Sender<bool>,
     /// True once the machine has sent any message.
-    pub(crate) has_spoken: watch::Sender<bool>,
+    pub(super) has_spoken: watch::Sender<bool>,
     state: Mutex<State>,
 }
 
@@ -40,7 +40,7 @@ struct State {
 
 /// A reason why the device can't work.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Problem {
+pub(super) enum Problem {
     Program,
     Status,
     Stop,
@@ -48,7 +48,7 @@ pub(crate) enum Problem {
 }
 
 impl Panel {
-    pub(crate) fn new(id: DeviceId, facts: Facts, dir: PathBuf) -> Self {
+    pub(super) fn new(id: DeviceId, facts: Facts, dir: PathBuf) -> Self {
         let lanes = Mutex::new(Lanes::read_files(&dir, &facts.lanes));
         let (preparing, events, is_held, needs_stop, has_spoken, state) = Default::default();
         let panel = Self { id, facts, dir, lanes, preparing, events, is_held, needs_stop, has_spoken, state };
@@ -56,32 +56,32 @@ impl Panel {
         panel
     }
 
-    pub(crate) fn is_robot(&self) -> bool {
+    pub(super) fn is_robot(&self) -> bool {
         super::config::is_robot(self.facts.kind)
     }
 
-    pub(crate) fn require_stop(&self) {
+    pub(super) fn require_stop(&self) {
         self.needs_stop.send_replace(self.is_robot());
     }
 
     /// Puts the machine on hold, or releases the hold. Each time a hold begins, the machine must confirm again that it has paused.
-    pub(crate) fn set_hold(&self, is_held: bool) {
+    pub(super) fn set_hold(&self, is_held: bool) {
         self.state.lock().is_paused = false;
         self.is_held.send_replace(is_held);
     }
 
-    pub(crate) fn is_paused(&self) -> bool {
+    pub(super) fn is_paused(&self) -> bool {
         self.state.lock().is_paused
     }
 
-    pub(crate) fn apply_status(&self, message: &Message) -> Result<(), Failure> {
+    pub(super) fn apply_status(&self, message: &Message) -> Result<(), Failure> {
         let version = self.lanes.lock().version();
         self.apply_polled_status(message, version)
     }
 
     /// Applies a status obtained by polling the machine. `version` is the version of the lane state at the time of the poll. If the lanes
     /// have changed since then, the reported occupancy is ignored.
-    pub(crate) fn apply_polled_status(&self, message: &Message, version: u64) -> Result<(), Failure> {
+    pub(super) fn apply_polled_status(&self, message: &Message, version: u64) -> Result<(), Failure> {
         self.apply_switches(message);
         self.has_spoken.send_replace(true);
         let Some(occupied) = &message.occupied else { return Ok(()) };
@@ -113,12 +113,12 @@ impl Panel {
     }
 
     /// Marks the machine's status as known. Called when the status has been read, or if the machine does not report a status at all.
-    pub(crate) fn confirm_status(&self) {
+    pub(super) fn confirm_status(&self) {
         self.state.lock().has_status = true;
         self.clear_problem(Problem::Status);
     }
 
-    pub(crate) fn report_problem(&self, problem: Problem, failure: &Failure) {
+    pub(super) fn report_problem(&self, problem: Problem, failure: &Failure) {
         let (code, remedy) = match problem {
             Problem::Program => ("PROGRAM_FAILED", "its program runs"),
             Problem::Status => ("STATUS_FAILED", "its status can be read"),
@@ -131,17 +131,17 @@ impl Panel {
         }
     }
 
-    pub(crate) fn has_problem(&self, problem: Problem) -> bool {
+    pub(super) fn has_problem(&self, problem: Problem) -> bool {
         self.state.lock().problems.contains_key(&problem)
     }
 
-    pub(crate) fn clear_problem(&self, problem: Problem) {
+    pub(super) fn clear_problem(&self, problem: Problem) {
         if let Some(fault) = self.state.lock().problems.remove(&problem) {
             tracing::info!("Device {} has recovered from {}", self.id, fault.code);
         }
     }
 
-    pub(crate) fn read_status(&self) -> Status {
+    pub(super) fn read_status(&self) -> Status {
         let preparing = self.preparing.lock().clone();
         let holds = preparing.map_or_else(|| self.lanes.lock().list_holds(), |hold| vec![hold]);
         let overdue = self.lanes.lock().list_overdue();

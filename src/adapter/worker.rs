@@ -27,23 +27,23 @@ const OVERDUE: &str = "OVERDUE";
 const UNCONFIRMED: &str = "UNCONFIRMED";
 const WATCHDOG: &str = "WATCHDOG";
 
-pub(crate) struct Worker<'a> {
-    pub(crate) lane: Lane,
-    pub(crate) panel: &'a Arc<Panel>,
-    pub(crate) driver: &'a Driver,
+pub(super) struct Worker<'a> {
+    pub(super) lane: Lane,
+    pub(super) panel: &'a Arc<Panel>,
+    pub(super) driver: &'a Driver,
     /// Ovens that list this robot in `filled_by` or `emptied_by`.
-    pub(crate) ovens: &'a [Arc<Panel>],
-    pub(crate) world: &'a World,
-    pub(crate) shutdown: &'a CancellationToken,
+    pub(super) ovens: &'a [Arc<Panel>],
+    pub(super) world: &'a World,
+    pub(super) shutdown: &'a CancellationToken,
 }
 
-pub(crate) enum Work {
+pub(super) enum Work {
     Task { task: Box<TaskStart>, started_at: Instant, cancel: CancellationToken },
     HeatOff,
 }
 
 impl Worker<'_> {
-    pub(crate) async fn serve_lane(self, mut queue: mpsc::Receiver<Work>) -> Result<(), Error> {
+    pub(super) async fn serve_lane(self, mut queue: mpsc::Receiver<Work>) -> Result<(), Error> {
         let mut needs_stop = self.panel.needs_stop.subscribe();
         loop {
             tokio::select! {

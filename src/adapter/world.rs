@@ -26,13 +26,13 @@ const QUEUE_MAX: usize = 64;
 const LOOK_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone)]
-pub(crate) struct World {
+pub(super) struct World {
     device: Id,
     facts: mpsc::Sender<ForeignFact>,
 }
 
 /// The connection to the simulated world.
-pub(crate) struct Link<'a> {
+pub(super) struct Link<'a> {
     cell: &'a Cell,
     panel: &'a Panel,
     dialer: &'a Dialer,
@@ -42,13 +42,13 @@ pub(crate) struct Link<'a> {
 }
 
 impl World {
-    pub(crate) fn create_link<'a>(cell: &'a Cell, panel: &'a Panel, dialer: &'a Dialer) -> (Self, Link<'a>) {
+    pub(super) fn create_link<'a>(cell: &'a Cell, panel: &'a Panel, dialer: &'a Dialer) -> (Self, Link<'a>) {
         let (facts, queue) = mpsc::channel(QUEUE_MAX);
         let world = Self { device: panel.id.clone().into(), facts };
         (world.clone(), Link { cell, panel, dialer, world, queue, unacknowledged: None })
     }
 
-    pub(crate) fn report_action(&self, deed: ForeignAction, task: &TaskStart) {
+    pub(super) fn report_action(&self, deed: ForeignAction, task: &TaskStart) {
         let _ = self.facts.try_send(ForeignFact {
             oven: task.params.oven.clone().map(Id::from).or_else(|| task.params.shelf.clone()),
             slot: task.params.slot,
@@ -60,7 +60,7 @@ impl World {
         });
     }
 
-    pub(crate) fn empty_gripper(&self, lane: Lane) {
+    pub(super) fn empty_gripper(&self, lane: Lane) {
         let _ = self.facts.try_send(self.create_fact(ForeignAction::Discarded, lane));
     }
 
@@ -71,7 +71,7 @@ impl World {
 }
 
 impl Link<'_> {
-    pub(crate) async fn follow_world(mut self) {
+    pub(super) async fn follow_world(mut self) {
         let cell = self.cell;
         for broker in cell.line.brokers.iter().cycle().take_while(|_| cell.is_simulated) {
             self.use_broker(broker).await;

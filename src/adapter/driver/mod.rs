@@ -25,7 +25,7 @@ use crate::adapter::message::{Answer, CONTROL_MS, Failure, Message, Request};
 use crate::adapter::panel::Panel;
 use crate::adapter::{Error, Machine};
 
-pub(crate) struct Driver {
+pub(super) struct Driver {
     form: Form,
     shell: Shell,
     stop_command: Option<String>,
@@ -42,10 +42,10 @@ enum Form {
 }
 
 /// A callback that is invoked as soon as a message about a request arrives.
-pub(crate) type Listener = Arc<dyn Fn(&Message) -> Result<(), Failure> + Send + Sync>;
+pub(super) type Listener = Arc<dyn Fn(&Message) -> Result<(), Failure> + Send + Sync>;
 
 impl Driver {
-    pub(crate) fn new(machine: &Machine, lock: File, panel: Arc<Panel>) -> Result<Self, Error> {
+    pub(super) fn new(machine: &Machine, lock: File, panel: Arc<Panel>) -> Result<Self, Error> {
         let form = match (&machine.exec, &machine.lines, &machine.http) {
             (Some(command), _, _) => Form::Exec(command.clone()),
             (_, Some(command), _) => Form::Lines(Lines::new(command.clone())),
@@ -63,7 +63,7 @@ impl Driver {
     }
 
     /// Polls the status and keeps the `--lines` program running, until `stop` is cancelled.
-    pub(crate) async fn watch_machine(&self, stop: &CancellationToken) {
+    pub(super) async fn watch_machine(&self, stop: &CancellationToken) {
         let supervise = async {
             if let Form::Lines(lines) = &self.form {
                 lines.supervise_program(&self.shell, &self.panel, stop).await;
@@ -72,7 +72,7 @@ impl Driver {
         tokio::join!(supervise, stop.run_until_cancelled(self.poll_status()));
     }
 
-    pub(crate) async fn send_request(&self, request: &Request, listener: &Listener) -> Answer {
+    pub(super) async fn send_request(&self, request: &Request, listener: &Listener) -> Answer {
         if let Some(command) = self.stop_command.as_ref().filter(|_| request.verb == "stop") {
             return self.run_command(command, request, listener).await;
         }
@@ -85,7 +85,7 @@ impl Driver {
     }
 
     /// Sends `stop` or `heat_off`, with a time limit.
-    pub(crate) async fn send_control(&self, verb: &str, lane: Lane) -> Answer {
+    pub(super) async fn send_control(&self, verb: &str, lane: Lane) -> Answer {
         let (request, panel) = (Request::for_control(&self.panel.id, verb, lane), self.panel.clone());
         let listener: Listener = Arc::new(move |message| panel.apply_status(message));
         let answer = limit_time(self.send_request(&request, &listener)).await;
@@ -97,20 +97,20 @@ impl Driver {
 
     /// Restarts a `--lines` program so that it can't continue its current action. This is needed if a stop command is configured. That
     /// command runs as a separate process, so the `--lines` program would otherwise not know that it should stop.
-    pub(crate) async fn abandon_action(&self) {
+    pub(super) async fn abandon_action(&self) {
         if self.stop_command.is_some() {
             self.restart_program().await;
         }
     }
 
-    pub(crate) async fn restart_program(&self) {
+    pub(super) async fn restart_program(&self) {
         if let Form::Lines(lines) = &self.form {
             lines.restart_program().await;
         }
     }
 
     /// Cancels the stop command that would otherwise run when this process exits.
-    pub(crate) fn confirm_shutdown(&self) {
+    pub(super) fn confirm_shutdown(&self) {
         self.shell.disarm_sentinel();
     }
 
