@@ -14,7 +14,7 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 
 .PHONY: help help-all demo test verify fix build docs release deps \
 	long long-simulate long-chaos long-fleet long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
-	bench bench-schedule bench-system bench-archive \
+	bench bench-schedule bench-system bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test \
 	examples example-opcua example-ros film
 
@@ -53,7 +53,7 @@ help-all:
 	@awk -F ':.*## ' $(FORMAT_HELP) $(firstword $(MAKEFILE_LIST))
 
 ## Long tests
-long: ## Run the long tests that CI runs, with fixed seeds
+long: ## Run all long tests as CI does, with fixed seeds
 	$(MAKE) examples
 	$(MAKE) long-power ROUNDS=20 SEED=4200
 	$(MAKE) long-chaos KILLS=20 SEED=2000
@@ -61,6 +61,10 @@ long: ## Run the long tests that CI runs, with fixed seeds
 	$(MAKE) long-later
 	$(MAKE) long-monitoring
 	$(MAKE) long-adapter SEED=7
+	$(MAKE) long-conform
+	$(MAKE) long-api SECONDS=30 SEED=7
+	$(MAKE) long-page
+	$(MAKE) long-simulate SEEDS=200 FROM=300
 	$(MAKE) long-mutants
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
@@ -127,6 +131,9 @@ bench-system: deps ## Benchmark orders and failovers against etcd, NATS and Rabb
 
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
 	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
+
+bench-page: ## Run long-page, and also enforce the limits for first paint and update delay; needs an idle machine
+	PAGE_TIMED=1 $(MAKE) long-page
 
 ## Packages
 release-build: deps ## Build the optimised programs

@@ -1,6 +1,7 @@
 """Tests the web page in a real Chromium: run.py PROGRAM FOLDER. If the leader that served the page dies, the page must continue without a reload.
 
-The test stores screenshots in FOLDER, and prints its measurements. On an otherwise idle machine, they must stay within the limits below.
+The test stores screenshots in FOLDER, and prints its measurements. The speed limits below are enforced only if PAGE_TIMED is set
+(`make bench-page`), because they depend on the machine.
 """
 
 import contextlib
@@ -96,8 +97,8 @@ def store_admin_token(browser, kitchen):
 
 
 def loads_quickly(browser, url):
-    """Loads the page without a cache. Returns true if its first paint and its size are within their limits. Uses the fastest of several attempts,
-    because other processes can cause delays."""
+    """Loads the page without a cache. Checks its size, and returns true if its first paint is within the limit. Uses the fastest of several
+    attempts, because other processes can cause delays."""
     paints = []
     browser.call("Network.setCacheDisabled", cacheDisabled=True)
     for _ in range(5):
@@ -108,7 +109,8 @@ def loads_quickly(browser, url):
     size = browser.run(LOADED)
     paints.sort()
     print(f"first paint: {paints[0]:.0f} ms at best, {paints[2]:.0f} ms median; size: {size} bytes")
-    return paints[0] < FIRST_PAINT_MS_MAX and size < BYTES_MAX
+    assert size < BYTES_MAX, f"the page must be smaller than {BYTES_MAX} bytes"
+    return paints[0] < FIRST_PAINT_MS_MAX
 
 
 def check_failover(browser, kitchen):
@@ -261,7 +263,8 @@ def check_update_rate(browser, kitchen, seconds=10):
     events, draws = (after[0] - before[0]) / seconds, (after[1] - before[1]) / seconds
     behind.sort()
     print(f"{events:.0f} updates/s: the page drew {draws:.1f} times/s in {after[2]:.1f} ms each; delay: {behind[len(behind) // 2]:.0f} ms median, {behind[-1]:.0f} ms maximum")
-    return events > UPDATES_PER_S and draws < 11 and behind[len(behind) // 2] < BEHIND_MS_MAX
+    assert draws < 11, "the page must draw at most ten times per second"
+    return events > UPDATES_PER_S and behind[len(behind) // 2] < BEHIND_MS_MAX
 
 
 def answers(api):
@@ -512,9 +515,9 @@ def main(program, folder):
     check_conveyor_outage(program, folder)
     fleet.check_backend_page(program, folder)
     assert not design.findings, design.findings
-    # Check these limits last: a slow machine can exceed them, and this must not hide other failures.
-    assert keeps_up, f"the page must keep up with {UPDATES_PER_S} updates per second"
-    assert is_quick, f"first paint must take less than {FIRST_PAINT_MS_MAX} ms, with at most {BYTES_MAX} bytes"
+    if os.environ.get("PAGE_TIMED"):
+        assert keeps_up, f"the page must keep up with {UPDATES_PER_S} updates per second"
+        assert is_quick, f"first paint must take less than {FIRST_PAINT_MS_MAX} ms"
     print(f"screenshots: {folder}")
 
 
