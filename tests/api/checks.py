@@ -108,6 +108,6 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     # The schemas do not express these rules, which apply to all IDs and texts.
     if re.search(r'"\.\.?" is no|are not valid IDs|control character|a note has|is listed twice|the quantity of', response.content.decode().replace('\\"', '"')):
         return
-    assert word not in FORM, f"{word}: {response.content[:300]}"
+    assert response.status_code != 400 and word not in FORM, f"{word}: {response.content[:300]}"
     is_rule = name in RULES or FRACTION in response.content.decode()
     assert word != "invalid" or is_rule, f"invalid: {response.content[:300]}"
