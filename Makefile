@@ -62,7 +62,7 @@ long: ## Run all long tests as CI does, with fixed seeds
 	$(MAKE) long-monitoring
 	$(MAKE) long-adapter SEED=7
 	$(MAKE) long-conform
-	$(MAKE) long-api SECONDS=30 SEED=7
+	$(MAKE) long-api PHASES=examples,coverage SEED=7
 	$(MAKE) long-page
 	$(MAKE) long-simulate SEEDS=200 FROM=300
 	$(MAKE) long-mutants
@@ -89,8 +89,8 @@ long-conform: deps ## Test the conformance kit with 87 devices that each break o
 long-adapter: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
 	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
 
-long-api: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7
-	API_SECONDS=$(SECONDS) API_SEED=$(SEED) scripts/api-test
+long-api: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7 PHASES=fuzzing
+	API_SECONDS=$(SECONDS) API_SEED=$(SEED) API_PHASES=$(PHASES) scripts/api-test
 
 long-page: build ## Test the web pages in Chromium, and save screenshots in target/page
 	@scripts/install-deps page

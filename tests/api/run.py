@@ -32,6 +32,8 @@ def run(schemathesis, url, token, seconds, seed, *options):
     command = [schemathesis, "--config-file", f"{HERE}/schemathesis.toml", "run", f"{url}/openapi.json", "--seed", str(seed)]
     # All checks run by default. `--checks all` would override the exceptions in schemathesis.toml.
     command += ["--max-time", str(seconds), "--no-color", *options]
+    if phases := os.environ.get("API_PHASES"):
+        command += ["--phases", phases]
     # Use a temporary working directory, because Schemathesis writes files to it.
     with tempfile.TemporaryDirectory() as folder:
         environment = {**os.environ, "SCHEMATHESIS_HOOKS": "checks", "PYTHONPATH": HERE, "BRIGADE_TEST_TOKEN": token}
