@@ -26,14 +26,15 @@ MEMBERS = ["join_cluster", "leave_cluster", "set_address", "list_tokens", "add_t
 # Raise the rate limits, because all requests come from the same address, and many of them deliberately have no token.
 PATIENT = {"BRIGADE_ACCESS__FAILURES_PER_MIN": "1000000", "BRIGADE_ACCESS__REQUESTS_PER_S": "1000000"}
 TOKEN = "operator-of-a-test-of-32-characters"
+PHASES = os.environ.get("API_PHASES", "")
 
 
 def run(schemathesis, url, token, seconds, seed, *options):
     command = [schemathesis, "--config-file", f"{HERE}/schemathesis.toml", "run", f"{url}/openapi.json", "--seed", str(seed)]
     # All checks run by default. `--checks all` would override the exceptions in schemathesis.toml.
     command += ["--max-time", str(seconds), "--no-color", *options]
-    if phases := os.environ.get("API_PHASES"):
-        command += ["--phases", phases]
+    if PHASES:
+        command += ["--phases", PHASES]
     # Use a temporary working directory, because Schemathesis writes files to it.
     with tempfile.TemporaryDirectory() as folder:
         environment = {**os.environ, "SCHEMATHESIS_HOOKS": "checks", "PYTHONPATH": HERE, "BRIGADE_TEST_TOKEN": token}
@@ -188,7 +189,7 @@ def main():
         if not work(program, schemathesis, int(seconds * share), seed):
             failed.append(name)
     if failed:
-        print(f"Failed: {', '.join(failed)}. To repeat the same requests: make long-api SEED={seed} SECONDS={seconds}")
+        print(f"Failed: {', '.join(failed)}. To repeat the same requests: make long-api SEED={seed} SECONDS={seconds} PHASES={PHASES}")
     sys.exit(bool(failed))
 
 
