@@ -71,10 +71,10 @@ const sayNobody = ovens => [t("headline.nobody"), t("headline.stop_robots"), ove
 let alerted = new Set(), audio = null;
 const wantsAlerts = () => localStorage.getItem("alerts") === "on";
 
-/** Alerts once for each new question, and once for each alarm. */
+/** Alerts once for each new question, and once for each alarm. A stop by another person is a new alarm. */
 function alertStaff() {
   const [level, ...sentences] = headline(), text = sentences.join(" "), open = new Map((store.incidents ?? []).map(i => [i.id, t(i.message.key, i.message.values)]));
-  if (level === "alarm") open.set(isLost() ? "lost" : store.headline.messages[0].key, text);
+  if (level === "alarm") open.set(isLost() ? "lost" : sentences[0], text);
   document.title = [level === "ok" ? "" : text, store.kitchen?.title ?? "Brigade"].filter(Boolean).join(" · ");
   const fresh = [...open].filter(([id]) => !alerted.has(id));
   alerted = new Set(open.keys());

@@ -45,13 +45,21 @@ def check_alerts_and_hold(browser, kitchen, folder):
     browser.wait_for("a robot is working", "brigade.store.open.some(o => o.id === 'slow' && o.pizzas[0].state === 'PREPPING')")
     tones = browser.run("alerts.tones")
     kitchen.ask("/v1/kitchen/hold", {"actor": "Maria"})
-    browser.wait_for("the alert", f"alerts.tones > {tones} && alerts.notes.some(note => note.startsWith('Stopped by'))")
+    browser.wait_for("the alert", f"alerts.tones > {tones} && alerts.notes.some(note => note.startsWith('Stopped by admin: Maria.'))")
     countdown = r"document.body.textContent.match(/\d+:\d\duntil the pizza is lost/)?.[0]"
     browser.wait_for("the countdown", countdown)
     browser.wait_for("the countdown runs", f"{countdown} !== {json.dumps(browser.run(countdown))}")
     browser.shoot(f"{folder}/hold-countdown.png")
+    check_second_stop(browser, kitchen)
     kitchen.ask("/v1/kitchen/resume", {"actor": "Maria"})
     kitchen.ask("/v1/orders/slow/cancellation", {})
+
+
+def check_second_stop(browser, kitchen):
+    """Another person's stop must cause an alert, even though the page has not seen the kitchen running since the last one."""
+    kitchen.ask("/v1/kitchen/hold", {"actor": "Bob"})
+    browser.wait_for("the second alert", "alerts.notes.some(note => note.includes('Bob'))")
+    kitchen.ask("/v1/kitchen/resume", {"actor": "Bob"})
 
 
 def scan_code(screenshot):
