@@ -11,6 +11,10 @@ import urllib.request
 import websocket
 
 
+class PageError(Exception):
+    """A script has thrown an exception, or Chromium has rejected a command."""
+
+
 class Browser:
     """A browser with one page. It is closed at the end of the `with` block."""
 
@@ -53,7 +57,8 @@ class Browser:
         while True:
             said = json.loads(self.socket.recv())
             if said.get("id") == self.number:
-                assert "error" not in said, said["error"]
+                if "error" in said:
+                    raise PageError(said["error"])
                 return said["result"]
             self._note(said)
 
@@ -77,18 +82,40 @@ class Browser:
     def run(self, script):
         """Evaluates an expression in the page, and returns its value."""
         answer = self.call("Runtime.evaluate", expression=script, returnByValue=True, awaitPromise=True)
-        assert "exceptionDetails" not in answer, answer["exceptionDetails"]
+        if "exceptionDetails" in answer:
+            raise PageError(answer["exceptionDetails"])
         return answer["result"].get("value")
 
     def wait_for(self, what, script, limit_s=30):
-        """Waits until an expression in the page is true. Returns the elapsed time in seconds."""
-        begun = time.monotonic()
+        """Waits until an expression in the page is true. Returns the elapsed time in seconds.
+
+        Errors count as false, because the page may still be loading. The last error is reported if the time limit is exceeded.
+        """
+        begun, last_error = time.monotonic(), None
         while time.monotonic() - begun < limit_s:
-            if self.run(script):
-                return time.monotonic() - begun
+            try:
+                if self.run(script):
+                    return time.monotonic() - begun
+            except PageError as error:
+                last_error = error
             time.sleep(0.02)
         shown = self.run("document.body.innerText.slice(0, 500)")
-        raise TimeoutError(f"timed out after {limit_s} s: {what}; the page shows {shown!r}; first script error: {self.faults[:1]}")
+        raise TimeoutError(f"timed out after {limit_s} s: {what}; the page shows {shown!r}; first script error: {self.faults[:1]}") from last_error
+
+    def wait_for_redraw(self):
+        """Waits until the page shows its current data and view. Only the kitchen's page counts its redraws; other pages need just a frame."""
+        draws = self.run("globalThis.brigade?.store && brigade.draws")
+        if draws is not None:
+            self.wait_for("a redraw", f"brigade.draws > {draws}")
+        self.run("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))")
+
+    def show(self, view):
+        self.run(f"location.hash = '{view}'")
+        self.wait_for_redraw()
+
+    def click(self, selector):
+        """Waits for an element and clicks it. Both happen in one script, so that no redraw can remove the element in between."""
+        self.wait_for(selector, f"document.querySelector({json.dumps(selector)}).click(), true")
 
     def key(self, name):
         code = {"Tab": 9, "Enter": 13, "Escape": 27}.get(name) or ord(name.upper())

@@ -15,7 +15,7 @@ def visit(browser, sizes):
         browser.size(width, height)
         for scheme in ["dark", "light"]:
             browser.colours(scheme)
-            time.sleep(0.3)
+            browser.wait_for_redraw()
             yield width, scheme
 
 

@@ -25,8 +25,7 @@ def check_backend_page(program, folder):
 
 def place_order(browser, folder):
     browser.run("location.hash = 'counter'")
-    browser.wait_for("the menu", "document.querySelector('.dish:enabled') !== null")
-    browser.run("document.querySelector('.dish:enabled').click()")
+    browser.click(".dish:enabled")
     browser.wait_for("the cart", "document.querySelector('.cart li') !== null")
     browser.run("document.querySelector('.counter .main').click()")
     browser.wait_for("the receipt", "document.querySelector('.receipt a') !== null")

@@ -14,11 +14,11 @@ def check_hold_all(browser, kitchen, folder):
     """One press must stop the kitchen. A name given afterwards becomes the owner of the hold, and a blank name must not end it."""
     for name, owner in [(" ", "admin"), ("Maria", "admin: Maria")]:
         kitchen.ask("/v1/kitchen/resume", {})
-        browser.wait_for("the button", "document.querySelector('#controls .danger') !== null && brigade.store.kitchen.held_zones.length === 0")
-        browser.run("document.querySelector('#controls .danger').click()")
+        browser.wait_for("the kitchen runs", "brigade.store.kitchen.held_zones.length === 0")
+        browser.click("#controls .danger")
         browser.wait_for("the dialog asks for a name", "document.getElementById('dialog').open")
         assert kitchen.get("/v1/kitchen")["held_zones"] == [""]
-        browser.wait_for("the headline", "document.getElementById('headline').textContent.startsWith('Stopped by')", 3)
+        browser.wait_for("the headline", "document.getElementById('headline').textContent.startsWith('Stopped by')")
         browser.shoot(f"{folder}/hold-all.png")
         browser.run(f"{fill('actor', name)}; {fill('reason', 'strange noise')}; document.querySelector('#dialog [type=submit]').click()")
         browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")

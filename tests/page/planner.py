@@ -37,7 +37,7 @@ def check_layouts(browser, prefix, axe):
         for scheme in ["light", "dark"]:
             browser.size(width, height)
             browser.colours(scheme)
-            browser.run("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))")
+            browser.wait_for_redraw()
             assert browser.run("document.documentElement.scrollWidth <= innerWidth"), f"the page is wider than {width}"
             browser.shoot(f"{prefix}-{width}-{scheme}.png")
             if axe:

@@ -21,11 +21,15 @@ FIRST_PAINT_MS_MAX = 300
 BYTES_MAX = 150_000
 BEHIND_MS_MAX = 1_000
 UPDATES_PER_S = 60
+DOUBLE_TAP_MS = 500
 # On a 10-inch tablet with 1280 x 800 pixels, letters of this size can be read from a distance of two metres.
 WALL_PX_MIN = 34
 
 LOADED = """performance.getEntriesByType('resource').filter(e => /\\.(js|css|json|svg)$/.test(e.name)).reduce((sum, e) => sum + e.transferSize,
   performance.getEntriesByType('navigation')[0].transferSize)"""
+
+IS_BAKING = "brigade.store.devices.some(d => d.kind === 'oven' && d.lanes.some(l => l.content))"
+FIRST_PAINT = "performance.getEntriesByName('first-contentful-paint')[0].startTime"
 
 CHECKLIST_IS_COMPLETE = """['Robots', ...document.getElementById('headline').textContent.match(/oven\\d/g) ?? []]
   .every(name => document.getElementById('checklist').textContent.includes(name))"""
@@ -45,7 +49,8 @@ def confirm_dialog(what, dialog_reason):
 
 
 def open_device_dialog(browser, button):
-    browser.run(f"document.getElementById('dialog').close(); document.querySelector('{button}').click()")
+    browser.run("document.getElementById('dialog').close()")
+    browser.click(button)
     browser.wait_for("the dialog opens", "document.getElementById('dialog').open")
 
 
@@ -105,7 +110,8 @@ def loads_quickly(browser, url):
         browser.open("about:blank")
         browser.open(url)
         browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live'")
-        paints.append(browser.run("performance.getEntriesByName('first-contentful-paint')[0].startTime"))
+        browser.wait_for("the first paint", FIRST_PAINT)
+        paints.append(browser.run(FIRST_PAINT))
     size = browser.run(LOADED)
     paints.sort()
     print(f"first paint: {paints[0]:.0f} ms at best, {paints[2]:.0f} ms median; size: {size} bytes")
@@ -132,7 +138,7 @@ def check_failover(browser, kitchen):
 
 def check_alarm(browser, kitchen, folder):
     """Suspends all replicas but one. Every view must show an alarm that lists the ovens to empty by hand, and nothing may look normal."""
-    browser.wait_for("a pizza is in an oven", "brigade.store.devices.some(d => d.kind === 'oven' && d.lanes.some(l => l.content))")
+    browser.wait_for("a pizza is in an oven", IS_BAKING)
     working = [node for node, api in kitchen.apis.items() if answers(api)]
     alarm = "document.body.classList.contains('lost') && /Nobody controls the kitchen.*by hand/.test(document.getElementById('headline').textContent)"
     with contextlib.ExitStack() as stack:
@@ -141,11 +147,10 @@ def check_alarm(browser, kitchen, folder):
         took_s = browser.wait_for("the alarm", alarm, limit_s=30)
         assert browser.run("document.getElementById('banner').dataset.level") == "alarm"
         for view in ["whole", "wall", "tablet"]:
-            browser.run(f"location.hash = '{view}'")
-            time.sleep(1)
-            assert browser.run(alarm), view
+            browser.show(view)
+            steps = "document.querySelector('.tile').textContent.startsWith('1. Robots')" if view == "wall" else CHECKLIST_IS_COMPLETE
+            browser.wait_for(f"the alarm and its steps in the view {view}", f"{alarm} && {steps}")
             assert not browser.run("/robot is coming|until done/.test(document.body.innerText)"), view
-            assert browser.run("document.querySelector('.tile').textContent.startsWith('1. Robots')" if view == "wall" else CHECKLIST_IS_COMPLETE), view
             browser.shoot(f"{folder}/nobody-{view}.png")
         browser.run("location.hash = ''")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost') && brigade.link.state === 'live'", limit_s=60)
@@ -220,7 +225,7 @@ def check_override(browser, kitchen, folder):
     """Ends another person's hold. The page must show the owner, and ask for a second confirmation."""
     kitchen.ask("/v1/devices/robot4/hold", {"actor": "bob", "reason": "cleaning the gripper"})
     browser.wait_for("the page knows the hold", "brigade.store.devices.some(d => d.holds[0]?.owner === 'admin: bob')")
-    time.sleep(0.5)
+    browser.wait_for_redraw()
     browser.run("localStorage.setItem('actor', 'bob')")
     open_device_dialog(browser, "[data-id=robot4] button")
     assert "held by admin: bob" in browser.run("document.getElementById('dialog').textContent")
@@ -285,13 +290,10 @@ def check_incident(browser, kitchen, folder):
     twin.kill()
     twin.wait()
     browser.size(1024, 768)
-    browser.run("location.hash = 'tablet'")
-    time.sleep(0.5)
+    browser.show("tablet")
     browser.shoot(f"{folder}/tablet-view.png")
-    browser.run("document.querySelector('.question button').click()")
-    time.sleep(0.3)
+    number = browser.run("document.querySelector('.question button').click(), document.querySelector('.question').dataset.id")
     browser.shoot(f"{folder}/dialog.png")
-    number = browser.run("document.querySelector('.question').dataset.id")
     browser.run(confirm_dialog("", "I looked"))
     browser.wait_for("the question disappears", f"""document.querySelector('.question[data-id="{number}"]') === null""")
     browser.run("location.hash = ''")
@@ -300,9 +302,10 @@ def check_incident(browser, kitchen, folder):
 
 def check_bad_pizza(browser, kitchen):
     """Reports a pizza as bad. It must be made again, and the reason and the person's name must be recorded."""
-    named = "document.querySelector('.chip .name')"
-    browser.wait_for("a pizza is in progress", f"{named} !== null")
-    bad = browser.run(f"{named}.click(), {named}.parentNode.dataset.id")
+    # The order of an older pizza could end before the dialog is confirmed.
+    newest = "[...document.querySelectorAll('.chip .name')].at(-1)"
+    browser.wait_for("a pizza is in progress", f"globalThis.bad = {newest}.parentNode.dataset.id, {newest}.click(), true")
+    bad = browser.run("bad")
     browser.run(confirm_dialog("", "wrong topping"))
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
     word = kitchen.get(f"/v1/pizzas/{bad}")["word"]
@@ -315,11 +318,9 @@ def check_order_changes(browser, kitchen, folder):
     """Changes an order for later, and undoes a hand-out."""
 
     def act(button, choice, result):
-        browser.wait_for(button, f"document.querySelector('{button}') !== null", 120)
-        browser.run(f"document.querySelector('{button}').click()")
+        browser.click(button)
         if choice:
             browser.run(confirm_dialog(choice, "the guest called"))
-        time.sleep(0.6)
         browser.wait_for(result, f"!document.getElementById('dialog').open && {result}")
 
     tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
@@ -330,6 +331,7 @@ def check_order_changes(browser, kitchen, folder):
     act("#later .edit", "Cancel this pizza", f"!/Diavola|Funghi/.test({shown})")
     act(".handout", "", "document.querySelector('#undo button') !== null")
     browser.shoot(f"{folder}/order-changes.png")
+    browser.wait_for("the next tap can't count as a double tap", f"performance.now() > {browser.run('performance.now()') + DOUBLE_TAP_MS}")
     act("#undo button", "", "document.querySelector('#undo button') === null")
     kitchen.ask("/v1/orders/later/cancellation", {})
 
@@ -349,13 +351,14 @@ def wall(browser, kitchen, folder):
     for address in ["#wall", "?view=wall"]:
         browser.open(kitchen.apis[kitchen.in_charge()] + "/" + address)
         browser.wait_for("the wall view shows its tiles", "globalThis.brigade?.link.state === 'live' && document.querySelector('#wall .tile') !== null")
-        time.sleep(1.5)
+        browser.wait_for("the wall view has its data", "brigade.store.open && brigade.store.handout && brigade.store.headline")
+        browser.wait_for_redraw()
         fits = browser.run(WALL_FITS)
         assert fits["smallest"] >= WALL_PX_MIN and fits["over"] <= 1 and fits["wide"] <= 0 and fits["buttons"] == 0, fits
     print(f"wall: {fits['tiles']} tiles on 1280 x 800 pixels, with important text at {fits['smallest']:.0f} px or more")
     for scheme in ["dark", "light"]:
         browser.colours(scheme)
-        time.sleep(0.5)
+        browser.wait_for_redraw()
         browser.shoot(f"{folder}/wall-{scheme}.png")
     browser.run("location.hash = 'whole'")
     browser.size(1600, 1400)
@@ -370,7 +373,7 @@ def shoot_desk(tablet, folder, name):
     assert over <= 0, f"{name} is {over} px too high for the screen"
     for scheme in ["dark", "light"]:
         tablet.colours(scheme)
-        time.sleep(0.2)
+        tablet.wait_for_redraw()
         tablet.shoot(f"{folder}/person-{name}-{scheme}.png")
 
 
@@ -389,15 +392,13 @@ def check_person_replaces_robots(kitchen, folder):
         tablet.wait_for("the person is ready for work", f"{desk('idle')} || {desk('waiting')}")
         mode = lambda: kitchen.get("/v1/devices/ann")["mode"]
         assert until(lambda: mode() == "AUTOMATIC", 10), mode()
-        packed = kitchen.get("/v1/statistics")["pizzas_packed"]
         tablet.wait_for("the tablet shows a task", desk("waiting"), limit_s=120)
         shoot_desk(tablet, folder, "waiting")
         before = tablet.run("brigade.desk.task.task")
+        tablet.run("globalThis.mark = 'not reloaded'")
         tablet.call("Page.reload")
-        tablet.wait_for("the tablet shows the same task after a reload", f"globalThis.brigade?.desk?.task?.task === '{before}' || !{desk('waiting')}")
-        work(tablet, folder)
-        assert until(lambda: kitchen.get("/v1/devices/ann")["successes_total"] >= 4, 60)
-        assert kitchen.get("/v1/statistics")["pizzas_packed"] > packed
+        tablet.wait_for("the tablet shows the same task after a reload", f"!globalThis.mark && brigade.desk.task.task === '{before}'")
+        work(tablet, kitchen, folder)
         tablet.open("about:blank")
         took_s = until(lambda: mode() == "MANUAL", 20)
         assert took_s and not tablet.faults, tablet.faults
@@ -406,25 +407,25 @@ def check_person_replaces_robots(kitchen, folder):
         kitchen.ask(f"/v1/devices/{robot}/resume", {"actor": "test", "reason": "back"})
 
 
-def work(tablet, folder, limit_s=120):
-    """Performs the tasks shown on the tablet until two pizzas are packed, first with the buttons and then with keys. Reports one step
-    as failed, with a reason."""
-    done, shot, begun = 0, False, time.monotonic()
-    while done < 4:
-        assert time.monotonic() - begun < limit_s, f"the person did not get enough tasks within {limit_s} s"
-        state, act = tablet.run("[document.body.dataset.state, brigade.desk?.task?.act]")
-        if state == "waiting":
-            tablet.run("document.querySelector('#buttons .good')?.click()") if done == 0 else tablet.key("s")
-        elif state == "running":
-            if not shot:
-                shoot_desk(tablet, folder, "running")
-                tablet.key("f")
-                tablet.wait_for("the tablet shows reasons for a failure", "document.querySelectorAll('#buttons button').length > 2")
-                shoot_desk(tablet, folder, "failed")
-                tablet.key("b")
-                shot = True
-            tablet.run("document.querySelector('#buttons .good')?.click()") if done == 0 else tablet.key("d")
-            done += act in ("unload", "finish")
+def work(tablet, kitchen, folder, limit_s=120):
+    """Performs the tasks shown on the tablet, first with the buttons and then with keys, until the kitchen has counted four steps and a
+    packed pizza. Opens the list of reasons for a failure once."""
+    count_packed = lambda: kitchen.get("/v1/statistics")["pizzas_packed"]
+    packed, shot, begun = count_packed(), False, time.monotonic()
+    while (done := kitchen.get("/v1/devices/ann")["successes_total"]) < 4 or count_packed() == packed:
+        assert time.monotonic() - begun < limit_s, f"the person did only {done} steps within {limit_s} s"
+        state = tablet.run("document.body.dataset.state")
+        if state == "running" and not shot:
+            shoot_desk(tablet, folder, "running")
+            tablet.key("f")
+            tablet.wait_for("the tablet shows reasons for a failure", "document.querySelectorAll('#buttons button').length > 2")
+            shoot_desk(tablet, folder, "failed")
+            tablet.key("b")
+            shot = True
+        if done == 0:
+            tablet.run(f"document.body.dataset.state === '{state}' && document.querySelector('#buttons .good')?.click()")
+        else:
+            tablet.key("d" if state == "running" else "s")
         time.sleep(0.3)
 
 
@@ -467,7 +468,7 @@ def check_keyboard(browser, folder):
 def shoot_lower_half(browser, folder):
     """Takes a screenshot of the page below the line of devices."""
     browser.run("document.getElementById('cluster-title').scrollIntoView({ block: 'end' }); scrollBy(0, 1000)")
-    time.sleep(0.5)
+    browser.wait_for_redraw()
     browser.shoot(f"{folder}/lower-half.png")
 
 
@@ -489,7 +490,7 @@ def main(program, folder):
         browser.wait_for("the headline warns of a delay", "/Order table-0 (will be|is) late/.test(document.getElementById('headline').textContent)")
         store_admin_token(browser, kitchen)
         is_quick = loads_quickly(browser, kitchen.apis[kitchen.in_charge()])
-        time.sleep(8)
+        browser.wait_for("a pizza is in an oven", IS_BAKING)
         design.inspect(browser, folder, "busy")
         design.check_stable_layout(browser)
         design.check_german(browser, folder)
