@@ -351,7 +351,10 @@ impl Session {
         let awaits_status = self.out.iter().any(|output| matches!(output, Output::LaneCleared(_)));
         if !awaits_status && std::mem::take(&mut self.is_changed) {
             self.rev += 1;
-            self.send(self.state());
+            // The MQTT client queues messages while it connects, so this state would overtake the birth message (R1.2).
+            if self.is_connected {
+                self.send(self.state());
+            }
         }
         std::mem::take(&mut self.out)
     }

@@ -195,6 +195,24 @@ fn connecting_publishes_conn_facts_heartbeat_and_state() {
 }
 
 #[test]
+fn change_while_connecting_is_published_after_the_birth_message() {
+    let mut bench = Bench::new(BeforeOven);
+    let (states, rev) = (bench.states, bench.session.state().rev);
+    bench.session.disconnected();
+    bench.hold_pizza(Some("p1"));
+    assert_eq!(bench.states, states);
+
+    let out = bench.session.connected(0);
+    let [Output::Publish(Message::Conn(_)), _, Output::Publish(Message::Heartbeat(beat)), Output::Publish(last)] =
+        out.as_slice()
+    else {
+        panic!("{out:?}")
+    };
+    assert!(beat.rev > rev, "the heartbeat must show that the controller's copy of the state is old");
+    assert!(matches!(last, Message::State(state) if state.holds[0].pizza == Some(id("p1"))), "{last:?}");
+}
+
+#[test]
 fn retained_instruction_is_ignored() {
     let mut bench = Bench::new(BeforeOven);
     let task = Op::TaskStart(task("t", Action::Prep));
