@@ -149,7 +149,8 @@ def check_alarm(browser, kitchen, folder):
         for view in ["whole", "wall", "tablet"]:
             browser.show(view)
             steps = "document.querySelector('.tile').textContent.startsWith('1. Robots')" if view == "wall" else CHECKLIST_IS_COMPLETE
-            browser.wait_for(f"the alarm and its steps in the view {view}", f"{alarm} && {steps}")
+            browser.wait_for(f"the steps in the view {view}", steps)
+            assert browser.run(alarm), view
             assert not browser.run("/robot is coming|until done/.test(document.body.innerText)"), view
             browser.shoot(f"{folder}/nobody-{view}.png")
         browser.run("location.hash = ''")
