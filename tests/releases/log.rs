@@ -10,7 +10,7 @@ use flate2::read::GzDecoder;
 use sha2::{Digest, Sha256};
 
 /// Returns the entries in a log file. Each entry has a four-byte little-endian length prefix.
-fn entries(path: &Path) -> Vec<Vec<u8>> {
+pub fn entries(path: &Path) -> Vec<Vec<u8>> {
     let mut bytes = Vec::new();
     let file = File::open(path).expect("the log exists");
     GzDecoder::new(file).read_to_end(&mut bytes).expect("the log is complete");
@@ -43,17 +43,23 @@ fn hash(kitchen: &Kitchen, archive: &InMemory) -> String {
     format!("{:x}", hasher.finalize())
 }
 
-/// Applies the entries, and hashes the state at intervals of `every` entries and after the last entry. Returns one `INDEX HASH` line per
-/// hash.
+/// Applies the entries, and hashes the state at intervals of `every` entries and after the last entry. Returns one `INDEX STATE EFFECTS`
+/// line per hash. EFFECTS covers every row and event so far, so it also shows a difference that a later entry has overwritten.
 fn states(entries: &[Vec<u8>], every: usize) -> Vec<String> {
     let (mut kitchen, mut archive, mut lines) = (Kitchen::default(), InMemory::default(), Vec::new());
+    let mut effects = Sha256::new();
     for (n, bytes) in entries.iter().enumerate() {
         let entry: Entry = decode(bytes).unwrap_or_else(|why| panic!("entry {n} can't be read: {why}"));
         // Start at index 1, because Raft itself uses entry 0 of a real log.
         let applied = kitchen.apply(n as u64 + 1, &entry, &archive);
         rows::write(&mut archive, &applied.archive);
+        effects.update(rows::encode(&applied.events));
+        for row in [&kitchen.first_row()].into_iter().chain(&applied.rows).chain(&applied.archive) {
+            effects.update(&row.key);
+            effects.update(row.value.as_deref().unwrap_or_default());
+        }
         if (n + 1) % every == 0 || n + 1 == entries.len() {
-            lines.push(format!("{} {}", n + 1, hash(&kitchen, &archive)));
+            lines.push(format!("{} {} {:x}", n + 1, hash(&kitchen, &archive), effects.clone().finalize()));
         }
     }
     lines
@@ -73,10 +79,13 @@ fn replaying_logs_of_every_release_yields_recorded_states() {
         }
         let then = std::fs::read_to_string(&expected_file).expect("the file with the state hashes exists");
         for (now, then) in now.iter().zip(then.lines()) {
+            // The oldest recordings have no hash of the effects.
+            let has_effects = then.split(' ').count() > 2;
+            let now = if has_effects { now } else { now.rsplit_once(' ').expect("the line has three words").0 };
             assert_eq!(
                 now,
                 then,
-                "{}: `apply` treats one of the last {EVERY} entries differently than before. Make the change depend on the rules version (docs/operate/replicas.md)",
+                "{}: `apply` treats one of the last {EVERY} entries differently than before. Make the change depend on the rules version (docs/develop/rules-versions.md)",
                 log.display()
             );
         }

@@ -1,12 +1,13 @@
 //! Tests that the current program can read the logs and data directories of every release, and computes the same state from them.
 //!
-//! The files of each release are in `tests/golden/releases/N/`, where N is the release's rules version: `log-SEED.gz` and `states-SEED.txt` come
-//! from runs of the simulation, and `data.tar.gz` is the data directory of a replica. docs/operate/replicas.md describes when and how to create
-//! these files. They are never changed.
+//! The files of each release are in `tests/golden/releases/N/`, where N is the release's rules version: `log-SEED.gz` is a run of the
+//! simulation, `log-script.gz` is the scripted day, `states-*.txt` contains their hashes, and `data.tar.gz` is the data directory of a
+//! replica. docs/develop/rules-versions.md describes when and how to create these files. They are never changed.
 
 #[path = "../support/process.rs"]
 mod process;
 
+mod coverage;
 mod directory;
 mod log;
 

@@ -8,9 +8,9 @@ use brigade_kitchen::feed::News;
 use brigade_kitchen::recipe::{Gates, Recipe, Settings};
 use brigade_kitchen::rows::InMemory;
 use brigade_kitchen::{
-    Applied, ArchivedOrder, AssignedOrder, BackendAnswer, Command, DeviceId, DeviceKind, Directive, Entry, Epoch,
-    Event, Facts, Gate, Incident, InstructionId, Kitchen, Millis, NewOrder, OrderId, OrderStatus, PizzaState, Reply,
-    Rules, invariants, rows,
+    Applied, ArchivedOrder, AssignedOrder, AuditContext, BackendAnswer, Command, DeviceId, DeviceKind, Directive,
+    Entry, Epoch, Event, Facts, Gate, Incident, InstructionId, Kitchen, Millis, NewOrder, OrderId, OrderStatus,
+    PizzaState, Reply, Rules, invariants, rows,
 };
 
 use crate::model::ModelDevice;
@@ -81,6 +81,12 @@ pub struct Line {
     pub stop_at: Option<PizzaState>,
     /// If true, the main backend responds immediately whenever the kitchen is waiting for it.
     pub backend_answers: bool,
+    /// The API caller of the requests that follow.
+    pub caller: Option<AuditContext>,
+    /// Wall-clock time at kitchen time 0.
+    pub wall_offset: u64,
+    /// All entries so far.
+    pub log: Vec<Entry>,
 }
 
 impl Line {
@@ -110,6 +116,9 @@ impl Line {
             worked_at: 0,
             stop_at: None,
             backend_answers: true,
+            caller: None,
+            wall_offset: 1_700_000_000_000,
+            log: Vec::new(),
         };
         line.take_charge(true);
         line.tenure(Command::RaiseRules { to: rules });
@@ -194,7 +203,9 @@ impl Line {
 
     pub fn apply(&mut self, epoch: Option<Epoch>, command: Command) -> Reply {
         self.index += 1;
-        let entry = Entry { at: self.now, wall: 1_700_000_000_000 + self.now, epoch, asked: None, command };
+        let asked = self.caller.clone().filter(|_| epoch.is_none() && !matches!(command, Command::TakeCharge { .. }));
+        let entry = Entry { at: self.now, wall: self.wall_offset + self.now, epoch, asked, command };
+        self.log.push(entry.clone());
         self.trace.push(format!("{:>7} #{} {}", self.now, self.index, brief(&entry.command)));
         let applied = self.main.apply(self.index, &entry);
         for event in &applied.events {

@@ -33,6 +33,7 @@ mod restored;
 mod retention;
 mod safe_food;
 mod scenarios;
+mod script;
 mod timed_unloads;
 mod webhooks;
 mod world;

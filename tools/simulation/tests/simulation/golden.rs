@@ -1,5 +1,5 @@
 //! Writes the logs of some runs to `tests/golden/releases`. This is done whenever a release introduces a new rules version. See
-//! docs/operate/replicas.md.
+//! docs/develop/rules-versions.md.
 
 use std::fs::File;
 use std::io::Write;
@@ -21,7 +21,7 @@ fn ends_with_newest_rules(log: &[Entry]) -> bool {
 }
 
 #[test]
-#[ignore = "writes the golden logs of a new release: see docs/operate/replicas.md"]
+#[ignore = "writes the golden logs of a new release: see docs/develop/rules-versions.md"]
 fn write_golden_logs_for_this_release() {
     let directory =
         Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../tests/golden/releases/{}", Rules::NEWEST));

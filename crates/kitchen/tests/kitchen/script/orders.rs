@@ -1,0 +1,120 @@
+//! Chapters of the script about orders and the menu.
+
+use brigade_kitchen::recipe::KEPT_MIN;
+use brigade_kitchen::{Gate, PizzaState, Role, Rules};
+use serde_json::{Value, json};
+
+use crate::line::{Line, quick};
+
+fn place(line: &mut Line, id: &str, mut order: Value) {
+    (order["id"], order["priority"]) = (json!(id), json!(0));
+    line.send(json!({ "place_order": order }));
+}
+
+pub fn cook_dinner(line: &mut Line) {
+    line.call_as("web", if line.supports(Rules::SAFE_FOOD) { Role::Shop } else { Role::Backend });
+    line.order("dinner", &["plain", "seen", "strict", "plain", "seen", "plain"]);
+    line.order("dinner", &["plain"]);
+    line.order("unknown", &["calzone"]);
+    place(line, "..", json!({ "items": ["plain"] }));
+    line.order("empty", &[]);
+    line.order("regretted", &["plain"]);
+    line.call_as("app", if line.supports(Rules::SAFE_FOOD) { Role::Shop } else { Role::Backend });
+    line.cancel("regretted");
+    line.call_as("ann", Role::Operator);
+    line.cancel("regretted");
+    line.cancel("not-yet-placed");
+    line.order("not-yet-placed", &["plain"]);
+    line.send(json!({ "collect_order": { "order": "dinner" } }));
+    line.configure(|settings| settings.open_pizzas_max = 6);
+    line.order("too-many", &["plain"; 3]);
+    line.configure(|settings| settings.open_pizzas_max = 1_000);
+    for draining in [true, true, false] {
+        line.order(&format!("while-draining-{}", line.index), &["plain"]);
+        line.send(json!({ "drain": { "draining": draining } }));
+    }
+    line.finish_work();
+    line.send(json!({ "collect_order": { "order": "dinner" } }));
+    line.send(json!({ "change_order": { "order": "dinner", "change": "undo_collection" } }));
+    line.cancel("dinner");
+}
+
+pub fn sell_out(line: &mut Line) {
+    let mut recipe = json!(quick("dish", Gate::None));
+    recipe["uses"] = json!({ "cheese": 100, "dough": 1 });
+    recipe["allergens"] = json!(["milk"]);
+    recipe["price"] = json!({ "amount": 950, "currency": "EUR" });
+    recipe["sizes"] = json!({ "large": { "title": "Large", "uses_pct": 130 } });
+    recipe["options"] = json!({
+        "tuna": { "title": "Tuna", "uses": { "fish": 40 }, "allergens": ["fish"] },
+        "cheese": { "title": "Cheese", "uses": { "cheese": 50 } },
+    });
+    if line.send(json!({ "put_recipe": { "recipe": recipe } })).is_none() {
+        return;
+    }
+    let change = |line: &mut Line, change: Value| line.send(json!({ "change_menu": change }));
+    change(line, json!({ "count_stock": { "ingredient": "cheese", "level": 400, "low": 100 } }));
+    change(line, json!({ "count_stock": { "ingredient": "dough", "level": 20 } }));
+    line.device("b1").hoppers = serde_json::from_value(json!({ "fish": 10 })).expect("valid amounts");
+    let large = json!({ "recipe": "dish", "size": "large", "options": [{ "id": "tuna", "part": "left" }] });
+    let bare = json!({ "recipe": "dish", "options": [{ "id": "cheese", "quantity": 0 }] });
+    place(line, "custom", json!({ "items": [large, bare], "note": "ring twice" }));
+    line.order("short", &["dish"; 3]);
+    let until_wall = line.kitchen().wall() + 20_000;
+    change(line, json!({ "mark_sold_out": { "article": { "option": "tuna" }, "mark": { "until_wall": until_wall } } }));
+    change(line, json!({ "mark_sold_out": { "article": { "recipe": "dish" }, "mark": { "until_wall": null } } }));
+    line.order("marked", &["dish"]);
+    change(line, json!({ "mark_available": { "article": { "recipe": "dish" } } }));
+    change(line, json!({ "add_delivery": { "ingredient": "cheese", "delivery": "monday", "amount": 500 } }));
+    line.finish_work();
+    line.device("b1").hoppers.clear();
+    change(line, json!({ "forget_count": { "ingredient": "cheese" } }));
+    change(line, json!({ "remove_recipe": { "recipe": "dish" } }));
+}
+
+pub fn change_orders(line: &mut Line) {
+    line.order("changed", &["plain"; 4]);
+    let items = json!({ "items": ["plain", "plain", "plain", "seen"], "previous": null });
+    line.send(json!({ "change_order": { "order": "changed", "change": { "items": items } } }));
+    line.until_state(PizzaState::Baking);
+    let pizza = line.pizza().id;
+    line.send(json!({ "remake_pizza": { "pizza": pizza, "actor": "ann", "reason": "wrong topping" } }));
+    line.send(json!({ "change_order": { "order": "changed", "change": { "cancel_pizza": { "pizza": pizza } } } }));
+}
+
+pub fn cook_orders_for_later(line: &mut Line) {
+    let wall = line.wall_offset + line.now;
+    for (n, in_ms) in [120_000, 125_000, 150_000, 1].into_iter().enumerate() {
+        place(line, &format!("later-{n}"), json!({ "items": ["plain", "seen", "plain"], "ready_wall": wall + in_ms }));
+    }
+    for n in 0..6 {
+        line.pass(20_000);
+        line.order(&format!("meanwhile-{n}"), &["plain"]);
+    }
+}
+
+pub fn follow_backend(line: &mut Line) {
+    for id in ["assigned", "revoked", "withdrawn"] {
+        line.assign(id, &["plain", "plain"], 1);
+    }
+    line.assign("refused", &["calzone"], 1);
+    let change = json!({ "backend_items": { "assignment": 1, "number": 1, "items": ["plain"], "revision": null } });
+    line.send(json!({ "change_order": { "order": "withdrawn", "change": change } }));
+    line.send_in_tenure(json!({ "follow_backend": {
+        "lease_until": line.now + 300_000, "acknowledged": 0, "logged": 7, "revoked": [["revoked", 1]],
+        "cancelled": [["withdrawn", 1, "the guest left"]], "configuration": { "version": 2, "refused": null },
+    } }));
+}
+
+pub fn fill_archive(line: &mut Line) {
+    if !line.supports(Rules::RETENTION) {
+        return;
+    }
+    line.configure(|settings| (settings.archive_orders_max, settings.food_safety_records_max) = (KEPT_MIN, KEPT_MIN));
+    line.send(json!({ "hold_zone": { "zone": "", "held": true, "actor": "ann" } }));
+    for id in (0..KEPT_MIN).map(|n| format!("filler-{n}")) {
+        line.order(&id, &["plain"]);
+        line.cancel(&id);
+    }
+    line.send(json!({ "hold_zone": { "zone": "", "held": false, "actor": "ann" } }));
+}

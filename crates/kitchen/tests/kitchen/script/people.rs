@@ -1,0 +1,68 @@
+//! Chapters of the script about tokens, webhooks, the audit log and holds.
+
+use brigade_kitchen::webhooks::{Secret, SendResult, Webhook, WebhookChange};
+use brigade_kitchen::{Command, Directive, PizzaState, Role, Rules};
+use serde_json::json;
+
+use crate::line::Line;
+
+pub fn manage_tokens_and_webhooks(line: &mut Line) {
+    line.call_as("root", Role::Admin);
+    for (n, role) in Role::ALL.into_iter().enumerate() {
+        let life_ms = (role == Role::Viewer).then_some(3_600_000);
+        let new = json!({ "id": role, "name": role, "role": role, "hash": format!("{n:064x}"), "life_ms": life_ms });
+        line.send(json!({ "add_token": { "new": new, "first": false, "actor": "root" } }));
+    }
+    line.send(json!({ "note_token_use": { "token": "operator", "hour": 472_222 } }));
+    for token in ["viewer", "admin", "unknown"] {
+        line.send(json!({ "revoke_token": { "token": token, "even_last": false, "actor": "root" } }));
+    }
+    line.send(json!({ "note_act": { "act": { "transfer": { "to": null } }, "refused": null } }));
+    line.send(json!({ "note_act": { "act": { "join": { "node": 4, "peer": "box4:7300" } }, "refused": null } }));
+    line.send(json!({ "note_act": { "act": { "leave": { "node": 2 } }, "refused": "too few voters" } }));
+    line.send(json!({ "note_audit_sent": { "upto": 3 } }));
+    if line.supports(Rules::WEBHOOKS) {
+        deliver_webhooks(line);
+    }
+}
+
+fn deliver_webhooks(line: &mut Line) {
+    let change = |line: &mut Line, change| line.request(Command::ChangeWebhook(change));
+    for id in ["kept", "removed"] {
+        let url = "https://shop.example/hook".to_owned();
+        let webhook = Webhook { id: id.into(), url, shop: None, secret: Secret([7; 32]) };
+        change(line, WebhookChange::Put { webhook, rotate_secret: false });
+    }
+    line.order("hooked", &["plain"]);
+    for (attempts, is_delivered) in [(0, false), (1, true)] {
+        let result = SendResult { wall: line.kitchen().wall(), is_delivered, text: "answered".to_owned() };
+        change(line, WebhookChange::RecordAttempt { id: "kept".into(), number: 1, attempts, result });
+    }
+    change(line, WebhookChange::Redeliver { id: "kept".into(), number: Some(1) });
+    change(line, WebhookChange::Remove { id: "removed".into() });
+}
+
+pub fn hold_and_stop(line: &mut Line) {
+    for (name, held) in [("ann", true), ("bob", false), ("bob", true), ("ann", false), ("bob", false)] {
+        line.call_as(name, Role::Operator);
+        line.send(json!({ "hold_zone": { "zone": "", "held": held, "actor": name } }));
+    }
+    for directive in [Directive::Hold, Directive::Maintain, Directive::Drain, Directive::Resume] {
+        line.direct("b2", directive);
+    }
+    // The oven is on hold when its pizza is done, so the pizza burns, and a person must take it out.
+    line.order("held-oven", &["plain"]);
+    line.until_state(PizzaState::Baking);
+    let oven = line.pizza().oven.clone().expect("the pizza is in an oven").device;
+    line.direct(oven.as_str(), Directive::Hold);
+    line.pass(90_000);
+    line.answer_all();
+    line.direct(oven.as_str(), Directive::Resume);
+    line.finish_work();
+    // The emergency stop lasts longer than the robot's watchdog allows.
+    line.order("stopped", &["plain"]);
+    line.pass(1_000);
+    ["b1", "b2"].into_iter().for_each(|robot| line.device(robot).estop = true);
+    line.pass(20_000);
+    line.send(json!({ "hold_zone": { "zone": "", "held": false, "actor": "bob" } }));
+}

@@ -1,0 +1,157 @@
+//! Checks that the recorded scripts exercise every command and every rule. A replay can't notice a change to anything else.
+
+use std::collections::BTreeSet;
+
+use brigade::kitchen::recipe::NMinusOne;
+use brigade::kitchen::rows::{self, InMemory, decode};
+use brigade::kitchen::{
+    Applied, Command, DiscardReason, Entry, Event, Job, Kitchen, Meta, Op, Question, Refusal, Reply, Rules, Standing,
+};
+use serde_json::{Value, json};
+
+/// One entry of a replay, with the state around it.
+struct Step<'a> {
+    before: &'a Kitchen,
+    archive: &'a InMemory,
+    entry: &'a Entry,
+    applied: &'a Applied,
+    after: &'a Kitchen,
+}
+
+impl Step<'_> {
+    fn emits(&self, is_wanted: impl Fn(&Event) -> bool) -> bool {
+        self.applied.events.iter().any(is_wanted)
+    }
+
+    fn asks(&self, is_wanted: impl Fn(&Question) -> bool) -> bool {
+        self.after.incidents().any(|incident| is_wanted(&incident.question))
+    }
+
+    /// Returns true if the entry writes other rows than it would under the older rules version.
+    fn differs_from(&self, older: Rules) -> bool {
+        let mut stored: InMemory = self.before.rows().into_iter().collect();
+        stored.insert(rows::meta_key(), rows::encode(&Meta { rules: older, ..self.before.meta() }));
+        let mut kitchen = Kitchen::from_rows(stored).expect("the rows are valid");
+        self.before.rules() > older
+            && kitchen.apply(self.after.index(), self.entry, self.archive).rows != self.applied.rows
+    }
+}
+
+/// Returns true if the step shows the effect of the rule, which is named like its constant in `Rules`.
+fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
+    let Step { entry, applied, after, .. } = step;
+    match rule {
+        "FIRST" => step.emits(|event| matches!(event, Event::OrderAccepted { .. })),
+        "RETENTION" => after.meta().orders_let_go > 0,
+        "SAFE_FOOD" => after.pizzas().any(|pizza| pizza.left_oven_at.is_some()),
+        "TIMED_UNLOADS" => after.attempts().any(|attempt| attempt.id.task.job == Job::Unload && attempt.has_after),
+        "OWNED_HOLDS" => matches!(applied.reply, Reply::Refused(Refusal::HeldByOther { .. })),
+        "READOPTION" => matches!(&entry.command, Command::RecordFacts { device, .. }
+            if after.device(device).is_some_and(|device| device.standing == Standing::Retired)),
+        "CLUSTER_ID" => step.asks(|question| matches!(question, Question::AnotherCluster { has_yielded: true, .. })),
+        "CONVEYORS" => step.asks(|question| matches!(question, Question::PizzaFell { .. })),
+        "PLAIN_REFUSALS" => {
+            let mut values = applied.archive.iter().flat_map(|row| &row.value);
+            values.any(|value| String::from_utf8_lossy(value).contains("are open, and the limit is"))
+        }
+        "MENU" => matches!(applied.reply, Reply::Refused(Refusal::SoldOut { .. })),
+        "CLEARED_LANES" => after.outbox().any(|instruction| matches!(instruction.op, Op::ClearLane(_))),
+        "ORDER_CHANGES" => step.emits(|event| matches!(event, Event::OrderAmended { .. })),
+        "WEBHOOKS" => after.meta().deliveries > 0,
+        "FUTURES" => {
+            after.settings().n_minus_one == NMinusOne::Priced
+                && after.orders().any(|order| order.quoted_p95_at.is_some())
+        }
+        "BLAMELESS_HOLDS" => after.orders().flat_map(|order| &order.discarded).any(|pizza| pizza.was_held_too_long()),
+        "LOST_VERDICTS" => {
+            step.emits(|event| matches!(event, Event::PizzaDiscarded { reason: DiscardReason::VerdictLost, .. }))
+        }
+        "TIMED_ORDERS" => after.active_orders().any(|order| order.ready_wall.is_some()) && step.differs_from(Rules(6)),
+        _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
+    }
+}
+
+/// Returns the name and the version of each constant in `Rules`.
+fn list_rules() -> Vec<(&'static str, Rules)> {
+    let read = |line: &'static str| {
+        let (name, version) = line.trim().strip_prefix("pub const ")?.split_once(": Self = Self(")?;
+        Some((name, Rules(version.strip_suffix(");")?.parse().ok()?)))
+    };
+    let constants = include_str!("../../crates/kitchen/src/rules.rs").lines().filter_map(read);
+    constants.filter(|(name, _)| *name != "NEWEST").collect()
+}
+
+fn read_script(rules: Rules) -> Vec<Entry> {
+    let log = super::releases()[rules.0 as usize - 1].join("log-script.gz");
+    super::log::entries(&log).iter().map(|bytes| decode(bytes).expect("the entry can be decoded")).collect()
+}
+
+/// Replays the script of a rules version, and returns the rules whose effects occur.
+fn find_exercised_rules(rules: Rules) -> BTreeSet<&'static str> {
+    let (mut kitchen, mut archive, mut found) = (Kitchen::default(), InMemory::default(), BTreeSet::new());
+    let all = list_rules();
+    for (entry, index) in read_script(rules).iter().zip(1..) {
+        let before = kitchen.clone();
+        let applied = kitchen.apply(index, entry, &archive);
+        let step = Step { before: &before, archive: &archive, entry, applied: &applied, after: &kitchen };
+        for (name, _) in &all {
+            if !found.contains(name) && shows_rule(name, &step) {
+                found.insert(*name);
+            }
+        }
+        rows::write(&mut archive, &applied.archive);
+    }
+    found
+}
+
+#[test]
+fn each_script_exercises_exactly_the_rules_of_its_version() {
+    assert!(list_rules().iter().any(|(_, since)| *since == Rules::NEWEST), "the constants were not recognised");
+    for rules in (1..=Rules::NEWEST.0).map(Rules) {
+        let expected = list_rules().into_iter().filter(|(_, since)| *since <= rules).map(|(name, _)| name).collect();
+        assert_eq!(find_exercised_rules(rules), expected, "the script of rules version {rules}");
+    }
+}
+
+fn name_command(command: &Command) -> String {
+    match json!(command) {
+        Value::Object(fields) => fields.keys().cloned().collect(),
+        name => name.as_str().expect("a command without fields is a string").to_owned(),
+    }
+}
+
+#[test]
+fn every_command_occurs_in_each_script_since_its_rules_version() {
+    // The error lists the variants of the enum.
+    let error = serde_json::from_value::<Command>(json!("none")).expect_err("there is no such command").to_string();
+    let commands: Vec<&str> = error.split('`').skip(3).step_by(2).collect();
+    assert!(commands.contains(&"place_order"), "{error}");
+    let scripts: Vec<Vec<Entry>> = (1..=Rules::NEWEST.0).map(|rules| read_script(Rules(rules))).collect();
+    for name in commands {
+        let find_uses = |script: &[Entry]| -> Vec<Rules> {
+            script
+                .iter()
+                .filter(|entry| name_command(&entry.command) == name)
+                .map(|entry| entry.command.since())
+                .collect()
+        };
+        let since = scripts.last().and_then(|newest| find_uses(newest).into_iter().min());
+        let since = since.unwrap_or_else(|| panic!("add the command {name} to the script"));
+        for (script, rules) in scripts.iter().zip(1..).filter(|(_, rules)| Rules(*rules) >= since) {
+            assert!(!find_uses(script).is_empty(), "the script of rules version {rules} lacks {name}");
+        }
+    }
+}
+
+#[test]
+fn each_script_has_accepted_and_refused_requests_from_api_callers() {
+    for rules in (1..=Rules::NEWEST.0).map(Rules) {
+        let (mut kitchen, mut archive, mut outcomes) = (Kitchen::default(), InMemory::default(), BTreeSet::new());
+        for (entry, index) in read_script(rules).iter().zip(1..) {
+            let applied = kitchen.apply(index, entry, &archive);
+            rows::write(&mut archive, &applied.archive);
+            outcomes.extend(entry.asked.as_ref().map(|_| matches!(applied.reply, Reply::Refused(_))));
+        }
+        assert_eq!(outcomes.len(), 2, "the script of rules version {rules}");
+    }
+}
