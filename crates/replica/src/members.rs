@@ -9,6 +9,7 @@ use std::time::Duration;
 use openraft::ChangeMembers;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError as Change, ClientWriteError, RaftError};
+use openraft::metrics::WaitError;
 use tokio::time::{Instant, sleep, timeout};
 
 use brigade_kitchen::NodeId;
@@ -16,7 +17,7 @@ use brigade_kitchen::NodeId;
 use super::error::MemberError;
 use super::node::RaftNode;
 use super::quorum;
-use super::types::{Peer, Types};
+use super::types::{Peer, RaftMetrics, Types};
 
 /// How long a new replica may take to catch up before the request fails.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(120);
@@ -43,6 +44,7 @@ impl RaftNode {
     /// promotes it and removes the old voter, so the number of voters never drops. Safe to retry at any point, even if the leader that
     /// started the change has died.
     pub async fn replace(&self, old: NodeId, new: NodeId, peer: Peer) -> Result<(), MemberError> {
+        self.wait_for_earlier_change().await?;
         let members = self.metrics().membership_config;
         let (is_gone, is_voter) = (members.get_node(&old).is_none(), members.voter_ids().any(|id| id == new));
         let refused = |why: String| Err(MemberError::Refused(why));
@@ -86,14 +88,39 @@ impl RaftNode {
             let why = format!("a new replica needs an ID above {lowest}, the lowest voter ID");
             return Err(MemberError::Refused(why));
         }
-        let learn = self.raft().add_learner(node, peer.clone(), false);
-        timeout(CATCH_UP_LIMIT, learn).await.map_err(|_| MemberError::TimedOut)?.map_err(|e| self.member_error(e))?;
+        let learn = async {
+            loop {
+                self.wait_for_earlier_change().await?;
+                match self.raft().add_learner(node, peer.clone(), false).await {
+                    // Another request has started a change since the wait ended.
+                    Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(Change::InProgress(_)))) => {
+                        sleep(CHECK_INTERVAL).await
+                    }
+                    added => return added.map_err(|e| self.member_error(e)),
+                }
+            }
+        };
+        timeout(CATCH_UP_LIMIT, learn).await.map_err(|_| MemberError::TimedOut)??;
         let stored = self.wait_until_stored(node, self.metrics().last_log_index.unwrap_or(0));
         timeout(CATCH_UP_LIMIT, stored).await.map_err(|_| MemberError::TimedOut)??;
         // Send the learner a greeting, which lists the node IDs that have already been used. The learner needs this list before it can
         // become the leader. If the greeting fails, the next round of greetings delivers the list.
         let _ = self.greet(node, &peer).await;
         Ok(())
+    }
+
+    /// Waits until the latest membership is committed, because Raft allows only one change at a time. A new leader can inherit an
+    /// uncommitted change from an interrupted request, and commits it only with its own first entry.
+    async fn wait_for_earlier_change(&self) -> Result<(), MemberError> {
+        let waiting = self.raft().wait(Some(self.options().propose_limit));
+        let is_settled = |now: &RaftMetrics| {
+            !now.state.is_leader() || now.membership_config.log_id() == now.committed_membership_config.log_id()
+        };
+        match waiting.metrics(is_settled, "the membership is committed").await {
+            Ok(_) => Ok(()),
+            Err(WaitError::ShuttingDown) => Err(MemberError::Stopped),
+            Err(_) => Err(MemberError::TimedOut),
+        }
     }
 
     /// Fails if the node is already a voter but does not respond. Such a node may have had its disk wiped. A node with a wiped disk shuts
@@ -134,6 +161,7 @@ impl RaftNode {
     /// Demotes a replica to learner, then removes it from the cluster. Succeeds immediately if the node is not a member. The leader can't
     /// remove itself.
     pub async fn leave(&self, node: NodeId) -> Result<(), MemberError> {
+        self.wait_for_earlier_change().await?;
         let members = self.metrics().membership_config;
         if members.voter_ids().eq([node]) {
             return Err(MemberError::LastVoter);

@@ -1,6 +1,7 @@
 //! Tests adding, removing and replacing replicas, including changes that are rejected because they would stop the kitchen.
 
-use std::time::Duration;
+use std::future::poll_fn;
+use std::task::Poll;
 
 use brigade_replica::MemberError;
 
@@ -39,17 +40,19 @@ async fn interrupted_replica_replacement_can_be_retried() {
     let peer = cluster.options(4).peers[&4].clone();
     let leader = cluster.leader().await;
     // The new replica is not running yet.
-    let early = tokio::time::timeout(Duration::from_millis(300), leader.replace(dead, 4, peer.clone())).await;
-    assert!(early.is_err(), "{early:?}");
+    tokio::select! {
+        () = wait_for("the new learner", || leader.status().learners.contains_key(&4).then_some(())) => {}
+        done = leader.replace(dead, 4, peer.clone()) => panic!("the change ended without the new replica: {done:?}"),
+    }
     assert_eq!(leader.status().voters.len(), 3, "the old replica keeps its vote until the new one has caught up");
-    assert!(leader.status().learners.contains_key(&4));
     let newcomer = cluster.run(4).await.unwrap();
     // Kill the leader in the middle of the change. At that point, the cluster needs a majority of the old voters and a majority of the new
     // voters.
-    let mut status = leader.watch_status();
+    // The status is read each time before the request continues, so the request never reaches its second step.
+    let is_joint = poll_fn(|_| if leader.status().voters.len() == 4 { Poll::Ready(()) } else { Poll::Pending });
     tokio::select! {
         biased;
-        _ = status.wait_for(|status| status.voters.len() == 4) => {}
+        () = is_joint => {}
         done = leader.replace(dead, 4, peer.clone()) => panic!("the change ended before it could be interrupted: {done:?}"),
     }
     cluster.stop(leader.node_id()).await;
@@ -70,6 +73,21 @@ async fn interrupted_replica_replacement_can_be_retried() {
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;
     assert_eq!(*newcomer.kitchen(), *second.kitchen());
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn change_waits_until_earlier_change_is_committed() {
+    let mut cluster = Cluster::reserve(5, |_| ()).await;
+    cluster.start_only([1, 2, 3]).await;
+    cluster.write().await;
+    let (leader, peers) = (cluster.leader().await, cluster.options(4).peers);
+    // Neither replica is running, so both requests must keep waiting. The second one finds the first one's entry uncommitted.
+    tokio::select! {
+        () = wait_for("two learners", || (leader.status().learners.len() == 2).then_some(())) => {}
+        done = leader.join(4, peers[&4].clone()) => panic!("the request for node 4 ended: {done:?}"),
+        done = leader.join(5, peers[&5].clone()) => panic!("the request for node 5 ended: {done:?}"),
+    }
     cluster.stop_all().await;
 }
 
