@@ -13,7 +13,7 @@ ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-simulate long-chaos long-fleet long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
+	long long-ci long-simulate long-chaos long-fleet long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
 	bench bench-schedule bench-system bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test \
 	examples example-opcua example-ros film
@@ -53,13 +53,16 @@ help-all:
 	@awk -F ':.*## ' $(FORMAT_HELP) $(firstword $(MAKEFILE_LIST))
 
 ## Long tests
-long: ## Run all long tests as CI does, with fixed seeds
-	$(MAKE) examples
+long-ci: deps ## Run the long tests that CI runs, with fixed seeds; they reuse the build of `make test`
+	$(TEST) --no-run --quiet
+	scripts/test-examples $(TARGET)/debug/brigade light
 	$(MAKE) long-power ROUNDS=20 SEED=4200
 	$(MAKE) long-chaos KILLS=20 SEED=2000
 	$(MAKE) long-fleet ORDERS=200 SEED=7
 	$(MAKE) long-later
 	$(MAKE) long-monitoring
+
+long: long-ci ## Run all long tests, with fixed seeds
 	$(MAKE) long-adapter SEED=7
 	$(MAKE) long-conform
 	$(MAKE) long-api PHASES=examples,coverage SEED=7
