@@ -62,6 +62,7 @@ mod suite;
 
 pub use archive::ArchiveRow;
 pub use clock::{Anchor, ReplicatedClock, Stamp};
+pub use contact::PeerClocks;
 pub use error::{Error, EventsError, MemberError, MissingResource, ProposeError, ReadError, TransferError};
 pub use events::RING_INDICES;
 pub use fatal::EXIT_CODE;

@@ -11,7 +11,6 @@ use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, Lineari
 use tokio::time::{Instant, sleep, timeout_at};
 
 use brigade_kitchen::{AuditContext, Command, Entry, Epoch, Event, Kitchen, Reply};
-use brigade_net::clock::wall_ms;
 
 use super::codec;
 use super::error::{ProposeError, ReadError};
@@ -70,6 +69,10 @@ impl RaftNode {
         // Callers also check this. Check again as a safeguard, because a sidelined node must never take charge.
         if self.sideline().is_some() {
             return Err(ProposeError::NotLeader { leader: None });
+        }
+        // The entry's wall-clock time determines the length of the outage.
+        if !self.gap_measured() {
+            self.ask_unknown_clocks().await;
         }
         let mut tries_left = 3;
         loop {
@@ -134,7 +137,7 @@ impl RaftNode {
 
     fn stamp(&self, entry: &mut Arc<Entry>) {
         let entry = Arc::make_mut(entry);
-        (entry.at, entry.wall) = (self.now(), wall_ms());
+        (entry.at, entry.wall) = (self.now(), self.agreed_wall_ms());
     }
 
     /// Classifies a failed write. Returns Ok with the reason if the entry was definitely not appended. Returns Err if it may have been

@@ -4,6 +4,7 @@
 //! unreachable members and incorrect clocks. Trying a wrong address is harmless, because the cluster, node and disk are verified on every
 //! request. Nothing in this module may affect votes or leases.
 
+mod agreed_time;
 mod book;
 mod moves;
 mod outages;
@@ -23,6 +24,7 @@ use brigade_net::clock::{boottime_ms, wall_ms};
 use super::node::{Inner, RaftNode};
 use super::types::{LogId, Peer, StoredMembership};
 
+pub use agreed_time::PeerClocks;
 use book::AddressBook;
 use outages::Outages;
 use wall_clock::WallClock;
@@ -61,6 +63,7 @@ pub(crate) struct Contacts {
     book: Mutex<AddressBook>,
     outages: Mutex<Outages>,
     clock: Mutex<WallClock>,
+    peer_clocks: Mutex<PeerClocks>,
 }
 
 impl Contacts {
@@ -95,6 +98,24 @@ impl RaftNode {
         self.contacts().clock.lock().warning.clone()
     }
 
+    /// Returns the wall-clock time on which the replicas agree, in milliseconds since 1970.
+    pub fn agreed_wall_ms(&self) -> u64 {
+        let (wall_ms, now) = (wall_ms(), self.now());
+        let follow_log = || {
+            self.with_kitchen(|k| {
+                if k.wall() == 0 { wall_ms } else { k.wall().saturating_add(now.saturating_sub(k.now())) }
+            })
+        };
+        self.contacts().peer_clocks.lock().agree(wall_ms, boottime_ms(), follow_log)
+    }
+
+    /// Asks for the time of each member whose clock is still unknown. After a cold start, an election can come before the first greeting.
+    pub(crate) async fn ask_unknown_clocks(&self) {
+        let is_unknown = |node: &NodeId| *node != self.node_id() && !self.contacts().peer_clocks.lock().knows(*node);
+        let unknown: Vec<_> = self.peers().into_iter().filter(|(node, _)| is_unknown(node)).collect();
+        join_all(unknown.iter().map(|(node, recorded)| self.find_member(*node, recorded))).await;
+    }
+
     /// Returns true if another member has not responded to this replica for a few seconds.
     pub fn is_member_missing(&self) -> bool {
         let unreachable = self.contacts().outages.lock().list_unreachable(MISSING_MS, boottime_ms());
@@ -104,6 +125,7 @@ impl RaftNode {
     pub(crate) fn answer_greeting(&self, from: NodeId, greeting: Greeting) -> Greeting {
         if from != self.node_id() && self.is_member(from) {
             self.disks().add_used_ids(&greeting.used_ids);
+            self.contacts().peer_clocks.lock().record(from, greeting.wall_ms, boottime_ms());
             self.contacts().book.lock().requests.insert(from, greeting);
         }
         self.write_greeting()
@@ -132,6 +154,7 @@ impl RaftNode {
         let found = join_all(others.map(|(id, recorded)| self.find_member(*id, recorded))).await;
         let round = Round { membership: *members.log_id(), reached: found.into_iter().flatten().collect() };
         self.contacts().book.lock().end_round(round, |id| members.get_node(id).is_some());
+        self.contacts().peer_clocks.lock().retain(|id| members.get_node(id).is_some());
         self.contacts().clock.lock().check(wall_ms(), boottime_ms());
         if self.is_leading() {
             self.record_moves(&members).await;
@@ -160,6 +183,7 @@ impl RaftNode {
         }
         if let Some(response) = &response {
             self.contacts().clock.lock().compare_with_peer(response.wall_ms, wall_ms());
+            self.contacts().peer_clocks.lock().record(node, response.wall_ms, boottime_ms());
             self.disks().add_used_ids(&response.used_ids);
         }
         self.contacts().book.lock().set_route(node, at, response.unwrap_or_default())

@@ -1,5 +1,4 @@
-//! Detects an incorrect wall clock. Cooking does not depend on the wall clock, but food-safety and audit records do. An incorrect clock
-//! only ever causes a warning.
+//! Detects an incorrect wall clock, and warns about it. The other replicas outvote one such clock (`agreed_time`), but not a second one.
 
 use std::ops::Range;
 
