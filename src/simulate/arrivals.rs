@@ -43,6 +43,7 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
         options: Default::default(),
         params: Default::default(),
         price: None,
+        bake_temp_c: None,
         is_removed: false,
     };
     (0..pizzas).map(&mut recipe).collect()

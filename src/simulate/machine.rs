@@ -148,6 +148,7 @@ impl Machine {
             errors: Vec::new(),
             overdue: Vec::new(),
             hoppers: Default::default(),
+            chamber_c: None,
         }
     }
 }

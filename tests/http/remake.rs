@@ -47,6 +47,7 @@ pub async fn announce_devices(node: &RaftNode) {
             errors: vec![],
             overdue: vec![],
             hoppers: Default::default(),
+            chamber_c: None,
         };
         propose(Command::RecordReport { device, report }).await;
     }

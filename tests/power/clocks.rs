@@ -10,12 +10,14 @@ use std::time::{Duration, Instant};
 
 use brigade::cli::local::Record;
 use brigade::protocol::Epoch;
+use brigade::web::{parse_rfc3339, rfc3339};
+use brigade_net::clock::wall_ms;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::ears::MessageRecorder;
 use super::shim::Shim;
-use super::site::{Kitchen, wait_for};
+use super::site::{Kitchen, Node, wait_for};
 
 const HOUR_MS: i64 = 3_600_000;
 
@@ -79,12 +81,34 @@ impl ClockTest {
     fn order(&mut self, count: usize) {
         for _ in 0..count {
             let id = format!("dinner-{}", self.orders.len());
-            wait_for("an order to be accepted", || {
-                let answer = self.kitchen.put(1, &format!("/v1/orders/{id}"), json!({ "items": ["quick", "quick"] }));
-                matches!(answer.status, 200 | 201).then_some(())
-            });
+            self.place(&id, json!({ "items": ["quick", "quick"] }));
             self.orders.push(id);
         }
+    }
+
+    fn place(&self, id: &str, order: Value) {
+        wait_for("an order to be accepted", || {
+            matches!(self.kitchen.put(1, &format!("/v1/orders/{id}"), order.clone()).status, 200 | 201).then_some(())
+        });
+    }
+
+    /// Kills all nodes, and starts them again with their wall clocks shifted.
+    fn restart_all(&mut self, wall_ms: impl Fn(u64) -> i64) {
+        self.kitchen.nodes.values_mut().for_each(Node::kill);
+        (1..=3).for_each(|node| self.shift(node, wall_ms(node), 0));
+        self.kitchen.start(&[1, 2, 3]);
+        self.kitchen.wait_until_ready(&[1, 2, 3]);
+    }
+
+    /// Waits until the log's entries carry a time that meets the condition. The replicas compare their clocks once a second.
+    fn wait_for_agreed_time(&self, is_wanted: impl Fn(i64) -> bool) {
+        let mut probes = 0..;
+        wait_for("the replicas to agree on the new time", || {
+            let path = format!("/v1/orders/probe-{}", probes.next()?);
+            let order = json!({ "items": ["quick"], "ready_at": rfc3339(wall_ms() + 24 * HOUR_MS as u64) });
+            let placed_at = self.kitchen.put(1, &path, order).body["placed_at"].clone();
+            (placed_at.is_string() && is_wanted(read_time(&placed_at))).then_some(())
+        });
     }
 
     /// Shifts a node's wall clock and its monotonic clock. The monotonic clock is the one that stops while a machine sleeps.
@@ -135,14 +159,13 @@ fn wall_clock_jumps_affect_only_displayed_times() {
     for node in 1..=3 {
         test.shift(node, -HOUR_MS, 0);
     }
+    let first_ms = read_time(&test.shown("dinner-0")["placed_at"]);
+    test.wait_for_agreed_time(|ms| ms < first_ms);
     test.order(1);
     test.assert_all_delivered_once();
     assert_eq!(test.kitchen.leader(), leader, "a jump of the wall clock must not cause an election");
-    let hours: Vec<String> = test.orders.iter().map(|o| hour(&test.shown(o)["placed_at"])).collect();
-    assert!(
-        hours[0] != hours[3] && hours[3] != hours[5],
-        "the displayed times have not changed, so the clocks were not shifted: {hours:?}"
-    );
+    let hours = [3, 5].map(|n| (read_time(&test.shown(&test.orders[n])["placed_at"]) - first_ms).div_euclid(HOUR_MS));
+    assert_eq!(hours, [0, -1], "one wrong clock must be outvoted, and three must count");
     for order in &test.orders {
         let shown = test.shown(order);
         let (placed, ended) = (shown["placed_at"].as_str(), shown["ended_at"].as_str());
@@ -151,9 +174,46 @@ fn wall_clock_jumps_affect_only_displayed_times() {
     }
 }
 
-/// Returns the date and hour of a timestamp, such as `2026-07-28T12`.
-fn hour(time: &Value) -> String {
-    time.as_str().and_then(|t| t.get(..13)).unwrap_or_default().to_owned()
+fn read_time(time: &Value) -> i64 {
+    time.as_str().and_then(parse_rfc3339).unwrap_or_else(|| panic!("{time} is not a time")) as i64
+}
+
+#[test]
+fn one_wrong_clock_moves_no_order_after_outage() {
+    let mut test = ClockTest::start(Duration::ZERO);
+    let ready_at = rfc3339(wall_ms() + HOUR_MS as u64);
+    test.place("later", json!({ "items": ["quick"], "ready_at": ready_at }));
+    for wrong in 1..=3 {
+        test.restart_all(|node| if node == wrong { 2 * HOUR_MS } else { 0 });
+        wait_for("the node with the wrong clock to take charge", || {
+            test.kitchen.post(wrong, "/v1/cluster/transfer", json!({ "to": wrong }));
+            (test.kitchen.leader() == wrong).then_some(())
+        });
+        test.order(1);
+        let later = wait_for("the order", || Some(test.shown("later")).filter(|shown| shown["id"] == "later"));
+        assert!(later["scheduled"] == true && later["promised_in_ms"].as_i64() > Some(HOUR_MS / 2), "{later}");
+    }
+}
+
+#[test]
+fn order_from_before_night_without_power_waits_for_decision_and_shows_true_times() {
+    let mut test = ClockTest::start(Duration::ZERO);
+    wait_for("the hold", || (test.kitchen.post(1, "/v1/kitchen/hold", json!({})).status == 200).then_some(()));
+    test.order(1);
+    test.restart_all(|_| 12 * HOUR_MS);
+    wait_for("the resume", || (test.kitchen.post(1, "/v1/kitchen/resume", json!({})).status == 200).then_some(()));
+    let incident = wait_for("the incident", || test.kitchen.get(1, "/v1/incidents").body["items"].get(0).cloned());
+    assert_eq!((&incident["kind"], &incident["order"]), (&json!("order_overdue"), &json!("dinner-0")));
+    assert_eq!(test.shown("dinner-0")["status"], "ACCEPTED");
+    let decision = json!({ "decision": "retry", "actor": "ann", "reason": "the guest is here" });
+    wait_for("the decision", || {
+        test.kitchen.post(1, &format!("/v1/incidents/{}/decision", incident["id"]), decision.clone());
+        (test.shown("dinner-0")["status"] == "READY").then_some(())
+    });
+    let (order, record) = (test.shown("dinner-0"), test.kitchen.get(1, "/v1/food-safety").body["items"][0].clone());
+    assert_eq!(order["ended_at"], record["recorded_at"], "{record}");
+    let late_ms = read_time(&order["ended_at"]) - read_time(&order["promised_at"]);
+    assert!(late_ms > 11 * HOUR_MS && (order["late_ms"].as_i64().unwrap() - late_ms).abs() < 60_000, "{order}");
 }
 
 /// While the leader's machine is asleep, heartbeats queue up on the other nodes' brokers. The quorum lease is measured on a clock that

@@ -7,6 +7,7 @@ mod clocks;
 mod damage;
 mod disk;
 mod ears;
+mod founding;
 mod full;
 mod image;
 mod ledger;

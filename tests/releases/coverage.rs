@@ -67,6 +67,25 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
             step.emits(|event| matches!(event, Event::PizzaDiscarded { reason: DiscardReason::VerdictLost, .. }))
         }
         "TIMED_ORDERS" => after.active_orders().any(|order| order.ready_wall.is_some()) && step.differs_from(Rules(6)),
+        "RESUMABLE_SETUP" => after.meta().is_setting_up,
+        "BAKE_TEMPERATURES" => {
+            step.emits(|event| matches!(event, Event::AttemptEnded { outcome, .. } if outcome == "FAILED TOO_COLD"))
+                && after.devices().any(|oven| oven.preheating_since.is_some())
+        }
+        "OBSERVATIONS" => {
+            matches!(entry.command, Command::RecordObservation { .. })
+                && step.emits(|event| matches!(event, Event::PizzaDiscarded { .. }))
+        }
+        "OUTAGE_TIME" => after.orders().any(|order| order.delay.outage_ms > 0),
+        "OVERDUE_ORDERS" => step.asks(|question| matches!(question, Question::OrderOverdue { .. })),
+        "STRANDED_ORDERS" => step.asks(|question| matches!(question, Question::NoOven(_))),
+        "EXACT_PORTIONS" => after.pizzas().any(|pizza| pizza.item().size.is_some() && json!(pizza.uses)["dough"] == 1),
+        "TIMED_HOLDS" => {
+            step.emits(|event| {
+                matches!(event, Event::AttemptEnded { attempt, outcome, .. }
+                if outcome == "FAILED WATCHDOG" && step.before.attempt(*attempt).is_some_and(|known| known.was_held))
+            }) && after.rules() >= Rules::BLAMELESS_HOLDS
+        }
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

@@ -4,6 +4,7 @@
 mod process;
 
 mod clusters;
+mod cold_oven;
 mod device_session;
 mod names_and_days;
 mod retirement;
@@ -20,8 +21,15 @@ impl Kitchen {
 
     /// Starts a device named `x1`. `keys` contains extra settings to add to the device's line file.
     fn start_device(&self, kind: &str, keys: &str) -> Process {
+        self.start_device_with(kind, keys, "")
+    }
+
+    /// Like `start_device`, but also adds `device_keys` to the device's own table.
+    fn start_device_with(&self, kind: &str, keys: &str, device_keys: &str) -> Process {
         let (path, broker) = (self.dir.path().join("x1.toml"), &self.node.broker);
-        let text = format!("kitchen = 'k1'\nbrokers = ['{broker}']\n{keys}\n[[device]]\nid = 'x1'\nkind = '{kind}'");
+        let text = format!(
+            "kitchen = 'k1'\nbrokers = ['{broker}']\n{keys}\n[[device]]\nid = 'x1'\nkind = '{kind}'\n{device_keys}"
+        );
         std::fs::write(&path, text).unwrap();
         Process::start(brigade(&["device", "--line", &path.to_string_lossy()]), &path.with_extension("log"))
     }

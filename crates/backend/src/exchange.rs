@@ -230,6 +230,7 @@ fn assignment(row: &OrderRow, wall: u64) -> Assignment {
         promise_ms: row.due_wall().saturating_sub(wall),
         ticket: row.body.ticket(),
         ready_wall: row.body.ready_wall(),
+        late_ms: wall.checked_sub(row.due_wall()).filter(|ms| *ms > 0),
     }
 }
 

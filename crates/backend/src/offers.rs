@@ -51,7 +51,10 @@ fn needs_stock(wanted: &Wanted<'_>) -> bool {
 }
 
 fn applies_to(reason: &SoldOut, wanted: &Wanted<'_>) -> bool {
-    if reason.marked { wanted.due_wall.is_none_or(|due| due < find_end(reason)) } else { needs_stock(wanted) }
+    if reason.marked {
+        return wanted.due_wall.is_none_or(|due| due < find_end(reason));
+    }
+    reason.no_oven.is_some() || needs_stock(wanted)
 }
 
 fn find_end(reason: &SoldOut) -> u64 {

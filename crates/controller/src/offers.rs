@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use brigade_kitchen::dish::{Amounts, RecipeOption};
 use brigade_kitchen::item::{Choice, Part, Quantity};
-use brigade_kitchen::menu::{Article, Mark};
+use brigade_kitchen::menu::{Article, Mark, Unavailable};
 use brigade_kitchen::{Item, Kitchen, Recipe};
 use brigade_protocol::Id;
 use brigade_protocol::offer::{Offer, OptionOffer, SoldOut};
@@ -17,7 +17,13 @@ pub fn list_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
 fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer {
     let plain = || Item::from(recipe.id.clone());
     let check = |item: Item| {
-        kitchen.find_sold_out_cause(recipe, &item, reserved, 0).map(|l| describe_sold_out(&l.article, l.mark))
+        kitchen.check_available(recipe, &item, reserved).err().map(|why| match why {
+            Unavailable::SoldOut(cause) => describe_sold_out(&cause.article, cause.mark),
+            Unavailable::NoOven(misfit) => SoldOut {
+                no_oven: Some(misfit.describe(&recipe.id)),
+                ..describe_sold_out(&Article::Recipe(recipe.id.clone()), None)
+            },
+        })
     };
     let sizes = recipe.sizes.iter().map(|(id, size)| {
         let sold_out = check(Item { size: Some(id.clone()), ..plain() });
@@ -44,5 +50,5 @@ fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer 
 pub fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
     let (kind, id) = article.split();
     let until = mark.and_then(|mark| mark.until_wall).map(brigade_web::rfc3339);
-    SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until }
+    SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until, no_oven: None }
 }

@@ -66,7 +66,7 @@ impl DeviceFact {
 
     /// Returns true if this fact marks the pizza as unfit to eat.
     pub fn is_unfit(&self) -> bool {
-        matches!(self.event.as_str(), "burnt" | "dropped" | "rejected")
+        matches!(self.event.as_str(), "burnt" | "dropped" | "rejected" | "raw")
     }
 
     /// Returns the task ID and attempt number, if the fact is about an attempt.

@@ -21,8 +21,8 @@ use super::{ClusterId, Item, MenuChange, Rival};
 pub struct Entry {
     /// Replicated kitchen time. It is monotonic, so it is used for all timeouts and deadlines.
     pub at: Millis,
-    /// Wall-clock time in milliseconds since 1970. It affects decisions in only two cases: when handling times entered by users, and when
-    /// recovering from an outage of all nodes.
+    /// Wall-clock time on which the replicas agree, in milliseconds since 1970. It affects decisions in only two cases: when handling times
+    /// entered by users, and when recovering from an outage of all nodes.
     pub wall: u64,
     /// Epoch of the tenure in which the command was proposed. None for requests from clients and operators.
     pub epoch: Option<Epoch>,
@@ -162,6 +162,10 @@ pub enum Command {
         /// Maximum bake time, in milliseconds.
         bake_ms_max: Millis,
     },
+    /// Tenure: records that the set-up of a new kitchen has begun, or is complete. Since rules version 8.
+    NoteSetup { is_complete: bool },
+    /// Tenure: records what a camera has seen outside an inspection task. Since rules version 8.
+    RecordObservation { device: DeviceId, observation: crate::Observation },
     /// Tenure: records the facts that a device declares about itself.
     RecordFacts {
         device: DeviceId,

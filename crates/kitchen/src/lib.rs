@@ -42,6 +42,7 @@ pub use brigade_types::{Ticket, booking, ticket};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
+pub use devices::ceiling::Misfit;
 pub use devices::control::Uncontrolled;
 pub use devices::escalations::Escalation;
 pub use event::Event;
@@ -52,6 +53,8 @@ pub use incident::{Decision, Incident, Question};
 pub use menu::MenuChange;
 pub use order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::changes::OrderChange;
+pub use orders::outage::Delay;
+pub use orders::stranded::Stranded;
 pub use outbox::{After, Instruction, Op, Params, Task};
 pub use pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 pub use recipe::{Gate, Recipe, Settings};
@@ -64,6 +67,7 @@ pub use rules::Rules;
 pub use state::meta::Meta;
 pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};
+pub use work::observations::Observation;
 
 /// The effects of one entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -133,6 +137,7 @@ impl Kitchen {
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
         self.clock.advance(index, entry);
         self.scratch = Scratch::default();
+        orders::count_outage(self);
         let reply = match leadership::check_epoch(self, entry) {
             Ok(()) => self.execute(entry, archive).unwrap_or_else(Reply::Refused),
             Err(refusal) => Reply::Refused(refusal),
@@ -182,6 +187,10 @@ impl Kitchen {
             }
             Command::RaiseRules { to } => Ok(leadership::raise_rules(self, *to)),
             Command::LimitBakes { bake_ms_max } => Ok(self.settings.limit_bakes(*bake_ms_max)),
+            Command::NoteSetup { is_complete } => Ok(self.leadership.note_setup(*is_complete)),
+            Command::RecordObservation { device, observation } => {
+                work::record_observation(self, device, observation, archive)
+            }
             Command::RecordFacts { device, boot: _, facts } => devices::record_facts(self, device, facts),
             Command::RecordReport { device, report } => devices::record_report(self, device, report, None),
             Command::RecordForeignReport { device, report, cluster } => {
@@ -204,6 +213,7 @@ impl Kitchen {
             return Ok(Reply::Unchanged);
         }
         self.settings.replace(settings.clone());
+        orders::ask_about_overdue_orders(self);
         Ok(Reply::Done)
     }
 

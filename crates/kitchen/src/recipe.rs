@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize};
+use super::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange};
 use super::ids::{DeviceId, Millis, OptionId, RecipeId};
 use super::is_zero;
 use super::refusal::Refusal;
@@ -57,6 +57,10 @@ pub struct Recipe {
     /// Price for the menu. Since rules version 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
+    /// Oven temperatures at which the pizza may be baked. If None, any temperature from `dish::BAKE_C_MIN` is allowed. Since rules
+    /// version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bake_temp_c: Option<TemperatureRange>,
     /// True if the recipe has been removed from the menu. A removed recipe is still stored, because open orders may need it and its version
     /// numbers must never be reused.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -141,7 +145,9 @@ impl Recipe {
                 format!("title or oven_program of recipe {} is too long: use at most 200 and 100 bytes", self.id);
             return Err(Refusal::Invalid { what });
         }
-        self.check_dish().map_err(|why| Refusal::Invalid { what: format!("recipe {} {why}", self.id) })
+        self.check_dish()
+            .and_then(|()| self.check_temperatures())
+            .map_err(|why| Refusal::Invalid { what: format!("recipe {} {why}", self.id) })
     }
 }
 
@@ -166,6 +172,7 @@ pub fn built_in_menu() -> Vec<Recipe> {
         options: BTreeMap::new(),
         params: FreeParams::new(),
         price: None,
+        bake_temp_c: None,
         is_removed: false,
     };
     vec![
@@ -199,6 +206,16 @@ pub const BURN_PRICE_MAX: u32 = 1_000;
 
 fn is_default_price(price: &u32) -> bool {
     *price == BURN_PRICE
+}
+
+/// Default for `overdue_ms`: two hours. Like `BURN_PRICE`, it must never change.
+pub const OVERDUE_MS: Millis = 2 * 3_600_000;
+pub const OVERDUE_MS_MAX: Millis = 30 * 24 * 3_600_000;
+/// Default for `preheat_ms`: 45 minutes. Like `BURN_PRICE`, it must never change.
+pub const PREHEAT_MS: Millis = 45 * 60_000;
+
+fn is_default<const DEFAULT: Millis>(ms: &Millis) -> bool {
+    *ms == DEFAULT
 }
 
 /// A site's settings. All times are in milliseconds.
@@ -259,6 +276,12 @@ pub struct Settings {
     /// Number of food-safety records to keep. 0 keeps all. Since rules version 2.
     #[serde(skip_serializing_if = "is_zero")]
     pub food_safety_records_max: u32,
+    /// An order that is overdue by more than this is not started until a person decides. 0 never asks. Since rules version 8.
+    #[serde(skip_serializing_if = "is_default::<OVERDUE_MS>")]
+    pub overdue_ms: Millis,
+    /// An oven that is too cold for this long raises an incident. Since rules version 8.
+    #[serde(skip_serializing_if = "is_default::<PREHEAT_MS>")]
+    pub preheat_ms: Millis,
 }
 
 impl Default for Settings {
@@ -287,6 +310,8 @@ impl Default for Settings {
             return_after_ms: 10_000,
             archive_orders_max: 0,
             food_safety_records_max: 0,
+            overdue_ms: OVERDUE_MS,
+            preheat_ms: PREHEAT_MS,
         }
     }
 }
@@ -298,6 +323,9 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if (self.overdue_ms, self.preheat_ms) != (OVERDUE_MS, PREHEAT_MS) {
+            return Rules::OVERDUE_ORDERS;
+        }
         if self.n_minus_one == NMinusOne::Priced || self.burn_price != BURN_PRICE {
             return Rules::FUTURES;
         }
@@ -309,6 +337,9 @@ impl Settings {
     /// that version.
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
+        if rules < Rules::OVERDUE_ORDERS {
+            (settings.overdue_ms, settings.preheat_ms) = (OVERDUE_MS, PREHEAT_MS);
+        }
         if rules < Rules::FUTURES {
             settings.burn_price = BURN_PRICE;
             if self.n_minus_one == NMinusOne::Priced {
@@ -342,7 +373,12 @@ impl Settings {
             ("open_pizzas_max", u64::from(self.open_pizzas_max), 1_000_000),
             ("return_after_ms", self.return_after_ms, SPAN_MS_MAX),
             ("remakes_max", u64::from(self.remakes_max), 1_000),
+            ("preheat_ms", self.preheat_ms, 24 * 3_600_000),
         ];
+        if self.overdue_ms > OVERDUE_MS_MAX {
+            let what = format!("setting overdue_ms is {}: use 0 to {OVERDUE_MS_MAX}", self.overdue_ms);
+            return Err(Refusal::Invalid { what });
+        }
         if self.shelves.len() > 8 || self.shelves.values().any(|slots| !(1..=16).contains(slots)) {
             let what = "use at most 8 shelves, with 1 to 16 slots each".to_owned();
             return Err(Refusal::Invalid { what });

@@ -6,7 +6,7 @@
 //! switches to the new one. The node in charge proposes that entry once every member is running a release that supports the new
 //! version (`leader::rules`). From then on, a node running an older release must stop.
 //!
-//! `Command::since` returns the rules version that a command needs. To add a version, see docs/operate/replicas.md.
+//! `Command::since` returns the rules version that a command needs. To add a version, see docs/develop/rules-versions.md.
 
 use std::fmt;
 
@@ -58,8 +58,24 @@ impl Rules {
     pub const LOST_VERDICTS: Self = Self(7);
     /// The planner avoids finishing scheduled orders too early or too late (`schedule::outlook`).
     pub const TIMED_ORDERS: Self = Self(7);
+    /// The state records whether a new kitchen's set-up is complete, so that any leader can finish it.
+    pub const RESUMABLE_SETUP: Self = Self(8);
+    /// A bake at the wrong temperature has failed, and an oven at the wrong temperature gets no pizza (`devices::temperature`).
+    pub const BAKE_TEMPERATURES: Self = Self(8);
+    /// A camera's observations count, as well as the results of its tasks (`work::observations`).
+    pub const OBSERVATIONS: Self = Self(8);
+    /// The time that passes during an outage of all nodes counts towards every open order (`orders::outage`).
+    pub const OUTAGE_TIME: Self = Self(8);
+    /// An order that is long overdue waits for a person's decision (`orders::overdue`).
+    pub const OVERDUE_ORDERS: Self = Self(8);
+    /// An incident reports the orders that no oven can bake (`orders::stranded`).
+    pub const STRANDED_ORDERS: Self = Self(8);
+    /// Sizes don't scale single pieces, and omitted toppings take no stock (`menu::portions`).
+    pub const EXACT_PORTIONS: Self = Self(8);
+    /// A hold excuses a timeout only if it lasted long enough to explain it (`work::held`).
+    pub const TIMED_HOLDS: Self = Self(8);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self(7);
+    pub const NEWEST: Self = Self(8);
 }
 
 impl Default for Rules {
@@ -79,6 +95,10 @@ impl Command {
     /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
+            Self::NoteSetup { .. } => Rules::RESUMABLE_SETUP,
+            Self::RecordObservation { .. } => Rules::OBSERVATIONS,
+            Self::RecordReport { report, .. } if report.chamber_c.is_some() => Rules::BAKE_TEMPERATURES,
+            Self::TakeAssignment(assigned) if assigned.late_ms > 0 => Rules::OVERDUE_ORDERS,
             Self::ChangeOrder { .. } => Rules::ORDER_CHANGES,
             Self::PlaceOrder(crate::NewOrder { ticket, ready_wall, .. })
             | Self::TakeAssignment(crate::AssignedOrder { ticket, ready_wall, .. })

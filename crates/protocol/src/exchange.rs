@@ -319,6 +319,9 @@ pub struct Assignment {
     /// Requested ready time of a scheduled order, in milliseconds since 1970. For its own planning, the kitchen uses `promise_ms` instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ready_wall: Option<u64>,
+    /// Time since the order was due, in milliseconds. Omitted if the order is not late.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub late_ms: Option<u64>,
 }
 
 /// A client's request to replace the items of an order.

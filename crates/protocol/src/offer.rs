@@ -58,9 +58,12 @@ pub struct SoldOut {
     pub kind: String,
     /// ID of the unavailable item.
     pub id: String,
-    /// True if a person marked the item as sold out; false if its stock has run out.
+    /// True if a person marked the item as sold out; false if its stock has run out, or no oven can bake it.
     pub marked: bool,
     /// Time at which the sold-out mark expires (RFC 3339, UTC), if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
+    /// Present if no oven can bake the recipe. The text says why.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub no_oven: Option<String>,
 }

@@ -42,7 +42,7 @@ pub struct State {
     /// Amount of each ingredient in the device, in the units that the recipes use.
     #[serde(default, deserialize_with = "deserialize_hoppers", skip_serializing_if = "Amounts::is_empty")]
     pub hoppers: Amounts,
-    /// Measurements, for display. Ovens use the names from OPC 30200.
+    /// Measurements. Ovens use the names from OPC 30200, and get no pizza while `ActualTemperature` (°C) is wrong for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub telem: Option<serde_json::Map<String, serde_json::Value>>,
 }
@@ -90,7 +90,7 @@ pub struct TaskLine {
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub detail: String,
     /// Temperature measured during the task, in tenths of a degree Celsius. It is reported once the task has ended. Ovens report the mean
-    /// ActualTemperature (OPC 30200) over the bake; robots report their probe reading. Used only for the food-safety record.
+    /// ActualTemperature (OPC 30200) over the bake; robots report their probe reading. A bake at the wrong temperature has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub temp_dc: Option<i32>,
     /// Time when the task began, in milliseconds since power-up (the same clock as `hb.up`). If the report of a bake is delayed, the
@@ -164,8 +164,15 @@ impl State {
             errors: self.errors.iter().map(|fault| shortened(&fault.code, CODE_LENGTH_MAX)).collect(),
             overdue: self.errors.iter().filter_map(Fault::overdue_pizza).collect(),
             hoppers: self.hoppers.clone(),
+            chamber_c: self.read_chamber_c(),
         };
         Reported { report, foreign_tasks }
+    }
+
+    /// Returns an oven's temperature in whole degrees, rounded down. An implausible value is ignored, as it is for `temp_dc`.
+    fn read_chamber_c(&self) -> Option<i32> {
+        let celsius = self.telem.as_ref()?.get("ActualTemperature")?.as_f64()?;
+        TEMPERATURES_DC.contains(&((10.0 * celsius) as i32)).then_some(celsius.floor() as i32)
     }
 }
 

@@ -43,6 +43,34 @@ impl Price {
     }
 }
 
+/// A bake below this temperature has failed, unless its recipe states a range.
+pub const BAKE_C_MIN: i32 = 120;
+/// Highest temperature that a recipe may state, in degrees Celsius.
+pub const BAKE_C_MAX: i32 = 1_000;
+
+/// The oven temperatures at which a recipe may be baked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct TemperatureRange {
+    /// Lowest temperature, in degrees Celsius.
+    #[schema(minimum = 0, maximum = 1_000)]
+    pub min: i32,
+    /// Highest temperature, in degrees Celsius. Default: 1,000.
+    #[serde(default = "default_bake_c_max")]
+    #[schema(minimum = 0, maximum = 1_000)]
+    pub max: i32,
+}
+
+impl Default for TemperatureRange {
+    fn default() -> Self {
+        Self { min: BAKE_C_MIN, max: BAKE_C_MAX }
+    }
+}
+
+fn default_bake_c_max() -> i32 {
+    BAKE_C_MAX
+}
+
 /// A size in which a recipe can be ordered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -50,9 +78,14 @@ pub struct RecipeSize {
     /// Display name.
     #[schema(max_length = 100)]
     pub title: String,
-    /// Scale factor for all ingredient amounts, as a percentage. A value of 100 leaves the recipe's amounts unchanged.
+    /// Scale factor for ingredient amounts, as a percentage. A value of 100 leaves the recipe's amounts unchanged. An amount of 1 is a
+    /// single piece, such as a dough or a box, and is not scaled.
     #[schema(minimum = 1, maximum = 1_000)]
     pub uses_pct: u16,
+    /// Exact amounts for this size. They replace the recipe's scaled amounts of the same ingredients.
+    #[serde(default, skip_serializing_if = "Amounts::is_empty")]
+    #[schema(value_type = BTreeMap<IngredientId, u64>, required = false)]
+    pub uses: Amounts,
     /// Amount that the size adds to the recipe's price.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surcharge: Option<u32>,

@@ -301,4 +301,7 @@ pub struct Report {
     /// Fill levels of the device's hoppers. Added in rules version 6.
     #[serde(default, skip_serializing_if = "Amounts::is_empty")]
     pub hoppers: Amounts,
+    /// Temperature of an oven's chamber, in degrees Celsius. Added in rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chamber_c: Option<i32>,
 }

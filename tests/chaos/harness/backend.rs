@@ -100,6 +100,7 @@ impl Backend {
             promise_ms: 1_800_000,
             ticket: Default::default(),
             ready_wall: None,
+            late_ms: None,
         });
     }
 

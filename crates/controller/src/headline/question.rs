@@ -1,12 +1,13 @@
 //! Turns an incident into a single instruction for kitchen staff. The text uses dish names instead of IDs, and avoids API terms.
 
 use brigade_kitchen::incident::Question;
-use brigade_kitchen::{Kitchen, Order, PizzaId, Place, Uncontrolled};
+use brigade_kitchen::{Kitchen, Misfit, Order, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
 
 pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
     let about = |key, pizza: &PizzaId| Message::new(key).with("pizza", name_pizza(*pizza, kitchen));
     let name = |place| name_place(place, kitchen);
+    let name_open = |id: &OrderId| kitchen.order(id).map_or_else(|| id.to_string(), name_order);
     match question {
         Question::WhereIsPizza { pizza } => about("question.where_is_pizza", pizza),
         Question::JudgePizza { pizza, .. } => about("question.judge_pizza", pizza),
@@ -32,6 +33,15 @@ pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
             Message::new("question.deaf").with("devices", join(devices))
         }
         Question::AnotherCluster { .. } => Message::new("question.another_cluster"),
+        Question::ColdOven { device } => Message::new("question.cold_oven").with("device", device),
+        Question::OrderOverdue { order } => Message::new("question.order_overdue").with("order", name_open(order)),
+        Question::NoOven(Stranded { recipe, cause, orders }) => match cause {
+            Misfit::Conveyor { oven, .. } => Message::new("question.no_belt").with("device", oven),
+            Misfit::Temperature { .. } => Message::new("question.no_heat"),
+            Misfit::Ceiling { .. } | Misfit::TooLong { .. } => Message::new("question.no_oven"),
+        }
+        .with("recipe", name_recipe(recipe, kitchen))
+        .with("orders", join(orders.iter().map(name_open))),
         Question::Refill(refill) => match &refill.device {
             Some(device) => Message::new("question.refill_hopper").with("device", device),
             None => Message::new("question.refill"),
@@ -58,6 +68,8 @@ pub fn blocks_device(question: &Question) -> bool {
         | Question::JudgePizza { .. }
         | Question::ItemFails { .. }
         | Question::RemoveFromCounter { .. }
+        | Question::OrderOverdue { .. }
+        | Question::NoOven(_)
         | Question::Refill(_) => false,
         Question::RemoveFromOven { .. }
         | Question::ClearLane { .. }
@@ -65,6 +77,7 @@ pub fn blocks_device(question: &Question) -> bool {
         | Question::TwinDevices { .. }
         | Question::EmergencyStop { .. }
         | Question::PizzaFell { .. }
+        | Question::ColdOven { .. }
         | Question::ObeysAnotherController { .. }
         | Question::DevicesUncontrolled { .. }
         | Question::AnotherCluster { .. } => true,

@@ -1,12 +1,9 @@
 //! Copies the maximum baking time from a node's configuration into the kitchen's state. For a new kitchen, also copies
 //! the menu and the settings.
 //!
-//! A new kitchen starts with the oldest rules version. Settings that need a newer version are applied as soon as all
-//! replicas support it (`rules`).
+//! Each step is derived from the replicated state and the configuration, so any leader can finish what another one began. The functions
+//! return None if an entry was not confirmed. The tenure then ends, and the next one continues.
 
-use std::time::Duration;
-
-use tokio::time::timeout;
 use tracing::warn;
 
 use brigade_kitchen::recipe::NMinusOne;
@@ -15,112 +12,83 @@ use brigade_kitchen::{ClusterId, Command, Kitchen, Recipe, Reply, Rules, Setting
 use super::rules;
 use super::tenure::Shared;
 
-/// How long to wait for the replicas to report their supported rules versions. Applies only if a new kitchen's settings
-/// need a newer version.
-const RULES_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Shorter timeout that replaces `RULES_TIMEOUT` if the default `n_minus_one` policy is the only setting that needs a newer rules version.
-/// A short wait is enough, because the kitchen can safely use the `strict` policy in the meantime.
-const POLICY_TIMEOUT: Duration = Duration::from_millis(200);
-
-/// The part of the initial setup that is deferred until a newer rules version is in use.
-#[derive(Default)]
-pub struct Deferred {
-    settings: Option<Settings>,
-    recipes: Vec<Recipe>,
+/// Returns true if the kitchen has never had an order.
+pub(super) fn is_new(kitchen: &Kitchen) -> bool {
+    kitchen.meta().ended.iter().sum::<u64>() == 0 && kitchen.orders().next().is_none()
 }
 
-/// Applies the configured settings and menu to a new kitchen. If an earlier leader crashed while adding the menu, adds the remaining
-/// recipes.
-///
-/// Returns any settings and recipes that had to be deferred. They are deferred if they need a newer rules version, and a replica is
-/// unavailable or is running an older release.
-pub(super) async fn set_up_kitchen(shared: &Shared) -> Deferred {
-    let (is_new, is_bare, missing) = shared.node.with_kitchen(|k| {
-        let is_new = k.meta().ended.iter().sum::<u64>() == 0 && k.orders().next().is_none();
-        let missing: Vec<_> = shared.options.menu.iter().filter(|r| is_missing(k, r)).cloned().collect();
-        (is_new, k.known_recipes().next().is_none(), missing)
-    });
-    if !is_new {
-        return Deferred::default();
+/// Prepares the kitchen at the start of a tenure, before any device is instructed.
+pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<()> {
+    let from = shared.node.with_kitchen(Kitchen::rules);
+    rules::raise_at_start(shared).await?;
+    if shared.node.with_kitchen(|k| is_new(k) || k.meta().is_setting_up) {
+        copy_configuration(shared).await?;
     }
-    let wanted = &shared.options.settings;
-    let needed_by_settings = Settings { n_minus_one: NMinusOne::Strict, ..wanted.clone() }.since();
-    let needed = missing.iter().map(Recipe::since).fold(needed_by_settings, Rules::max);
-    if is_bare {
-        let _ = timeout(RULES_TIMEOUT, rules::raise_version_to(shared, needed)).await;
-        let _ = timeout(POLICY_TIMEOUT, rules::raise_version_to(shared, wanted.since())).await;
+    follow_upgrade(shared, from).await
+}
+
+/// Applies the configured settings and menu to a new kitchen.
+async fn copy_configuration(shared: &Shared) -> Option<()> {
+    let (rules, is_bare) = shared.node.with_kitchen(|k| (k.rules(), k.known_recipes().next().is_none()));
+    // An order can arrive as soon as the first recipe is there. The note tells the next leader that the kitchen is still new.
+    if is_bare && rules >= Rules::RESUMABLE_SETUP {
+        propose(shared, Command::NoteSetup { is_complete: false }).await?;
     }
-    let settings = wanted.under(shared.node.with_kitchen(Kitchen::rules));
-    let deferred = (settings != *wanted).then(|| wanted.clone());
-    if needed_by_settings > shared.node.with_kitchen(Kitchen::rules) {
-        warn!(
-            "Some configured settings need rules version {}, which some replicas do not support yet. They take effect as soon as all replicas support it",
-            needed_by_settings
-        );
+    let is_setting_up = shared.node.with_kitchen(|k| k.meta().is_setting_up);
+    if is_bare || (is_setting_up && !shared.node.with_kitchen(Kitchen::is_configured)) {
+        propose(shared, Command::Configure { settings: shared.options.settings.under(rules) }).await?;
     }
-    let rules = shared.node.with_kitchen(Kitchen::rules);
-    let (missing, later): (Vec<_>, Vec<_>) = missing.into_iter().partition(|recipe| recipe.since() <= rules);
-    if !later.is_empty() {
-        warn!("Some configured recipes need rules version {needed}. They are added as soon as all replicas support it");
+    add_missing_recipes(shared, |recipe| recipe.since() <= rules).await?;
+    if is_setting_up {
+        propose(shared, Command::NoteSetup { is_complete: true }).await?;
     }
-    let settings = is_bare.then_some(Command::Configure { settings });
-    let recipes = missing.into_iter().map(|recipe| Command::PutRecipe { recipe });
-    for command in settings.into_iter().chain(recipes) {
-        if !propose_setup(shared, command).await {
-            return Deferred::default();
+    let needed = shared.options.menu.iter().map(Recipe::since).fold(shared.options.settings.since(), Rules::max);
+    if needed > rules {
+        warn!("The configured menu or settings need rules version {needed}, which some replicas do not support yet");
+    }
+    Some(())
+}
+
+/// Adds the configured recipes that the kitchen has never had. A recipe that an operator has removed stays removed.
+async fn add_missing_recipes(shared: &Shared, is_wanted: impl Fn(&Recipe) -> bool) -> Option<()> {
+    for recipe in shared.options.menu.iter().filter(|recipe| is_wanted(recipe)) {
+        if shared.node.with_kitchen(|k| k.known_recipes().all(|known| known.id != recipe.id)) {
+            propose(shared, Command::PutRecipe { recipe: recipe.clone() }).await?;
         }
     }
-    Deferred { settings: deferred, recipes: later }
+    Some(())
 }
 
-/// Returns true if the kitchen has never had this recipe. A recipe that an operator has removed is not considered missing.
-fn is_missing(kitchen: &Kitchen, recipe: &Recipe) -> bool {
-    kitchen.known_recipes().all(|known| known.id != recipe.id)
-}
-
-/// Sets the cluster ID and the maximum baking time. Also applies any deferred settings that the current rules version supports. Called when
-/// a tenure begins and each time the rules version is raised.
-pub(super) async fn apply_deferred_settings(shared: &Shared, deferred: &mut Deferred) {
-    let (rules, ceiling) = shared.node.with_kitchen(|k| (k.rules(), k.meta().bake_ms_max));
-    if rules >= Rules::CLUSTER_ID {
-        identify_cluster(shared).await;
+/// Sets the cluster ID and the maximum baking time. Also applies the configured recipes and settings that the rules version `from` did not
+/// support, but the current one does. Called when a tenure begins and each time the rules version is raised.
+pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
+    let meta = shared.node.with_kitchen(Kitchen::meta);
+    if meta.rules >= Rules::CLUSTER_ID && meta.cluster.id.is_none() {
+        propose(shared, Command::IdentifyCluster { id: ClusterId(rand::random()) }).await?;
     }
     let bake_ms_max = shared.options.bake_ms_max;
-    if rules >= Rules::SAFE_FOOD && ceiling != Some(bake_ms_max) {
-        propose_setup(shared, Command::LimitBakes { bake_ms_max }).await;
+    if meta.rules >= Rules::SAFE_FOOD && meta.bake_ms_max != Some(bake_ms_max) {
+        propose(shared, Command::LimitBakes { bake_ms_max }).await?;
     }
-    for recipe in deferred.recipes.extract_if(.., |recipe| recipe.since() <= rules).collect::<Vec<_>>() {
-        if shared.node.with_kitchen(|kitchen| is_missing(kitchen, &recipe)) {
-            propose_setup(shared, Command::PutRecipe { recipe }).await;
-        }
-    }
-    let Some(settings) = deferred.settings.as_ref().map(|settings| settings.under(rules)) else { return };
-    deferred.settings.take_if(|wanted| *wanted == settings);
-    let present = shared.node.with_kitchen(|k| k.settings().clone());
-    // Don't overwrite changes that an operator has made in the meantime.
-    if present != settings && present == settings.under(present.since()) {
-        propose_setup(shared, Command::Configure { settings }).await;
+    add_missing_recipes(shared, |recipe| from < recipe.since() && recipe.since() <= meta.rules).await?;
+    match shared.node.with_kitchen(|kitchen| find_deferred_settings(kitchen, &shared.options.settings, from)) {
+        Some(settings) => propose(shared, Command::Configure { settings }).await,
+        None => Some(()),
     }
 }
 
-/// Assigns the cluster a random ID if it does not have one yet.
-async fn identify_cluster(shared: &Shared) {
-    while shared.node.with_kitchen(|k| k.cluster().id.is_none()) {
-        if shared.propose(Command::IdentifyCluster { id: ClusterId(rand::random()) }).await != Some(Reply::Done) {
-            tokio::time::sleep(super::RETRY).await;
-        }
-    }
+/// Returns the configured settings if the kitchen still has the part of them that the rules version `from` supported. Settings that an
+/// operator has changed are kept. An upgrade alone does not switch a working kitchen to the default policy.
+fn find_deferred_settings(kitchen: &Kitchen, wanted: &Settings, from: Rules) -> Option<Settings> {
+    let (present, settings) = (kitchen.settings(), wanted.under(kitchen.rules()));
+    let is_only_policy = *present == Settings { n_minus_one: NMinusOne::Strict, ..settings.clone() };
+    let is_deferred = *present == wanted.under(from) && *present != settings;
+    (is_deferred && (!is_only_policy || is_new(kitchen))).then_some(settings)
 }
 
-/// Proposes a command. Returns false if the command was not confirmed. See `Shared::propose`.
-async fn propose_setup(shared: &Shared, command: Command) -> bool {
-    match shared.propose(command).await {
-        Some(Reply::Refused(refusal)) => {
-            warn!(%refusal, "The kitchen rejected the configured menu or settings: {refusal}")
-        }
-        Some(_) => {}
-        None => return false,
+async fn propose(shared: &Shared, command: Command) -> Option<()> {
+    if let Reply::Refused(refusal) = shared.propose(command).await? {
+        warn!(%refusal, "The kitchen rejected the configured menu or settings: {refusal}");
     }
-    true
+    Some(())
 }

@@ -5,10 +5,13 @@
 //! Retained messages from devices are ignored, because they can be arbitrarily old.
 
 use brigade_kitchen::recipe::SPAN_MS_MAX;
-use brigade_kitchen::{self as kitchen, Ages, Command, DeviceId, Kitchen, Life, Millis, Report, Rules, TaskState};
+use brigade_kitchen::{
+    self as kitchen, Action, Ages, Command, DeviceId, Kitchen, Life, Millis, Report, Rules, TaskState,
+};
 use brigade_protocol::{self as protocol, ConnState, Heartbeat, Message, State, Topic};
 
 use super::memory::{Memory, Pulse};
+use super::observations;
 
 /// How the node in charge must handle a message.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,13 +57,18 @@ pub fn read(
         Message::State(state) => read_state(kitchen, memory, device, &state, mono),
         Message::Facts(facts) => read_facts(kitchen, memory, device, &facts),
         Message::Conn(conn) => read_conn(memory, device, &conn),
-        // Observations can be ignored, because the camera also reports the verdict in its state, as the result of the inspection task.
-        Message::Observation(_) => MessageAction::Nothing,
+        Message::Observation(seen) => match observations::read(kitchen, device, &seen) {
+            Some(observation) => {
+                MessageAction::Record(Command::RecordObservation { device: device.clone(), observation })
+            }
+            None => MessageAction::Nothing,
+        },
         Message::Lease(_) | Message::Cmd(_) | Message::AllCmd(_) | Message::Leader(_) => MessageAction::Nothing,
     })
 }
 
-/// Records a device's state if it has changed. Changes to progress or telemetry alone are not recorded.
+/// Records a device's state if it has changed. Changes to progress or telemetry alone are not recorded, except for an oven's
+/// temperature.
 fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: &State, mono: Millis) -> MessageAction {
     // An unknown device must send its `facts` message first. The controller requests that message when it receives a heartbeat from the
     // device.
@@ -71,9 +79,18 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if kitchen.rules() < Rules::MENU {
         report.hoppers.clear();
     }
+    if kitchen.rules() < Rules::BAKE_TEMPERATURES || !kitchen.device(device).is_some_and(|d| d.facts.can(Action::Bake))
+    {
+        report.chamber_c = None;
+    }
     let recorded = memory.reports.get(device);
+    let temperatures = recorded.and_then(|r| r.chamber_c).zip(report.chamber_c);
+    let is_steady = temperatures.is_some_and(|(recorded_c, new_c)| !kitchen.is_temperature_news(recorded_c, new_c));
     let older = recorded.is_some_and(|r| r.boot == report.boot && r.rev > report.rev);
-    let same = recorded.is_some_and(|r| kitchen::Report { rev: r.rev, ..report.clone() } == *r);
+    let same = recorded.is_some_and(|r| {
+        let chamber_c = if is_steady { r.chamber_c } else { report.chamber_c };
+        kitchen::Report { rev: r.rev, chamber_c, ..report.clone() } == *r
+    });
     let known_alive = kitchen.device(device).is_some_and(|d| d.life == Life::Live && d.boot == Some(report.boot));
     let foreign = state.fence.cluster.filter(|id| Some(*id) != kitchen.cluster().id);
     let known_uncontrolled = kitchen.device(device).is_some_and(|d| d.uncontrolled.is_some());

@@ -17,6 +17,7 @@ pub mod lease;
 pub mod link;
 pub mod memory;
 pub mod monitor;
+mod observations;
 mod presence;
 mod rivals;
 mod room;

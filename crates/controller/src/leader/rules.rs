@@ -3,21 +3,28 @@
 //! A member blocks the upgrade until it has reported its version to this process. A member that is down also blocks the upgrade if it last
 //! ran an older release. This ensures that the member can still rejoin later. If the member is permanently gone, an operator must remove it
 //! from the cluster.
+//!
+//! A new cluster does not wait for absent members. It starts with the newest version that its founders support, because the oldest version
+//! lacks rules that keep bad pizzas from being served.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tracing::info;
 
 use brigade_kitchen::{Command, Kitchen, NodeId, Rules};
+use brigade_replica::RaftNode;
 
 use super::initial_setup;
 use super::tenure::Shared;
 
 /// Delay before retrying a failed proposal.
 const RETRY: Duration = Duration::from_secs(1);
+
+/// How long a new cluster waits for members that have not reported their rules versions.
+const FOUNDERS_WAIT: Duration = Duration::from_secs(1);
 
 /// Returns the newest rules version that all members support, if it is newer than `current`.
 pub fn due(
@@ -29,25 +36,55 @@ pub fn due(
     known.min().filter(|known| *known > current)
 }
 
-/// Runs for the whole tenure. `deferred` contains any initial settings and recipes that can't be applied until the rules version has been
-/// raised.
-pub async fn run(shared: Arc<Shared>, mut deferred: initial_setup::Deferred) {
+/// Returns the rules version that a node must switch to before it instructs any device, if it is newer than the current one.
+pub fn due_at_start(
+    kitchen: &Kitchen,
+    members: impl IntoIterator<Item = NodeId>,
+    heard: &BTreeMap<NodeId, Rules>,
+) -> Option<Rules> {
+    let is_founding = is_founding(kitchen);
+    due(kitchen.rules(), members.into_iter().filter(|node| !is_founding || heard.contains_key(node)), heard)
+}
+
+/// Returns true if the cluster is new: it has never had an order or a device, or it has just been restored. Its absent members have no
+/// data that an upgrade could lock them out of.
+fn is_founding(kitchen: &Kitchen) -> bool {
+    let is_unused = initial_setup::is_new(kitchen) && kitchen.devices().next().is_none();
+    let is_restored = kitchen.rules() >= Rules::CLUSTER_ID && kitchen.cluster().id.is_none();
+    (is_unused && kitchen.rules() == Rules::FIRST) || is_restored
+}
+
+/// Gives the members of a new cluster a moment to report their versions, so that one with an older release is not locked out.
+pub(super) async fn wait_for_founders(node: &RaftNode) {
+    if node.with_kitchen(is_founding) {
+        let (mut heard, members) = (node.watch_rules(), node.peers());
+        let _ = timeout(FOUNDERS_WAIT, heard.wait_for(|heard| members.keys().all(|id| heard.contains_key(id)))).await;
+    }
+}
+
+/// Runs for the whole tenure.
+pub async fn run(shared: Arc<Shared>) {
     loop {
-        initial_setup::apply_deferred_settings(&shared, &mut deferred).await;
-        if shared.node.with_kitchen(Kitchen::rules) >= shared.node.options().rules_max {
+        let from = shared.node.with_kitchen(Kitchen::rules);
+        if from >= shared.node.options().rules_max {
             // This node is already at its highest allowed rules version, so no further upgrade is possible. Block forever instead of
             // waiting on `watch_status`, which would wake this task for every entry.
             return std::future::pending().await;
         }
-        if !raise_version(&shared).await {
+        if !raise_version(&shared).await || initial_setup::follow_upgrade(&shared, from).await.is_none() {
             return;
         }
     }
 }
 
-/// Raises the rules version until it is at least `wanted`, or until this replica stops.
-pub(super) async fn raise_version_to(shared: &Shared, wanted: Rules) {
-    while shared.node.with_kitchen(Kitchen::rules) < wanted && raise_version(shared).await {}
+/// Raises the rules version at the start of a tenure, if it can be raised at once. Returns None if the entry was not confirmed.
+pub(super) async fn raise_at_start(shared: &Shared) -> Option<()> {
+    let (members, heard) = (shared.node.peers(), shared.node.watch_rules().borrow().clone());
+    if let Some(to) = shared.node.with_kitchen(|kitchen| due_at_start(kitchen, members.into_keys(), &heard)) {
+        shared.propose(Command::RaiseRules { to }).await?;
+        info!("The kitchen now uses rules version {to}");
+    }
+    Some(())
 }
 
 /// Raises the rules version as soon as all members support a newer one. Returns false if this replica stops.
@@ -88,6 +125,12 @@ mod tests {
         assert_eq!(due(Rules(1), [1, 2, 3], &heard), Some(Rules(2)), "node 9 is not a member");
         assert_eq!(due(Rules(2), [1, 2, 3], &heard), None);
         assert_eq!(due(Rules(2), [1, 3], &heard), Some(Rules(3)));
+    }
+
+    #[test]
+    fn new_kitchen_starts_with_newest_version_of_members_that_reported() {
+        let heard = BTreeMap::from([(1, Rules(8)), (2, Rules(7))]);
+        assert_eq!(due_at_start(&Kitchen::default(), [1, 2, 3], &heard), Some(Rules(7)));
     }
 
     #[test]

@@ -132,6 +132,7 @@ impl Tenure {
         status: Arc<watch::Sender<Status>>,
         connections: Connections,
     ) -> Result<Self, (ProposeError, Connections)> {
+        rules::wait_for_founders(&node).await;
         let epoch = match node.take_charge(options.incarnation).await {
             Ok((epoch, _)) => epoch,
             Err(error) => return Err((error, connections)),
@@ -177,11 +178,13 @@ impl Tenure {
         let Self { shared, connections } = self;
         let rivals = RivalWatch::start(shared.clone());
         let mut tasks = JoinSet::new();
-        let deferred = initial_setup::set_up_kitchen(shared).await;
+        if initial_setup::set_up_kitchen(shared).await.is_none() {
+            return EndOfTenure::Broken;
+        }
         tasks.spawn(serve::dispatch(shared.clone()));
         tasks.spawn(deadlines::run(shared.node.clone(), shared.epoch));
         tasks.spawn(backend_sync::run(shared.clone()));
-        tasks.spawn(rules::run(shared.clone(), deferred));
+        tasks.spawn(rules::run(shared.clone()));
         tasks.spawn(deaf_devices::run(shared.clone()));
         let mut monitor = tokio::spawn(serve::monitor(shared.clone()));
         let end = tokio::select! {

@@ -502,3 +502,43 @@ fn devices_get_full_timeout_after_broker_outage() {
     let lost = |mono| scene.judge(&at(mono)).iter().filter(|(_, life)| *life == Life::Lost).count();
     assert_eq!((lost(14_999), lost(15_000)), (0, 2));
 }
+
+#[test]
+fn oven_temperature_is_recorded_only_if_it_matters() {
+    let mut scene = Scene::new();
+    let mut is_recorded = |rev: u64, celsius: f64, rules: Rules| {
+        scene.apply_in_tenure(Command::RaiseRules { to: rules });
+        let telem = serde_json::json!({ "ActualTemperature": celsius }).as_object().cloned();
+        let state = State { telem, ..scene.state(rev) };
+        matches!(scene.read("oven1", Leaf::State, &state, false), MessageAction::Record(_))
+    };
+    assert!(!is_recorded(2, 21.0, Rules(7)), "older replicas would drop the field");
+    let readings = [110.0, 119.9, 120.0, 125.0, 130.0, 130.4].into_iter().zip(3..);
+    let recorded: Vec<bool> =
+        readings.map(|(celsius, rev)| is_recorded(rev, celsius, Rules::BAKE_TEMPERATURES)).collect();
+    assert_eq!(recorded, [true, false, true, false, true, false]);
+}
+
+#[test]
+fn observation_is_recorded_as_unsure_unless_it_names_its_pizza() {
+    let mut scene = Scene::new();
+    scene.apply_in_tenure(Command::RaiseRules { to: Rules::OBSERVATIONS });
+    let (device, camera) = ("cam1".parse().expect("a valid ID"), intake::to_facts(&facts(DeviceKind::Camera)));
+    scene.apply_in_tenure(Command::RecordFacts { device, boot: BOOT, facts: camera });
+    let pizza = scene.kitchen.pizzas().next().expect("an order is open").id;
+    let mut read = |sender: &str, named: Option<String>, verdict: &str| {
+        let seen = serde_json::json!({ "id": "cam1-1", "cam": sender, "ago_ms": 120, "station": "robot1", "pizza": named,
+            "step": "prep", "verdict": verdict, "conf": 93 });
+        let seen: protocol::Observation = serde_json::from_value(seen).expect("a valid observation");
+        match scene.read(sender, Leaf::Obs, &seen, false) {
+            MessageAction::Record(Command::RecordObservation { observation, .. }) => {
+                Some((observation.pizza, observation.verdict))
+            }
+            _ => None,
+        }
+    };
+    assert_eq!(read("cam1", Some(pizza.to_string()), "FAIL"), Some((pizza, protocol::Verdict::Fail)));
+    assert_eq!(read("cam1", None, "FAIL"), Some((pizza, protocol::Verdict::Unsure)));
+    assert_eq!(read("cam1", Some(pizza.to_string()), "PASS"), None);
+    assert_eq!(read("robot1", Some(pizza.to_string()), "FAIL"), None);
+}

@@ -36,6 +36,8 @@ pub struct Faults {
     pub unsure_pct: u8,
     /// Oven: the heat stays on even when `on_overdue` should switch it off.
     pub heat_stays_on: bool,
+    /// Oven: the chamber is at room temperature. Bakes still end on time, and report that temperature.
+    pub cold: bool,
 }
 
 impl Default for Faults {
@@ -53,6 +55,7 @@ impl Default for Faults {
             wrong_verdict_pct: 0,
             unsure_pct: 0,
             heat_stays_on: false,
+            cold: false,
         }
     }
 }

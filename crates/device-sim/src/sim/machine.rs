@@ -16,6 +16,8 @@ use brigade_protocol::{Action, Attempt, Condition, DeviceId, Facts, Hold, Id, La
 
 /// Sensor polling interval, in milliseconds.
 const SENSE_MS: Millis = 20;
+/// Temperature of a cold oven, in degrees Celsius.
+const ROOM_C: i32 = 21;
 /// Maximum number of entries in `Machine::epochs`.
 const EPOCHS_MAX: usize = 1_024;
 
@@ -185,7 +187,11 @@ impl Machine {
             },
             Action::Inspect => code = verdict_text(self.judge(order, faults)).to_owned(),
         }
-        let temp_dc = (action == Action::Bake).then(|| chamber_dc(order));
+        let is_raw = action == Action::Bake && faults.cold;
+        if is_raw {
+            self.record("raw", Some(order), |_| {});
+        }
+        let temp_dc = (action == Action::Bake).then(|| if is_raw { 10 * ROOM_C } else { chamber_dc(order) });
         End::Finished { code, temp_dc }
     }
 
@@ -257,7 +263,8 @@ impl Device for Machine {
         let holds = occupied.into_iter().map(|lane| Hold { lane, pizza: self.known.get(&lane).cloned() }).collect();
         let faults = self.options.knobs.get();
         let condition = (self.options.facts.conveyor.is_some() && faults.stops_belt()).then_some(Condition::Stopped);
-        Status { holds, condition, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
+        let telem = faults.cold.then(|| [("ActualTemperature".to_owned(), ROOM_C.into())].into_iter().collect());
+        Status { holds, condition, telem, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
     }
 
     fn start(&mut self, now: Millis, task: &TaskStart) {

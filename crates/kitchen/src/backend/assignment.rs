@@ -72,6 +72,9 @@ pub struct AssignedOrder {
     /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
+    /// How late the order already is. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub late_ms: Millis,
 }
 
 /// The kitchen's view of the main backend.

@@ -87,6 +87,7 @@ pub(crate) fn take_assignment(kitchen: &mut Kitchen, assigned: &AssignedOrder, a
     match orders::admit(kitchen, &new) {
         Ok(()) => {
             orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
+            orders::note_late_arrival(kitchen, &new.id, assigned.late_ms);
             Reply::Placed { number: kitchen.index(), created: true }
         }
         Err(refusal) => {

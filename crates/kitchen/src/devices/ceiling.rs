@@ -4,11 +4,13 @@
 //! The node that takes charge writes the ceiling into the replicated state, so that all replicas make the same decisions. Both limits were
 //! introduced in rules version 3.
 
+use serde::{Deserialize, Serialize};
+
 use crate::device::Device;
-use crate::ids::Millis;
+use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::recipe::Recipe;
 use crate::refusal::Refusal;
-use crate::{Action, Kitchen, Standing};
+use crate::{Action, Conveyor, Kitchen, Standing};
 
 /// Default ceiling: half an hour, in milliseconds.
 pub const BAKE_MS_MAX: Millis = 1_800_000;
@@ -21,8 +23,50 @@ impl Device {
     }
 }
 
-/// Returns true if the oven may bake this recipe.
+/// The reason why no oven can bake a recipe.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Misfit {
+    /// A field of the recipe exceeds the kitchen-wide ceiling.
+    Ceiling { field: String, ms: Millis, ceiling_ms: Millis },
+    /// The belt's times don't match the recipe.
+    Conveyor { oven: DeviceId, belt: Conveyor },
+    /// The bake is longer than any oven allows.
+    TooLong { bake_ms: Millis, longest_ms: Millis },
+    /// Ovens are hot, but none is within the recipe's range. This delays orders, but never refuses them. Since rules version 8.
+    Temperature { min_c: i32, max_c: i32 },
+}
+
+impl Misfit {
+    /// Returns the reason as a sentence. It is stored in the audit log and in events, so a new wording needs a new rules version.
+    pub fn describe(&self, id: &RecipeId) -> String {
+        match self {
+            Self::Ceiling { field, ms, ceiling_ms } => format!(
+                "{field} of recipe {id} is {ms}: the ceiling of this kitchen is {ceiling_ms} ms (bake_ms_max in each node's configuration file)"
+            ),
+            Self::Conveyor { oven, belt } => {
+                let (travel_ms, transfer_ms_max) = (belt.travel_ms, belt.exit_ms / 3);
+                format!(
+                    "no oven can bake recipe {id}: conveyor {oven} needs bake_ms within 5% of {travel_ms}, and transfer_ms of at most {transfer_ms_max}"
+                )
+            }
+            Self::TooLong { bake_ms, longest_ms } => {
+                format!(
+                    "bake_ms of recipe {id} is {bake_ms}: the ovens declare at most {longest_ms} ms (max_ms of bake)"
+                )
+            }
+            Self::Temperature { min_c, max_c } => format!("recipe {id} needs an oven at {min_c} to {max_c} °C"),
+        }
+    }
+}
+
+/// Returns true if the oven may bake this recipe now.
 pub(crate) fn may_bake(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> bool {
+    fits(kitchen, oven, recipe) && oven.chamber_c.is_none_or(|celsius| recipe.bakes_at(celsius))
+}
+
+/// Returns true if the oven could bake this recipe at the right temperature.
+fn fits(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> bool {
     let belt = oven.facts.conveyor;
     let bake_ms = belt.map_or(recipe.bake_ms, |belt| belt.travel_ms);
     let fits_oven = oven.longest_bake_ms().is_none_or(|limit| bake_ms <= limit)
@@ -30,40 +74,39 @@ pub(crate) fn may_bake(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> boo
     !kitchen.has_safe_food_rules() || (fits_oven && above_ceiling(kitchen, recipe).is_none())
 }
 
-/// Returns the name and value of the first recipe field that exceeds the bake time ceiling. The ceiling also applies to `window_ms`,
-/// because the oven stays hot while a baked pizza waits to be unloaded.
-fn above_ceiling(kitchen: &Kitchen, recipe: &Recipe) -> Option<(&'static str, Millis)> {
-    let ceiling = kitchen.settings.bake_ms_max()?;
-    [("bake_ms", recipe.bake_ms), ("window_ms", recipe.window_ms)].into_iter().find(|(_, ms)| *ms > ceiling)
+/// Returns the first recipe field that exceeds the bake time ceiling. The ceiling also applies to `window_ms`, because the oven stays hot
+/// while a baked pizza waits to be unloaded.
+fn above_ceiling(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> {
+    let ceiling_ms = kitchen.settings.bake_ms_max()?;
+    let fields = [("bake_ms", recipe.bake_ms), ("window_ms", recipe.window_ms)];
+    let (field, ms) = fields.into_iter().find(|(_, ms)| *ms > ceiling_ms)?;
+    Some(Misfit::Ceiling { field: field.to_owned(), ms, ceiling_ms })
 }
 
-/// Rejects a recipe if it exceeds the kitchen-wide ceiling on bake time, or if no oven supports such a long bake. Until the first oven
-/// has announced itself, only the ceiling applies.
+/// Rejects a recipe that no oven can bake.
 pub(crate) fn check_bake(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Refusal> {
+    find_misfit(kitchen, recipe).map_or(Ok(()), |misfit| Err(Refusal::Invalid { what: misfit.describe(&recipe.id) }))
+}
+
+/// Returns the reason why no oven of this kitchen can bake a recipe, at any temperature. Until the first oven has announced itself, only
+/// the ceiling applies.
+pub(crate) fn find_misfit(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> {
     if !kitchen.has_safe_food_rules() {
-        return Ok(());
+        return None;
     }
-    let (id, bake_ms) = (&recipe.id, recipe.bake_ms);
-    if let Some(((field, ms), ceiling)) = above_ceiling(kitchen, recipe).zip(kitchen.settings.bake_ms_max()) {
-        let what = format!(
-            "{field} of recipe {id} is {ms}: the ceiling of this kitchen is {ceiling} ms (bake_ms_max in each node's configuration file)"
-        );
-        return Err(Refusal::Invalid { what });
+    if let Some(misfit) = above_ceiling(kitchen, recipe) {
+        return Some(misfit);
     }
-    let belongs = |d: &&Device| d.standing != Standing::Retired && d.facts.can(Action::Bake);
-    let mut ovens = kitchen.devices.values().filter(belongs).peekable();
-    if ovens.peek().is_none() || ovens.any(|oven| may_bake(kitchen, oven, recipe)) {
-        return Ok(());
+    let ovens = || kitchen.devices.values().filter(|d| d.standing != Standing::Retired && d.facts.can(Action::Bake));
+    if ovens().next().is_none() || ovens().any(|oven| fits(kitchen, oven, recipe)) {
+        return None;
     }
-    let mut belts = kitchen.devices.values().filter(belongs).filter_map(|d| Some((&d.id, d.facts.conveyor?)));
-    if let Some((oven, belt)) = belts.find(|(_, belt)| !belt.suits(bake_ms, recipe.transfer_ms)) {
-        let (travel_ms, transfer_ms_max) = (belt.travel_ms, belt.exit_ms / 3);
-        let what = format!(
-            "no oven can bake recipe {id}: conveyor {oven} needs bake_ms within 5% of {travel_ms}, and transfer_ms of at most {transfer_ms_max}"
-        );
-        return Err(Refusal::Invalid { what });
-    }
-    let longest = kitchen.devices.values().filter(belongs).filter_map(Device::longest_bake_ms).max().unwrap_or(0);
-    let what = format!("bake_ms of recipe {id} is {bake_ms}: the ovens declare at most {longest} ms (max_ms of bake)");
-    Err(Refusal::Invalid { what })
+    let mut belts = ovens().filter_map(|d| Some((&d.id, d.facts.conveyor?)));
+    Some(match belts.find(|(_, belt)| !belt.suits(recipe.bake_ms, recipe.transfer_ms)) {
+        Some((oven, belt)) => Misfit::Conveyor { oven: oven.clone(), belt },
+        None => {
+            let longest_ms = ovens().filter_map(Device::longest_bake_ms).max().unwrap_or(0);
+            Misfit::TooLong { bake_ms: recipe.bake_ms, longest_ms }
+        }
+    })
 }

@@ -234,6 +234,12 @@ pub struct Device {
     /// Hopper levels reported by the device. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub hoppers: crate::dish::Amounts,
+    /// Temperature that an oven has reported for its chamber, in degrees Celsius. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chamber_c: Option<i32>,
+    /// Kitchen time since which an oven has been too cold for every recipe. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub preheating_since: Option<Millis>,
 }
 
 impl Device {
@@ -268,6 +274,8 @@ impl Device {
             uncontrolled: None,
             entry_free_at: 0,
             hoppers: BTreeMap::new(),
+            chamber_c: None,
+            preheating_since: None,
         }
     }
 
@@ -277,6 +285,7 @@ impl Device {
             && matches!(self.life, Life::Live | Life::Suspect)
             && self.boot.is_some()
             && self.quarantine.is_none()
+            && self.preheating_since.is_none()
             && !self.held
             && !self.estop
             && self.mode == Mode::Automatic
@@ -347,6 +356,8 @@ impl Device {
             "SUSPENDED"
         } else if self.standing == Standing::Draining {
             "DRAINING"
+        } else if self.preheating_since.is_some() {
+            "PREHEATING"
         } else if self.lanes.values().any(|l| !l.is_free()) {
             "BUSY"
         } else {

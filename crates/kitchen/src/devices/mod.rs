@@ -12,11 +12,12 @@ mod lanes;
 pub mod learned;
 mod liveness;
 mod reports;
+mod temperature;
 pub mod variation;
 
 // Entry points for other folders.
 pub(crate) use belt::{begin_ride, report_fallen_pizzas, restart_spacing, update_belt};
-pub(crate) use ceiling::{check_bake, may_bake};
+pub(crate) use ceiling::{check_bake, find_misfit, may_bake};
 pub(crate) use clearing::{clear_lanes, remake_missing_pizzas, self_test_passed, test_returned_devices};
 pub(crate) use control::{
     foreign_incarnations, forget_uncontrolled, give_up_devices, merge_old_control_incidents, note_deaf_device,
@@ -32,6 +33,9 @@ pub(crate) use liveness::{
     mark_location_unknown,
 };
 pub(crate) use reports::{record_facts, record_report, resume_found_pizza};
+pub(crate) use temperature::{
+    find_temperature_fault, is_in_cold_oven, is_temperature_news, restart_preheating, review_temperatures,
+};
 
 use crate::DeviceId;
 use crate::table::{Table, owns_rows};

@@ -146,6 +146,7 @@ fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     device.fence = report.fence;
     device.errors.clone_from(&report.errors);
     device.hoppers.clone_from(&report.hoppers);
+    device.chamber_c = report.chamber_c.filter(|_| device.facts.can(crate::Action::Bake));
     device.life = Life::Live;
     for state in device.lanes.values_mut() {
         state.content = None;

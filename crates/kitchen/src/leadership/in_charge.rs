@@ -25,6 +25,8 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Refusa
     let needs_epoch = match entry.command {
         Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
+        | Command::NoteSetup { .. }
+        | Command::RecordObservation { .. }
         | Command::IdentifyCluster { .. }
         | Command::NoteRival(_)
         | Command::RecordForeignReport { .. }
@@ -73,8 +75,15 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
     if kitchen.leadership.rules < Rules::OWNED_HOLDS && to >= Rules::OWNED_HOLDS {
         kitchen.audit.begin_sections();
     }
-    kitchen.leadership.rules = to;
+    let from = std::mem::replace(&mut kitchen.leadership.rules, to);
     kitchen.event(Event::RulesRaised { rules: to });
+    if from < Rules::EXACT_PORTIONS && to >= Rules::EXACT_PORTIONS {
+        for recipe in kitchen.recipes.keys().cloned().collect::<Vec<_>>() {
+            orders::update_contents(kitchen, &recipe);
+        }
+    }
+    orders::count_outage(kitchen);
+    orders::ask_about_overdue_orders(kitchen);
     Reply::Done
 }
 
@@ -112,6 +121,7 @@ fn handle_unmeasured_gap(kitchen: &mut Kitchen) {
         kitchen.leadership.outage_at = Some(kitchen.now());
         kitchen.orders.hasten_review(kitchen.now());
     }
+    orders::begin_counting_outage(kitchen);
     // During the downtime, the backend may have reassigned this kitchen's orders to other kitchens.
     kitchen.feed.end_lease(kitchen.now());
     for id in kitchen.pizzas.active().keys().copied().collect::<Vec<_>>() {

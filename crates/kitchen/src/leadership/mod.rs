@@ -10,7 +10,7 @@ pub(crate) use cluster::{
 pub(crate) use in_charge::{check_epoch, raise_rules, take_charge};
 
 use crate::state::meta::keeps_in_meta;
-use crate::{Epoch, Millis, Rules};
+use crate::{Epoch, Millis, Reply, Rules};
 
 use cluster::Cluster;
 use in_charge::InCharge;
@@ -22,6 +22,7 @@ pub(crate) struct Leadership {
     cluster: Cluster,
     born_wall: u64,
     outage_at: Option<Millis>,
+    is_setting_up: bool,
 }
 
 keeps_in_meta!(Leadership {
@@ -29,7 +30,8 @@ keeps_in_meta!(Leadership {
     in_charge: in_charge,
     cluster: cluster,
     born_wall: born_wall,
-    outage_at: outage_at
+    outage_at: outage_at,
+    is_setting_up: is_setting_up
 });
 
 impl Leadership {
@@ -43,6 +45,16 @@ impl Leadership {
 
     pub(crate) fn cluster(&self) -> Cluster {
         self.cluster
+    }
+
+    /// Returns the kitchen time at which the last outage of unknown length ended.
+    pub(crate) fn outage_at(&self) -> Option<Millis> {
+        self.outage_at
+    }
+
+    pub(crate) fn note_setup(&mut self, is_complete: bool) -> Reply {
+        let was_complete = !std::mem::replace(&mut self.is_setting_up, !is_complete);
+        if was_complete == is_complete { Reply::Unchanged } else { Reply::Done }
     }
 
     /// Returns true if an outage of unknown length occurred after kitchen time `at`.

@@ -4,7 +4,7 @@ use super::demand::{add_amounts, amount_of, subtract_amounts};
 use super::{Article, Mark, stock};
 use crate::dish::{Amounts, RESERVE_AHEAD_MS};
 use crate::ids::IngredientId;
-use crate::{Item, Kitchen, Millis, PizzaId, Recipe, Refusal, devices};
+use crate::{Item, Kitchen, Millis, Misfit, PizzaId, Recipe, Refusal, devices};
 
 /// The reason why an item is sold out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -12,6 +12,39 @@ pub struct SoldOutCause {
     pub article: Article,
     /// The sold-out mark, if a person has marked the item as sold out. None if the item is sold out because an ingredient has run out.
     pub mark: Option<Mark>,
+}
+
+/// The reason why an item can't be ordered.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Unavailable {
+    NoOven(Misfit),
+    SoldOut(SoldOutCause),
+}
+
+impl Unavailable {
+    fn into_refusal(self, recipe: &Recipe) -> Refusal {
+        match self {
+            Self::NoOven(misfit) => Refusal::Invalid { what: misfit.describe(&recipe.id) },
+            Self::SoldOut(SoldOutCause { article, mark }) => Refusal::SoldOut {
+                recipe: recipe.id.clone(),
+                article,
+                until_wall: mark.and_then(|mark| mark.until_wall),
+            },
+        }
+    }
+}
+
+/// Checks that an item can be ordered. This one check decides both what the menu offers and which orders are accepted.
+pub(crate) fn check_available(
+    kitchen: &Kitchen,
+    recipe: &Recipe,
+    item: &Item,
+    reserved: &Amounts,
+    due_in_ms: Millis,
+) -> Result<(), Unavailable> {
+    let no_oven = devices::find_misfit(kitchen, recipe).map(Unavailable::NoOven);
+    let sold_out = || find_sold_out_cause(kitchen, recipe, item, reserved, due_in_ms).map(Unavailable::SoldOut);
+    no_oven.or_else(sold_out).map_or(Ok(()), Err)
 }
 
 /// Checks whether the kitchen can accept `items`, which are due in `due_in_ms` milliseconds. `replaced` lists the queued pizzas that
@@ -26,6 +59,7 @@ pub(crate) fn admit_items(
         kitchen.recipe(&item.recipe).ok_or_else(|| Refusal::UnknownRecipe { recipe: item.recipe.clone() })
     };
     let recipes: Vec<&Recipe> = items.iter().map(find).collect::<Result<_, _>>()?;
+    // A fault in any item is reported before a shortage.
     for (item, recipe) in items.iter().zip(&recipes) {
         devices::check_bake(kitchen, recipe)?;
         check_options(item, recipe)?;
@@ -36,11 +70,8 @@ pub(crate) fn admit_items(
         .filter_map(|id| kitchen.pizzas.get(id))
         .for_each(|pizza| subtract_amounts(&mut reserved, &pizza.uses));
     for (item, recipe) in items.iter().zip(recipes) {
-        if let Some(SoldOutCause { article, mark }) = find_sold_out_cause(kitchen, recipe, item, &reserved, due_in_ms) {
-            let until_wall = mark.and_then(|mark| mark.until_wall);
-            return Err(Refusal::SoldOut { recipe: recipe.id.clone(), article, until_wall });
-        }
-        add_amounts(&mut reserved, &recipe.sum_ingredients(item));
+        check_available(kitchen, recipe, item, &reserved, due_in_ms).map_err(|why| why.into_refusal(recipe))?;
+        add_amounts(&mut reserved, &recipe.sum_ingredients(item, kitchen.rules()));
     }
     Ok(())
 }
@@ -53,7 +84,7 @@ pub(crate) fn find_sold_out_cause(
     reserved: &Amounts,
     due_in_ms: Millis,
 ) -> Option<SoldOutCause> {
-    let uses = recipe.sum_ingredients(item);
+    let uses = recipe.sum_ingredients(item, kitchen.rules());
     let options = item.options.iter().filter(|choice| choice.is_added()).map(|choice| &choice.id).chain(&item.size);
     let articles = options.cloned().map(Article::Option).chain(uses.keys().cloned().map(Article::Ingredient));
     let marks = articles.chain([Article::Recipe(recipe.id.clone())]).filter_map(|a| Some((*kitchen.marks.get(&a)?, a)));

@@ -22,6 +22,12 @@ pub struct Details {
 impl Recipe {
     /// Returns the oldest rules version that supports this recipe.
     pub fn since(&self) -> Rules {
+        if self.bake_temp_c.is_some() {
+            return Rules::BAKE_TEMPERATURES;
+        }
+        if self.sizes.values().any(|size| !size.uses.is_empty()) {
+            return Rules::EXACT_PORTIONS;
+        }
         let entries =
             self.allergens.len() + self.uses.len() + self.sizes.len() + self.options.len() + self.params.len();
         if entries > 0 || self.price.is_some() || self.is_removed { Rules::MENU } else { Rules::FIRST }
@@ -53,9 +59,10 @@ impl Recipe {
         self.sizes.values().map(|size| &size.title).chain(self.options.values().map(|option| &option.title))
     }
 
-    /// Returns the ingredient amounts for one portion of each option, followed by the amounts for the plain pizza.
+    /// Returns the ingredient amounts for one portion of each option, followed by those of the sizes and of the plain pizza.
     pub(super) fn list_portions(&self) -> impl Iterator<Item = &Amounts> {
-        self.options.values().map(|option| &option.uses).chain([&self.uses])
+        let sizes = self.sizes.values().map(|size| &size.uses);
+        self.options.values().map(|option| &option.uses).chain(sizes).chain([&self.uses])
     }
 
     pub(super) fn find_unknown_option<'a>(&self, item: &'a Item) -> Option<&'a OptionId> {
@@ -63,21 +70,8 @@ impl Recipe {
         item.size.as_ref().filter(|id| !self.sizes.contains_key(id)).or(option)
     }
 
-    fn list_added<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = (&'a Choice, &'a RecipeOption)> {
+    pub(super) fn list_added<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = (&'a Choice, &'a RecipeOption)> {
         item.options.iter().filter(|c| c.is_added()).filter_map(|c| Some((c, self.options.get(&c.id)?)))
-    }
-
-    /// Returns the ingredient amounts for an item, rounded up. Omitted toppings are not subtracted.
-    pub(super) fn sum_ingredients(&self, item: &Item) -> Amounts {
-        let pct = item.size.as_ref().and_then(|id| self.sizes.get(id)).map_or(100, |size| u64::from(size.uses_pct));
-        let added = self.list_added(item).map(|(choice, option)| (&option.uses, choice.count_quarters()));
-        let mut sum = Amounts::new();
-        for (uses, quarters) in added.chain([(&self.uses, 4)]) {
-            for (id, amount) in uses {
-                *sum.entry(id.clone()).or_default() += (amount * quarters * pct).div_ceil(400);
-            }
-        }
-        sum
     }
 
     /// Returns an item's allergens. Omitting a topping never removes an allergen, because traces may remain.
@@ -87,9 +81,9 @@ impl Recipe {
 }
 
 impl Recipes {
-    pub(crate) fn find_contents(&self, pizza: &Pizza) -> (Amounts, Allergens) {
+    pub(crate) fn find_contents(&self, pizza: &Pizza, rules: Rules) -> (Amounts, Allergens) {
         let item = pizza.item();
-        self.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item), r.list_allergens(&item))).unwrap_or_default()
+        self.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item, rules), r.list_allergens(&item))).unwrap_or_default()
     }
 }
 

@@ -10,13 +10,14 @@ mod demand;
 mod invariants;
 mod marks;
 mod outlook;
+mod portions;
 mod recipes;
 mod refills;
 mod stock;
 mod supply;
 
 // Entry points for other folders.
-pub(crate) use admission::{admit_items, count_pizzas_left, find_sold_out_cause};
+pub(crate) use admission::{admit_items, check_available, count_pizzas_left, find_sold_out_cause};
 pub(crate) use contents::find_details;
 pub(crate) use outlook::forecast_stock;
 pub(crate) use refills::review_stock;
@@ -30,7 +31,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{DeliveryId, IngredientId, OptionId};
 use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply, devices, orders, schedule};
 
-pub use admission::SoldOutCause;
+pub use admission::{SoldOutCause, Unavailable};
 pub use contents::Details;
 pub(crate) use demand::Demand;
 pub(crate) use invariants::{demand_matches_pizzas, pizzas_match_items, shortages_are_reported};

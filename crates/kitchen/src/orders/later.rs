@@ -2,7 +2,7 @@
 //! rules version 6.
 //!
 //! The requested time is converted to kitchen time when the order is accepted, so a later jump in the wall clock can't start the order. The
-//! exception is an outage of all nodes. Kitchen time stops during such an outage, so the elapsed time must come from the wall clock.
+//! exception is an outage of all nodes. Kitchen time stops during such an outage, so the elapsed time must come from the wall clock (`outage`).
 
 use brigade_types::booking::{self, Booking};
 
@@ -75,7 +75,9 @@ fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line) -> u64 {
 
 /// Queues the orders that are due to start, and schedules the next review.
 pub(crate) fn review_scheduled_orders(kitchen: &mut Kitchen) {
-    catch_up_with_wall_clock(kitchen);
+    if kitchen.rules() < crate::Rules::OUTAGE_TIME {
+        catch_up_with_wall_clock(kitchen);
+    }
     let mut wait_ms = REVIEW_MS_MAX;
     for (end_at, id) in plan_scheduled_orders(kitchen).into_iter().take(REVIEWED_MAX) {
         let until_review_ms = kitchen.orders.get(&id).map_or(0, |order| compute_wait_ms(kitchen, order, end_at));
@@ -123,7 +125,8 @@ fn release_order(kitchen: &mut Kitchen, id: &OrderId, end_at: Millis) {
 }
 
 /// Moves scheduled orders earlier to make up for an outage of unknown length, during which kitchen time stood still. The correction is
-/// repeated on every review, because a machine that has just booted may have a wall clock that is behind for a while.
+/// repeated on every review, because a machine that has just booted may have a wall clock that is behind for a while. Used
+/// only before rules version 8.
 fn catch_up_with_wall_clock(kitchen: &mut Kitchen) {
     let find_earlier_time = |order: &Order| {
         let due_at = kitchen.now() + order.ready_wall?.saturating_sub(kitchen.wall());

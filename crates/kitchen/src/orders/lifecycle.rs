@@ -15,7 +15,7 @@ pub(super) fn add_pizza(kitchen: &mut Kitchen, mut pizza: Pizza) {
     if kitchen.plans_with_futures() {
         pizza.work_ms = 0;
     }
-    (pizza.uses, pizza.allergens) = kitchen.recipes.find_contents(&pizza);
+    (pizza.uses, pizza.allergens) = kitchen.recipes.find_contents(&pizza, kitchen.rules());
     kitchen.pizzas.open += u32::from(pizza.is_open());
     let waiting = waiting_of(kitchen, &pizza);
     kitchen.pizzas.insert(pizza, waiting);
@@ -36,7 +36,7 @@ pub(super) fn take_pizza(kitchen: &mut Kitchen, id: PizzaId) -> Option<Pizza> {
 pub(crate) fn update_contents(kitchen: &mut Kitchen, recipe: &RecipeId) {
     let pizzas = kitchen.pizzas.values().filter(|pizza| pizza.recipe == *recipe);
     let changed = pizzas
-        .map(|p| (p, kitchen.recipes.find_contents(p)))
+        .map(|p| (p, kitchen.recipes.find_contents(p, kitchen.rules())))
         .filter(|(p, new)| p.uses != new.0 || p.allergens != new.1);
     for (id, (uses, allergens)) in changed.map(|(pizza, new)| (pizza.id, new)).collect::<Vec<_>>() {
         let pizza = kitchen.pizzas.get_mut(&id).expect("it was listed above");

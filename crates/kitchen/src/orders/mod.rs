@@ -8,6 +8,8 @@ mod identity;
 mod later;
 mod lifecycle;
 pub mod order;
+pub mod outage;
+mod overdue;
 pub mod pizza;
 pub mod placing;
 mod progress;
@@ -16,20 +18,24 @@ mod remake;
 mod restart;
 mod retention;
 mod shops;
+pub mod stranded;
 
 // Entry points for other folders.
 pub(crate) use changes::change_order;
 pub(crate) use identity::cancel_or_remember;
 pub(crate) use later::{check_room, review_scheduled_orders};
 pub(crate) use lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
+pub(crate) use outage::{begin_counting_outage, count_outage};
+pub(crate) use overdue::{ask_about_overdue_orders, ask_if_overdue_is_due, cook_overdue_order, note_late_arrival};
 pub(crate) use placing::{
-    abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, place_order, return_due_at,
-    return_orders,
+    abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, find_archived_by_number,
+    place_order, return_due_at, return_orders,
 };
 pub(crate) use remake::remake_pizza;
 pub(crate) use restart::restart_orders;
 pub(crate) use retention::apply_retention_limits;
 pub(crate) use shops::{check_shop, find_order_owner};
+pub(crate) use stranded::{give_up_stranded_orders, report_stranded_orders, stranded_orders_are_reported};
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,6 +57,8 @@ pub(crate) struct Orders {
     rows: Table<OrderId, Order>,
     is_draining: bool,
     review_at: Option<Millis>,
+    overdue_at: Option<Millis>,
+    outage_count: Option<outage::OutageCount>,
     ended: [u64; 4],
     promises: [u64; 2],
     food: food_safety::Chain,
@@ -62,6 +70,8 @@ owns_rows!(Orders, OrderId, Order);
 keeps_in_meta!(Orders {
     is_draining: draining,
     review_at: review_at,
+    overdue_at: overdue_at,
+    outage_count: outage_count,
     ended: ended,
     promises: promises,
     food: food,
@@ -78,6 +88,11 @@ impl Orders {
     /// Returns the time at which scheduled orders are next reviewed.
     pub(crate) fn review_at(&self) -> Option<Millis> {
         self.review_at
+    }
+
+    /// Returns the earliest time at which an open order may become overdue.
+    pub(crate) fn overdue_at(&self) -> Option<Millis> {
+        self.overdue_at.filter(|_| !self.rows.is_empty())
     }
 
     /// Brings the next review forward to `now`, if one is planned.
@@ -153,6 +168,7 @@ impl Pizzas {
         self.forget_key(key);
         match waiting {
             _ if !is_waiting => {}
+            Waiting::ToBeConfirmed => {}
             Waiting::ToBegin => self.queue.insert(key),
             Waiting::ToBeAnnounced => self.unannounced.insert(key),
             Waiting::ToBeCleared => drop(self.announced.insert(key)),
@@ -161,6 +177,13 @@ impl Pizzas {
             PizzaState::Queued | PizzaState::Packed => self.active.remove(&id),
             state => self.active.insert(id, state),
         };
+    }
+
+    /// Makes a pizza due `ms` earlier. `waiting` is the `Waiting` state of its order.
+    fn hasten(&mut self, id: PizzaId, ms: Millis, waiting: Waiting) {
+        let Some(mut pizza) = self.remove(id) else { return };
+        pizza.promised_at = pizza.promised_at.saturating_sub(ms);
+        self.insert(pizza, waiting);
     }
 
     fn forget_waiting(&mut self, pizza: &Pizza) {

@@ -71,6 +71,8 @@ pub enum Waiting {
     ToBeAnnounced,
     /// The kitchen has told the backend that it is about to start the order, and is waiting for an acknowledgement.
     ToBeCleared,
+    /// The order is long overdue, and a person must confirm that it is still wanted. Since rules version 8.
+    ToBeConfirmed,
 }
 
 /// A person's request to remake a pizza.
@@ -169,6 +171,9 @@ pub struct Order {
     /// Kitchen time and wall-clock time at which the order was collected. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub collected: Option<(Millis, u64)>,
+    /// Time that has passed for the order outside kitchen time, and the decisions about it. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub delay: crate::Delay,
 }
 
 impl Order {
@@ -191,6 +196,7 @@ impl Order {
     /// Returns the condition that must be met before the order's remaining pizzas can be started.
     pub fn waiting(&self) -> Waiting {
         match self.assignment {
+            _ if self.delay.incident.is_some() => Waiting::ToBeConfirmed,
             Some(a) if !a.cleared && self.status == OrderStatus::Accepted => {
                 if a.announced.is_some() {
                     Waiting::ToBeCleared

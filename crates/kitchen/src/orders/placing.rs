@@ -1,6 +1,6 @@
 //! Places, cancels and closes orders, and records that they have been collected. Also starts and ends draining.
 
-use super::{food_safety, identity, later, lifecycle, retention};
+use super::{food_safety, identity, later, lifecycle, overdue, retention};
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::event::Event;
@@ -11,7 +11,7 @@ use crate::orders::Orders;
 use crate::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::refusal::Refusal;
 use crate::rows::{Archive, Row, decode, encode};
-use crate::{Kitchen, PizzaId, menu, schedule, work};
+use crate::{Kitchen, PizzaId, menu, people, schedule, work};
 
 impl Orders {
     pub(super) fn find_known(&self, id: &OrderId, archive: &dyn Archive) -> Option<Order> {
@@ -60,6 +60,7 @@ pub(crate) fn add_order(
     if order.is_scheduled {
         kitchen.orders.review_at = Some(now);
     }
+    overdue::watch_order(kitchen, &order);
     // Insert the order first, because indexing a pizza requires the `Waiting` state of its order.
     kitchen.orders.insert(order);
     for pizza in pizzas {
@@ -96,6 +97,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         is_scheduled: new.ready_wall.is_some(),
         changes: Default::default(),
         collected: None,
+        delay: Default::default(),
     }
 }
 
@@ -197,14 +199,14 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
 }
 
 /// Closes an order as FAILED, after an operator has given it up.
-pub(crate) fn fail_order(kitchen: &mut Kitchen, order: &OrderId) {
+pub(crate) fn fail_order(kitchen: &mut Kitchen, order: &OrderId, why: &str) {
     let Some(pizzas) = kitchen.orders.get(order).map(|o| o.pizzas.clone()) else { return };
     for pizza in pizzas {
         if kitchen.pizzas.get(&pizza).is_some_and(|p| p.state != PizzaState::Packed) {
             lifecycle::discard(kitchen, pizza, DiscardReason::Cancelled, false);
         }
     }
-    end_order(kitchen, order, OrderStatus::Failed, Some("it fails on different devices".to_owned()));
+    end_order(kitchen, order, OrderStatus::Failed, Some(why.to_owned()));
 }
 
 /// Closes an order that will not be made here.
@@ -227,6 +229,9 @@ pub(super) fn end_order_if_ready(kitchen: &mut Kitchen, id: &OrderId) {
 /// Closes an order, and moves the order and its pizzas to the archive. This is the only place where orders are closed.
 fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: Option<String>) {
     let Some(mut order) = kitchen.orders.remove(id) else { return };
+    if let Some(incident) = order.delay.incident.take() {
+        people::close_incident(kitchen, incident, "the order was closed", "", "");
+    }
     order.status = status;
     order.reason = reason;
     order.is_scheduled = false;
@@ -245,7 +250,7 @@ fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: O
     kitchen.orders.ended[slot] += 1;
     if status == OrderStatus::Ready {
         let tolerance_ms = order.ready_wall.map_or(0, |_| super::later::LATE_MS_MAX);
-        kitchen.orders.promises[usize::from(kitchen.now() > order.promised_at + tolerance_ms)] += 1;
+        kitchen.orders.promises[usize::from(order.measure_lateness(kitchen.now()) > tolerance_ms as i64)] += 1;
         kitchen.outlook.calibrate(&order, kitchen.now());
     }
     announce_order(kitchen, &order);
@@ -289,6 +294,7 @@ pub(crate) fn return_orders(kitchen: &mut Kitchen) {
 
 /// Marks an order as started.
 pub(super) fn begin_order(kitchen: &mut Kitchen, id: &OrderId) {
+    overdue::note_progress(kitchen, id);
     if kitchen.orders.get(id).is_some_and(|o| o.status == OrderStatus::Accepted) {
         let order = kitchen.orders.get_mut(id).expect("it was looked up above");
         order.status = OrderStatus::InProgress;
@@ -314,4 +320,9 @@ fn report_order_status(kitchen: &mut Kitchen, order: &Order) {
 pub fn archived_order(archive: &dyn Archive, id: &OrderId) -> Option<ArchivedOrder> {
     let bytes = archive.get(&archive_key(id))?;
     Some(decode(&bytes).expect("archived orders can be decoded"))
+}
+
+pub(crate) fn find_archived_by_number(archive: &dyn Archive, number: u64) -> Option<ArchivedOrder> {
+    let id = String::from_utf8(archive.get(&archive_number_key(number))?).ok()?;
+    archived_order(archive, &OrderId::try_from(id).ok()?)
 }

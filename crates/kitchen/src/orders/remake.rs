@@ -5,10 +5,10 @@
 //! No failure is recorded against any device, because the person may not know which one caused the defect.
 
 use super::lifecycle;
-use crate::ids::{OrderId, PizzaId};
-use crate::order::{OrderStatus, RemakeRequest, archive_number_key};
+use crate::ids::PizzaId;
+use crate::order::{OrderStatus, RemakeRequest};
 use crate::pizza::{DiscardReason, PizzaState};
-use crate::placing::archived_order;
+use crate::placing::find_archived_by_number;
 use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, Order, Reply};
@@ -51,9 +51,9 @@ fn reply_for_missing_pizza(kitchen: &Kitchen, id: PizzaId, archive: &dyn Archive
         }
         return if remade { Ok(Reply::Unchanged) } else { Err(Refusal::UnknownPizza { pizza: id }) };
     }
-    let name = archive.get(&archive_number_key(id.order)).and_then(|name| String::from_utf8(name).ok());
-    let ended = name.and_then(|name| OrderId::try_from(name).ok()).and_then(|order| archived_order(archive, &order));
-    let Some(ended) = ended else { return Err(Refusal::UnknownPizza { pizza: id }) };
+    let Some(ended) = find_archived_by_number(archive, id.order) else {
+        return Err(Refusal::UnknownPizza { pizza: id });
+    };
     let followed = ended.order.pizzas.iter().any(|p| p.item == id.item && p.generation > id.generation);
     if ended.order.discarded.iter().any(is_same) {
         check_not_removed(&ended.order, id)?;

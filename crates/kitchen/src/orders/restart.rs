@@ -22,6 +22,7 @@ pub(crate) fn restart_orders(kitchen: &mut Kitchen) {
 fn restart_order(kitchen: &mut Kitchen, mut order: Order, number: u64, old: &mut BTreeMap<PizzaId, Pizza>) {
     order.number = number;
     order.status = crate::OrderStatus::Accepted;
+    (order.delay.incident, order.delay.is_restored) = (None, order.ready_wall.is_some());
     for item in 0..order.pizzas.len() {
         let Some(previous) = old.remove(&order.pizzas[item]) else { continue };
         let id = PizzaId { order: number, ..previous.id };
@@ -31,7 +32,7 @@ fn restart_order(kitchen: &mut Kitchen, mut order: Order, number: u64, old: &mut
             continue;
         }
         let mut new = Pizza::new(id, &order, previous.item(), previous.work_ms, kitchen.now());
-        (new.uses, new.allergens) = kitchen.recipes.find_contents(&new);
+        (new.uses, new.allergens) = kitchen.recipes.find_contents(&new, kitchen.rules());
         kitchen.pizzas.insert(new, Waiting::ToBegin);
         if previous.state != PizzaState::Queued {
             kitchen.pizzas.discarded += 1;

@@ -198,6 +198,8 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::TakeCharge { .. }
         | Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
+        | Command::NoteSetup { .. }
+        | Command::RecordObservation { .. }
         | Command::IdentifyCluster { .. }
         | Command::NoteRival(_)
         | Command::RecordForeignReport { .. }

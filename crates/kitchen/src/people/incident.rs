@@ -67,6 +67,12 @@ pub enum Question {
     PizzaFell { device: DeviceId },
     /// An ingredient is running out. Since rules version 6.
     Refill(crate::menu::Refill),
+    /// An oven has been too cold for longer than `preheat_ms`. Since rules version 8.
+    ColdOven { device: DeviceId },
+    /// An order is long overdue. It is not started until a person confirms it. Since rules version 8.
+    OrderOverdue { order: OrderId },
+    /// No oven can bake a recipe that open orders need. Since rules version 8.
+    NoOven(crate::Stranded),
 }
 
 impl Question {
@@ -74,6 +80,7 @@ impl Question {
     /// The wording for each rules version is therefore frozen when that version is released.
     pub(crate) fn recorded_text(&self, rules: crate::Rules) -> String {
         match self {
+            Self::ColdOven { .. } | Self::OrderOverdue { .. } | Self::NoOven(_) => self.text(),
             _ if rules >= crate::Rules::SAFE_FOOD => restore_ending(self.text()),
             Self::ClearLane { place } => format!("Something lies on {place}. Take it away, then decide: lane_clear"),
             Self::TwinDevices { device } => format!(
@@ -137,6 +144,15 @@ impl Question {
                 format!("{said}. The slot is blocked. Check and empty it, then choose `lane_clear`")
             }
             Self::Refill(refill) => refill.describe(),
+            Self::ColdOven { device } => {
+                format!("Oven {device} stays too cold, and gets no pizzas. Check its heat, then choose `resolved`")
+            }
+            Self::OrderOverdue { order } => {
+                format!(
+                    "Order {order} is past its time. Choose `retry` to make it now, or `give_up` if it is no longer wanted"
+                )
+            }
+            Self::NoOven(stranded) => stranded.describe(),
             Self::PizzaFell { device } => {
                 format!(
                     "Pizzas may have fallen off conveyor {device}. Throw them away and clean up, then choose `resolved`"

@@ -72,6 +72,9 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, why: &st
         | Question::SlotDisputed { .. }
         | Question::PizzaFell { .. }
         | Question::Refill(_)
+        | Question::ColdOven { .. }
+        | Question::OrderOverdue { .. }
+        | Question::NoOven(_)
         | Question::RemoveFromOven { .. } => false,
     };
     let open: Vec<u64> = kitchen.incidents.open().filter(|i| about(&i.question)).map(|i| i.id).collect();
@@ -139,7 +142,8 @@ fn check_decision(kitchen: &Kitchen, question: &Question, decision: &Decision) -
             Decision::TakeOver,
         )
         | (Question::JudgePizza { .. }, Decision::Good | Decision::Bad)
-        | (Question::ItemFails { .. }, Decision::Retry | Decision::GiveUp)
+        | (Question::ItemFails { .. } | Question::OrderOverdue { .. }, Decision::Retry | Decision::GiveUp)
+        | (Question::NoOven(_), Decision::GiveUp)
         | (
             Question::TwinDevices { .. }
             | Question::ObeysAnotherController { .. }
@@ -147,6 +151,8 @@ fn check_decision(kitchen: &Kitchen, question: &Question, decision: &Decision) -
             | Question::AnotherCluster { .. }
             | Question::PizzaFell { .. }
             | Question::Refill(_)
+            | Question::ColdOven { .. }
+            | Question::NoOven(_)
             | Question::RemoveFromCounter { .. },
             Decision::Resolved,
         ) => {}
@@ -174,7 +180,13 @@ fn follow_decision(kitchen: &mut Kitchen, question: &Question, decision: &Decisi
             work::record_verdict(kitchen, *pizza, *job, Some(Verdict::Fail))
         }
         (Question::ItemFails { pizza, .. }, Decision::Retry) => orders::retry_item(kitchen, *pizza),
-        (Question::ItemFails { order, .. }, Decision::GiveUp) => orders::fail_order(kitchen, &order.clone()),
+        (Question::ItemFails { order, .. }, Decision::GiveUp) => {
+            orders::fail_order(kitchen, order, "it fails on different devices")
+        }
+        (Question::OrderOverdue { order }, Decision::Retry) => orders::cook_overdue_order(kitchen, order),
+        (Question::OrderOverdue { order }, Decision::GiveUp) => orders::fail_order(kitchen, order, "it was overdue"),
+        (Question::NoOven(stranded), Decision::GiveUp) => orders::give_up_stranded_orders(kitchen, stranded),
+        (Question::ColdOven { device }, Decision::Resolved) => devices::restart_preheating(kitchen, device),
         (Question::TwinDevices { device }, Decision::Resolved) => devices::end_quarantine(kitchen, device),
         (Question::EmergencyStop { zone, .. }, Decision::Resolved) => kitchen.holds.release_unowned_zone(zone),
         (Question::AnotherCluster { rival, .. }, _) => {

@@ -97,6 +97,9 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
         let text = "it refused a task, and gets new work after a short delay".to_owned();
         return why("resting", text, Some(at.saturating_sub(now)));
     }
+    if let Some(celsius) = device.chamber_c.filter(|_| device.state_word() == "PREHEATING") {
+        return why("preheating", format!("it is at about {celsius} °C, which is too cold for every recipe"), None);
+    }
     if !device.may_work(kitchen.epoch()) {
         let left = device.quarantine.and_then(|q| q.until).map(|at| at.saturating_sub(now));
         return why("unavailable", format!("it is {} and gets no work", device.state_word()), left);
@@ -122,9 +125,7 @@ fn idle_before(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
         return why("no-ingredient", "it lacks an ingredient for the queued pizzas".to_owned(), None);
     }
     if waiting.is_empty() {
-        if kitchen.devices.has_conveyor()
-            && kitchen.pizzas.queue().first().is_some_and(|key| !prep::has_oven_for(kitchen, key.2))
-        {
+        if kitchen.pizzas.queue().first().is_some_and(|key| lacks_oven(kitchen, key.2)) {
             return why("no-oven", "no available oven can bake the queued pizzas".to_owned(), None);
         }
         return why("nothing-waits", "no pizzas are queued".to_owned(), None);
@@ -205,16 +206,16 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     if let Some(gate) = &pizza.gate {
         return why("verdict", format!("{id} is waiting for a verdict ({})", gate.job.as_str()), None);
     }
+    if let Some(why) = why_not_begun(kitchen, pizza).filter(|_| pizza.state == PizzaState::Queued) {
+        return why;
+    }
     match pizza.state {
+        PizzaState::Queued | PizzaState::Prepped if lacks_oven(kitchen, id) => {
+            why("no-oven", format!("{id} is waiting: no available oven can bake {}", pizza.recipe), None)
+        }
         PizzaState::Queued => {
-            if let Some(why) = why_not_begun(kitchen, pizza) {
-                return why;
-            }
             if !menu::has_ingredients(kitchen, id) {
                 return why("no-ingredient", format!("{id} is waiting for an ingredient to be refilled"), None);
-            }
-            if kitchen.devices.has_conveyor() && !prep::has_oven_for(kitchen, id) {
-                return why("no-oven", format!("{id} is waiting: no available oven can bake {}", pizza.recipe), None);
             }
             if let Some(why) = outlook::explain_planned_start(kitchen, pizza) {
                 return why;
@@ -251,10 +252,19 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     }
 }
 
-/// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later or is waiting for the backend.
+/// Returns true if the kitchen has ovens, but none that may bake the pizza.
+fn lacks_oven(kitchen: &Kitchen, id: PizzaId) -> bool {
+    kitchen.devices.values().any(|device| device.facts.can(Action::Bake)) && !prep::has_oven_for(kitchen, id)
+}
+
+/// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later, or is waiting for a person or the
+/// backend.
 fn why_not_begun(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
     let order = kitchen.orders.get(&pizza.order)?;
     let id = pizza.id;
+    if let Some(incident) = order.delay.incident {
+        return Some(why("incident", format!("{id} is waiting for a person to resolve incident {incident}"), None));
+    }
     if order.is_scheduled {
         return Some(why("scheduled", format!("{id} belongs to a scheduled order, and will be started in time"), None));
     }
@@ -264,7 +274,7 @@ fn why_not_begun(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
         return Some(why("lease-over", text, None));
     }
     match order.waiting() {
-        Waiting::ToBegin => None,
+        Waiting::ToBegin | Waiting::ToBeConfirmed => None,
         Waiting::ToBeAnnounced => Some(why("queued", format!("{id} is queued behind more urgent pizzas"), None)),
         Waiting::ToBeCleared => {
             Some(why("awaits-backend", format!("{id} is waiting for the backend to acknowledge its start"), None))

@@ -48,7 +48,7 @@ use super::recipe::Recipe;
 use super::report::Content;
 use super::state::meta::keeps_in_meta;
 use super::{Device, Kitchen};
-use crate::{backend, devices, menu, status, work};
+use crate::{backend, devices, menu, orders, status, work};
 
 /// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
@@ -86,6 +86,9 @@ impl Replan {
 pub(crate) fn settle(kitchen: &mut Kitchen) {
     kitchen.replan.at = None;
     if kitchen.in_charge().is_some() {
+        devices::review_temperatures(kitchen);
+        orders::ask_if_overdue_is_due(kitchen);
+        work::time_holds(kitchen);
         // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
         devices::remake_missing_pizzas(kitchen);
         devices::report_fallen_pizzas(kitchen);
@@ -115,6 +118,7 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         timed_unload::schedule_timed_unloads(kitchen);
         menu::expire_marks(kitchen);
         menu::review_stock(kitchen);
+        orders::report_stranded_orders(kitchen);
     }
     status::refresh_status(kitchen);
 }

@@ -16,7 +16,7 @@ pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 pub const EXPENSIVE: &str = "derived indexes follow the rows";
 
 /// All invariants with their names.
-pub const ALL: [(&str, Invariant); 20] = [
+pub const ALL: [(&str, Invariant); 21] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
     ("a step has at most one unfenced attempt", one_attempt_per_step),
@@ -31,6 +31,7 @@ pub const ALL: [(&str, Invariant); 20] = [
     ("pizzas have the options and allergens of their items", crate::menu::pizzas_match_items),
     ("reserved ingredients are those of the queued pizzas", crate::menu::demand_matches_pizzas),
     ("a shortage has been reported to a person", crate::menu::shortages_are_reported),
+    ("an order that no oven can bake has been reported to a person", crate::orders::stranded_orders_are_reported),
     ("blocked lanes and open attempts agree", lanes_and_attempts_agree),
     ("the outbox instructs only what is open", outbox_is_live),
     ("webhooks count their deliveries", crate::webhooks::check_deliveries),

@@ -43,6 +43,15 @@ pub struct Meta {
     /// Kitchen time at which the kitchen last recovered from an outage of unknown length. Since rules version 6.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub outage_at: Option<Millis>,
+    /// How much of that outage has been counted towards the open orders. Since rules version 8.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub outage_count: Option<crate::orders::outage::OutageCount>,
+    /// Earliest kitchen time at which an open order may become overdue. Since rules version 8.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub overdue_at: Option<Millis>,
+    /// True until a new kitchen has received its configured settings and all of its configured menu. Since rules version 8.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub is_setting_up: bool,
     /// Sequence number of the latest attempt at a discard job. Attempts at other jobs are counted per pizza. That is not possible for
     /// discard jobs, because the pizza has already been removed from the state, so they all share this counter.
     pub discards: u32,

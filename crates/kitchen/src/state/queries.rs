@@ -3,7 +3,7 @@
 use crate::dish::Amounts;
 use crate::ids::IngredientId;
 use crate::limit::{Belt, Line, SteadyRate};
-use crate::menu::{Outlook, SoldOutCause};
+use crate::menu::{Outlook, SoldOutCause, Unavailable};
 use crate::schedule::explain::Explanation;
 use crate::schedule::forecast::Quote;
 use crate::{DeviceId, Item, Kitchen, Millis, OrderId, PizzaId, Recipe, RecipeId, Refusal, Rival};
@@ -46,6 +46,16 @@ impl Kitchen {
     /// these items replace. The ingredients reserved for those pizzas are treated as available.
     pub fn admit_items(&self, items: &[Item], replaced: &[PizzaId], due_in_ms: Millis) -> Result<(), Refusal> {
         menu::admit_items(self, items, replaced, due_in_ms)
+    }
+
+    /// Checks that an item can be ordered now. `reserved` is the result of `sum_reserved`.
+    pub fn check_available(&self, recipe: &Recipe, item: &Item, reserved: &Amounts) -> Result<(), Unavailable> {
+        menu::check_available(self, recipe, item, reserved, 0)
+    }
+
+    /// Returns true if an oven's new temperature must be recorded, because it affects what the oven may bake or has moved far.
+    pub fn is_temperature_news(&self, recorded_c: i32, new_c: i32) -> bool {
+        devices::is_temperature_news(self, recorded_c, new_c)
     }
 
     /// Returns the reason why an item is sold out. If several sold-out marks apply, uses the one that expires last.

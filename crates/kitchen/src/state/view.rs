@@ -37,6 +37,11 @@ impl Kitchen {
         self.rules() >= Rules::FUTURES
     }
 
+    /// Returns true if the settings have been stored at least once.
+    pub fn is_configured(&self) -> bool {
+        !self.settings.is_empty()
+    }
+
     /// Returns the current epoch, or 0 if no node has ever been in charge.
     pub fn epoch(&self) -> Epoch {
         self.in_charge().map_or(Epoch(0), |c| c.epoch)

@@ -63,6 +63,18 @@ pub struct Attempt {
     /// True if a hold has interrupted the attempt. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub was_held: bool,
+    /// How long holds have interrupted the attempt. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub held: Option<HeldTime>,
+}
+
+/// The time that a running attempt has spent on hold.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldTime {
+    /// Total duration of the holds that have ended.
+    pub ended_ms: Millis,
+    /// Kitchen time at which the current hold began, if there is one.
+    pub since: Option<Millis>,
 }
 
 /// The start and end times of an attempt, in kitchen time. If the device did not measure one of them, the earliest possible value is used.

@@ -76,6 +76,7 @@ fn deadlines(kitchen: &Kitchen) -> Vec<(Millis, Due)> {
     );
     all.extend(orders::return_due_at(kitchen).map(|at| (at, Due::Return)));
     all.extend(kitchen.orders.review_at().map(|at| (at, Due::Review)));
+    all.extend(kitchen.orders.overdue_at().map(|at| (at, Due::Replan)));
     all.extend(kitchen.replan.at().map(|at| (at, Due::Replan)));
     all
 }

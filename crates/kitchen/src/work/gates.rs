@@ -38,10 +38,22 @@ fn stage_of(job: Job) -> &'static str {
     }
 }
 
+/// The only states in which a pizza waits for a verdict.
+const WAITING_STATES: [PizzaState; 3] = [PizzaState::Prepped, PizzaState::Unloaded, PizzaState::Finished];
+
+pub(super) fn waits_for_verdict(state: PizzaState) -> bool {
+    WAITING_STATES.contains(&state)
+}
+
+/// Returns true if a camera has observed a defect after this step, and no inspection has passed the pizza since.
+pub(super) fn is_rejected(pizza: &Pizza, job: Job) -> bool {
+    let mut verdicts = pizza.judgements.iter().filter(|known| known.job == job).filter_map(|known| known.verdict);
+    verdicts.rfind(|verdict| *verdict != Verdict::Unsure) == Some(Verdict::Fail)
+}
+
 /// Starts inspections for pizzas that are waiting for a verdict. Releases finished pizzas that need no further inspection.
 pub(crate) fn pass_gates(kitchen: &mut Kitchen) {
-    // Pizzas wait for a verdict only in these states.
-    for id in &kitchen.pizzas.ids_in(&[PizzaState::Prepped, PizzaState::Unloaded, PizzaState::Finished]) {
+    for id in &kitchen.pizzas.ids_in(&WAITING_STATES) {
         let Some(pizza) = kitchen.pizzas.get(id) else { continue };
         match &pizza.gate {
             Some(gate) if kitchen.attempts.latest(*id, gate.job).is_none() && gate.incident.is_none() => {
@@ -123,7 +135,7 @@ pub(crate) fn accept_late_rejection(kitchen: &mut Kitchen, task: &TaskReport) {
 }
 
 /// Remakes a pizza after one of its steps has failed inspection. A failure is recorded for the device that performed the step.
-fn reject(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
+pub(super) fn reject(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
     let done_by = match job {
         Job::InspectPrep => Job::Prep,
         Job::InspectBake => Job::Bake,
@@ -144,6 +156,9 @@ fn reject(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
 pub(super) fn handle_missing_verdict(kitchen: &mut Kitchen, id: PizzaId) {
     let Some(pizza) = kitchen.pizzas.get(&id) else { return };
     let Some(gate) = pizza.gate.clone() else { return };
+    if is_rejected(pizza, gate.job) {
+        return reject(kitchen, id, gate.job);
+    }
     let required = kitchen.recipes.get(&pizza.recipe).is_some_and(|r| gate_of(r, gate.job) == Gate::Required);
     if let Some(look) = kitchen.attempts.latest(id, gate.job).map(|a| a.id) {
         outcome::request_cancel(kitchen, look);

@@ -6,7 +6,7 @@ use crate::ids::{DeviceId, InstructionId};
 use crate::outbox::Op;
 use crate::pizza::Place;
 use crate::report::{AttemptId, CommandResult, Job, Report, TaskReport, TaskState};
-use crate::{Kitchen, devices};
+use crate::{Kitchen, Question, devices, people};
 
 pub(crate) fn merge_tasks(kitchen: &mut Kitchen, id: &DeviceId, tasks: &[TaskReport]) {
     for task in tasks {
@@ -51,7 +51,10 @@ fn merge_task(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
                 outcome::request_cancel(kitchen, task.attempt);
             }
         }
-        TaskState::Finished => outcome::end_attempt(kitchen, task.attempt, &Outcome::Succeeded(code)),
+        TaskState::Finished => match devices::find_temperature_fault(kitchen, task) {
+            Some(fault) => fail_finished_bake(kitchen, task.attempt, fault),
+            None => outcome::end_attempt(kitchen, task.attempt, &Outcome::Succeeded(code)),
+        },
         TaskState::Failed => outcome::end_attempt(kitchen, task.attempt, &Outcome::Failed(code)),
         TaskState::Cancelled if started => {
             outcome::end_attempt(kitchen, task.attempt, &Outcome::Failed("CANCELLED".to_owned()))
@@ -64,6 +67,17 @@ fn merge_task(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
     if task.state.is_over() {
         acknowledge(kitchen, id, task.attempt);
     }
+}
+
+/// Fails a bake that had the wrong temperature. If the oven's report was late, the pizza may already have left the kitchen's state with its
+/// order. A person must then look for it on the counter.
+fn fail_finished_bake(kitchen: &mut Kitchen, id: AttemptId, code: &str) {
+    let pizza = id.task.pizza;
+    let is_in_oven = kitchen.attempts.get(&id).is_some_and(|bake| kitchen.devices.holds(bake.lane(), pizza));
+    if !kitchen.pizzas.contains(&pizza) && !is_in_oven {
+        people::raise_once(kitchen, Question::RemoveFromCounter { pizza });
+    }
+    outcome::end_attempt(kitchen, id, &Outcome::Failed(code.to_owned()));
 }
 
 /// Handles a task that the device reports, but for which the kitchen has no open attempt on that device. Acknowledges the task if it

@@ -11,6 +11,7 @@ mod doubt;
 mod gates;
 mod held;
 mod merge;
+pub mod observations;
 mod opening;
 pub mod outbox;
 mod outcome;
@@ -23,8 +24,9 @@ pub(crate) use deadline::{cancel_expired_unloads, extend_report_deadlines, handl
 pub(crate) use disputes::{clear_oven_of, close_emptied_ovens, cut_all_heat, is_block_resolved, request_removal};
 pub(crate) use doubt::{mark_attempts_unknown, proof_ms};
 pub(crate) use gates::{accept_late_rejection, pass_gates, record_verdict};
-pub(crate) use held::mark_held_attempts;
+pub(crate) use held::{mark_held_attempts, time_holds};
 pub(crate) use merge::{merge_results, merge_tasks};
+pub(crate) use observations::record_observation;
 pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms};
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use shelves::{ask_about_shelf_of, free_shelf_slots, is_on_shelf, shelved};

@@ -68,6 +68,7 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
         window_ms: start.params.window_ms.filter(|_| kitchen.has_safe_food_rules()),
         times: None,
         was_held: false,
+        held: None,
     };
     kitchen.devices.occupy_lanes(&attempt);
     kitchen.attempts.insert(attempt);

@@ -59,7 +59,7 @@ fn bake_started(kitchen: &mut Kitchen, id: AttemptId, first: bool) {
 /// Removes an attempt that is proven to have ended, frees its lanes, and advances its pizza.
 pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcome) {
     let Some(attempt) = kitchen.attempts.remove(&id) else { return };
-    let excuse = attempt.override_timeout_after_hold(outcome);
+    let excuse = attempt.override_timeout_after_hold(kitchen, outcome);
     let outcome = excuse.as_ref().unwrap_or(outcome);
     kitchen.devices.free_lanes(&attempt);
     kitchen.outbox.remove(&attempt.instruction);

@@ -146,6 +146,9 @@ fn after_bake(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
 /// Records that a bake has ended. From then on, the pizza is at risk of burning. `reported` is None if the oven has not reported the
 /// end and the kitchen relies on its own clock.
 pub(super) fn bake_ended(kitchen: &mut Kitchen, id: PizzaId, reported: Option<&Attempt>) {
+    if reported.is_none_or(|bake| bake.temp_dc.is_none()) && devices::is_in_cold_oven(kitchen, id) {
+        return orders::discard(kitchen, id, DiscardReason::BakeFailed, true);
+    }
     let (end, burns_at) = burning::window_after(kitchen, id, reported);
     kitchen.pizzas.set_bake_end(id, end);
     kitchen.pizzas.set_burn_time(id, Some(burns_at));

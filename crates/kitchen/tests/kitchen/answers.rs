@@ -37,7 +37,8 @@ impl Line {
                 Decision::LaneClear
             }
             Question::JudgePizza { .. } => Decision::Good,
-            Question::ItemFails { .. } => Decision::Retry,
+            Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,
+            Question::NoOven(_) => Decision::GiveUp,
             Question::RemoveFromCounter { pizza } => {
                 self.world.counter.retain(|p| p != pizza);
                 Decision::Resolved
@@ -52,6 +53,7 @@ impl Line {
             | Question::DevicesUncontrolled { .. }
             | Question::PizzaFell { .. }
             | Question::Refill(_)
+            | Question::ColdOven { .. }
             | Question::AnotherCluster { .. } => Decision::Resolved,
         }
     }

@@ -110,3 +110,19 @@ fn hold_on_oven_cancels_load_that_has_not_started() {
     ends_ready(&mut line);
     assert_eq!((line.known("oven1").successes_total, discards(&line)), (0, vec![]));
 }
+
+#[test]
+fn hold_excuses_timeout_only_if_it_lasted_long_enough() {
+    // The robot would need 20 s, so its watchdog expires after 10 s with or without the hold.
+    for (held_ms, failures) in [(200, 1), (6_000, 0)] {
+        let mut line = Line::new(1, 1, 1, 0);
+        line.device("b1").faults.slow_percent = 500;
+        line.order("o1", &["plain"]);
+        line.pass(1_000);
+        set_hold(&mut line, "ann", true);
+        line.pass(held_ms);
+        set_hold(&mut line, "ann", false);
+        line.until("the watchdog has expired", |l| !discards(l).is_empty());
+        assert_eq!(line.known("b1").failures_total, failures, "a hold of {held_ms} ms");
+    }
+}

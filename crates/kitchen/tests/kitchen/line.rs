@@ -55,6 +55,7 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
         options: Default::default(),
         params: Default::default(),
         price: None,
+        bake_temp_c: None,
         is_removed: false,
     }
 }
@@ -251,6 +252,7 @@ impl Line {
             promise_ms: 1_800_000,
             ticket: Default::default(),
             ready_wall: None,
+            late_ms: 0,
         };
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, ..BackendAnswer::default() }));

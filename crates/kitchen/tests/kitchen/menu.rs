@@ -210,3 +210,54 @@ fn leftovers_in_separate_hoppers_are_not_combined() {
     line.until("the order is returned", |line| line.end_of("remote") == Some(OrderStatus::Returned));
     assert!(is_sold_out(line.order("local", &["dish"])));
 }
+
+fn put_dish_with_pieces(line: &mut Line) {
+    put_dish(line, |recipe| {
+        recipe["uses"] = json!({ "dough": 1, "box": 1, "cheese": 100, "onion": 30 });
+        recipe["sizes"]["party"] = json!({ "title": "Party", "uses_pct": 200 });
+        recipe["options"]["cheese"] = json!({ "title": "Cheese", "uses": { "cheese": 50 } });
+        recipe["options"]["red-onions"] = json!({ "title": "Onions", "uses": { "onion": 30 } });
+    });
+}
+
+/// Orders an item, and returns the ingredients that it reserves.
+fn reserve(line: &mut Line, item: Value) -> Value {
+    line.request(Command::PlaceOrder(from_value(json!({ "id": "o1", "items": [item], "priority": 0 })).unwrap()));
+    json!(line.kitchen().sum_reserved())
+}
+
+#[test]
+fn size_scales_amounts_but_not_pieces_and_omitted_toppings_take_nothing() {
+    let without = |id: &str, part: &str| json!([{ "id": id, "quantity": 0, "part": part }]);
+    for (size, options, expected) in [
+        ("large", json!([]), json!({ "dough": 1, "box": 1, "cheese": 150, "onion": 45 })),
+        ("party", json!([]), json!({ "dough": 1, "box": 1, "cheese": 200, "onion": 60 })),
+        ("large", without("cheese", "whole"), json!({ "dough": 1, "box": 1, "onion": 45 })),
+        ("party", without("cheese", "left"), json!({ "dough": 1, "box": 1, "cheese": 100, "onion": 60 })),
+        ("party", without("red-onions", "whole"), json!({ "dough": 1, "box": 1, "cheese": 200 })),
+    ] {
+        let mut line = Line::bare();
+        put_dish_with_pieces(&mut line);
+        assert_eq!(reserve(&mut line, json!({ "recipe": "dish", "size": size, "options": options })), expected);
+        line.assert_sound();
+    }
+}
+
+#[test]
+fn size_can_state_exact_amounts() {
+    let mut line = Line::bare();
+    put_dish(&mut line, |recipe| {
+        (recipe["uses"]["dough"], recipe["sizes"]["large"]["uses"]) = (json!(1), json!({ "dough": 2 }));
+    });
+    assert_eq!(reserve(&mut line, json!({ "recipe": "dish", "size": "large" })), json!({ "cheese": 150, "dough": 2 }));
+}
+
+#[test]
+fn upgrade_recounts_ingredients_of_open_orders() {
+    let mut line = Line::under(brigade_kitchen::Rules(7));
+    put_dish_with_pieces(&mut line);
+    assert_eq!(reserve(&mut line, json!({ "recipe": "dish", "size": "large" }))["dough"], 2);
+    line.tenure(Command::RaiseRules { to: brigade_kitchen::Rules::EXACT_PORTIONS });
+    assert_eq!(json!(line.kitchen().sum_reserved())["dough"], 1);
+    line.assert_sound();
+}

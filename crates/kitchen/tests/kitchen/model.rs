@@ -74,6 +74,8 @@ pub struct ModelDevice {
     pub hoppers: brigade_kitchen::dish::Amounts,
     /// Temperature that an oven reports at the end of a bake, in tenths of a degree Celsius.
     pub temp_dc: Option<i32>,
+    /// Temperature that an oven reports for its chamber, in degrees Celsius.
+    pub chamber_c: Option<i32>,
     /// Start and end times that an oven reports for finished bakes.
     pub ages: Option<Ages>,
     /// If true, the device reports the actual start and end times of its tasks instead of `ages`.
@@ -118,6 +120,7 @@ impl ModelDevice {
             held: false,
             hoppers: BTreeMap::new(),
             temp_dc: None,
+            chamber_c: None,
             ages: None,
             measures_times: false,
             now: 0,
@@ -467,6 +470,7 @@ impl ModelDevice {
             errors: Vec::new(),
             overdue: Vec::new(),
             hoppers: self.hoppers.clone(),
+            chamber_c: self.chamber_c,
         };
         if self.last.as_ref() != Some(&report) {
             self.rev += 1;

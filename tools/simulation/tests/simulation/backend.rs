@@ -121,6 +121,7 @@ impl Backend {
                 promise_ms: 1_800_000,
                 ticket: Default::default(),
                 ready_wall: None,
+                late_ms: None,
             });
         let cancellations =
             own.clone().filter(|(_, row)| row.standing.cancel_requested).map(|(order, row)| Cancellation {

@@ -217,7 +217,7 @@ impl Checks {
                     return Err(format!("{pizza} was packed twice"));
                 }
             }
-            "burnt" | "dropped" | "rejected" => {
+            "burnt" | "dropped" | "rejected" | "raw" => {
                 let pizza = entry.pizza.clone().unwrap_or_default();
                 if entry.event == "burnt" && !self.discarded.contains(&pizza) {
                     self.burnt += 1;
@@ -292,7 +292,9 @@ impl Simulation {
         let times = |pizza: &String| self.checks.packed.get(pizza).copied().unwrap_or(0);
         let is_judged = self.checks.safe_since.is_some_and(|since| archived.order.number > since);
         if is_ready && is_judged {
-            let spoiled = |p: &String| Some((p.clone(), self.checks.spoiled.get(p)?));
+            // If an oven was silent, it can report a cold bake only afterwards. Staff must then be asked to remove the pizza.
+            let is_excused = |p: &String, why: &String| why == "raw" && self.checks.asked_to_remove.contains(p);
+            let spoiled = |p: &String| Some((p.clone(), self.checks.spoiled.get(p).filter(|why| !is_excused(p, why))?));
             if let Some((pizza, why)) = archived.order.pizzas.iter().map(ToString::to_string).find_map(|p| spoiled(&p))
             {
                 return Err(format!("order {id} is ready with {pizza}, which the devices recorded as {why}"));

@@ -36,8 +36,30 @@ impl Simulation {
         self.nodes[node].kitchen_clock.anchor().at_boottime(self.mono(node))
     }
 
-    /// Returns a node's wall-clock time. It may jump, which affects only scheduled orders.
+    /// Returns the true wall-clock time. Nights without power pass at once, because nothing runs during them.
+    pub fn true_wall(&self) -> u64 {
+        1_700_000_000_000 + self.now + self.nights_ms
+    }
+
+    /// Returns the time on a node's own wall clock, which may be wrong.
+    pub fn own_wall(&self, node: usize) -> u64 {
+        self.true_wall().saturating_add_signed(self.nodes[node].wall_shift_ms)
+    }
+
+    /// Returns the wall-clock time that a node puts on its entries, like `RaftNode::agreed_wall_ms`.
     pub fn wall(&self, node: usize) -> u64 {
-        (1_700_000_000_000 + self.now as i64 + self.nodes[node].wall_shift_ms) as u64
+        let (it, own) = (&self.nodes[node], self.own_wall(node));
+        let follow_log = || it.kitchen.wall() + self.kitchen_now(node).saturating_sub(it.kitchen.now());
+        it.peer_clocks.agree(own, self.mono(node), follow_log)
+    }
+
+    /// Lets the nodes learn each other's wall clocks, as greetings do.
+    pub fn exchange_clocks(&mut self, connected: &[usize]) {
+        for (&node, &peer) in connected.iter().flat_map(|node| connected.iter().map(move |peer| (node, peer))) {
+            if node != peer {
+                let (wall, mono) = (self.own_wall(peer), self.mono(node));
+                self.nodes[node].peer_clocks.record(peer as u64 + 1, wall, mono);
+            }
+        }
     }
 }

@@ -18,6 +18,7 @@ mod ears;
 mod fleet;
 mod golden;
 mod hazards;
+mod honesty;
 mod many;
 mod menu;
 mod node;
@@ -40,7 +41,14 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Events that must occur at least once in a run of a few hundred seeds. If one never occurs, the test has not exercised all the faults
 /// that it claims to cover.
-const MUST_BE_SEEN: [&str; 69] = [
+const MUST_BE_SEEN: [&str; 76] = [
+    "kitchens founded without a node",
+    "cold ovens",
+    "devices: raw",
+    "nights without power",
+    "overdue orders decided",
+    "stranded orders decided",
+    "wrong clocks outvoted",
     "leaders killed",
     "orders for later",
     "changes of items",

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use brigade_controller::leader::memory::Pulse;
 use brigade_kitchen::rows::{self, InMemory};
 use brigade_kitchen::{Applied, Command, DeviceId, Entry, Kitchen, Millis, Rules, invariants};
-use brigade_replica::{ReplicatedClock, Stamp};
+use brigade_replica::{PeerClocks, ReplicatedClock, Stamp};
 
 use crate::agenda::Event;
 use crate::clock::Clock;
@@ -25,6 +25,9 @@ pub struct Node {
     pub cut_brokers: Vec<bool>,
     pub clock: Clock,
     pub wall_shift_ms: i64,
+    pub peer_clocks: PeerClocks,
+    /// False until the node has been started once. Until then, the others don't know its rules version.
+    pub has_run: bool,
     /// Newest rules version that the node's binary supports. A restart upgrades the binary.
     pub knows: Rules,
     pub kitchen: Kitchen,
@@ -57,6 +60,8 @@ impl Node {
             cut_brokers: vec![false; brokers],
             clock,
             wall_shift_ms: 0,
+            peer_clocks: PeerClocks::default(),
+            has_run: true,
             knows,
             kitchen: Kitchen::default(),
             archive: InMemory::default(),
@@ -139,7 +144,9 @@ impl Simulation {
             None => {
                 self.checks.digests.push(digest);
                 self.check_invariants(node, index);
-                if let Err(why) = self.checks.note_events(&applied.events) {
+                let (kitchen, wall) = (&self.nodes[node].kitchen, self.raft.log[index as usize - 1].true_wall);
+                let honest = self.honesty.note_events(&applied.events, kitchen, self.now, wall);
+                if let Err(why) = self.checks.note_events(&applied.events).and(honest) {
                     self.fail(why);
                 }
             }
@@ -182,6 +189,7 @@ impl Simulation {
         it.paused_until = 0;
         (it.tenure, it.is_trying, it.leading_term) = (None, false, None);
         it.pulses.clear();
+        it.peer_clocks = PeerClocks::default();
         it.connections.fill(None);
         it.subscribed_at.fill(None);
         it.stall_ms = 0;
@@ -198,7 +206,7 @@ impl Simulation {
             return;
         }
         let loaded = Kitchen::from_rows(it.kitchen.rows());
-        it.is_up = true;
+        (it.is_up, it.has_run) = (true, true);
         it.knows = Rules::NEWEST;
         match loaded {
             Ok(kitchen) => it.kitchen = kitchen,

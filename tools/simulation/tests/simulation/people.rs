@@ -3,10 +3,11 @@
 
 use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
+use brigade_kitchen::ceiling::BAKE_MS_MAX;
 use brigade_kitchen::recipe::{Recipe, built_in_menu};
 use brigade_kitchen::{
-    Command, Content, Decision, Directive, Incident, NewOrder, OrderId, PizzaId, Question, RecipeId, Refusal, Reply,
-    pizza,
+    Command, Content, Decision, Directive, Incident, Millis, NewOrder, OrderId, PizzaId, Question, RecipeId, Refusal,
+    Reply, Rules, pizza,
 };
 use brigade_protocol::Id;
 
@@ -97,6 +98,9 @@ impl Simulation {
                 }
             }
             Some(Reply::Refused(Refusal::OrderEnded { .. })) => self.orders[order].acknowledged = true,
+            Some(Reply::Refused(Refusal::Invalid { what })) if what.contains("ceiling") => {
+                self.agenda.at(self.now + 20_000, Event::Retry { order })
+            }
             // The kitchen can't meet the requested ready time, so the guest resubmits the order without one. An earlier request with the
             // original time may still be in flight, and may be accepted first.
             Some(Reply::Refused(Refusal::Invalid { .. } | Refusal::TooMuchAhead { .. } | Refusal::FullyBooked))
@@ -174,6 +178,14 @@ impl Simulation {
             Question::JudgePizza { .. } => Decision::Bad,
             Question::ItemFails { .. } if self.chance.happens(9_000) => Decision::Retry,
             Question::ItemFails { .. } => Decision::GiveUp,
+            Question::OrderOverdue { .. } => {
+                self.seen.count("overdue orders decided");
+                if self.chance.happens(7_000) { Decision::Retry } else { Decision::GiveUp }
+            }
+            Question::NoOven(_) => {
+                self.seen.count("stranded orders decided");
+                if self.chance.happens(7_000) { Decision::Resolved } else { Decision::GiveUp }
+            }
             Question::TwinDevices { device } => {
                 self.unplug_twin(device);
                 Decision::Resolved
@@ -192,6 +204,7 @@ impl Simulation {
             | Question::DevicesUncontrolled { .. }
             | Question::AnotherCluster { .. }
             | Question::PizzaFell { .. }
+            | Question::ColdOven { .. }
             | Question::RemoveFromCounter { .. } => Decision::Resolved,
         }
     }
@@ -228,6 +241,8 @@ impl Simulation {
         self.agenda.at(at, Event::Operator);
         let Some(node) = self.in_charge().filter(|_| self.fault_plan.every_ms > 0) else { return };
         self.manage_menu(node);
+        let is_low = !self.is_healed && self.chance.happens(500);
+        self.limit_bakes(node, if is_low { 170_000 / self.speed } else { BAKE_MS_MAX });
         let device = self.devices[self.chance.below(self.devices.len())].id.clone();
         let actor = "operator".to_owned();
         let all = [
@@ -251,6 +266,14 @@ impl Simulation {
             Command::DirectDevice { device, directive: all[self.chance.below(all.len())], actor }
         };
         self.propose(node, command, None, Purpose::Other);
+    }
+
+    /// Sets the ceiling on baking times, as a restart with another configuration does. A low ceiling strands the longer recipes.
+    fn limit_bakes(&mut self, node: usize, bake_ms_max: Millis) {
+        let kitchen = &self.nodes[node].kitchen;
+        if kitchen.rules() == Rules::NEWEST && kitchen.meta().bake_ms_max.unwrap_or(BAKE_MS_MAX) != bake_ms_max {
+            self.propose(node, Command::LimitBakes { bake_ms_max }, Some(kitchen.epoch()), Purpose::Other);
+        }
     }
 
     /// Reports a random pizza as bad, regardless of its location.
@@ -279,6 +302,7 @@ impl Simulation {
     pub fn release_all(&mut self) {
         let Some(node) = self.in_charge() else { return };
         self.restock(node);
+        self.limit_bakes(node, BAKE_MS_MAX);
         let idle = |d: &brigade_kitchen::Device| d.lanes.values().all(|l| l.content != Some(Content::Unknown));
         let kitchen = &self.nodes[node].kitchen;
         let stuck = |d: &&brigade_kitchen::Device| d.held || d.standing != brigade_kitchen::Standing::Adopted;

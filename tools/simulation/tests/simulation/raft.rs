@@ -14,6 +14,9 @@ use crate::run::Simulation;
 /// Interval at which replicas check the leader.
 pub const WATCH_MS: Millis = 50;
 
+/// Interval at which replicas compare their wall clocks.
+const GREETING_MS: Millis = 1_000;
+
 /// Proposal timeout. Once it expires, the outcome is unknown.
 const PROPOSE_LIMIT_MS: Millis = 3_000;
 
@@ -46,12 +49,15 @@ pub struct Proposal {
     process: u32,
     term: u64,
     entry: Entry,
+    true_wall: u64,
 }
 
 /// A log entry, with the ID of the proposal that created it.
 pub struct Logged {
     pub entry: Entry,
     pub proposal: u64,
+    /// True wall-clock time at which the entry was proposed.
+    pub true_wall: u64,
 }
 
 /// State of the cluster.
@@ -100,6 +106,9 @@ impl Simulation {
     pub fn raft_watch(&mut self) {
         self.agenda.at(self.now + WATCH_MS, Event::RaftWatch);
         let connected = self.connected();
+        if self.now % GREETING_MS < WATCH_MS {
+            self.exchange_clocks(&connected);
+        }
         if self.leader_is_healthy() {
             self.raft.silent_since = None;
             let leader = self.raft.leader.expect("a healthy cluster has a leader");
@@ -151,6 +160,7 @@ impl Simulation {
         if !self.is_majority(&connected) {
             return;
         }
+        self.exchange_clocks(&connected);
         let candidates: Vec<usize> = connected.into_iter().filter(|n| Some(*n) != except).collect();
         let leader = candidates[self.chance.below(candidates.len())];
         self.raft.term += 1;
@@ -174,7 +184,11 @@ impl Simulation {
         for (n, proposal) in pending.into_iter().enumerate() {
             if n < kept {
                 self.seen.count("entries committed by the next leader");
-                self.raft.log.push(Logged { entry: proposal.entry, proposal: proposal.id });
+                self.raft.log.push(Logged {
+                    entry: proposal.entry,
+                    proposal: proposal.id,
+                    true_wall: proposal.true_wall,
+                });
             } else {
                 self.seen.count("entries lost with their leader");
             }
@@ -194,7 +208,8 @@ impl Simulation {
             return;
         }
         let entry = Entry { at: self.kitchen_now(node), wall: self.wall(node), epoch, asked: None, command };
-        self.raft.pending.push_back(Proposal { id, node, process, term, entry });
+        self.check_timestamp(node, entry.wall);
+        self.raft.pending.push_back(Proposal { id, node, process, term, entry, true_wall: self.true_wall() });
         let latency_ms = match (self.now < self.raft.slow_until, self.chance.happens(50)) {
             (true, _) => self.chance.between(400, 2_500),
             (false, true) => self.chance.between(20, 400),
@@ -217,7 +232,7 @@ impl Simulation {
         }
         while self.raft.pending.front().is_some_and(|p| p.id <= id) {
             let proposal = self.raft.pending.pop_front().expect("the queue is not empty");
-            self.raft.log.push(Logged { entry: proposal.entry, proposal: proposal.id });
+            self.raft.log.push(Logged { entry: proposal.entry, proposal: proposal.id, true_wall: proposal.true_wall });
         }
         self.apply_all(node);
         for follower in self.connected().into_iter().filter(|n| *n != node) {

@@ -18,11 +18,12 @@ use crate::bus::{Broker, NetworkFaults, Packet};
 use crate::chance::Chance;
 use crate::checks::Checks;
 use crate::clock::Clock;
+use crate::honesty::Honesty;
 use crate::node::Node;
 use crate::people::Placed;
 use crate::raft::{Purpose, Raft};
 use crate::seen::Seen;
-use crate::storm::FaultPlan;
+use crate::storm::{Fault, FaultPlan};
 use crate::trace::Trace;
 
 /// Duration of the fault phase, in virtual milliseconds.
@@ -59,7 +60,12 @@ pub struct Simulation {
     pub is_healed: bool,
     pub links: u64,
     pub tenures: u64,
+    /// The one node whose wall clock can be wrong.
+    pub drifter: usize,
+    /// Total length of the nights without power so far.
+    pub nights_ms: u64,
     pub checks: Checks,
+    pub honesty: Honesty,
     pub seen: Seen,
     pub trace: Trace,
     pub failure: Option<String>,
@@ -150,7 +156,10 @@ impl Simulation {
             is_healed: false,
             links: 0,
             tenures: 0,
+            drifter: seed as usize % 3,
+            nights_ms: 0,
             checks: Checks::default(),
+            honesty: Honesty::new(knows),
             seen: Seen::default(),
             trace: Trace { is_on: is_shown, ..Trace::default() },
             failure: None,
@@ -172,8 +181,13 @@ impl Simulation {
         for device in 0..LINE.len() {
             self.power_up(device);
         }
+        if self.fault_plan.every_ms > 0 && self.chance.happens(2_500) {
+            self.seen.count("kitchens founded without a node");
+            (self.nodes[2].is_up, self.nodes[2].has_run) = (false, false);
+            self.repair_later(Fault::Dead(2), 30_000, 600_000);
+        }
         self.elect(None);
-        let leader = self.raft.leader.expect("all nodes are connected");
+        let leader = self.raft.leader.expect("a majority is connected");
         let speed = self.speed;
         let n_minus_one =
             [NMinusOne::Off, NMinusOne::Shelf, NMinusOne::Strict, NMinusOne::Priced][self.chance.below(4)];
@@ -228,6 +242,7 @@ impl Simulation {
             self.saved_at = self.now;
             let node = self.chance.below(self.nodes.len());
             self.save(node);
+            self.check_progress();
             if self.is_healed {
                 self.release_all();
             }

@@ -8,6 +8,8 @@ use crate::agenda::Event;
 use crate::bus::NetworkFaults;
 use crate::run::{LINE, Simulation};
 
+const HOUR_MS: Millis = 3_600_000;
+
 /// A fault that is repaired later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
@@ -114,8 +116,8 @@ impl Simulation {
                 self.cut_from_peers(node, 200, 30_000);
             }
             _ => {
-                let shift_ms = self.chance.between(0, 7_200_000) as i64 - 3_600_000;
-                self.nodes[node].wall_shift_ms = shift_ms;
+                let shift_ms = self.chance.between(0, 6 * HOUR_MS) as i64 - 3 * HOUR_MS as i64;
+                self.nodes[self.drifter].wall_shift_ms = shift_ms;
                 self.seen.count("clocks jumped");
             }
         }
@@ -123,6 +125,9 @@ impl Simulation {
 
     /// Starts an outage during which the controllers either can't make decisions or can't be reached. Baking continues in the meantime.
     fn begin_outage(&mut self) {
+        if self.chance.happens(1_000) {
+            return self.cut_power_for_night();
+        }
         let span_ms = [5_000, 20_000, 60_000, 120_000][self.chance.below(4)];
         let spared = self.chance.below(self.nodes.len());
         let others: Vec<usize> = (0..self.nodes.len()).filter(|n| *n != spared).collect();
@@ -150,6 +155,20 @@ impl Simulation {
                 }
             }
         }
+    }
+
+    /// Switches off all controllers and devices for twelve hours.
+    fn cut_power_for_night(&mut self) {
+        self.seen.count("nights without power");
+        for node in 0..self.nodes.len() {
+            self.crash(node, true);
+            self.repair_later(Fault::Dead(node), 10_000, 25_000);
+        }
+        for device in 0..LINE.len() {
+            self.lose_power(device);
+            self.repair_later(Fault::NoPower(device), 10_000, 25_000);
+        }
+        self.nights_ms += 12 * HOUR_MS;
     }
 
     /// Cuts all links between controllers. Devices and brokers remain reachable.
@@ -212,6 +231,12 @@ impl Simulation {
             4 => self.press_stop(device),
             5 => self.plug_in_twin(),
             6 | 7 if LINE[device].1 == DeviceKind::Camera => self.blur_camera(device),
+            6 | 7 if LINE[device].1 == DeviceKind::Oven => {
+                self.seen.count("cold ovens");
+                self.devices[device].knobs.change(|f| f.cold = true);
+                self.wake_device(device, 1);
+                self.repair_later(Fault::Bad(device), 20_000, 300_000);
+            }
             _ => {
                 let faults = self.random_faults();
                 self.trace.note(|| format!("!! {} {faults:?}", self.devices[device].id));

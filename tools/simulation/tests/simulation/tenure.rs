@@ -100,6 +100,7 @@ impl Simulation {
         self.nodes[node].tenure = Some(tenure);
         self.trace.note(|| format!("node {} is in charge: epoch {epoch}", node + 1));
         self.seen.count("tenures");
+        self.raise_rules(node, true);
         self.announce(node, LeaderState::Up);
         let process = self.nodes[node].process;
         self.agenda.at(self.now, Event::Tick { node, process, tenure: number });
@@ -144,15 +145,19 @@ impl Simulation {
         self.agenda.at(self.now + TICK_MS, Event::Tick { node, process, tenure: number });
         self.dispatch(node);
         self.monitor(node);
-        self.raise_rules(node);
+        self.raise_rules(node, false);
     }
 
     /// Proposes a newer rules version as soon as all members support it.
-    fn raise_rules(&mut self, node: usize) {
-        let heard = self.nodes.iter().zip(1u64..).map(|(it, id)| (id, it.knows)).collect();
+    fn raise_rules(&mut self, node: usize, is_starting: bool) {
+        let heard = self.nodes.iter().zip(1u64..).filter(|(it, _)| it.has_run).map(|(it, id)| (id, it.knows)).collect();
         let (it, members) = (&self.nodes[node], 1..=self.nodes.len() as u64);
         let epoch = it.tenure.as_ref().map(|t| t.epoch);
-        if let Some(to) = rules::due(it.kitchen.rules(), members, &heard) {
+        let due = match is_starting {
+            true => rules::due_at_start(&it.kitchen, members, &heard),
+            false => rules::due(it.kitchen.rules(), members, &heard),
+        };
+        if let Some(to) = due {
             self.seen.count("rules version raised");
             self.propose(node, Command::RaiseRules { to }, epoch, Purpose::Other);
         }

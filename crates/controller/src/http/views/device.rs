@@ -55,6 +55,9 @@ pub struct DeviceView {
     pub estop: bool,
     /// Codes of the current errors.
     pub errors: Vec<String>,
+    /// Temperature of an oven in degrees Celsius, to within ten degrees. Omitted if the oven reports none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub temperature_c: Option<i32>,
     /// Tasks that the device can perform.
     #[schema(value_type = Vec<ActionWord>)]
     pub actions: Vec<&'static str>,
@@ -139,6 +142,7 @@ impl DeviceView {
             condition: word(&device.condition),
             estop: device.estop,
             errors: device.errors.clone(),
+            temperature_c: device.chamber_c,
             actions: device.facts.actions.iter().map(|a| a.action.as_str()).collect(),
             lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(*lane, state, kitchen, now)).collect(),
             conveyor: device.facts.conveyor.map(ConveyorView::of),

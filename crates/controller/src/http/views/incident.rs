@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_kitchen::incident::{Incident, Question};
-use brigade_kitchen::{Decision, DeviceId, Escalation, Kitchen, Lane, Millis, Place, Uncontrolled};
+use brigade_kitchen::{Decision, DeviceId, Escalation, Kitchen, Lane, Millis, Misfit, Place, Stranded, Uncontrolled};
 use brigade_protocol::Id;
 use brigade_web::Message;
 
@@ -35,6 +35,13 @@ pub struct IncidentView {
     /// ID of the affected order.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order: Option<String>,
+    /// IDs of the oldest orders that no oven can bake, at most ten.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub orders: Vec<String>,
+    /// ID of the recipe that no oven can bake.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recipe: Option<String>,
     /// ID of the affected device.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
@@ -86,6 +93,8 @@ impl IncidentView {
             decisions,
             pizza: None,
             order: None,
+            orders: Vec::new(),
+            recipe: None,
             device: None,
             ingredient: None,
             devices: Vec::new(),
@@ -122,6 +131,7 @@ impl IncidentView {
             Question::TwinDevices { device }
             | Question::ObeysAnotherController { device, .. }
             | Question::PizzaFell { device }
+            | Question::ColdOven { device }
             | Question::EmergencyStop { device, .. } => self.device = Some(device.to_string()),
             Question::DevicesUncontrolled { devices, .. } => {
                 self.devices = devices.iter().map(ToString::to_string).collect()
@@ -129,6 +139,14 @@ impl IncidentView {
             Question::Refill(refill) => {
                 self.ingredient = Some(refill.ingredient.to_string());
                 self.device = refill.device.as_ref().map(ToString::to_string);
+            }
+            Question::OrderOverdue { order } => self.order = Some(order.to_string()),
+            Question::NoOven(Stranded { recipe, cause, orders }) => {
+                (self.recipe, self.orders) =
+                    (Some(recipe.to_string()), orders.iter().map(ToString::to_string).collect());
+                if let Misfit::Conveyor { oven, .. } = cause {
+                    self.device = Some(oven.to_string());
+                }
             }
             Question::AnotherCluster { .. } => {}
         }
@@ -155,6 +173,9 @@ fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
         Question::RemoveFromOven { .. } => ("remove_from_oven", &["lane_clear"]),
         Question::Refill(_) => ("refill", &["resolved"]),
         Question::PizzaFell { .. } => ("pizza_fell", &["resolved"]),
+        Question::ColdOven { .. } => ("cold_oven", &["resolved"]),
+        Question::OrderOverdue { .. } => ("order_overdue", &["retry", "give_up"]),
+        Question::NoOven(_) => ("no_oven", &["resolved", "give_up"]),
     }
 }
 
@@ -190,7 +211,7 @@ pub enum DecisionWord {
     Good,
     /// The pizza is bad and will be remade.
     Bad,
-    /// Try to make the item again.
+    /// Try to make the item again, or make an overdue order now.
     Retry,
     /// Stop trying. The order fails.
     GiveUp,

@@ -10,7 +10,7 @@ use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus};
 use crate::forecasts::Forecast;
 
 use super::pizza::PizzaView;
-use super::time::{rfc3339, until, wall_of};
+use super::time::{rfc3339, until};
 use super::word;
 use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
 
@@ -112,7 +112,7 @@ impl OrderView {
     pub fn open(order: &Order, kitchen: &Kitchen, now: Millis) -> Self {
         let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
         let mut view = Self::of(order, pizzas.map(|p| PizzaView::of(p, now)).collect());
-        view.promised_in_ms = Some(until(order.promised_at, now));
+        view.promised_in_ms = Some(-order.measure_lateness(now));
         view
     }
 
@@ -134,8 +134,8 @@ impl OrderView {
         // Use the closing time as `now`, so that the durations of a closed order stop growing.
         let now = order.ended_at.unwrap_or(order.placed_at);
         let mut view = Self::of(order, archived.pizzas.iter().map(|p| PizzaView::of(p, now)).collect());
-        view.took_ms = order.ended_at.map(|at| until(at, order.placed_at));
-        view.late_ms = order.ended_at.map(|at| until(at, order.promised_at));
+        view.took_ms = order.ended_at.map(|at| until(order.measure_age(at), 0));
+        view.late_ms = order.ended_at.map(|at| order.measure_lateness(at));
         view
     }
 
@@ -150,9 +150,7 @@ impl OrderView {
             items: order.items.clone(),
             note: Some(order.note.clone()).filter(|note| !note.is_empty()),
             placed_at: rfc3339(order.placed_wall),
-            promised_at: order
-                .ready_wall
-                .map_or_else(|| wall_of(order.promised_at, order.placed_at, order.placed_wall), rfc3339),
+            promised_at: rfc3339(order.promised_wall()),
             ready_at: order.ready_wall.map(rfc3339),
             scheduled: order.is_scheduled,
             undo_until: order.collected.map(|(_, wall)| rfc3339(wall + UNDO_MS)),
@@ -172,15 +170,11 @@ impl OrderView {
     }
 }
 
-/// Returns the wall-clock time at which the order was closed. This is computed from the wall-clock time at which the order was placed, by
-/// adding the kitchen time that elapsed while the order was open. The wall clock is not read directly, because it can be set back. An order
-/// could then appear to have been closed before it was placed.
+/// Returns the wall-clock time at which the order was closed, as in the food-safety record. If the clocks were set back while the order was
+/// open, it would appear to have been closed before it was placed. The time is then computed from the order's age.
 fn ended_at(order: &Order) -> Option<String> {
-    // For a scheduled order, measure from the requested completion time instead of the placement time. There may have been an outage while
-    // the order was waiting, and kitchen time does not advance during outages.
-    let (known, known_wall) =
-        order.ready_wall.map_or((order.placed_at, order.placed_wall), |wall| (order.promised_at, wall));
-    order.ended_at.map(|at| wall_of(at, known, known_wall))
+    let by_age = order.placed_wall.saturating_add(order.measure_age(order.ended_at?));
+    Some(rfc3339(order.ended_wall.filter(|wall| *wall > order.placed_wall).unwrap_or(by_age)))
 }
 
 impl DiscardedView {

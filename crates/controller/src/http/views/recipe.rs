@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-use brigade_kitchen::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize};
+use brigade_kitchen::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange};
 use brigade_kitchen::ids::{AllergenId, IngredientId, OptionId};
 use brigade_kitchen::recipe::{Gates, NMinusOne, Settings};
 use brigade_kitchen::{DeviceId, Gate, Millis, Recipe, RecipeId};
@@ -80,6 +80,10 @@ pub struct RecipeBody {
     /// Price shown on the menu.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
+    /// Oven temperatures at which the pizza may be baked. A bake outside this range has failed. Default: 120 °C or more. Requires rules
+    /// version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bake_temp_c: Option<TemperatureRange>,
 }
 
 /// Camera inspection settings for each step.
@@ -156,6 +160,7 @@ impl RecipeBody {
             options: recipe.options.clone(),
             params: recipe.params.clone(),
             price: recipe.price.clone(),
+            bake_temp_c: recipe.bake_temp_c,
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
@@ -180,6 +185,7 @@ impl RecipeBody {
             options: self.options,
             params: self.params,
             price: self.price,
+            bake_temp_c: self.bake_temp_c,
             is_removed: false,
             gates: Gates { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
@@ -218,9 +224,18 @@ fn get_default_burn_price() -> u32 {
     brigade_kitchen::recipe::BURN_PRICE
 }
 
+fn get_default_overdue_ms() -> Millis {
+    brigade_kitchen::recipe::OVERDUE_MS
+}
+
+fn get_default_preheat_ms() -> Millis {
+    brigade_kitchen::recipe::PREHEAT_MS
+}
+
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
-        /// The kitchen's settings. An update must include every setting except `burn_price`, which is optional.
+        /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms` and `preheat_ms`, which
+        /// are optional.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         pub struct SettingsBody { $($(#[$about])* pub $name: $type,)* }
@@ -316,4 +331,13 @@ settings! {
     /// Maximum number of times an item is remade before an operator must decide whether to continue.
     #[schema(minimum = 1, maximum = 1_000)]
     remakes_max: u16,
+    /// How late an order may be before staff must confirm that it is still wanted, in milliseconds. 0 never asks. Non-default values
+    /// require rules version 8.
+    #[serde(default = "get_default_overdue_ms")]
+    #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
+    overdue_ms: Millis,
+    /// How long an oven may stay too cold before an incident is raised, in milliseconds. Non-default values require rules version 8.
+    #[serde(default = "get_default_preheat_ms")]
+    #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
+    preheat_ms: Millis,
 }

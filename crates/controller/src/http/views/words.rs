@@ -62,7 +62,7 @@ words! {
     /// Kind of device.
     DeviceKindWord: "robot.before_oven" "oven" "robot.after_oven" "camera" "human";
     /// Overall state of a device.
-    DeviceStateWord: "IDLE" "BUSY" "HELD" "SUSPENDED" "SUSPECT" "LOST" "STUCK" "UNCONTROLLED" "QUARANTINED" "DRAINING" "MAINTENANCE" "PENDING" "RETIRED";
+    DeviceStateWord: "IDLE" "BUSY" "HELD" "SUSPENDED" "SUSPECT" "LOST" "STUCK" "UNCONTROLLED" "QUARANTINED" "DRAINING" "MAINTENANCE" "PENDING" "RETIRED" "PREHEATING";
     /// Whether a device belongs to the kitchen and may get work.
     StandingWord: "PENDING" "ADOPTED" "DRAINING" "MAINTENANCE" "RETIRED";
     /// Whether a device responds and makes progress.
@@ -80,7 +80,7 @@ words! {
     /// The factor that limits the kitchen's output.
     BottleneckWord: "prep" "ovens" "finish" "the longest pizza";
     /// Kind of incident.
-    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell" "refill";
+    QuestionWord: "where_is_pizza" "clear_lane" "judge_pizza" "item_fails" "twin_devices" "obeys_another_controller" "ignores_instructions" "another_cluster" "emergency_stop" "remove_from_counter" "slot_disputed" "remove_from_oven" "pizza_fell" "refill" "cold_oven" "order_overdue" "no_oven";
     /// How much spare capacity the kitchen keeps in case an after-oven robot fails. See docs/plan/scheduling.md for the four policies.
     NMinusOneWord: "off" "shelf" "strict" "priced";
     /// Role of a replica in the Raft cluster.

@@ -168,6 +168,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
                 // If some replicas have not been upgraded yet, accept the order but drop its ticket details.
                 ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
                 ready_wall: a.ready_wall,
+                late_ms: a.late_ms.filter(|_| kitchen.rules() >= brigade_kitchen::Rules::OVERDUE_ORDERS).unwrap_or(0),
             })
         })
         .collect();

@@ -49,6 +49,7 @@ fn assignment(order: &str, number: u64) -> Assignment {
         promise_ms: 60_000,
         ticket: Default::default(),
         ready_wall: None,
+        late_ms: None,
     }
 }
 

@@ -102,7 +102,7 @@ impl Trace {
             end_ms,
             good: matches!(order.status.classic(), "completed"),
             attributes,
-            events: vec![(self.wall(order.promised_at), "promised".to_owned())],
+            events: vec![(order.promised_wall(), "promised".to_owned())],
         }
     }
 

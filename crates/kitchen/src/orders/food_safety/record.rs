@@ -124,6 +124,9 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::AnotherCluster { .. }
         | Question::PizzaFell { .. }
         | Question::Refill(_)
+        | Question::ColdOven { .. }
+        | Question::OrderOverdue { .. }
+        | Question::NoOven(_)
         | Question::EmergencyStop { .. } => false,
     }
 }
@@ -250,6 +253,9 @@ fn incident(incident: &Incident) -> String {
         Question::RemoveFromOven { .. } => "remove-from-oven",
         Question::PizzaFell { .. } => "pizza-fell",
         Question::Refill(_) => "refill",
+        Question::ColdOven { .. } => "cold-oven",
+        Question::OrderOverdue { .. } => "order-overdue",
+        Question::NoOven(_) => "no-oven",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

@@ -205,6 +205,7 @@ fn hash_situation(kitchen: &Kitchen, ready: &[PizzaId]) -> u64 {
             .chain(flags)
             .map(u64::from)
             .chain(d.hoppers.values().copied())
+            .chain(d.chamber_c.map(|celsius| celsius as u64))
             .fold(0, mix)
     });
     active.chain(queued).chain(devices).fold(0, mix)

@@ -96,3 +96,34 @@ pub fn meet_rival(line: &mut Line) {
     line.decide(incident.id, Decision::TakeOver);
     line.take_charge(true);
 }
+
+pub fn heat_up(line: &mut Line) {
+    let mut recipe = json!(quick("hot", Gate::None));
+    recipe["bake_temp_c"] = json!({ "min": 400, "max": 450 });
+    if line.send(json!({ "put_recipe": { "recipe": recipe } })).is_none() {
+        return;
+    }
+    line.configure(|settings| settings.preheat_ms = 60_000);
+    (line.device("oven1").chamber_c, line.device("oven2").chamber_c) = (Some(21), Some(250));
+    line.device("oven2").temp_dc = Some(900);
+    line.pass(1_000);
+    line.order("lukewarm", &["plain", "hot"]);
+    line.pass(35_000);
+    line.device("oven2").temp_dc = Some(2_500);
+    line.pass(300_000);
+    line.device("oven1").chamber_c = Some(420);
+    line.pass(1_000);
+    line.finish_work();
+    (line.device("oven1").chamber_c, line.device("oven2").chamber_c) = (None, None);
+}
+
+pub fn observe_defects(line: &mut Line) {
+    line.order("observed", &["seen"]);
+    for (state, verdict) in
+        [(PizzaState::Prepped, "FAIL"), (PizzaState::Baking, "UNSURE"), (PizzaState::Unloading, "FAIL")]
+    {
+        line.until_state(state);
+        let observation = json!({ "pizza": line.pizza().id, "job": null, "verdict": verdict, "ago_ms": 100 });
+        line.send_in_tenure(json!({ "record_observation": { "device": "cam1", "observation": observation } }));
+    }
+}

@@ -16,7 +16,8 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 13] = [
+const CHAPTERS: [fn(&mut Line); 18] = [
+    people::set_up,
     people::manage_tokens_and_webhooks,
     orders::cook_dinner,
     orders::sell_out,
@@ -26,6 +27,10 @@ const CHAPTERS: [fn(&mut Line); 13] = [
     people::hold_and_stop,
     devices::burn_and_reject,
     devices::survive_outages,
+    orders::sleep_through_night,
+    devices::heat_up,
+    devices::observe_defects,
+    orders::strand_order,
     devices::retire_and_adopt,
     devices::bake_on_conveyor,
     orders::fill_archive,

@@ -1,7 +1,7 @@
 //! Chapters of the script about orders and the menu.
 
 use brigade_kitchen::recipe::KEPT_MIN;
-use brigade_kitchen::{Gate, PizzaState, Role, Rules};
+use brigade_kitchen::{Decision, Gate, PizzaState, Role, Rules};
 use serde_json::{Value, json};
 
 use crate::line::{Line, quick};
@@ -117,4 +117,27 @@ pub fn fill_archive(line: &mut Line) {
         line.cancel(&id);
     }
     line.send(json!({ "hold_zone": { "zone": "", "held": false, "actor": "ann" } }));
+}
+
+pub fn sleep_through_night(line: &mut Line) {
+    let ready_wall = line.wall_offset + line.now + 3_600_000;
+    place(line, "missed", json!({ "items": ["plain"], "ready_wall": ready_wall }));
+    line.order("half-made", &["plain"; 6]);
+    line.until("a pizza is packed", |line| line.kitchen().pizzas().any(|pizza| pizza.state == PizzaState::Packed));
+    line.wall_offset += 12 * 3_600_000;
+    line.take_charge(false);
+    line.pass(60_000);
+    let late = json!({ "id": "late", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": 0, "late_ms": 9_000_000 });
+    line.send_in_tenure(json!({ "take_assignment": late }));
+    if let Some(incident) = line.questions().pop().filter(|_| line.supports(Rules::OVERDUE_ORDERS)) {
+        line.decide(incident.id, Decision::GiveUp);
+    }
+}
+
+pub fn strand_order(line: &mut Line) {
+    line.order("stranded", &["plain"; 4]);
+    line.send_in_tenure(json!({ "limit_bakes": { "bake_ms_max": 30_000 } }));
+    line.pass(10_000);
+    line.answer_all();
+    line.send_in_tenure(json!({ "limit_bakes": { "bake_ms_max": 300_000 } }));
 }

@@ -6,6 +6,12 @@ use serde_json::json;
 
 use crate::line::Line;
 
+pub fn set_up(line: &mut Line) {
+    for is_complete in [false, true] {
+        line.send_in_tenure(json!({ "note_setup": { "is_complete": is_complete } }));
+    }
+}
+
 pub fn manage_tokens_and_webhooks(line: &mut Line) {
     line.call_as("root", Role::Admin);
     for (n, role) in Role::ALL.into_iter().enumerate() {
@@ -58,6 +64,15 @@ pub fn hold_and_stop(line: &mut Line) {
     line.pass(90_000);
     line.answer_all();
     line.direct(oven.as_str(), Directive::Resume);
+    line.finish_work();
+    // The hold is too short to explain why the robots time out.
+    ["b1", "b2"].into_iter().for_each(|robot| line.device(robot).faults.slow_percent = 500);
+    line.order("slow", &["plain"]);
+    for held in [true, false] {
+        line.pass(500);
+        line.send(json!({ "hold_zone": { "zone": "", "held": held, "actor": "bob" } }));
+    }
+    ["b1", "b2"].into_iter().for_each(|robot| line.device(robot).faults.slow_percent = 100);
     line.finish_work();
     // The emergency stop lasts longer than the robot's watchdog allows.
     line.order("stopped", &["plain"]);

@@ -1,0 +1,71 @@
+//! Tests a new kitchen whose three nodes don't start together.
+
+use brigade::kitchen::Rules;
+use serde_json::json;
+
+use super::site::{Kitchen, wait_for};
+
+const CONFIG: &str = r#"
+[settings]
+archive_orders_max = 100
+[[menu.recipes]]
+id = "margherita"
+title = "Margherita"
+prep_ms = 800
+transfer_ms = 200
+bake_ms = 3000
+window_ms = 20000
+stale_ms = 60000
+finish_ms = 600
+oven_program = "hot"
+allergens = ["milk"]
+price = { amount = 950, currency = "EUR" }
+"#;
+
+#[test]
+fn kitchen_founded_by_two_of_three_nodes_has_newest_rules_and_whole_configuration() {
+    let mut kitchen = Kitchen::prepare_files(CONFIG);
+    kitchen.start(&[1, 2]);
+    kitchen.wait_until_ready(&[1, 2]);
+    kitchen.order(1, "first");
+    assert_eq!(kitchen.get(kitchen.leader(), "/v1/cluster").body["rules"], Rules::NEWEST.0);
+    let first = kitchen.leader();
+    kitchen.node(first).kill();
+    kitchen.start(&[first, 3]);
+    kitchen.wait_until_ready(&[1, 2, 3]);
+    assert_eq!(kitchen.get(3, "/v1/recipes/margherita").body["price"]["amount"], 950);
+    let settings = kitchen.get(3, "/v1/kitchen/settings").body;
+    assert_eq!((&settings["archive_orders_max"], &settings["n_minus_one"]), (&json!(100), &json!("priced")));
+    let roast = json!({ "title": "Roast", "prep_ms": 800, "transfer_ms": 200, "bake_ms": 14_400_000, "window_ms": 20_000,
+        "stale_ms": 60_000, "finish_ms": 600, "oven_program": "hot" });
+    let status = wait_for("an answer", || {
+        Some(kitchen.put(3, "/v1/recipes/roast", roast.clone()).status).filter(|s| (200..500).contains(s))
+    });
+    assert_eq!(status, 422, "a bake of four hours must be refused");
+}
+
+#[test]
+fn recipe_that_waits_for_pinned_founder_is_added_by_any_leader() {
+    let mut kitchen = Kitchen::prepare_files(CONFIG);
+    let pin = ("BRIGADE_RULES_MAX".to_owned(), "5".into());
+    kitchen.nodes.values_mut().for_each(|node| node.environment.push(pin.clone()));
+    kitchen.start(&[1, 2, 3]);
+    let plain = json!({ "title": "Plain", "prep_ms": 800, "transfer_ms": 200, "bake_ms": 3_000, "window_ms": 20_000,
+        "stale_ms": 60_000, "finish_ms": 600, "oven_program": "hot" });
+    wait_for("the settings", || {
+        (kitchen.get(1, "/v1/kitchen/settings").body["archive_orders_max"] == 100).then_some(())
+    });
+    wait_for("a recipe", || {
+        (200..300).contains(&kitchen.put(1, "/v1/recipes/plain", plain.clone()).status).then_some(())
+    });
+    wait_for("an order", || {
+        (200..300).contains(&kitchen.put(1, "/v1/orders/a", json!({ "items": ["plain"] })).status).then_some(())
+    });
+    assert_eq!(kitchen.get(1, "/v1/recipes/margherita").status, 404);
+    for node in kitchen.nodes.values_mut() {
+        node.kill();
+        node.environment.clear();
+    }
+    kitchen.start(&[1, 2, 3]);
+    wait_for("the configured recipe", || (kitchen.get(1, "/v1/recipes/margherita").status == 200).then_some(()));
+}
