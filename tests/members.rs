@@ -2,6 +2,8 @@
 
 #[path = "members/addresses.rs"]
 mod addresses;
+#[path = "members/headline.rs"]
+mod headline;
 #[path = "support/process.rs"]
 mod process;
 #[path = "members/reports.rs"]
@@ -33,6 +35,8 @@ struct Site {
     witness: Option<u64>,
     /// Environment variables to set the next time each node starts.
     environment: BTreeMap<u64, Vec<(String, PathBuf)>>,
+    /// Tables to append to the configuration of each node that starts.
+    more: String,
     controllers: BTreeMap<u64, Process>,
     others: Vec<Process>,
     http: reqwest::Client,
@@ -43,13 +47,17 @@ impl Site {
     /// Starts a kitchen with the given number of nodes, and waits until it is NORMAL.
     fn open(nodes: u64, witness: Option<u64>) -> Self {
         let mut site = Self::without_devices(nodes, witness);
-        let broker = site.broker.clone();
-        site.start_other(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"], "devices.log");
-        wait_for("the kitchen to be NORMAL", || {
-            let at = site.in_charge()?;
-            (site.get(at, "/v1/kitchen")["state"] == "NORMAL").then_some(())
-        });
+        site.start_devices();
         site
+    }
+
+    fn start_devices(&mut self) {
+        let broker = self.broker.clone();
+        self.start_other(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"], "devices.log");
+        wait_for("the kitchen to be NORMAL", || {
+            let at = self.in_charge()?;
+            (self.get(at, "/v1/kitchen")["state"] == "NORMAL").then_some(())
+        });
     }
 
     fn without_devices(nodes: u64, witness: Option<u64>) -> Self {
@@ -62,6 +70,7 @@ impl Site {
             addresses: (1..=nodes).map(own_addresses).collect(),
             witness,
             environment: BTreeMap::new(),
+            more: String::new(),
             controllers: BTreeMap::new(),
             others: Vec::new(),
             http: brigade::tls::Dialer::plain()
@@ -96,9 +105,10 @@ impl Site {
         let nodes = named.iter().map(entry).collect::<Vec<_>>().join(", ");
         let text = format!(
             "kitchen = \"k1\"\nnode = {node}\ndata_dir = {:?}\nbrokers = [{:?}]\nnodes = [{nodes}]\n\
-             access = {{ mode = \"open\" }}\n[menu]\nspeed = 60\n",
+             access = {{ mode = \"open\" }}\n[menu]\nspeed = 60\n{}",
             self.data_dir(node),
             self.broker,
+            self.more,
         );
         let config = self.dir.path().join(format!("node{node}.toml"));
         std::fs::write(&config, text).expect("the directory is writable");

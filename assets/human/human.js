@@ -5,14 +5,17 @@
 // The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
 import { drawHeadline } from "./page/dom.js";
-import { capital, describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
+import { askForHands, capital, describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
 
 const at = id => document.getElementById(id);
 const KEY = `brigade-tablet-token${location.pathname.slice(0, -1)}`, STALE_MS = 5_000, DRAW_MS = 200;
 
+/** Time without the kitchen after which the tablet shows the alarm. The tablet can't recognize an election, so it waits far longer than one takes. */
+const OUTAGE_MS = 15_000;
+
 const LIGHTS = { kitchen: "good", broker: "warn", nobody: "bad", offline: "bad" };
 
-let desk = null, readAt = 0, change = null, choosing = null, fault = "", sending = false;
+let desk = null, readAt = 0, change = null, choosing = null, fault = "", sending = false, kitchenHeardAt = Infinity;
 
 async function ask(path, body) {
   const headers = { authorization: `Bearer ${localStorage.getItem(KEY) ?? ""}` };
@@ -37,6 +40,7 @@ at("door").addEventListener("cancel", event => event.preventDefault());
 function applyResponse(answer) {
   const before = desk?.task && `${desk.task.task}#${desk.task.att}`, now = answer.task && `${answer.task.task}#${answer.task.att}`;
   if (before !== now) { choosing = null; fault = ""; }
+  if (answer.light === "kitchen" || desk?.light === "kitchen") kitchenHeardAt = performance.now();
   const isNew = change !== answer.change;
   [desk, readAt, change] = [answer, performance.now(), answer.change];
   if (isNew) draw();
@@ -91,8 +95,9 @@ const say = message => (message ? text(message.key, { ...message.values, task: t
 
 /** Returns the level and the sentences of the kitchen's headline. */
 function readKitchenHeadline() {
+  if (isKitchenLost()) return ["alarm", text("desk.no_kitchen"), ...askForHands()];
   if (isStale() || desk.light === "nobody") return ["warning", translate("desk.light", isStale() ? "offline" : "nobody")];
-  if (desk.light === "broker") return ["alarm", text("desk.no_kitchen")];
+  if (desk.light === "broker") return ["warning", text("desk.no_kitchen")];
   return desk.headline ? [desk.headline.level, ...sayHeadline(desk.headline)] : ["", ""];
 }
 
@@ -160,6 +165,7 @@ function drawButtons(wanted) {
 }
 
 const isStale = () => performance.now() - readAt > STALE_MS;
+const isKitchenLost = () => !isStale() && desk.light !== "kitchen" && performance.now() - kitchenHeardAt > OUTAGE_MS;
 
 /** Shows the time left until a waiting task expires, or until a running task is considered failed. */
 function tick() {
@@ -184,8 +190,14 @@ addEventListener("keydown", event => {
 });
 at("presence").onclick = () => works(false);
 
-let wasStale = false;
-setInterval(() => { if (desk && wasStale !== isStale()) { wasStale = isStale(); draw(); } tick(); }, DRAW_MS);
+let wasStale = false, wasLost = false;
+setInterval(() => {
+  if (desk && (wasStale !== isStale() || wasLost !== isKitchenLost())) {
+    [wasStale, wasLost] = [isStale(), isKitchenLost()];
+    draw();
+  }
+  tick();
+}, DRAW_MS);
 // If the screen turns off, the person is considered away. Browsers allow a wake lock only over HTTPS, or if the server runs on the tablet itself.
 const stayAwake = () => navigator.wakeLock?.request("screen").catch(() => {});
 addEventListener("pointerdown", stayAwake);

@@ -12,6 +12,8 @@ import { formatTime, table } from "./words.js";
 /** A replica is shown as behind if it lacks more log entries than this. */
 const LAG_MAX = 100;
 
+const BACKEND_PROBLEMS = { rejected: "headline.backend_rejected", silent: "headline.backend_silent", lease_expired: "headline.backend" };
+
 export function cluster() {
   const c = store.cluster, charge = isLeaderless() ? null : store.kitchen?.in_charge;
   if (!c) return [];
@@ -46,10 +48,10 @@ function brokers() {
 }
 
 function backend() {
-  const b = store.kitchen?.backend;
-  if (!b) return [];
-  const lease = left(b.lease_left_ms, "kitchen");
-  return [lease > 0 ? h("p.soft", {}, t("cluster.backend", { time: formatTime(Date.now() + lease), count: store.kitchen.feed_waiting })) : h("p.bad", {}, t("headline.backend")),
+  const b = store.kitchen?.backend, problem = BACKEND_PROBLEMS[store.kitchen?.backend_problem];
+  if (!b) return [problem && h("p.bad", {}, t(problem))];
+  const lease = left(b.lease_left_ms, "kitchen"), values = { time: formatTime(Date.now() + lease), count: store.kitchen.feed_waiting };
+  return [problem ? h("p.bad", {}, t(problem)) : h("p.soft", {}, t(lease > 0 ? "cluster.backend" : "cluster.backend_idle", values)),
     b.configuration_refused && h("p.warn", {}, t("cluster.refused", { reason: b.configuration_refused })),
     b.outcomes_dropped > 0 && h("p.bad", {}, t("cluster.dropped", { count: b.outcomes_dropped }))];
 }

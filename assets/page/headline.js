@@ -6,25 +6,32 @@ import { access } from "./access.js";
 import { h } from "./dom.js";
 import { isReady, link } from "./link.js";
 import { store } from "./store.js";
-import { sayHeadline, t } from "./text.js";
+import { askForHands, sayHeadline, t } from "./text.js";
 import { formatTime } from "./words.js";
 
-/** Time without control after which the page shows the alarm. An election takes less than a second. */
+/** Time without a response from any replica after which the page shows the alarm. During an election, the replicas still respond. */
 const ALARM_MS = 3_000;
 const OLD_MS = 5_000;
 const ASK_MS = 1_000;
 
-/** `lostAt` is the time since which no replica has been in control. */
-let lostAt = null, hasLeader = true;
+/** `unreachableAt` is the time since which no replica has responded, and `troubleAt` the time since which control has been in doubt. */
+let unreachableAt = null, troubleAt = null, hasLeader = true;
+
+const says = (...keys) => Boolean(store.headline?.messages.some(m => keys.includes(m.key)));
+const reportsNobody = () => says("headline.nobody", "headline.silent");
+const isUnreachable = () => unreachableAt !== null && Date.now() - unreachableAt >= ALARM_MS;
+
+/** Returns true if the headline comes from a replica that is cut off, while another one is ready. The page is about to switch to that one. */
+const isMisinformed = () => (store.ready.get(store.headlineFrom) === false || isOld()) && [...store.ready.values()].some(Boolean);
 
 /** Returns true if nobody controls the kitchen. Returns false during an election. */
-export const isLost = () => access.in && lostAt !== null && Date.now() - lostAt >= ALARM_MS;
+export const isLost = () => access.in && (isUnreachable() || (reportsNobody() && !isMisinformed()));
 
 /** Returns true if the alarm is on because no replica is ready, and not because the devices are silent. */
 export const isLeaderless = () => isLost() && !hasLeader;
 
-/** Returns true if staff must empty the ovens, because no robot will. */
-export const needsHands = () => isLost() || Boolean(store.headline?.messages.some(m => m.key === "headline.empty_ovens"));
+/** Returns true if staff must stop the robots and empty the ovens. The kitchen decides this, unless the page can't reach it. */
+export const needsHands = () => isLost() || (says("headline.stop_robots") && !reportsNobody());
 
 /** An order is shown as late only once the headline agrees that something is wrong. */
 export const isLate = promisedInMs => promisedInMs < 0 && store.headline?.level !== "ok";
@@ -33,8 +40,6 @@ export const isStopped = () => isLost() || store.headline?.level === "alarm";
 
 export const isOld = () => !access.in || performance.now() - Math.min(store.readAt, store.headlineAt ?? Infinity) >= OLD_MS;
 
-const reportsNobody = () => ["headline.nobody", "headline.silent"].includes(store.headline?.messages[0].key);
-
 /** Asks every replica once a second whether it is ready. Never returns. */
 export async function watch() {
   for (;;) {
@@ -42,9 +47,11 @@ export async function watch() {
     const known = members.length ? members : [[0, link.at]];
     const ready = await Promise.all(known.map(async ([node, at]) => [node, await isReady(node === store.cluster?.seen_by ? link.at : at)]));
     if (members.length) store.ready = new Map(ready);
-    // A busy browser can miss the short timeout of all probes. A recent headline from a replica with a majority also proves control.
-    hasLeader = ready.some(([, answer]) => answer) || (performance.now() - store.headlineAt < 2 * ASK_MS && !reportsNobody());
-    lostAt = hasLeader && !reportsNobody() ? null : lostAt ?? Date.now();
+    // A busy browser can miss the short timeout of all probes. A recent headline also proves that a replica responds.
+    const responds = ready.some(([, answer]) => answer !== null) || performance.now() - store.headlineAt < 2 * ASK_MS;
+    hasLeader = ready.some(([, answer]) => answer);
+    unreachableAt = responds ? null : unreachableAt ?? Date.now();
+    troubleAt = responds && !reportsNobody() && !says("headline.switching", "headline.waiting") ? null : troubleAt ?? Date.now();
     alertStaff();
     await new Promise(resolve => setTimeout(resolve, ASK_MS));
   }
@@ -55,18 +62,16 @@ export function headline() {
   const known = store.headline;
   if (!access.in || (!known && !isLost())) return ["", t("page.loading")];
   if (isLost()) {
-    const since = t(hasLeader ? "headline.since" : "headline.down_since", { time: formatTime(lostAt) });
-    return ["alarm", ...(reportsNobody() ? sayHeadline(known) : sayNobody(known?.ovens_in_use ?? [])), since];
+    const since = t(hasLeader ? "headline.since" : "headline.down_since", { time: formatTime(troubleAt ?? Date.now()) });
+    return ["alarm", ...(reportsNobody() ? sayHeadline(known) : [t("headline.nobody"), ...askForHands(known?.ovens_in_use)]), since];
   }
   if (isOld()) {
     const old = t("headline.old", { time: formatTime(Date.now() - performance.now() + Math.min(store.readAt, store.headlineAt)) });
-    return known.level === "alarm" ? ["alarm", ...sayHeadline(known), old] : ["warning", old];
+    return known.level === "alarm" && !reportsNobody() ? ["alarm", ...sayHeadline(known), old] : ["warning", old];
   }
-  if (lostAt !== null || reportsNobody()) return ["warning", t("headline.switching")];
+  if (unreachableAt !== null || reportsNobody()) return ["warning", t("headline.switching")];
   return [known.level, ...sayHeadline(known)];
 }
-
-const sayNobody = ovens => [t("headline.nobody"), t("headline.stop_robots"), ovens.length ? t("headline.empty_ovens", { ovens: ovens.join(", ") }) : t("headline.check_ovens")];
 
 let alerted = new Set(), audio = null;
 const wantsAlerts = () => localStorage.getItem("alerts") === "on";

@@ -78,11 +78,12 @@ async function start(read, now) {
     if (read.read) await read.read();
     else {
       const asked = performance.now();
-      const { json } = await ask(read.path);
+      const { json, node } = await ask(read.path);
       // The replica read its state about halfway through the round trip. Countdowns start at that time.
       store[`${read.name}At`] = (asked + performance.now()) / 2;
       if (read.name === "headline" && store.headline && json.level !== store.headline.level) readAll();
       store[read.name] = read.whole ? json : json.items ?? json;
+      if (read.name === "headline") store.headlineFrom = node;
       if (read.reversed) json.items.reverse();
       if (read.name === "kitchen") noteCharge(json.in_charge);
     }

@@ -36,6 +36,10 @@ export function describeProblem({ type = "", status, detail }) {
 export const sayHeadline = ({ messages, next_order_at }) =>
   messages.map(m => t(m.key, { ...m.values, time: next_order_at && formatHour(next_order_at) }));
 
+/** Returns the instruction to empty the ovens, for a screen that can't reach the kitchen. Otherwise, the kitchen's headline contains it. */
+export const askForHands = (ovens = []) =>
+  [t("headline.stop_robots"), ovens.length ? t("headline.empty_ovens", { ovens: ovens.join(", ") }) : t("headline.check_ovens")];
+
 const codes = Object.keys(LANGUAGES), next = codes[(codes.indexOf(language) + 1) % codes.length];
 
 /** The next language, and the function that switches to it. */

@@ -4,7 +4,7 @@ import { may } from "./access.js";
 import { decide, handOut, listWishes, undoHandOut } from "./actions.js";
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
-import { isLost, needsHands } from "./headline.js";
+import { needsHands } from "./headline.js";
 import { labelButton } from "./labels.js";
 import { describeSlot, isInUse, readLane } from "./line.js";
 import { aboutArticle } from "./menu.js";
@@ -21,7 +21,7 @@ const listQuestions = () => (store.incidents ?? []).filter((i, _, all) => !isTwi
 export function listSteps() {
   const pizzas = idPizzas(), ovens = (store.devices ?? []).filter(d => d.kind === "oven");
   const steps = ovens.flatMap(d => (d.conveyor ? listBeltSteps : listSlotSteps)(d, pizzas)).sort((a, b) => a.dueIn - b.dueIn);
-  if (isLost()) steps.unshift({ key: "robots", name: t("todo.robots"), shown: ["bad act", t("todo.stop"), t("todo.stop.note")] });
+  steps.unshift({ key: "robots", name: t("todo.robots"), shown: ["bad act", t("todo.stop"), t("todo.stop.note")] });
   return steps.map((step, n) => ({ ...step, name: `${n + 1}. ${step.name}` }));
 }
 

@@ -2,7 +2,7 @@
 
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
-import { isLate, isLost } from "./headline.js";
+import { isLate, isLost, needsHands } from "./headline.js";
 import { describeSlot, findState, isInUse, readLane } from "./line.js";
 import { idPizzas, left, nameDish, store } from "./store.js";
 import { formatHour, t, translate } from "./text.js";
@@ -20,8 +20,8 @@ export function wall() {
   const here = store.devices.filter(d => d.standing !== "RETIRED").sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
   // Cameras are shown only if they are not working.
   const shown = here.filter(d => d.kind !== "camera" || ["bad", "warn"].includes(tone(d.state)));
-  const tiles = isLost() ? listSteps().map(stepTile) : shown.map(d => tile(d, pizzas));
-  const columns = tiles.length > 12 ? 4 : tiles.length > (isLost() ? 6 : 4) ? 3 : 2;
+  const tiles = needsHands() ? listSteps().map(stepTile) : shown.map(d => tile(d, pizzas));
+  const columns = tiles.length > 12 ? 4 : tiles.length > (needsHands() ? 6 : 4) ? 3 : 2;
   return [
     h("section.wall-line", { "aria-label": t("line.title"), class: `columns-${columns}` }, tiles.slice(0, TILES_MAX),
       tiles.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: tiles.length - TILES_MAX }))),
@@ -38,7 +38,7 @@ function tile(d, pizzas) {
       : slots.length ? slots.map(l => doing(d, l, pizzas)) : h("b.tile-word.soft", { key: "state" }, translate("state", "IDLE")));
 }
 
-const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.bad", { key }, h("span.tile-name", {}, name), fact(key, level, "count", time, text));
+const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), fact(key, level, "count", time, text));
 
 const fact = (key, level, kind, big, small) => h("div", { key, class: level }, h(`b.tile-${kind}`, {}, big), h("span.tile-what", {}, small));
 

@@ -3,24 +3,32 @@
 use std::time::Duration;
 
 use reqwest::StatusCode;
+use serde_json::Value;
 use tokio::time::timeout;
 
 use crate::doors::{add, closed};
 use crate::support::{Kitchen, client, send};
 
+/// Requests `path` from a replica until the body meets the condition, whatever the status is.
+async fn poll(kitchen: &Kitchen, node: u64, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
+    let polling = async {
+        loop {
+            let body = serde_json::from_str(&send(client().get(kitchen.url(node, path))).await.text).unwrap();
+            if holds(&body) {
+                break body;
+            }
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    timeout(Duration::from_secs(60), polling).await.unwrap_or_else(|_| panic!("timed out waiting for {path}"))
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn replica_without_majority_reports_alarm_in_headline_readiness_and_metrics() {
     let mut kitchen = Kitchen::open(2).await;
     kitchen.stop(2).await;
-    let not_ready = async {
-        loop {
-            let answer = send(client().get(kitchen.url(1, "/readyz"))).await;
-            if answer.status != StatusCode::OK {
-                break answer.expect(StatusCode::SERVICE_UNAVAILABLE);
-            }
-        }
-    };
-    let readiness = timeout(Duration::from_secs(60), not_ready).await.expect("the replica notices the loss");
+    let readiness = poll(&kitchen, 1, "/readyz", |body| body["headline"].to_string().contains("by hand")).await;
+    assert_eq!(readiness["ready"], false);
     let text =
         "Nobody controls the kitchen. Stop the robots with their own buttons. Check the ovens, and empty them by hand.";
     assert_eq!(readiness["headline"], text);

@@ -34,6 +34,10 @@ FIRST_PAINT = "performance.getEntriesByName('first-contentful-paint')[0].startTi
 CHECKLIST_IS_COMPLETE = """['Robots', ...document.getElementById('headline').textContent.match(/oven\\d/g) ?? []]
   .every(name => document.getElementById('checklist').textContent.includes(name))"""
 
+# Records the first instruction to use hands that the page draws, however briefly.
+WATCH_FOR_HANDS = """new MutationObserver(() => globalThis.hands ??= document.body.textContent.match(/.{0,80}(by hand|take it out).{0,80}/)?.[0])
+  .observe(document.body, { subtree: true, childList: true, characterData: true })"""
+
 
 def confirm_dialog(what, dialog_reason):
     """Returns a script that fills in the open dialog and confirms it."""
@@ -125,7 +129,9 @@ def check_failover(browser, kitchen):
     browser.open(kitchen.apis[killed])
     browser.wait_for("the page is live", "globalThis.brigade?.link.state === 'live'")
     browser.wait_for("the page knows all three replicas", "brigade.store.ready.size === 3")
+    browser.wait_for("a pizza is in an oven", IS_BAKING)
     browser.run("globalThis.mark = 'not reloaded'")
+    browser.run(WATCH_FOR_HANDS)
     kitchen.kill(f"node{killed}.toml")
     took_s = browser.wait_for("the page reads from another replica", "brigade.link.moves > 0 && brigade.link.state === 'live'")
     charge_s = browser.wait_for("the page shows the new replica in charge", f"/Replica [^{killed}] is in charge/.test(document.body.textContent)")
@@ -133,6 +139,7 @@ def check_failover(browser, kitchen):
     browser.wait_for("the page receives events again", f"brigade.store.events > {events} + 5")
     assert browser.run("globalThis.mark") == "not reloaded"
     assert browser.run("location.origin") == kitchen.apis[killed]
+    assert browser.run("globalThis.hands") is None, "a failover must not send staff to the ovens"
     print(f"replica {killed} was killed: the page was live again after {took_s:.2f} s, and showed the new replica in charge after {took_s + charge_s:.2f} s")
 
 
@@ -169,6 +176,32 @@ def check_silent_devices(browser, kitchen, folder):
         browser.shoot(f"{folder}/silent-devices.png")
     browser.wait_for("the alarm ends", "!document.body.classList.contains('lost')", limit_s=60)
     print(f"all devices were silent: the page showed the alarm after {took_s:.1f} s")
+
+
+def check_stalled_robots(program, folder):
+    """Holds the after-oven robots while the others still move. Every view must say to stop the robots before it says to empty an oven."""
+    with Kitchen(program, orders=10, speed=5, closed=False) as kitchen, Browser(1280, 800) as browser:
+        browser.open(kitchen.apis[1])
+        browser.wait_for("a pizza is in an oven", f"globalThis.brigade?.store.devices && {IS_BAKING}", 120)
+        for robot in [d["id"] for d in kitchen.get("/v1/devices")["items"] if d["kind"] == "robot.after_oven"]:
+            kitchen.ask(f"/v1/devices/{robot}/hold", {})
+        browser.wait_for("the alarm", "/no robot can pack.*Stop the robots.*by hand/.test(document.getElementById('headline').textContent)")
+        for view, first in [("whole", ".step"), ("wall", ".tile"), ("tablet", ".step")]:
+            browser.show(view)
+            browser.wait_for(f"the first step in the view {view}", f"document.querySelector('{first}').textContent.startsWith('1. Robots')")
+            browser.shoot(f"{folder}/stalled-{view}.png")
+
+
+def check_tablet_outage(kitchen, folder):
+    """Suspends two replicas. A person's tablet must only warn at first, and then say to stop the robots before it mentions the ovens."""
+    says = "document.getElementById('headline').textContent"
+    with kitchen.person("bob") as url, Browser(1024, 768) as tablet:
+        tablet.open(url)
+        tablet.wait_for("the tablet hears the kitchen", "brigade.desk.headline")
+        with kitchen.stopped(2), kitchen.stopped(3):
+            tablet.wait_for("the warning", f"/^(The kitchen does not respond to this tablet.|No connection)$/.test({says})")
+            tablet.wait_for("the alarm", f"/Stop the robots.*by hand/.test({says})", limit_s=60)
+            tablet.shoot(f"{folder}/nobody-person.png")
 
 
 def check_conveyor_outage(program, folder):
@@ -514,7 +547,9 @@ def main(program, folder):
     # The tablet has no key, so it needs an open kitchen.
     with Kitchen(program, orders=10, closed=False) as kitchen:
         check_person_replaces_robots(kitchen, folder)
+        check_tablet_outage(kitchen, folder)
     check_conveyor_outage(program, folder)
+    check_stalled_robots(program, folder)
     fleet.check_backend_page(program, folder)
     assert not design.findings, design.findings
     if os.environ.get("PAGE_TIMED"):

@@ -25,6 +25,7 @@ use tracing::{error, info, warn};
 
 use crate::config::{BackendConfig, Config, Mode};
 use crate::http;
+use crate::leader::backend_sync::contact;
 use crate::leader::{self, HeartbeatRecorder};
 use brigade_mqtt::broker::{Broker, Options as BrokerOptions};
 use brigade_net::files;
@@ -54,7 +55,8 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     if let Some(chronicle) = chronicle {
         supervisor.spawn_observer(chronicle.follow(status.subscribe()));
     }
-    supervisor.spawn(|stop| serve_peers(peers, node.clone(), recorder.clone(), peers_acceptor, stop));
+    supervisor
+        .spawn(|stop| serve_peers(peers, node.clone(), recorder.clone(), status.subscribe(), peers_acceptor, stop));
     if let Some(tls) = tls {
         supervisor.spawn(|stop| tls.revocations.follow(stop));
         supervisor.spawn(|stop| tls::follow(vec![tls.public, tls.peer], stop));
@@ -73,7 +75,10 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
         more_metrics: Some(Arc::new(telemetry::record())),
         stop,
     };
-    supervisor.spawn(|stop| serve_api(api, sources(stop), acceptor));
+    supervisor.spawn(|stop| serve_api(api, sources(stop), status.clone(), acceptor));
+    if let Some(backend) = &config.backend {
+        supervisor.spawn_observer(contact::follow(node.clone(), peers_dialer.clone(), status.clone(), backend.wait_ms));
+    }
     supervisor.spawn(|stop| http::access::ensure_admin_token(node.clone(), access, stop));
     supervisor.spawn(|stop| webhooks::run(node.clone(), webhook_sender, stop));
     spawn_optional_services(&mut supervisor, &config, &node);
@@ -196,21 +201,30 @@ async fn serve_peers(
     listener: TcpListener,
     node: RaftNode,
     recorder: Arc<HeartbeatRecorder>,
+    status: watch::Receiver<leader::Status>,
     acceptor: Option<Acceptor>,
     stop: CancellationToken,
 ) {
     let replica = node.clone();
     let report = get(move || std::future::ready(Json(recorder.report().with_node_state(&replica))));
-    let router = raft::server::router(node, stop.clone()).merge(Router::new().route("/witness", report));
+    let backend_problem = get(move || std::future::ready(Json(status.borrow().backend_problem)));
+    let own_routes = Router::new().route("/witness", report).route(contact::PATH, backend_problem);
+    let router = raft::server::router(node, stop.clone()).merge(own_routes);
     if let Err(error) = serve_with(listener, router, Limits::for_peers(), acceptor, stop).await {
         error!(%error, "The server for other replicas failed");
     }
 }
 
-async fn serve_api(listener: TcpListener, sources: http::Sources, acceptor: Option<Acceptor>) {
+async fn serve_api(
+    listener: TcpListener,
+    sources: http::Sources,
+    status: Arc<watch::Sender<leader::Status>>,
+    acceptor: Option<Acceptor>,
+) {
     let limits = http::Limits { connections_max: http::CONNECTIONS_MAX, ..http::Limits::default() };
     let stop = sources.stop.clone();
-    if let Err(error) = http::serve_with(listener, http::Api::router(sources), limits, acceptor, stop).await {
+    let router = http::Api::router_with_status(sources, status);
+    if let Err(error) = http::serve_with(listener, router, limits, acceptor, stop).await {
         error!(%error, "The API server failed");
     }
 }

@@ -13,20 +13,20 @@ use super::{Session, text};
 /// Timeout for each request.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Prints the alarm to standard error if no replica is ready. On a terminal, the text is shown in red.
+/// Prints the headline to standard error if no replica is ready. On a terminal, the text is shown in red.
 pub async fn raise(session: &Session) {
-    let mut headline = Value::Null;
+    let mut headline = None;
     for url in session.client.urls() {
-        if session.client.read(url, "/readyz", TIMEOUT).await.is_ok() {
+        // Unlike `/v1/headline`, this route tells callers with any token whether an election is in progress.
+        let readiness = session.client.read_readiness(url, TIMEOUT).await.unwrap_or_default();
+        if readiness["ready"] == true {
             return;
         }
-        if headline.is_null() {
-            headline = read_headline(&session.client, url).await;
-        }
+        headline = headline.or_else(|| readiness["headline"].is_string().then(|| text(&readiness, "/headline")));
     }
     let has_colours = stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let (red, plain) = if has_colours { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
-    eprintln!("{red}{}{plain}", describe(&headline));
+    eprintln!("{red}{}{plain}", headline.unwrap_or_else(describe_outage));
 }
 
 /// Fetches one replica's headline (its status summary). Returns null if the replica does not respond, or if its release does not support
@@ -36,11 +36,18 @@ pub async fn read_headline(client: &Client, url: &str) -> Value {
     text.ok().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
 }
 
-/// Returns the text of a replica's alarm, or a generic alarm text if the replica has not reported one.
+/// Returns the text for a replica that is not ready or reports an alarm. Only the replica can tell an outage from an election.
 pub fn describe(headline: &Value) -> String {
-    let general = ["headline.nobody", "headline.stop_robots", "headline.check_ovens"];
     match headline["level"].as_str() {
         Some("alarm") => text(headline, "/text"),
-        _ => general.map(|key| Message::new(key).to_english()).join(" "),
+        Some(_) => Message::new("headline.switching").to_english(),
+        None => describe_outage(),
     }
+}
+
+/// Returns the alarm for a kitchen in which no replica provides a headline.
+fn describe_outage() -> String {
+    ["headline.nobody", "headline.stop_robots", "headline.check_ovens"]
+        .map(|key| Message::new(key).to_english())
+        .join(" ")
 }

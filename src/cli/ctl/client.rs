@@ -64,6 +64,11 @@ impl Client {
         &self.urls
     }
 
+    /// Fetches `/readyz` from one replica, whether it is ready or not. Returns None if the replica does not respond.
+    pub async fn read_readiness(&self, url: &str, limit: Duration) -> Option<Value> {
+        self.http.get(format!("{url}/readyz")).timeout(limit).send().await.ok()?.json().await.ok()
+    }
+
     /// Fetches `path` from one replica and returns the response body as text.
     pub async fn read(&self, url: &str, path: &str, limit: Duration) -> Result<String, String> {
         let request = self.http.get(format!("{url}{path}")).timeout(limit);

@@ -40,11 +40,15 @@ fn rate(k: &Value) -> String {
 /// `its orders can be started for another 4m 30s; 0 outcomes to deliver`.
 fn backend(k: &Value) -> String {
     let waiting = format!("{} outcomes to deliver", k["feed_waiting"]);
-    match k["backend"]["lease_left_ms"].as_u64() {
-        None => "-".to_owned(),
-        Some(0) => format!("no contact for too long, so its orders can't be started; {waiting}"),
-        Some(_) => format!("its orders can be started for another {}; {waiting}", span(k, "/backend/lease_left_ms")),
-    }
+    let state = match (k["backend_problem"].as_str(), k["backend"]["lease_left_ms"].as_u64()) {
+        (Some("rejected"), _) => "it rejects this kitchen: check backend.token, and read the leader's log".to_owned(),
+        (Some("lease_expired"), _) => "no contact for too long, so its orders can't be started".to_owned(),
+        (Some(_), _) => "no contact, so no orders arrive".to_owned(),
+        (None, None) => return "-".to_owned(),
+        (None, Some(0)) => "no order to start".to_owned(),
+        (None, Some(_)) => format!("its orders can be started for another {}", span(k, "/backend/lease_left_ms")),
+    };
+    format!("{state}; {waiting}")
 }
 
 fn show(k: &Value) -> String {

@@ -3,7 +3,10 @@
 //!
 //! The most severe condition takes precedence. The headline is available without a quorum, because it must be able to report the loss of
 //! quorum.
+//!
+//! Only this module decides when staff must empty the ovens by hand. Clients recognize that decision by the message `headline.stop_robots`.
 
+mod observer;
 pub mod question;
 #[cfg(test)]
 mod tests;
@@ -12,14 +15,16 @@ use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
 
-use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, OrderStatus, Standing};
-use brigade_replica::RaftNode;
+use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Standing};
 use brigade_web::Message;
 
 use crate::config::SiteConfig;
 use crate::forecasts::Forecasts;
+use crate::leader::BackendProblem;
 
 use question::{describe_question, find_most_urgent, join, name_order};
+
+pub use observer::{Observer, ReplicaFacts};
 
 /// Maximum total size of the headline messages that are sent to a tablet, in bytes. They are sent as part of a lease message, which is
 /// limited to 4,096 bytes.
@@ -58,6 +63,7 @@ pub enum Level {
 /// Everything that the headline depends on.
 #[derive(Clone, Debug, Default)]
 struct Facts {
+    replica: ReplicaFacts,
     has_controller: bool,
     are_devices_silent: bool,
     ovens_in_use: Vec<String>,
@@ -70,9 +76,7 @@ struct Facts {
     /// Devices that belong to the kitchen, but are not being assigned work.
     devices_out: Vec<String>,
     is_draining: bool,
-    is_disk_low: bool,
-    is_replica_missing: bool,
-    has_lost_backend: bool,
+    backend_problem: Option<BackendProblem>,
     /// Names of the orders that are late.
     late_orders: Vec<String>,
     /// Name of an order that is not late yet, but is forecast to be.
@@ -81,26 +85,10 @@ struct Facts {
     next_order: Option<String>,
 }
 
-/// The replica-specific inputs to the headline.
-#[derive(Clone, Copy, Debug)]
-pub struct ReplicaFacts {
-    is_cut_off: bool,
-    is_disk_low: bool,
-    is_member_missing: bool,
-}
-
-impl ReplicaFacts {
-    pub fn of(node: &RaftNode, is_cut_off: bool) -> Self {
-        Self { is_cut_off, is_disk_low: node.space().is_low(), is_member_missing: node.is_member_missing() }
-    }
-}
-
 impl Headline {
     pub fn of(kitchen: &Kitchen, now: Millis, replica: ReplicaFacts, forecasts: &Forecasts, site: &SiteConfig) -> Self {
         let next_at = find_next_order(forecasts, kitchen, now);
-        let mut facts = Facts::of(kitchen, now);
-        (facts.is_disk_low, facts.is_replica_missing) = (replica.is_disk_low, replica.is_member_missing);
-        facts.has_controller &= !replica.is_cut_off;
+        let mut facts = Facts::of(kitchen, now, replica);
         facts.delayed_order = find_delayed_order(forecasts, kitchen, now);
         facts.next_order = next_at.map(|wall| site.format_time(wall));
         let mut headline = facts.into_headline();
@@ -118,8 +106,40 @@ impl Headline {
 }
 
 /// Returns the headline that a replica shows when it has no quorum. This headline contains no kitchen data.
-pub fn without_controller() -> Headline {
-    Facts::default().into_headline()
+pub fn without_controller(replica: ReplicaFacts) -> Headline {
+    Facts { replica, ..Facts::default() }.into_headline()
+}
+
+/// Returns the problem with the main backend, given the one that the node in charge has `observed`. An expired lease alone is no problem,
+/// because the lease is renewed only while an order is waiting.
+pub fn find_backend_problem(
+    kitchen: &Kitchen,
+    now: Millis,
+    observed: Option<BackendProblem>,
+) -> Option<BackendProblem> {
+    let are_orders_blocked = kitchen.meta().backend.lease_until <= now && kitchen.orders().any(Order::is_returnable);
+    let blocked = are_orders_blocked.then_some(BackendProblem::LeaseExpired);
+    observed.filter(|problem| *problem == BackendProblem::Rejected).or(blocked).or(observed)
+}
+
+pub fn describe_backend_problem(problem: BackendProblem) -> Message {
+    Message::new(match problem {
+        BackendProblem::Rejected => "headline.backend_rejected",
+        BackendProblem::Silent => "headline.backend_silent",
+        BackendProblem::LeaseExpired => "headline.backend",
+    })
+}
+
+fn has_controller(kitchen: &Kitchen) -> bool {
+    kitchen.in_charge().is_some() && !kitchen.meta().cluster.has_yielded
+}
+
+fn is_working(device: &Device, kitchen: &Kitchen) -> bool {
+    device.is_up() && !kitchen.is_held(&device.id)
+}
+
+fn is_stalled(kitchen: &Kitchen, action: Action) -> bool {
+    !kitchen.devices().any(|device| is_working(device, kitchen) && device.facts.can(action))
 }
 
 fn find_next_order(forecasts: &Forecasts, kitchen: &Kitchen, now: Millis) -> Option<u64> {
@@ -145,62 +165,78 @@ fn find_delayed_order(forecasts: &Forecasts, kitchen: &Kitchen, now: Millis) -> 
 }
 
 impl Facts {
-    fn of(kitchen: &Kitchen, now: Millis) -> Self {
+    fn of(kitchen: &Kitchen, now: Millis, replica: ReplicaFacts) -> Self {
         let meta = kitchen.meta();
         let name = |is_wanted: &dyn Fn(&Device) -> bool| {
             kitchen.devices().filter(|device| is_wanted(device)).map(|device| device.id.to_string()).collect()
         };
-        let works = |device: &Device| device.is_up() && !kitchen.is_held(&device.id);
         let belongs = |device: &Device| !matches!(device.standing, Standing::Pending | Standing::Retired);
         let open = kitchen.incidents().filter(|incident| incident.answer.is_none());
         let question = find_most_urgent(open.map(|incident| &incident.question));
         Self {
-            has_controller: kitchen.in_charge().is_some() && !meta.cluster.has_yielded,
+            has_controller: has_controller(kitchen) && !replica.is_cut_off,
             are_devices_silent: kitchen.are_devices_silent(),
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
-            stalled: STAGES
-                .into_iter()
-                .filter(|action| !kitchen.devices().any(|d| works(d) && d.facts.can(*action)))
-                .collect(),
+            stalled: STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect(),
             holds: meta.held_zones.contains("").then(|| kitchen.holds_on(&HoldTarget::Zone(String::new())).to_vec()),
             question: question.map(|question| describe_question(question, kitchen)),
-            devices_out: name(&|d| belongs(d) && !works(d)),
+            devices_out: name(&|d| belongs(d) && !is_working(d, kitchen)),
             is_draining: meta.draining,
-            has_lost_backend: meta.backend.known && meta.backend.lease_until <= now,
+            backend_problem: find_backend_problem(kitchen, now, replica.backend_problem),
             late_orders: kitchen.active_orders().filter(|order| order.promised_at < now).map(name_order).collect(),
+            replica,
             ..Self::default()
         }
     }
 
     fn into_headline(self) -> Headline {
-        let alarm = self.find_alarm().map(|messages| (Level::Alarm, messages));
+        let interruption = self.find_interruption().map(|message| (Level::Warning, vec![message]));
+        let alarm = || self.find_alarm().map(|messages| (Level::Alarm, messages));
         let warning = || self.find_warning().map(|messages| (Level::Warning, messages));
-        let (level, messages) = alarm.or_else(warning).unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
+        let found = interruption.or_else(alarm).or_else(warning);
+        let (level, messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
         let text = messages.iter().map(Message::to_english).collect::<Vec<_>>().join(" ");
         Headline { level, text, messages, next_order_at: None, ovens_in_use: self.ovens_in_use }
     }
 
+    /// Reports a loss of control that may still end by itself, such as an election. Robots finish their tasks in the meantime.
+    fn find_interruption(&self) -> Option<Message> {
+        let key = if self.has_controller { "headline.waiting" } else { "headline.switching" };
+        (self.is_uncontrolled() && !self.replica.is_control_lost).then(|| Message::new(key))
+    }
+
+    fn is_uncontrolled(&self) -> bool {
+        !self.has_controller || self.are_devices_silent
+    }
+
+    /// Returns the only instruction to empty the ovens. A robot may still be moving, so people must stop it before they reach into an oven.
+    fn ask_for_hands(&self) -> [Message; 2] {
+        let ovens = match self.ovens_in_use.is_empty() {
+            true => Message::new("headline.check_ovens"),
+            false => Message::new("headline.empty_ovens").with("ovens", join(&self.ovens_in_use)),
+        };
+        [Message::new("headline.stop_robots"), ovens]
+    }
+
     fn find_alarm(&self) -> Option<Vec<Message>> {
-        let ovens = (!self.ovens_in_use.is_empty())
-            .then(|| Message::new("headline.empty_ovens").with("ovens", join(&self.ovens_in_use)));
-        if !self.has_controller || self.are_devices_silent {
-            let ovens = ovens.unwrap_or_else(|| Message::new("headline.check_ovens"));
+        let are_ovens_in_use = !self.ovens_in_use.is_empty();
+        if self.is_uncontrolled() {
             let cause = Message::new(if self.are_devices_silent { "headline.silent" } else { "headline.nobody" });
             let remedy = self.are_devices_silent.then(|| Message::new("headline.network"));
-            // A robot may still be moving, so people must stop it before they reach into an oven.
-            let messages = [cause, Message::new("headline.stop_robots"), ovens];
-            return Some(messages.into_iter().chain(remedy).collect());
+            return Some([cause].into_iter().chain(self.ask_for_hands()).chain(remedy).collect());
         }
         if let Some(holds) = &self.holds {
-            let risk = ovens.map(|message| Message { key: "headline.ovens_bake".to_owned(), ..message });
+            let risk =
+                are_ovens_in_use.then(|| Message::new("headline.ovens_bake").with("ovens", join(&self.ovens_in_use)));
             let question = self.question.clone().filter(|_| holds.is_empty());
             return Some([describe_holds(holds)].into_iter().chain(question).chain(risk).collect());
         }
         let stage = self.stalled.first()?;
         let missing = if self.stalled == STAGES { "device" } else { stage.as_str() };
         let cause = Message::new(&format!("headline.no_{missing}"));
-        let ovens = ovens.filter(|_| *stage == Action::Finish);
-        Some([cause].into_iter().chain(ovens).chain(self.question.clone()).collect())
+        let needs_hands = *stage == Action::Finish && are_ovens_in_use && self.replica.are_ovens_unattended;
+        let hands = needs_hands.then(|| self.ask_for_hands()).into_iter().flatten();
+        Some([cause].into_iter().chain(hands).chain(self.question.clone()).collect())
     }
 
     fn find_warning(&self) -> Option<Vec<Message>> {
@@ -212,16 +248,20 @@ impl Facts {
         let delayed =
             self.delayed_order.as_ref().map(|order| Message::new("headline.will_be_late").with("order", order));
         let warnings = [
-            when(self.is_disk_low, "headline.disk"),
+            when(self.replica.is_disk_low, "headline.disk"),
             self.question.clone(),
             slower,
-            when(self.has_lost_backend, "headline.backend"),
             when(self.is_draining, "headline.draining"),
             late.or(delayed),
         ];
-        // Always show the warning about a missing replica. The problem has no visible effect on cooking, so it would otherwise go
-        // unnoticed.
-        let messages = warnings.into_iter().flatten().take(2).chain(when(self.is_replica_missing, "headline.replica"));
+        let outdated = &self.replica.outdated_members;
+        // These problems have no visible effect on cooking. They are always shown, because they would otherwise go unnoticed.
+        let invisible = [
+            self.backend_problem.map(describe_backend_problem),
+            when(self.replica.is_member_missing, "headline.replica"),
+            count("headline.old_rules", outdated.len()).map(|m| m.with("nodes", join(outdated))),
+        ];
+        let messages = warnings.into_iter().flatten().take(2).chain(invisible.into_iter().flatten());
         Some(messages.collect::<Vec<_>>()).filter(|messages| !messages.is_empty())
     }
 

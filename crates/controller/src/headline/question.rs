@@ -84,6 +84,23 @@ pub fn blocks_device(question: &Question) -> bool {
     }
 }
 
+/// Returns the prompt for operators. Like the message for staff, it never sends a person into the line while robots may move.
+pub fn write_prompt(question: &Question) -> String {
+    let precaution = if needs_hands(question) { "Stop the robots first. " } else { "" };
+    format!("{precaution}{}", question.text())
+}
+
+/// Returns true if a person must reach into an oven or a robot's working area to answer the question.
+fn needs_hands(question: &Question) -> bool {
+    matches!(
+        question,
+        Question::RemoveFromOven { .. }
+            | Question::ClearLane { .. }
+            | Question::SlotDisputed { .. }
+            | Question::PizzaFell { .. }
+    )
+}
+
 /// Returns a list such as `oven1, oven2`.
 pub fn join(names: impl IntoIterator<Item = impl ToString>) -> String {
     names.into_iter().map(|name| name.to_string()).collect::<Vec<_>>().join(", ")

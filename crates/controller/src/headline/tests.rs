@@ -25,32 +25,43 @@ fn more_severe_condition_takes_precedence_in_headline() {
     assert_headline(&facts, Level::Warning, "Order 7 is late.");
     facts.devices_out = vec!["robot2".to_owned()];
     facts.question = Some(Message::new("question.clear_lane").with("place", "robot2"));
-    assert_headline(&facts, Level::Warning, "Something was left in robot2. Remove it. Slower: cooking without robot2.");
+    assert_headline(
+        &facts,
+        Level::Warning,
+        "Something was left in robot2. Stop the robots, then remove it. Slower: cooking without robot2.",
+    );
     (facts.stalled, facts.question) = (vec![Action::Finish], None);
-    let text = "The kitchen can't cook: no robot can pack pizzas. Take the pizzas out of oven1, oven3 by hand.";
+    assert_headline(&facts, Level::Alarm, "The kitchen can't cook: no robot can pack pizzas.");
+    facts.replica.are_ovens_unattended = true;
+    let text = "The kitchen can't cook: no robot can pack pizzas. Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand.";
     assert_headline(&facts, Level::Alarm, text);
     facts.stalled = STAGES.to_vec();
-    let text = "The kitchen can't cook: no device is working. Take the pizzas out of oven1, oven3 by hand.";
+    let text = "The kitchen can't cook: no device is working. Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand.";
     assert_headline(&facts, Level::Alarm, text);
     facts.holds = Some(vec![Hold { owner: "Maria".to_owned(), reason: "strange noise".to_owned(), since_wall: 0 }]);
     assert_headline(&facts, Level::Alarm, "Stopped by Maria: strange noise. Pizzas keep baking in oven1, oven3.");
     facts.has_controller = false;
+    assert_headline(&facts, Level::Warning, "Switching to another control computer…");
+    facts.replica.is_control_lost = true;
     let text = "Nobody controls the kitchen. Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand.";
     assert_headline(&facts, Level::Alarm, text);
 }
 
 #[test]
 fn headline_level_is_not_ok_if_there_is_any_problem() {
-    let problems: [fn(&mut Facts); 9] = [
+    let problems: [fn(&mut Facts); 12] = [
         |facts| facts.are_devices_silent = true,
         |facts| facts.holds = Some(Vec::new()),
         |facts| facts.stalled = vec![Action::Prep],
         |facts| facts.stalled = vec![Action::Bake],
         |facts| facts.question = Some(Message::new("question.another_cluster")),
         |facts| facts.is_draining = true,
-        |facts| facts.is_disk_low = true,
-        |facts| facts.is_replica_missing = true,
-        |facts| facts.has_lost_backend = true,
+        |facts| facts.replica.is_disk_low = true,
+        |facts| facts.replica.is_member_missing = true,
+        |facts| facts.replica.outdated_members = vec![3],
+        |facts| facts.backend_problem = Some(BackendProblem::Rejected),
+        |facts| facts.backend_problem = Some(BackendProblem::Silent),
+        |facts| facts.backend_problem = Some(BackendProblem::LeaseExpired),
     ];
     for problem in problems {
         let mut facts = dinner();
@@ -61,9 +72,47 @@ fn headline_level_is_not_ok_if_there_is_any_problem() {
 }
 
 #[test]
+fn instruction_to_empty_ovens_needs_lasting_outage_and_follows_stop() {
+    for bits in 0..1 << 7 {
+        let bit = |n: u32| bits >> n & 1 == 1;
+        let mut facts = Facts { has_controller: bit(0), are_devices_silent: bit(1), ..dinner() };
+        facts.stalled = if bit(2) { vec![Action::Finish] } else { Vec::new() };
+        facts.holds = bit(3).then(Vec::new);
+        facts.ovens_in_use.retain(|_| bit(4));
+        (facts.replica.is_control_lost, facts.replica.are_ovens_unattended) = (bit(5), bit(6));
+        let is_lasting = if facts.is_uncontrolled() { bit(5) } else { bit(6) };
+        let text = facts.into_headline().text;
+        if let Some((before, _)) = text.split_once("by hand") {
+            assert!(is_lasting && before.contains("Stop the robots"), "{bits:07b}: {text}");
+        }
+    }
+}
+
+#[test]
+fn question_that_needs_hands_says_to_stop_robots() {
+    use brigade_kitchen::disputes::Claim;
+    use brigade_kitchen::incident::Question;
+
+    let (pizza, oven) = ("1.0.0".parse().unwrap(), || "oven1".parse().unwrap());
+    let place = || brigade_kitchen::Place { device: oven(), lane: 0 };
+    let questions = [
+        Question::RemoveFromOven { pizza, place: place() },
+        Question::ClearLane { place: place() },
+        Question::SlotDisputed { pizza, robot: "robot1".parse().unwrap(), place: place(), claim: Claim::PutIn },
+        Question::PizzaFell { device: oven() },
+    ];
+    for question in questions {
+        let message = describe_question(&question, &Kitchen::default()).to_english();
+        assert!(message.contains("Stop the robots, then "), "{message}");
+        assert!(question::write_prompt(&question).starts_with("Stop the robots first. "), "{question:?}");
+    }
+}
+
+#[test]
 fn headline_with_many_ovens_is_shortened_for_tablet() {
     let ovens_in_use = (0..100).map(|n| format!("{n:048}")).collect();
-    let short = Facts { has_controller: false, ovens_in_use, ..dinner() }.into_headline().shorten_for_tablet();
+    let replica = ReplicaFacts { is_control_lost: true, ..ReplicaFacts::default() };
+    let short = Facts { has_controller: false, ovens_in_use, replica, ..dinner() }.into_headline().shorten_for_tablet();
     assert_eq!(
         (&short["level"], &short["messages"]),
         (&json!("alarm"), &json!(["headline.nobody", "headline.stop_robots"].map(Message::new)))

@@ -12,7 +12,7 @@ use utoipa::IntoParams;
 
 use crate::leader::backend_sync::answer::Error as AnswerError;
 use crate::leader::backend_sync::request::{self, RequestContent};
-use crate::leader::backend_sync::{ChangeLimits, follow_answer, lines};
+use crate::leader::backend_sync::{ChangeLimits, contact, follow_answer, lines};
 use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 
 use super::Api;
@@ -114,5 +114,6 @@ pub async fn answer(
     }
     let epoch = api.node().with_kitchen(brigade_kitchen::Kitchen::epoch);
     follow_answer(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
+    api.0.status.send_modify(contact::note_exchange);
     Ok(StatusCode::NO_CONTENT)
 }

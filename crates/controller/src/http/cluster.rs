@@ -32,7 +32,8 @@ use super::views::cluster::{BrokerView, ClusterView, LogView, MemberView, Tenure
     responses((status = 200, body = ClusterView)),
 )]
 pub async fn show(State(api): State<Api>) -> Answer<ClusterView> {
-    let (status, index) = (api.node().status(), api.node().applied_index());
+    let (mut status, index) = (api.node().status(), api.node().applied_index());
+    status.leader.take_if(|_| api.is_isolated());
     let options = api.node().options();
     let log = LogView { last: status.last_log, committed: status.committed, applied: index, snapshot: status.snapshot };
     let body = ClusterView {

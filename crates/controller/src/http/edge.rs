@@ -57,7 +57,7 @@ fn too_slow(method: &Method) -> Problem {
 }
 
 fn label(api: &Api, index: u64, response: &mut Response) {
-    let leader = api.node().leader().map_or(HeaderValue::from_static("none"), |l| HeaderValue::from(l.node));
+    let leader = api.find_live_leader().map_or(HeaderValue::from_static("none"), HeaderValue::from);
     let headers = response.headers_mut();
     // A forwarded response already has the leader's headers.
     headers.entry(INDEX_HEADER).or_insert(HeaderValue::from(index));

@@ -4,7 +4,10 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 
+use brigade_kitchen::Kitchen;
 use brigade_replica::Sideline;
+
+use crate::headline::{ReplicaFacts, describe_backend_problem, find_backend_problem, without_controller};
 
 use super::access::{Caller, who};
 use super::problems::{Kind, Problem};
@@ -52,25 +55,40 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
 )]
 pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, Json<ReadyView>) {
     let cut_off = cut_off(&api).await;
+    let replica = headline::observe(&api, cut_off.is_some());
+    let warnings = warnings(&api, &replica);
     // This route requires no token, but the full headline can contain device and staff names. Show the full headline only to callers that
     // have access to `/v1/headline`.
     let headline = match caller.is_permitted_by(who(&Method::GET, "/v1/headline")) {
-        true => Some(headline::read(&api, cut_off.is_some()).body),
-        false => cut_off.is_some().then(crate::headline::without_controller),
+        true => Some(headline::read(&api, replica).body),
+        false => cut_off.is_some().then(|| without_controller(replica)),
     };
     let reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off).collect();
     let headline = headline.map(|headline| headline.text);
     let status = if reasons.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings: warnings(&api), headline }))
+    (status, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings, headline }))
 }
 
-fn warnings(api: &Api) -> Vec<String> {
+fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {
     let space = api.node().space();
     let (free, min) = (space.free_bytes.unwrap_or(0) >> 20, space.free_min_bytes >> 20);
     let low = format!("the disk is nearly full: {free} MB are free, and {min} MB are needed. Free up space");
     let in_maintenance = matches!(api.node().sideline(), Some(Sideline::Maintenance));
     let in_maintenance = in_maintenance.then(|| "this node is in maintenance: it votes, but can't lead".to_owned());
-    space.is_low().then_some(low).into_iter().chain(in_maintenance).chain(api.node().clock_warning()).collect()
+    let backend = api.read_now(|kitchen, now| find_backend_problem(kitchen, now, replica.backend_problem)).body;
+    let backend = backend.map(|problem| describe_backend_problem(problem).to_english());
+    let warnings = [space.is_low().then_some(low), in_maintenance, api.node().clock_warning(), backend];
+    let outdated = replica.outdated_members.iter().map(|member| describe_outdated_member(api, *member));
+    warnings.into_iter().flatten().chain(outdated).collect()
+}
+
+fn describe_outdated_member(api: &Api, member: u64) -> String {
+    let (current, newest) = (api.node().with_kitchen(Kitchen::rules), api.node().options().rules_max);
+    let cause = match api.node().watch_rules().borrow().get(&member) {
+        Some(rules) => format!("supports only version {rules}. Upgrade it, or remove its rules_max"),
+        None => "has not reported its version. Start it, or remove it from the cluster".to_owned(),
+    };
+    format!("the kitchen uses rules version {current} instead of {newest}, because node {member} {cause}")
 }
 
 fn reasons(api: &Api) -> Vec<String> {

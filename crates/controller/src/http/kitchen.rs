@@ -6,6 +6,8 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::{Command, Kitchen, Millis, Role};
 
+use crate::headline::find_backend_problem;
+
 use super::Api;
 use super::access::Caller;
 use super::answer::Answer;
@@ -31,6 +33,7 @@ pub async fn show(
 ) -> Result<Answer<KitchenView>, Problem> {
     let read = api.read(query.consistency, |kitchen, now| view(&api, kitchen, now));
     let mut answer = read.await?.map(with_limit);
+    answer.body.in_charge.take_if(|_| answer.staleness.is_some() && api.is_isolated());
     // Shops must not see the names of staff.
     if caller.role() == Some(Role::Shop) {
         answer.body.holds.clear();
@@ -39,7 +42,11 @@ pub async fn show(
 }
 
 fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
-    (KitchenView::of(&api.sources().cluster, kitchen, now), Backlog::of(kitchen, now))
+    let backend_problem = find_backend_problem(kitchen, now, api.sources().leader.borrow().backend_problem);
+    (
+        KitchenView { backend_problem, ..KitchenView::of(&api.sources().cluster, kitchen, now) },
+        Backlog::of(kitchen, now),
+    )
 }
 
 /// Fills in `limit` and `rate`. This requires sorting all queued pizzas, so the function is called after the kitchen's lock has been

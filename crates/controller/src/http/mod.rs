@@ -110,6 +110,10 @@ pub struct Api(Arc<Inner>);
 
 struct Inner {
     sources: Sources,
+    /// Receives the time of the backend's last poll.
+    status: Arc<watch::Sender<leader::Status>>,
+    /// Tracks how long the conditions in the headline have lasted.
+    observer: parking_lot::Mutex<crate::headline::Observer>,
     /// The body of `/openapi.json`, which is built on the first request.
     description: OnceLock<Bytes>,
     /// HTTP client for requests to the leader.
@@ -142,6 +146,11 @@ pub const CONNECTIONS_MAX: usize = 4_096;
 impl Api {
     /// Builds the router with all routes.
     pub fn router(sources: Sources) -> Router {
+        Self::router_with_status(sources, Arc::default())
+    }
+
+    /// Like `router`, but records the backend's polls in `status`, which is the sender for `Sources::leader`.
+    pub(crate) fn router_with_status(sources: Sources, status: Arc<watch::Sender<leader::Status>>) -> Router {
         let (router, _) = routes().split_for_parts();
         let client = forward::client(&sources.dialer);
         let gate = access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min);
@@ -151,6 +160,8 @@ impl Api {
         let large_bodies = Arc::new(Semaphore::new(forward::LARGE_BODIES_MAX));
         let api = Self(Arc::new(Inner {
             sources,
+            status,
+            observer: parking_lot::Mutex::default(),
             description: OnceLock::new(),
             client,
             gate,
@@ -162,6 +173,7 @@ impl Api {
             streams,
             shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),
         }));
+        tokio::spawn(headline::keep_observing(Arc::downgrade(&api.0)));
         router
             .merge(page::files())
             .fallback(unknown_route)

@@ -45,7 +45,7 @@ use brigade_replica::{RaftNode, Sideline, TransferError};
 use link::Connections;
 
 pub use heartbeats::HeartbeatRecorder;
-pub use status::{BackendStatus, BrokerStatus, Status};
+pub use status::{BackendProblem, BackendStatus, BrokerStatus, Status};
 pub use tenure::{EndOfTenure, Tenure};
 
 /// Options for this node's tenures.

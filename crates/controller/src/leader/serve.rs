@@ -15,7 +15,7 @@ use brigade_net::clock::boottime_ms;
 use brigade_protocol::{AllCmd, Cmd, Heartbeat, Leader, Leaf, Lease, Payload, Topic, encode};
 use brigade_web::access::{Bucket, Limiter};
 
-use crate::headline::{Headline, ReplicaFacts};
+use crate::headline::{Headline, Observer};
 
 use super::heartbeats::{HeartbeatReport, ask_others, merged};
 use super::intake::{MessageAction, is_outdated_leader_message, read};
@@ -180,11 +180,13 @@ fn is_tablet(device: &Device) -> bool {
 
 /// Computes the headline if the kitchen has any tablets. The heartbeat handler only copies the result. If that handler computed the
 /// headline's forecasts itself, it would delay the leases for other devices.
-fn refresh_headline(shared: &Shared) {
+fn refresh_headline(shared: &Shared, observer: &mut Observer) {
+    let status = shared.status.borrow().clone();
+    let replica = observer.observe(&shared.node, &status, false);
     if !shared.node.kitchen().devices().any(is_tablet) {
         return;
     }
-    let (replica, now) = (ReplicaFacts::of(&shared.node, false), shared.node.now());
+    let now = shared.node.now();
     let headline = Headline::of(&shared.node.kitchen(), now, replica, &shared.forecasts, &shared.options.site);
     *shared.headline.lock() = Some(headline.shorten_for_tablet());
 }
@@ -267,6 +269,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let http = brigade_net::tls::PeerHttp::new(&shared.options.peer_dialer);
     let mut reports: (Millis, Vec<HeartbeatReport>) = (0, Vec::new());
     let mut detector = ImpairmentDetector::default();
+    let mut observer = Observer::default();
     loop {
         tokio::time::sleep(TICK).await;
         if shared.node.sideline().is_some() {
@@ -275,7 +278,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
         let mono = boottime_ms();
         if reports.0 + ASK_OTHERS_MS <= mono {
             reports = (mono, ask_others(&http, &heartbeat_urls(&shared)).await);
-            refresh_headline(&shared);
+            refresh_headline(&shared, &mut observer);
         }
         let hearing = MonitorInput {
             mono: boottime_ms(),

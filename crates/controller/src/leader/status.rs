@@ -1,5 +1,8 @@
 //! Status of a node, including whether it is in charge of the devices. Used only for the API, metrics and logs.
 
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
 use brigade_kitchen::{Epoch, NodeId};
 
 /// Whether a node is in charge of the devices, along with its connections and counters.
@@ -14,6 +17,8 @@ pub struct Status {
     pub brokers: Vec<BrokerStatus>,
     /// State of the connection to the main backend. None before the first exchange.
     pub backend: Option<BackendStatus>,
+    /// The problem with the main backend, according to the node in charge. Every replica knows it.
+    pub backend_problem: Option<BackendProblem>,
     /// Number of times this process has taken charge.
     pub tenures: u64,
     /// Number of instructions published by this process, including retransmissions.
@@ -32,6 +37,16 @@ pub struct BrokerStatus {
     pub url: String,
     /// Whether this node is connected and subscribed.
     pub connected: bool,
+}
+
+/// Why the main backend's orders are not being made. `rejected`: the backend refuses the kitchen's requests, for example because of its
+/// token. `silent`: the exchanges have stopped. `lease_expired`: orders are waiting, but the backend has not renewed their lease.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum BackendProblem {
+    Rejected,
+    Silent,
+    LeaseExpired,
 }
 
 /// State of this node's connection to the main backend.

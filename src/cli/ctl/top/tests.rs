@@ -61,6 +61,9 @@ fn lost_connection_shows_error_and_keeps_countdowns_running() {
 fn alarm_is_shown_if_no_replica_controls_kitchen() {
     let mut screen = dinner();
     screen.seen.is_cut_off = true;
+    let election = print(&screen, (80, 24));
+    assert!(election.contains("Switching to another") && !election.contains("by hand"), "{election}");
+    screen.seen.headline = serde_json::Value::Null;
     assert!(print(&screen, (80, 24)).contains("Nobody controls the kitchen. Stop the robots"));
     let text = "Nobody controls the kitchen. Stop the robots with their own buttons. Take the pizzas out of oven1, oven2 by hand.";
     screen.seen.headline = serde_json::json!({ "level": "alarm", "text": text });

@@ -20,7 +20,7 @@ pub struct ClusterView {
     pub rules: u32,
     /// Node ID of the replica that served the request.
     pub seen_by: u64,
-    /// Node ID of the leader. Null if unknown to this replica.
+    /// Node ID of the leader. Null if unknown to this replica, or if this replica has no contact with a majority.
     pub leader: Option<u64>,
     /// Current Raft term.
     pub term: u64,

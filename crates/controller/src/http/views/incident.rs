@@ -10,7 +10,7 @@ use brigade_web::Message;
 
 use super::time::{rfc3339, until};
 use super::words::QuestionWord;
-use crate::headline::question::{blocks_device, describe_question};
+use crate::headline::question::{blocks_device, describe_question, write_prompt};
 
 /// An incident: a situation that needs an operator's decision.
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -87,7 +87,7 @@ impl IncidentView {
         let mut view = Self {
             id: incident.id,
             kind,
-            question: incident.question.text(),
+            question: write_prompt(&incident.question),
             message: describe_question(&incident.question, kitchen),
             blocks_device: blocks_device(&incident.question),
             decisions,

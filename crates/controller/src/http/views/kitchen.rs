@@ -47,7 +47,7 @@ pub struct KitchenView {
     pub held_zones: Vec<String>,
     /// People who have put a zone or the whole kitchen on hold. Always empty for callers with the `shop` role.
     pub holds: Vec<HoldView>,
-    /// Controller node that is in charge of the devices.
+    /// Controller node that is in charge of the devices. Null if there is none, or if this replica has no contact with a majority.
     pub in_charge: Option<InChargeView>,
     /// Number of open orders.
     pub open_orders: usize,
@@ -69,6 +69,9 @@ pub struct KitchenView {
     pub feed_waiting: usize,
     /// State of the connection to the main backend. Null if the kitchen has never been connected to a backend.
     pub backend: Option<BackendView>,
+    /// Why the main backend's orders are not being made. Missing if there is no such problem.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backend_problem: Option<crate::leader::BackendProblem>,
     /// Time of the last log entry that was applied (RFC 3339, UTC).
     pub last_entry_at: String,
 }
@@ -77,6 +80,7 @@ pub struct KitchenView {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct BackendView {
     /// Time left on the assignment lease, in milliseconds, or 0 if it has expired. The kitchen starts backend orders only while the lease is valid.
+    /// The lease is renewed only while such an order is waiting.
     pub lease_left_ms: u64,
     /// Version of the backend's configuration that the kitchen uses.
     pub configuration: u64,
@@ -204,7 +208,7 @@ impl Backlog {
 }
 
 impl KitchenView {
-    /// Builds the view without `limit` and `rate`, which `Backlog` computes.
+    /// Builds the view without `limit` and `rate`, which `Backlog` computes, and without `backend_problem`.
     pub fn of(info: &ClusterInfo, kitchen: &Kitchen, now: Millis) -> Self {
         let (meta, status) = (kitchen.meta(), kitchen.status());
         let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
@@ -252,6 +256,7 @@ impl KitchenView {
                 configuration_refused: meta.backend.configuration.refused.clone(),
                 outcomes_dropped: meta.backend.dropped,
             }),
+            backend_problem: None,
             last_entry_at: rfc3339(meta.wall),
         }
     }

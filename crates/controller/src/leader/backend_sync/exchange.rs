@@ -35,6 +35,14 @@ pub enum Error {
     Unreadable(String),
 }
 
+impl Error {
+    /// Returns true if the backend refuses this kitchen, so that retrying can't help.
+    pub fn is_rejection(&self) -> bool {
+        let temporary = [StatusCode::REQUEST_TIMEOUT, StatusCode::TOO_MANY_REQUESTS];
+        matches!(self, Self::Refused { status, .. } if status.is_client_error() && !temporary.contains(status))
+    }
+}
+
 /// HTTP client for the backend. It can switch between several backend instances.
 pub struct BackendClient {
     client: reqwest::Client,

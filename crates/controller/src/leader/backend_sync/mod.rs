@@ -9,6 +9,7 @@
 //! mode also uses the `request` and `answer` modules.
 
 pub mod answer;
+pub(crate) mod contact;
 mod exchange;
 mod logs;
 pub mod request;
@@ -23,11 +24,10 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tracing::{info, warn};
 
 use brigade_kitchen::{AuditContext, Millis, Role};
-use brigade_net::clock::boottime_ms;
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, Report};
 
-use super::status::BackendStatus;
+use super::status::{BackendProblem, BackendStatus};
 use super::tenure::Shared;
 
 use exchange::BackendClient;
@@ -190,22 +190,25 @@ fn update_backend_status(
     answer: &Result<ExchangeAnswer, exchange::Error>,
 ) -> bool {
     let before = shared.status.borrow().backend.clone().unwrap_or_default();
-    let mut after = BackendStatus { url: client.url().to_owned(), ..before.clone() };
     match answer {
-        Ok(_) => {
-            if before.error.is_some() || before.heard_ms.is_none() {
-                info!(url = client.url(), "Connected to the backend");
-            }
-            (after.heard_ms, after.error) = (Some(boottime_ms()), None);
+        Ok(_) if before.error.is_some() || before.heard_ms.is_none() => {
+            info!(url = client.url(), "Connected to the backend");
         }
-        Err(error) => {
-            if before.error.is_none() {
-                warn!(url = client.url(), %error, "The exchange with the backend failed. The kitchen continues without it: {error}");
-            }
-            after.error = Some(error.to_string());
+        Err(error) if before.error.is_none() => {
+            warn!(url = client.url(), %error, "The exchange with the backend failed. The kitchen continues without it: {error}");
         }
+        Ok(_) | Err(_) => {}
     }
-    shared.status.send_modify(|s| s.backend = Some(after));
+    shared.status.send_modify(|status| {
+        let error = answer.as_ref().err().map(ToString::to_string);
+        status.backend = Some(BackendStatus { url: client.url().to_owned(), error, ..before });
+        match answer {
+            Ok(_) => contact::note_exchange(status),
+            Err(error) if error.is_rejection() => status.backend_problem = Some(BackendProblem::Rejected),
+            // A single failure is no problem yet, but an existing problem continues.
+            Err(_) => status.backend_problem = status.backend_problem.and(Some(BackendProblem::Silent)),
+        }
+    });
     answer.is_err()
 }
 

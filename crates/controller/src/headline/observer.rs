@@ -1,0 +1,127 @@
+//! Decides when a condition has lasted long enough to be reported. An election or a start briefly looks like an outage, and nobody may be
+//! told to reach into an oven because of that. The API and the leader each call an `Observer` several times a second.
+
+use brigade_kitchen::{Action, Kitchen, Millis, NodeId};
+use brigade_net::clock::boottime_ms;
+use brigade_replica::RaftNode;
+
+use crate::leader::{BackendProblem, Status};
+
+/// Minimum duration of an outage before staff are told to empty the ovens.
+const OUTAGE_MS_MIN: Millis = 3_000;
+
+/// An outage must also last for this many maximum election timeouts. A witness waits for three of them before it campaigns.
+const OUTAGE_ELECTIONS: u64 = 5;
+
+/// Time that members have to report their rules version after a start. They greet each other once a second.
+const OLD_RULES_MS: Millis = 5_000;
+
+/// Time for which a replica must be cut off before it stops naming its leader. A new leader needs a moment to hear from a majority.
+const ISOLATED_MS: Millis = 500;
+
+/// Tracks since when each condition has held on this replica.
+#[derive(Debug, Default)]
+pub struct Observer {
+    uncontrolled: Onset,
+    unattended: Onset,
+    old_rules: Onset,
+    isolated: Onset,
+    /// The Raft term to which `isolated` refers.
+    term: u64,
+}
+
+/// The inputs to the headline that are not part of the replicated state.
+#[derive(Clone, Debug, Default)]
+pub struct ReplicaFacts {
+    pub is_cut_off: bool,
+    /// True if the devices have been without control for longer than an election takes.
+    pub is_control_lost: bool,
+    /// True if no robot has been able to empty the ovens for equally long.
+    pub are_ovens_unattended: bool,
+    pub is_disk_low: bool,
+    pub is_member_missing: bool,
+    /// Members that keep the kitchen on older rules than this node supports.
+    pub outdated_members: Vec<NodeId>,
+    pub backend_problem: Option<BackendProblem>,
+}
+
+impl Observer {
+    /// Records the current conditions, and returns the facts that follow from them.
+    pub fn observe(&mut self, node: &RaftNode, status: &Status, is_cut_off: bool) -> ReplicaFacts {
+        let now = boottime_ms();
+        let outage_ms = OUTAGE_MS_MIN.max(OUTAGE_ELECTIONS * node.options().election_max_ms);
+        let (is_controlled, is_attended) = node.with_kitchen(|k| (is_controlled(k), are_ovens_attended(k)));
+        self.observe_isolation(node.status().term, is_cut_off, now);
+        let outdated = list_outdated_members(node);
+        let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
+        ReplicaFacts {
+            is_cut_off,
+            is_control_lost: self.uncontrolled.update(is_cut_off || !is_controlled, now).exceeds(outage_ms, now),
+            are_ovens_unattended: self.unattended.update(!is_attended, now).exceeds(outage_ms, now),
+            is_disk_low: node.space().is_low(),
+            is_member_missing: node.is_member_missing(),
+            outdated_members: if are_rules_held { outdated } else { Vec::new() },
+            backend_problem: status.backend_problem,
+        }
+    }
+
+    /// Returns true if this replica has no contact with a majority in `term`. Raft keeps naming the last leader of such a term.
+    pub fn is_isolated(&self, term: u64) -> bool {
+        self.term == term && self.isolated.exceeds(ISOLATED_MS, boottime_ms())
+    }
+
+    fn observe_isolation(&mut self, term: u64, is_cut_off: bool, now: Millis) {
+        if self.term != term {
+            (self.term, self.isolated) = (term, Onset::default());
+        }
+        self.isolated.update(is_cut_off, now);
+    }
+}
+
+fn is_controlled(kitchen: &Kitchen) -> bool {
+    super::has_controller(kitchen) && !kitchen.are_devices_silent()
+}
+
+/// A kitchen on hold counts as attended, because its robots work again as soon as a person resumes it.
+fn are_ovens_attended(kitchen: &Kitchen) -> bool {
+    kitchen.meta().held_zones.contains("") || !super::is_stalled(kitchen, Action::Finish)
+}
+
+/// Returns the members that support only older rules than this node, or that have not reported which rules they support. Returns none if
+/// the kitchen already uses this node's newest rules.
+fn list_outdated_members(node: &RaftNode) -> Vec<NodeId> {
+    let newest = node.options().rules_max;
+    if node.with_kitchen(Kitchen::rules) >= newest {
+        return Vec::new();
+    }
+    let heard = node.watch_rules().borrow().clone();
+    node.peers().into_keys().filter(|member| heard.get(member).is_none_or(|rules| *rules < newest)).collect()
+}
+
+/// The time since which a condition has held without interruption, in milliseconds (CLOCK_BOOTTIME).
+#[derive(Clone, Copy, Debug, Default)]
+struct Onset(Option<Millis>);
+
+impl Onset {
+    fn update(&mut self, holds: bool, now: Millis) -> Self {
+        self.0 = holds.then(|| self.0.unwrap_or(now));
+        *self
+    }
+
+    fn exceeds(self, duration_ms: Millis, now: Millis) -> bool {
+        self.0.is_some_and(|since| now.saturating_sub(since) > duration_ms)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn separate_elections_do_not_add_up_to_outage() {
+        let mut onset = Onset::default();
+        let observations = [(0, true), (2_000, true), (2_200, false), (2_400, true), (5_000, true), (5_500, true)];
+        let outages = observations.map(|(now, holds)| onset.update(holds, now).exceeds(OUTAGE_MS_MIN, now));
+        assert_eq!(outages, [false, false, false, false, false, true]);
+    }
+}
