@@ -4,8 +4,8 @@ use reqwest::{Method, StatusCode};
 
 use crate::support::{Answer, Kitchen, ask, client, send};
 
-/// Maximum total size of the page and its files, in bytes.
-const BYTES_MAX: usize = 150_000;
+/// Maximum total size of the page and its files as a browser receives them, in bytes.
+const COMPRESSED_BYTES_MAX: usize = 150_000;
 
 /// Returns the page and all files that it references, each with its path.
 async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
@@ -30,7 +30,13 @@ async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
 async fn page_is_small_and_self_contained() {
     let kitchen = Kitchen::without_menu(1).await;
     let files = files(&kitchen).await;
-    assert!(files.iter().map(|(_, file)| file.text.len()).sum::<usize>() < BYTES_MAX);
+    let mut bytes = 0;
+    for (path, _) in &files {
+        let file = client().get(kitchen.url(1, path)).header("accept-encoding", "gzip").send().await.unwrap();
+        assert_eq!(file.headers()["content-encoding"], "gzip", "{path}");
+        bytes += file.bytes().await.unwrap().len();
+    }
+    assert!(bytes < COMPRESSED_BYTES_MAX, "the page has {bytes} bytes");
     let policy = files[0].1.header("content-security-policy");
     let port = kitchen.url(1, "").replace("127.0.0.1", "*");
     assert!(policy.contains("default-src 'none'") && policy.contains(&port), "{policy}");
