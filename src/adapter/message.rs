@@ -9,9 +9,8 @@ use crate::protocol::{DeviceId, Id, Lane, Millis, Mode, TaskStart, Verdict};
 
 /// Time limit for requests other than actions.
 pub(super) const CONTROL_MS: Millis = 10_000;
-/// Length limits that keep the device's `state` message within its maximum size.
+/// Limit that keeps the device's `state` message within its maximum size.
 const DETAIL_CHARS_MAX: usize = 160;
-const TELEMETRY_BYTES_MAX: usize = 2_048;
 
 #[derive(Serialize)]
 pub(super) struct Request {
@@ -70,7 +69,7 @@ fn list_fields(object: &impl Serialize) -> Map<String, Value> {
     json!(object).as_object().cloned().unwrap_or_default()
 }
 
-/// A message from a machine. Unknown fields are ignored.
+/// A message from a machine. `reading` creates it from the machine's output, and lists the names of its fields.
 #[derive(Debug, Default, PartialEq, Deserialize)]
 pub(super) struct Message {
     pub(super) job: Option<String>,
@@ -95,15 +94,6 @@ pub(super) struct Message {
 pub(super) type Answer = Result<Message, Failure>;
 
 impl Message {
-    pub(super) fn parse(text: &str) -> Answer {
-        let invalid = |error| Failure::bad_output(format!("invalid message ({error}): {text}"));
-        let message: Self = serde_json::from_str(text).map_err(invalid)?;
-        if json!(message.telem).to_string().len() > TELEMETRY_BYTES_MAX {
-            return Err(Failure::bad_output(format!("telem is larger than {TELEMETRY_BYTES_MAX} bytes")));
-        }
-        Ok(message)
-    }
-
     pub(super) fn ends_job(&self) -> bool {
         self.failed.is_some() || self.done.unwrap_or(self.verdict.is_some())
     }

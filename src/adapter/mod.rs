@@ -18,6 +18,7 @@ mod handover;
 mod lanes;
 mod message;
 mod panel;
+mod reading;
 mod worker;
 mod world;
 

@@ -12,6 +12,7 @@ use super::driver::{Driver, Listener};
 use super::handover::Handover;
 use super::message::{Answer, Failure, Message, Request};
 use super::panel::{Panel, Problem};
+use super::reading::warn_once;
 use super::world::World;
 use super::{Error, belt};
 use crate::device::sim::ForeignAction;
@@ -117,6 +118,9 @@ impl Worker<'_> {
         info!("Device {} finished {}", self.panel.id, handover.task.attempt.id);
         handover.record_move();
         belt::record_arrival(self.panel, self.lane);
+        if handover.action == Action::Inspect && message.verdict.is_none() {
+            warn_once(&self.panel.id, "ended an inspection without a verdict, which counts as UNSURE");
+        }
         let code = match (handover.action == Action::Inspect).then(|| message.verdict.unwrap_or(Verdict::Unsure)) {
             Some(Verdict::Pass) => "PASS",
             Some(Verdict::Unsure) => "UNSURE",

@@ -38,6 +38,13 @@ class Runaway(Robot):
     def stop(self):
         raise OSError("no route")
 
+class Refuser(Robot):
+    def move(self, job):
+        job.celsius = float("nan")
+        return job.action == "load"
+    def stop(self):
+        return False
+
 class Deck(Oven):
     released = threading.Event()
     def bake(self, job):
@@ -94,6 +101,12 @@ class Lines(Case):
     def test_failed_stop_is_not_confirmed(self):
         self.start_device("Runaway")
         self.assertEqual(self.ask("stop")["failed"], "EXCEPTION")
+
+    def test_false_is_failure_and_broken_thermometer_is_not(self):
+        self.start_device("Refuser")
+        self.assertEqual(self.ask("load"), {"job": "load", "done": True})
+        for action in ("prep", "stop"):
+            self.assertEqual(self.ask(action)["failed"], "NOT_DONE")
 
     def test_end_of_input_or_signal_or_sensor_failure_stops_robot(self):
         for end, code in [(lambda: self.process.stdin.close(), 0), (lambda: self.process.terminate(), 1), (lambda: self.send(hold=True), 1)]:

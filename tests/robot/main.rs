@@ -11,6 +11,7 @@ mod firmware;
 mod interface;
 mod kills;
 mod menu;
+mod output;
 #[path = "../support/process.rs"]
 mod process;
 mod rig;

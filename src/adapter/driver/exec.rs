@@ -4,14 +4,14 @@ use std::pin::pin;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use serde_json::json;
 use tokio::process::ChildStdout;
 
 use super::Listener;
 use super::output::Output;
 use super::shell::{Program, Shell, describe_exit};
 use crate::adapter::message::{Answer, Failure, Message, Request};
-use crate::protocol::DeviceId;
+use crate::adapter::reading::{Reader, Reading, mentions_failure};
+use crate::protocol::{DeviceId, Verdict};
 
 /// Timeout for reading the remaining output after the program exits. A child process that has left the process group could otherwise keep
 /// the pipes open forever.
@@ -26,17 +26,20 @@ pub(super) async fn run_command(
 ) -> Answer {
     let mut program = shell.start_program(command, request.list_variables()).map_err(Failure::unreachable)?;
     let (stdout, stderr) = (Output::new(program.child.stdout.take()), Output::new(program.child.stderr.take()));
-    let (mut result, mut last_error) = (Message::default(), String::new());
+    let (mut result, mut complaint, mut last_error) = (Message::default(), None, String::new());
     let read = async {
-        tokio::try_join!(read_messages(stdout, id, listener, &mut result), stderr.log_lines(id, &mut last_error))
-            .map(drop)
+        let messages = read_messages(stdout, id, listener, &mut result, &mut complaint);
+        tokio::try_join!(messages, stderr.log_lines(id, &mut last_error)).map(drop)
     };
     let status = wait_for_exit(&mut program, read).await?;
     let result = result.into_answer()?;
-    if status.success() {
-        Ok(result)
-    } else {
-        Err(Failure { holds: result.holds, ..describe_exit(status, &last_error) })
+    if !status.success() {
+        return Err(Failure { holds: result.holds, ..describe_exit(status, &last_error) });
+    }
+    // Without a verdict, the pizza may be served. That must not happen if the camera has rejected it in its own words.
+    match complaint.filter(|_| request.verb == "inspect" && result.verdict.is_none()) {
+        Some(line) => Err(Failure::bad_output(format!("expected PASS, FAIL or UNSURE: {line}"))),
+        None => Ok(result),
     }
 }
 
@@ -56,31 +59,34 @@ pub(super) async fn wait_for_exit(
     program.child.wait().await.map_err(Failure::unreachable)
 }
 
+/// Merges the program's messages into `result`. Stores the last log line that mentions a failure in `complaint`.
 async fn read_messages(
     mut output: Output<ChildStdout>,
     id: &DeviceId,
     listener: &Listener,
     result: &mut Message,
+    complaint: &mut Option<String>,
 ) -> Result<(), Failure> {
+    let mut reader = Reader::default();
     while let Some(line) = output.read_line().await? {
-        if line.contains(['\0', char::REPLACEMENT_CHARACTER]) {
-            return Err(Failure::bad_output("the program printed binary data"));
-        } else if line.starts_with('{') {
-            let message = Message::parse(&line)?;
-            listener(&message)?;
-            merge_result(result, message);
-        } else if let Ok(verdict) = serde_json::from_value(json!(line)) {
-            result.verdict = Some(verdict);
-        } else {
-            output.log_line(id, &line);
+        match reader.read_line(id, &line)? {
+            Some(Reading::Message(message)) => {
+                listener(&message)?;
+                merge_result(result, *message);
+            }
+            Some(Reading::Log(text)) => {
+                output.log_line(id, &text);
+                *complaint = mentions_failure(&text).then_some(text).or(complaint.take());
+            }
+            None => {}
         }
     }
-    Ok(())
+    reader.finish()
 }
 
 fn merge_result(result: &mut Message, later: Message) {
     result.done = later.done.or(result.done);
-    result.verdict = later.verdict.or(result.verdict);
+    result.verdict = result.verdict.filter(|verdict| *verdict == Verdict::Fail).or(later.verdict).or(result.verdict);
     result.temp_dc = later.temp_dc.or(result.temp_dc);
     result.failed = later.failed.or(result.failed.take());
     result.detail = later.detail.or(result.detail.take());

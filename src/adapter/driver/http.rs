@@ -5,43 +5,45 @@ use std::error::Error as _;
 use reqwest::{Client, RequestBuilder, Response, redirect};
 
 use super::Listener;
-use super::output::MESSAGE_BYTES_MAX;
 use crate::adapter::Error;
-use crate::adapter::message::{Answer, Failure, Message, Request};
+use crate::adapter::message::{Answer, Failure, Request};
+use crate::adapter::reading::{self, MESSAGE_BYTES_MAX};
+use crate::protocol::DeviceId;
 use crate::tls::Dialer;
 
 pub(super) struct Http {
     client: Client,
     url: String,
+    id: DeviceId,
 }
 
 impl Http {
-    pub(super) fn new(url: &str) -> Result<Self, Error> {
+    pub(super) fn new(url: &str, id: DeviceId) -> Result<Self, Error> {
         let dialer = if url.starts_with("https:") { Dialer::public() } else { Dialer::plain() };
         // A reused connection can close just as a request is sent, which would leave the result unknown.
         let client = dialer.http().pool_max_idle_per_host(0).redirect(redirect::Policy::none()).build();
         let client = client.map_err(|error| Error::Config(format!("can't create an HTTP client: {error}")))?;
-        Ok(Self { client, url: url.trim_end_matches('/').to_owned() })
+        Ok(Self { client, url: url.trim_end_matches('/').to_owned(), id })
     }
 
     pub(super) async fn post_request(&self, request: &Request, listener: &Listener) -> Answer {
-        send_request(self.client.post(format!("{}/{}", self.url, request.verb)).json(request), listener).await
+        send_request(&self.id, self.client.post(format!("{}/{}", self.url, request.verb)).json(request), listener).await
     }
 
     /// Requests the machine's status. Returns false if the server has no status endpoint.
     pub(super) async fn get_status(&self, listener: &Listener) -> Result<bool, Failure> {
-        match send_request(self.client.get(format!("{}/status", self.url)), listener).await {
+        match send_request(&self.id, self.client.get(format!("{}/status", self.url)), listener).await {
             Err(failure) if matches!(failure.code.as_str(), "HTTP_404" | "HTTP_405" | "HTTP_501") => Ok(false),
             answer => answer.map(|_| true),
         }
     }
 }
 
-async fn send_request(request: RequestBuilder, listener: &Listener) -> Answer {
+async fn send_request(id: &DeviceId, request: RequestBuilder, listener: &Listener) -> Answer {
     let response = request.send().await.map_err(describe_error)?;
     let status = response.status().as_u16();
     let body = read_body(response).await?;
-    let message = if body.is_empty() { Ok(Message::default()) } else { Message::parse(&body) };
+    let message = reading::read_body(id, &body);
     if !matches!(status, 200 | 204) && !message.as_ref().is_ok_and(|message| message.failed.is_some()) {
         return Err(Failure::new(format!("HTTP_{status}"), body));
     }

@@ -20,6 +20,7 @@ use super::output::Output;
 use super::shell::{GRACE, Program, Shell, describe_exit};
 use crate::adapter::message::{Answer, Failure, Message, Request};
 use crate::adapter::panel::{Panel, Problem};
+use crate::adapter::reading::{Reader, Reading};
 
 /// Minimum interval between restarts of a failing program.
 const RESTART_INTERVAL: Duration = Duration::from_secs(1);
@@ -144,9 +145,21 @@ impl Connection {
     }
 
     async fn read_messages(&self, mut output: Output<ChildStdout>, panel: &Panel) -> Result<(), Failure> {
+        let mut reader = Reader::default();
         while let Some(line) = output.read_line().await? {
-            let message = Message::parse(&line)?;
-            if message == Message::default() || (message.ends_job() && message.job.is_none()) {
+            let message = match reader.read_line(&panel.id, &line)? {
+                Some(Reading::Message(message)) => *message,
+                Some(Reading::Log(text)) => {
+                    output.log_line(&panel.id, &text);
+                    continue;
+                }
+                None => continue,
+            };
+            if message == Message::default() {
+                output.log_line(&panel.id, &line);
+                continue;
+            }
+            if message.ends_job() && message.job.is_none() {
                 return Err(Failure::bad_output(format!("expected a status, or an answer with a `job` field: {line}")));
             }
             panel.clear_problem(Problem::Program);

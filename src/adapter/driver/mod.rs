@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use self::http::Http;
 use self::lines::Lines;
-use crate::protocol::Lane;
+use crate::protocol::{Lane, Verdict};
 
 pub use self::sentinel::send_last_stop;
 use self::shell::Shell;
@@ -49,7 +49,7 @@ impl Driver {
         let form = match (&machine.exec, &machine.lines, &machine.http) {
             (Some(command), _, _) => Form::Exec(command.clone()),
             (_, Some(command), _) => Form::Lines(Lines::new(command.clone())),
-            (_, _, Some(url)) => Form::Http(Http::new(url)?),
+            (_, _, Some(url)) => Form::Http(Http::new(url, panel.id.clone())?),
             (None, None, None) => Form::Timer,
         };
         let shell = Shell::new(machine.dir.clone(), lock).map_err(Error::Shell)?;
@@ -73,6 +73,8 @@ impl Driver {
     }
 
     pub(super) async fn send_request(&self, request: &Request, listener: &Listener) -> Answer {
+        let listener =
+            &if request.verb == "inspect" { listener.clone() } else { refuse_failing_verdict(listener.clone()) };
         if let Some(command) = self.stop_command.as_ref().filter(|_| request.verb == "stop") {
             return self.run_command(command, request, listener).await;
         }
@@ -117,6 +119,14 @@ impl Driver {
     async fn run_command(&self, command: &str, request: &Request, listener: &Listener) -> Answer {
         exec::run_command(&self.shell, &self.panel.id, command, request, listener).await
     }
+}
+
+/// Only an inspection succeeds with the verdict `FAIL`. In response to any other request, the machine means that it has failed.
+fn refuse_failing_verdict(listener: Listener) -> Listener {
+    Arc::new(move |message| match message.verdict == Some(Verdict::Fail) && message.failed.is_none() {
+        true => Err(Failure { holds: message.holds, ..Failure::new("NOT_DONE", "the machine answered FAIL") }),
+        false => listener(message),
+    })
 }
 
 /// Appends the verb without quoting. This is safe because the session accepts only known actions, and all other values are passed in

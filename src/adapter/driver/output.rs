@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
 
 use crate::adapter::message::Failure;
+use crate::adapter::reading::MESSAGE_BYTES_MAX;
 use crate::protocol::DeviceId;
 
-pub(super) const MESSAGE_BYTES_MAX: usize = 64 * 1_024;
 const WINDOW: Duration = Duration::from_secs(10);
 const WINDOW_BYTES_MAX: usize = 1_024 * 1_024;
 /// Minimum number of bytes that each line counts towards the output limit. Even short lines take time to process.

@@ -39,7 +39,7 @@ pub async fn send_last_stop() -> Result<(), Error> {
     let mut request = Request::for_control(&id, "stop", read_variable("DEVICE_LANE")?);
     request.job = read_variable("DEVICE_JOB")?;
     let listener: Listener = Arc::new(|_| Ok(()));
-    Http::new(&url)?.post_request(&request, &listener).await.map(drop).map_err(|_| Error::NotStopped(id))
+    Http::new(&url, id.clone())?.post_request(&request, &listener).await.map(drop).map_err(|_| Error::NotStopped(id))
 }
 
 fn read_variable<T: FromStr>(name: &str) -> Result<T, Error> {

@@ -47,27 +47,27 @@ class Robot(Device):
 
     def prep(self, job: Job) -> None:
         """Makes `job.recipe` in the gripper."""
-        self.move(job)
+        return self.move(job)
 
     def load(self, job: Job) -> None:
         """Puts the pizza into `job.slot` of `job.oven`."""
-        self.move(job)
+        return self.move(job)
 
     def unload(self, job: Job) -> None:
         """Takes the pizza out of `job.slot` of `job.oven`, which can also be a shelf."""
-        self.move(job)
+        return self.move(job)
 
     def finish(self, job: Job) -> None:
         """Slices and packs the pizza."""
-        self.move(job)
+        return self.move(job)
 
     def shelve(self, job: Job) -> None:
         """Puts the pizza onto `job.slot` of `job.shelf`."""
-        self.move(job)
+        return self.move(job)
 
     def discard(self, job: Job) -> None:
         """Discards the contents of `job.slot` if `job.oven` is set. Otherwise, discards the contents of the gripper."""
-        self.move(job)
+        return self.move(job)
 
 
 class Oven(Device):

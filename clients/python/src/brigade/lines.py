@@ -1,6 +1,7 @@
 """Implements the JSON lines protocol of `brigade robot --lines`. A stop must never be confirmed while an action could still move the machine."""
 
 import json
+import math
 import os
 import select
 import signal
@@ -36,6 +37,12 @@ def read_lines() -> Iterator[bytes]:
                 if not (line := stdin.readline()):
                     return
                 yield line
+
+
+def refuse_false(result: object) -> None:
+    """Many robot libraries return False instead of raising an exception."""
+    if result is False:
+        raise Failed("NOT_DONE", "the method returned False")
 
 
 class Server:
@@ -84,18 +91,21 @@ class Server:
     def perform(self, job: Job) -> Message:
         match self.device, job.action:
             case Robot() as robot, "stop":
-                self.end_jobs(list(self.jobs), robot.stop)
+                refuse_false(self.end_jobs(list(self.jobs), robot.stop))
             case Oven() as oven, "heat_off":
-                self.end_jobs([bake for bake in self.jobs if bake.lane == job.lane], lambda: oven.heat_off(job.lane))
+                bakes = [bake for bake in self.jobs if bake.lane == job.lane]
+                refuse_false(self.end_jobs(bakes, lambda: oven.heat_off(job.lane)))
             case Camera() as camera, "inspect":
                 return {"done": True, "verdict": camera.inspect(job)}
             case (Robot(), "prep" | "load" | "unload" | "finish" | "shelve" | "discard") | (Oven(), "bake"):
-                getattr(self.device, job.action)(job)
+                refuse_false(getattr(self.device, job.action)(job))
             case _:
                 raise Failed("UNSUPPORTED", f"{type(self.device).__name__} can't {job.action}: check --kind")
-        return {"done": True} if job.celsius is None else {"done": True, "temp_dc": round(job.celsius * 10)}
+        if job.celsius is None or not math.isfinite(job.celsius):
+            return {"done": True}
+        return {"done": True, "temp_dc": round(job.celsius * 10)}
 
-    def end_jobs(self, jobs: list[Job], halt: Callable[[], None]) -> None:
+    def end_jobs(self, jobs: list[Job], halt: Callable[[], object]) -> object:
         """Halts again after all jobs have returned, because a job can start another motion right after a halt. The adapter enforces the timeout."""
         for job in jobs:
             job.stopped.set()
@@ -103,7 +113,7 @@ class Server:
             while self.jobs[job].is_alive():
                 halt()
                 self.jobs[job].join(0.1)
-        halt()
+        return halt()
 
     def watch_status(self) -> None:
         try:
