@@ -123,3 +123,98 @@ fn scheduled_backup_deletes_oldest_backups() {
     let refused = ctl(&kitchen, &["verify", path_str(&damaged)]);
     assert!(refused.code() == 1 && refused.stderr.contains("can't be trusted"), "{}", refused.stderr);
 }
+
+#[test]
+fn scheduled_backup_survives_backups_from_future() {
+    let backups = tempfile::tempdir().expect("a temporary directory can be created");
+    let mut kitchen = Kitchen::open();
+    let future = backups.path().join("k1-node1-20990101T000000Z.backup");
+    output_of(&ctl(&kitchen, &["backup", "--out", path_str(&future)]));
+    let in_a_year = std::time::SystemTime::now() + std::time::Duration::from_secs(365 * 86_400);
+    fs::File::open(&future).and_then(|file| file.set_modified(in_a_year)).expect("the modification time can be set");
+    kitchen.node.more = format!("[backup]\ndir = {:?}\nkeep = 1\n", backups.path());
+    kitchen.node.write("node.toml");
+    kitchen.restart();
+    wait_for("the older backup to be deleted", || (!future.exists()).then_some(()));
+    let kept: Vec<_> = fs::read_dir(backups.path()).unwrap().map(|entry| entry.unwrap().path()).collect();
+    assert_eq!(kept.len(), 1);
+    output_of(&ctl(&kitchen, &["verify", path_str(&kept[0])]));
+}
+
+#[test]
+fn restore_lists_tokens_that_are_valid_again() {
+    let mut kitchen = Kitchen::open_with(|node| node.access = "mode = \"tokens\"".to_owned());
+    let (api, root) = (kitchen.api(), kitchen.token.clone().expect("the kitchen requires tokens"));
+    let as_root = |args: &[&str]| {
+        let mut command = brigade(&[&["ctl", "--api", &api], args].concat());
+        command.env("BRIGADE_TOKEN", &root);
+        let ended = run(command);
+        assert_eq!(ended.code(), 0, "{}", ended.stderr);
+        ended.stdout
+    };
+    let (copy, config) = (kitchen.dir.path().join("a.backup"), kitchen.dir.path().join("node.toml"));
+    as_root(&["tokens", "add", "--id", "leaked", "--name", "till", "--role", "admin"]);
+    as_root(&["backup", "--out", path_str(&copy)]);
+    as_root(&["tokens", "revoke", "leaked", "--yes"]);
+    kill_and_move_data(&mut kitchen);
+    let said = as_root(&["restore", path_str(&copy), "--config", path_str(&config)]);
+    let is_listed = said.lines().any(|line| line.split_whitespace().take(3).eq(["leaked", "till", "admin"]));
+    assert!(is_listed && said.contains("even if they were revoked"), "{said}");
+    start(&mut kitchen);
+    as_root(&["tokens", "revoke", "leaked", "--yes"]);
+}
+
+/// Makes an archived order in a backup unreadable, and corrects the checksum. The kitchen panics on each entry that refers to this order.
+fn spoil_archived_order(backup: &Path, key: &[u8]) {
+    let mut bytes = fs::read(backup).expect("the backup is readable");
+    // After the magic number, each frame has its kind, length and checksum, followed by the payload.
+    let mut frame = 8;
+    let find_end =
+        |bytes: &[u8], at: usize| at + 9 + u32::from_le_bytes(bytes[at + 1..at + 5].try_into().unwrap()) as usize;
+    while bytes[frame] != b'A' {
+        frame = find_end(&bytes, frame);
+    }
+    let key_at = frame + bytes[frame..].windows(key.len()).position(|part| part == key).expect("the order is archived");
+    bytes[key_at + key.len() + 4] = 0xc1; // MessagePack never uses this byte.
+    let mut checksum = flate2::Crc::new();
+    checksum.update(b"A");
+    checksum.update(&bytes[frame + 9..find_end(&bytes, frame)]);
+    bytes[frame + 5..frame + 9].copy_from_slice(&checksum.sum().to_le_bytes());
+    fs::write(backup, bytes).expect("the backup is writable");
+}
+
+#[test]
+fn everything_before_entry_that_crashes_replica_is_recovered() {
+    let mut kitchen = Kitchen::open();
+    let (copy, config) = (kitchen.dir.path().join("a.backup"), kitchen.dir.path().join("node.toml"));
+    kitchen.order("spoilt");
+    output_of(&ctl(&kitchen, &["orders", "cancel", "spoilt", "--yes"]));
+    output_of(&ctl(&kitchen, &["backup", "--out", path_str(&copy)]));
+    spoil_archived_order(&copy, b"o/spoilt");
+    fs::remove_dir_all(kill_and_move_data(&mut kitchen)).expect("the directory can be deleted");
+    output_of(&ctl(&kitchen, &["restore", path_str(&copy), "--config", path_str(&config)]));
+    fs::remove_file(&copy).expect("the backup can be deleted");
+    start(&mut kitchen);
+    kitchen.order("accepted");
+
+    assert_ne!(ctl(&kitchen, &["orders", "cancel", "spoilt", "--yes"]).code(), 0);
+    wait_for("the replica to crash", || (!kitchen.process.is_running()).then_some(()));
+    assert!(kitchen.log_text().contains("A log entry crashes every replica"), "{}", kitchen.log_end());
+    let restarted = run(brigade(&["controller", "--config", path_str(&config)]));
+    assert!(restarted.code() == 70 && restarted.stderr.contains("panicked"), "{}", restarted.stderr);
+
+    let moved = kill_and_move_data(&mut kitchen);
+    let back_up = |more: &[&str]| {
+        ctl(&kitchen, &[&["backup", "--data-dir", path_str(&moved), "--out", path_str(&copy)], more].concat())
+    };
+    let refused = back_up(&[]);
+    assert!(refused.code() == 1 && !copy.exists(), "{}", refused.stderr);
+    let (_, advice) = refused.stderr.split_once("--before-entry ").expect("the error names the entry");
+    let index = advice.split(' ').next().unwrap();
+    assert!(back_up(&["--before-entry", "1"]).stderr.contains("can't be omitted"));
+    let taken = output_of(&back_up(&["--before-entry", index]));
+    assert_eq!(taken["index"], index.parse::<u64>().unwrap() - 1);
+    output_of(&ctl(&kitchen, &["restore", path_str(&copy), "--config", path_str(&config)]));
+    start(&mut kitchen);
+    kitchen.with_devices().wait_until_ready("accepted");
+}

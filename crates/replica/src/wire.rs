@@ -43,6 +43,11 @@ pub(crate) const VOTE_HEADER: &str = "x-brigade-vote";
 /// Maximum size of a body in bytes, except for snapshots: 256 entries of `COMMAND_BYTES_MAX`, plus their metadata.
 pub(crate) const BODY_BYTES_MAX: usize = 24 << 20;
 
+/// Advice for a node that was emptied for a restore, and then met a replica from before the restore. No majority exists that could remove
+/// the node.
+const AFTER_RESTORE: &str = "If you are restoring the kitchen, another node still has its old data instead: stop all nodes but the \
+     restored one, empty their data directories, and start them again (docs/operate/replicas.md)";
+
 /// Why a replica rejected a request. Sent as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "refused", rename_all = "kebab-case")]
@@ -61,13 +66,13 @@ pub enum Refused {
     },
     /// The node's disk ID has changed. The node has lost its data, and must join under a new node ID.
     #[error(
-        "the disk ID of node {node} has changed: remove the node from the cluster, and let it join under a new node ID"
+        "the disk ID of node {node} has changed: remove the node from the cluster, and let it join under a new node ID. {AFTER_RESTORE}"
     )]
     OtherDisk { node: NodeId },
     /// The node's data directory is an old copy, and is missing votes or entries that the node had acknowledged.
     #[error(
         "the data directory of node {node} was emptied or is an old copy: its identity file has version {edition}, but its peers have seen version {seen}. \
-         Remove the node from the cluster, empty the directory, and let it join under a new node ID (docs/operate/replicas.md)"
+         Remove the node from the cluster, empty the directory, and let it join under a new node ID. {AFTER_RESTORE}"
     )]
     OldCopy {
         node: NodeId,

@@ -7,14 +7,16 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde_json::{Value, json};
 
-use super::table::pairs;
+use super::table::{pairs, table};
 use super::time::format_wall;
-use super::{Failure, Out, Session, text};
+use super::{Failure, Out, Session, text, time};
 use crate::clock::wall_ms;
 use crate::config::Config;
 use crate::files;
+use crate::kitchen::Token;
 use crate::node::{self, backups::file_name};
 use crate::raft::backup;
+use crate::web::rfc3339;
 
 #[derive(Clone, Debug, Args)]
 pub struct Backup {
@@ -26,6 +28,11 @@ pub struct Backup {
     /// The backup includes the replica's entire log. The directory is not modified.
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
+    /// Omit this log entry and all later ones.
+    ///
+    /// Use this if an entry crashes every replica. Without this option, the backup fails and names that entry.
+    #[arg(long, value_name = "INDEX", requires = "data_dir")]
+    before_entry: Option<u64>,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -57,7 +64,7 @@ pub async fn back_up(session: &Session, what: Backup, out: Out<'_>) -> Result<()
     // Remove the partial file left by an earlier attempt.
     fs::remove_file(&part).or_else(unless_missing).map_err(file)?;
     let notes = match &what.data_dir {
-        Some(dir) => back_up_directory(dir, &part)?,
+        Some(dir) => back_up_directory(dir, &part, what.before_entry)?,
         None => {
             let written = session.client.download("/v1/cluster/backup", || backup::CopyFile::create(&part)).await?;
             written.sync_all().map_err(file)?;
@@ -85,8 +92,9 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
     let config = Config::load(&what.config).map_err(|error| Failure::Node(error.to_string()))?;
     let restored = backup::restore(&what.file, &config.raft_options(), what.incarnation)?;
     let others: Vec<u64> = config.nodes.iter().map(|n| n.id).filter(|id| *id != config.node).collect();
+    let tokens: Vec<Value> = restored.tokens.iter().map(describe_token).collect();
     let said = json!({ "node": config.node, "data_dir": config.data_dir, "incarnation": restored.incarnation,
-        "index": restored.index, "others": others, "copy": restored.copy });
+        "index": restored.index, "others": others, "copy": restored.copy, "tokens": tokens });
     session.print(out, &said, |said| {
         let rest = match others.len() {
             0 => String::new(),
@@ -96,16 +104,34 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
             ),
         };
         format!(
-            "{} now contains the kitchen's state as of {} (incarnation {}). Start node {} now.\n{rest}",
+            "{} now contains the kitchen's state as of {} (incarnation {}). Start node {} now.\n{rest}{}",
             config.data_dir.display(),
             format_wall(restored.copy.wall),
             restored.incarnation,
-            config.node
+            config.node,
+            warn_of_tokens(&tokens)
         )
     })
 }
 
-fn back_up_directory(dir: &Path, to: &Path) -> Result<Vec<String>, Failure> {
+fn describe_token(token: &Token) -> Value {
+    json!({ "id": token.new.id, "name": token.new.name, "role": token.new.role, "ends_at": token.ends_wall().map(rfc3339) })
+}
+
+/// A backup can't know which tokens were revoked after it was taken, so the operator must check them all.
+fn warn_of_tokens(tokens: &[Value]) -> String {
+    if tokens.is_empty() {
+        return String::new();
+    }
+    let row = |token: &Value| [text(token, "/id"), text(token, "/name"), text(token, "/role"), time(token, "/ends_at")];
+    format!(
+        "\nThese tokens are valid again, even if they were revoked after the backup:\n{}\
+         As soon as the kitchen runs, revoke the unwanted ones: brigade ctl tokens revoke TOKEN\n",
+        table(["TOKEN", "NAME", "ROLE", "EXPIRES"], tokens.iter().map(row))
+    )
+}
+
+fn back_up_directory(dir: &Path, to: &Path, end: Option<u64>) -> Result<Vec<String>, Failure> {
     if !dir.join("identity.json").exists() {
         return Err(Failure::Node(format!(
             "{} is not a replica's data directory: identity.json is missing",
@@ -114,7 +140,7 @@ fn back_up_directory(dir: &Path, to: &Path) -> Result<Vec<String>, Failure> {
     }
     // Lock the directory, so that no replica can write to it during the backup. This fails if a replica is using it.
     let _claimed = node::claim(dir).map_err(|error| Failure::Node(error.to_string()))?;
-    Ok(backup::of_directory(dir, to)?)
+    Ok(backup::of_directory_before(dir, to, end)?)
 }
 
 fn unless_missing(error: io::Error) -> io::Result<()> {

@@ -2,11 +2,11 @@
 //! is verified before it is renamed to its final name.
 //!
 //! Every replica with `[backup]` in its configuration takes its own backups. The time of the next backup is derived from the files on disk,
-//! so a restart never causes a backup to be skipped or repeated.
+//! so a restart never causes a backup to be skipped or repeated. A wrong clock must never decide which backup is deleted.
 
 use std::fs;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
@@ -15,7 +15,7 @@ use tracing::{info, warn};
 
 use brigade_net::files;
 use brigade_replica::RaftNode;
-use brigade_replica::backup::{CopyFile, Summary, verify};
+use brigade_replica::backup::{CopyFile, Summary, read_index, verify};
 use brigade_web::rfc3339;
 
 /// Options for scheduled backups.
@@ -95,8 +95,8 @@ impl BackupDirectory {
     /// Takes a backup if one is due, and deletes old ones. Returns how long to wait until the next check.
     fn back_up_if_due(&self, now: SystemTime) -> io::Result<Duration> {
         fs::create_dir_all(&self.options.dir)?;
-        let mine = self.list_backups()?;
-        let newest = mine.last().map(|path| fs::metadata(path)?.modified()).transpose()?;
+        let earlier = self.list_backups()?;
+        let newest = find_newest_time(&earlier, now)?;
         update_backup_metric(newest);
         let left = time_until_due(newest, now, self.options.every());
         if !left.is_zero() {
@@ -109,8 +109,8 @@ impl BackupDirectory {
         let (path, summary) = self.write_backup(now)?;
         update_backup_metric(Some(now));
         info!(index = summary.index, bytes = summary.bytes, "Wrote a backup to {}", path.display());
-        let mine = self.list_backups()?;
-        for old in mine.iter().take(mine.len().saturating_sub(self.options.keep)) {
+        let earlier = earlier.into_iter().filter(|other| *other != path).map(|path| Ok((find_index(&path)?, path)));
+        for old in list_surplus(earlier.collect::<io::Result<_>>()?, summary.index, self.options.keep) {
             fs::remove_file(old)?;
         }
         Ok(self.options.every())
@@ -131,7 +131,7 @@ impl BackupDirectory {
         format!("{}-node{}", self.node.options().cluster, self.node.node_id())
     }
 
-    /// Returns this replica's backups, oldest first. Deletes incomplete ones.
+    /// Returns this replica's backups. Deletes incomplete ones.
     fn list_backups(&self) -> io::Result<Vec<PathBuf>> {
         let mut found = vec![];
         for entry in fs::read_dir(&self.options.dir)? {
@@ -143,9 +143,27 @@ impl BackupDirectory {
                 _ => {}
             }
         }
-        found.sort();
         Ok(found)
     }
+}
+
+/// Returns the time of the newest backup. Times in the future are ignored, because either they or `now` are wrong.
+fn find_newest_time(backups: &[PathBuf], now: SystemTime) -> io::Result<Option<SystemTime>> {
+    let times = backups.iter().map(|path| fs::metadata(path)?.modified()).collect::<io::Result<Vec<_>>>()?;
+    Ok(times.into_iter().filter(|time| *time <= now).max())
+}
+
+/// Returns the log index of a backup, or 0 if the file is damaged.
+fn find_index(path: &Path) -> io::Result<u64> {
+    read_index(path).or_else(|error| if error.kind() == io::ErrorKind::InvalidData { Ok(0) } else { Err(error) })
+}
+
+/// Returns the earlier backups to delete, so that `keep` remain together with the new one. Their age follows from their log indexes. An index
+/// above `new_index` belongs to a former kitchen with the same name, so such a backup is older than the others.
+fn list_surplus(mut earlier: Vec<(u64, PathBuf)>, new_index: u64, keep: usize) -> Vec<PathBuf> {
+    earlier.sort_by_key(|(index, path)| (*index > 0, *index <= new_index, *index, path.clone()));
+    earlier.truncate((earlier.len() + 1).saturating_sub(keep));
+    earlier.into_iter().map(|(_, path)| path).collect()
 }
 
 /// Returns the file name of a backup, for example `main-street-node2-20260728T123456Z.backup`. The names sort
@@ -184,6 +202,15 @@ mod tests {
         assert_eq!(left(Some(now - hour)), 23 * hour);
         assert_eq!(left(Some(now - 30 * hour)), Duration::ZERO);
         assert_eq!(left(Some(now + hour)), Duration::ZERO);
+    }
+
+    #[test]
+    fn backups_are_deleted_by_log_index_and_not_by_name() {
+        let earlier = [(30, "1970"), (10, "2026"), (20, "2099"), (900, "former"), (0, "damaged")];
+        let surplus = |keep| list_surplus(earlier.map(|(index, name)| (index, name.into())).to_vec(), 40, keep);
+        assert_eq!(surplus(1), ["damaged", "former", "2026", "2099", "1970"].map(PathBuf::from));
+        assert_eq!(surplus(3), ["damaged", "former", "2026"].map(PathBuf::from));
+        assert!(surplus(6).is_empty());
     }
 
     #[test]

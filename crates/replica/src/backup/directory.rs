@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Write};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
 use openraft::EntryPayload;
@@ -26,6 +27,11 @@ use super::{CopyFile, Error};
 
 /// Writes a backup of the kitchen stored in `data_dir` to the file `to`. Returns notes for the operator about missing data.
 pub fn of_directory(data_dir: &Path, to: &Path) -> Result<Vec<String>, Error> {
+    of_directory_before(data_dir, to, None)
+}
+
+/// Like `of_directory`, but omits the log entry with the index `end` and all later ones. The replica must not have applied that entry.
+pub fn of_directory_before(data_dir: &Path, to: &Path, end: Option<u64>) -> Result<Vec<String>, Error> {
     let failed = |why: String| Error::Directory { path: data_dir.to_owned(), why };
     let identity = read_identity(data_dir).map_err(|e| failed(format!("{FILE}: {e}")))?;
     let (store, mut notes) = open_readable_part(&data_dir.join("db")).map_err(|e| failed(e.to_string()))?;
@@ -42,7 +48,10 @@ pub fn of_directory(data_dir: &Path, to: &Path) -> Result<Vec<String>, Error> {
         );
         return Err(failed(why));
     }
-    let replayed = Replay::run(&store).map_err(|e| failed(e.to_string()))?;
+    let replayed = Replay::run(&store, end).map_err(|e| e.downcast().unwrap_or_else(|e| failed(e.to_string())))?;
+    if let Some(end) = end {
+        notes.push(format!("Log entries omitted from the backup, starting at entry {end}: {}", replayed.omitted));
+    }
     let unwritten = |source| Error::File { path: to.to_owned(), source };
     let file = CopyFile::create(to).map_err(unwritten)?;
     replayed.write(&store, &identity.cluster, file).and_then(|file| file.sync_all()).map_err(unwritten)?;
@@ -64,23 +73,40 @@ fn open_readable_part(db: &Path) -> io::Result<(Store, Vec<String>)> {
     }
 }
 
+fn refuse_entry(index: u64, why: &str) -> io::Error {
+    io::Error::other(Error::Entry { index, why: why.to_owned() })
+}
+
 /// The kitchen after all log entries have been applied.
 struct Replay {
     kitchen: Kitchen,
     meta: SnapshotMeta,
     /// Changes that the replayed entries made to the archive.
     archive: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    /// Number of entries that were not applied, at the operator's request.
+    omitted: u64,
 }
 
 impl Replay {
-    fn run(store: &Store) -> io::Result<Self> {
+    fn run(store: &Store, end: Option<u64>) -> io::Result<Self> {
         let (kitchen, applied) = (load_kitchen(store)?, store.meta::<LogId>(key::APPLIED)?);
+        if let Some(last) = applied.map(|id| id.index).filter(|last| end.is_some_and(|end| end <= *last)) {
+            return Err(invalid(format!("the entries up to {last} have been applied, and can't be omitted")));
+        }
         let last_membership = store.meta(key::MEMBERSHIP)?.unwrap_or_default();
-        let mut this =
-            Self { kitchen, meta: SnapshotMeta { last_log_id: applied, last_membership }, archive: BTreeMap::new() };
+        let mut this = Self {
+            kitchen,
+            meta: SnapshotMeta { last_log_id: applied, last_membership },
+            archive: BTreeMap::new(),
+            omitted: 0,
+        };
         let mut overlay = Overlay::new(store);
         for row in store.scan(LOG, log_key(applied.map_or(0, |id| id.index + 1)).to_vec(), None) {
-            this.apply(decode(&row?.1)?, &mut overlay)?;
+            let (key, value) = row?;
+            match end.is_some_and(|end| key[..] >= log_key(end)[..]) {
+                true => this.omitted += 1,
+                false => this.apply(decode(&value)?, &mut overlay)?,
+            }
         }
         Ok(this)
     }
@@ -95,9 +121,11 @@ impl Replay {
         if let Command::RaiseRules { to } = proposal.0.command
             && to > Rules::NEWEST
         {
-            return Err(invalid(format!("entry {index} needs a newer release")));
+            return Err(refuse_entry(index, "needs a newer release"));
         }
-        let applied = self.kitchen.apply(index, &proposal.0, overlay);
+        // After a panic, the kitchen may be half changed. The error ends the replay, so that state is never written.
+        let applied = catch_unwind(AssertUnwindSafe(|| self.kitchen.apply(index, &proposal.0, overlay)));
+        let applied = applied.map_err(|_| refuse_entry(index, "crashes this release"))?;
         overlay.failure()?;
         let changed = applied.archive.iter().map(|Row { key, value }| (key.clone(), value.clone()));
         self.archive.extend(changed);

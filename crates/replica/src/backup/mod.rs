@@ -23,10 +23,10 @@ use super::snapshot;
 
 use paced::Paced;
 
-pub use directory::of_directory;
+pub use directory::{of_directory, of_directory_before};
 pub use file::CopyFile;
 pub use restore::{Restored, restore};
-pub use verify::verify;
+pub use verify::{read_index, verify};
 
 /// Summary of a backup's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -62,6 +62,11 @@ pub enum Error {
     /// The data directory of a replica can't be read.
     #[error("the data directory {path} can't be backed up: {why}", path = .path.display())]
     Directory { path: PathBuf, why: String },
+    /// A log entry can't be applied, so it also stops every replica that runs this release.
+    #[error(
+        "log entry {index} {why}. To back up everything before it, add --before-entry {index} (docs/operate/replicas.md)"
+    )]
+    Entry { index: u64, why: String },
     /// The backup belongs to another kitchen.
     #[error(
         "this is a backup of kitchen {found:?}, but the configuration is for {wanted:?}: use a backup of {wanted:?}, or the configuration for {found:?}. To rename a kitchen, set site.title"

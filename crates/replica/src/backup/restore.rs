@@ -15,7 +15,7 @@ use std::path::Path;
 use openraft::Membership;
 use rocksdb::WriteBatch;
 
-use brigade_kitchen::{Kitchen, invariants};
+use brigade_kitchen::{Kitchen, Token, invariants};
 use brigade_net::clock::wall_ms;
 use brigade_net::files::sync_directory;
 
@@ -49,6 +49,8 @@ pub struct Restored {
     pub index: u64,
     /// Lineage of the new cluster.
     pub lineage: String,
+    /// The backup's API tokens. They are valid again, even if they were revoked after the backup was taken.
+    pub tokens: Vec<Token>,
 }
 
 /// Verifies a backup, and restores it into the data directory specified in `options`. If the directory exists, it must be empty. After an
@@ -72,9 +74,10 @@ pub fn restore(from: &Path, options: &Options, incarnation: Option<u32>) -> Resu
     }
     let by_clock = (wall_ms() / 1_000).saturating_sub(OLDEST_S).saturating_mul(INDICES_PER_SECOND);
     let index = by_clock.max(copy.index + INDICES_AHEAD);
-    let restored = Restored { lineage: format!("{incarnation}-{index}"), copy, incarnation, index };
+    let mut restored =
+        Restored { lineage: format!("{incarnation}-{index}"), copy, incarnation, index, tokens: Vec::new() };
     let owner = fs::metadata(dir).ok();
-    fill(from, options, &restored).map_err(file)?;
+    restored.tokens = fill(from, options, &restored).map_err(file)?;
     owner.map_or(Ok(()), |owner| change_owner(dir, &owner)).map_err(file)?;
     Ok(restored)
 }
@@ -87,7 +90,8 @@ fn is_empty_or_missing(dir: &Path) -> io::Result<bool> {
     }
 }
 
-fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<()> {
+/// Writes the data directory. Returns the restored tokens.
+fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<Vec<Token>> {
     let dir = options.data_dir.as_path();
     fs::create_dir_all(dir)?;
     let mut identity = Identity { fresh: false, ..Identity::new(&options.cluster, options.node_id) };
@@ -135,7 +139,8 @@ fn fill(from: &Path, options: &Options, restored: &Restored) -> io::Result<()> {
     // mistaken for a complete one.
     identity.record_vote(VoteSeen::of(&vote));
     identity.floor = Some(restored.index);
-    IdentityFile::create(dir, identity)
+    IdentityFile::create(dir, identity)?;
+    Ok(kitchen.tokens().cloned().collect())
 }
 
 /// Recursively changes the ownership of the files under `path` to match `owner`. This is needed because the restore may run as root, while

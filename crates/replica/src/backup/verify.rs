@@ -44,6 +44,11 @@ pub fn verify(path: &Path) -> Result<Summary, Error> {
     })
 }
 
+/// Returns the index of the last log entry that a backup includes. Reads only the beginning of the file.
+pub fn read_index(path: &Path) -> io::Result<u64> {
+    Ok(SnapshotReader::open(File::open(path)?)?.meta.last_log_id.map_or(0, |id| id.index))
+}
+
 type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
 fn read(mut reader: SnapshotReader) -> io::Result<(Rows, Archive)> {

@@ -151,6 +151,9 @@ async fn misdirected_or_invalid_request_is_rejected_with_reason() {
     assert_eq!(ask("test", "2", "a").await, (403, Refused::WrongNode { node: 1 }));
     assert!(matches!(ask("test", "1", "a").await, (400, Refused::BadBody { .. })));
     assert_eq!(ask("test", "1", "b").await, (403, Refused::OtherDisk { node: 9 }));
+    for emptied in [Refused::OtherDisk { node: 9 }, Refused::OldCopy { node: 9, edition: 1, seen: 5 }] {
+        assert!(emptied.to_string().contains("If you are restoring the kitchen"), "{emptied}");
+    }
     cluster.stop_all().await;
 }
 
