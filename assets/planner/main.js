@@ -1,5 +1,5 @@
 // The page "What if": sends the form's question to `brigade simulate --serve`, and shows the answer.
-import { byId, say } from "./dom.js";
+import { byId, element, say } from "./dom.js";
 import { buildForm, readQuestion } from "./form.js";
 import { showAnswer, showResult } from "./result.js";
 
@@ -26,6 +26,7 @@ async function compare() {
   if (!last.comparison) return showError(last);
   byId("progress").hidden = true;
   showResult(last.comparison, last.picture, question.planned);
+  byId("notes").replaceChildren(...last.notes.map(note => element("li", {}, note)));
 }
 
 /** Shows the progress messages, and returns the last message. */

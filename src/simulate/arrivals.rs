@@ -3,11 +3,12 @@
 use std::ops::Range;
 
 use crate::kitchen::recipe::Gates;
-use crate::kitchen::{Millis, Recipe, RecipeId};
+use crate::kitchen::{Millis, Recipe};
 
 use super::chance::Chance;
+use super::order_file::list;
 use super::plan::{Arrival, BadPlan};
-use super::time_of_day::{self, DAY_MS};
+use super::time_of_day::DAY_MS;
 
 /// Returns single-pizza orders that all arrive at the start, cycling through the menu.
 pub fn at_once(menu: &[Recipe], pizzas: usize, promise_ms: Option<Millis>) -> Vec<Arrival> {
@@ -105,71 +106,26 @@ pub fn scale(arrivals: Vec<Arrival>, percent: u32, seed: u64) -> Vec<Arrival> {
     scaled
 }
 
-/// Parses orders, one per line: `time recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment. The time is a number of seconds
-/// or a time of day. If times of day are used, the run starts when the first order arrives.
+/// Parses orders, one per line: `[date] time recipe[,recipe…] [promise_seconds] [priority]`. `#` begins a comment. The time is a number of
+/// seconds or a time of day. If times of day are used, the run starts when the first order arrives. `OrderFile` also reads CSV exports.
 pub fn from_text(text: &str, menu: &[Recipe]) -> Result<Vec<Arrival>, BadPlan> {
-    let (mut arrivals, has_times_of_day) = parse_lines(text, menu)?;
-    let start = arrivals.first().filter(|_| has_times_of_day).map_or(0, |a| a.at);
-    arrivals.iter_mut().for_each(|a| a.at -= start);
+    let (mut arrivals, calendar) = list::read(text, menu)?.select_arrivals(None);
+    let start = calendar.and(arrivals.first()).map_or(0, |first| first.at);
+    arrivals.iter_mut().for_each(|arrival| arrival.at -= start);
     Ok(arrivals)
 }
 
 /// Returns the time of day of the first order. None if the text is invalid or uses seconds.
 pub fn find_start(text: &str, menu: &[Recipe]) -> Option<Millis> {
-    let (arrivals, has_times_of_day) = parse_lines(text, menu).ok()?;
-    arrivals.first().filter(|_| has_times_of_day).map(|a| a.at)
-}
-
-/// Returns the sorted orders, and whether their times are given as times of day.
-fn parse_lines(text: &str, menu: &[Recipe]) -> Result<(Vec<Arrival>, bool), BadPlan> {
-    let (mut arrivals, mut has_times_of_day) = (Vec::<Arrival>::new(), None);
-    let lines = text.lines().map(|line| line.split('#').next().unwrap_or("").trim());
-    for (number, line) in lines.enumerate().filter(|(_, line)| !line.is_empty()) {
-        let bad = |why: String| BadPlan(format!("line {}: {why}", number + 1));
-        let mut arrival = from_line(line, menu).map_err(bad)?;
-        let is_time_of_day = line.split_whitespace().next().is_some_and(|time| time.contains(':'));
-        if *has_times_of_day.get_or_insert(is_time_of_day) != is_time_of_day {
-            return Err(bad("can't mix seconds and times of day: use one format throughout".to_owned()));
-        }
-        // If a time is more than 12 hours earlier than the time on the previous line, assume that it refers to the next day.
-        while is_time_of_day && arrivals.last().is_some_and(|last| arrival.at + DAY_MS / 2 < last.at) {
-            arrival.at += DAY_MS;
-        }
-        arrivals.push(arrival);
-    }
-    arrivals.sort_by_key(|a| a.at);
-    Ok((arrivals, has_times_of_day == Some(true)))
-}
-
-fn from_line(line: &str, menu: &[Recipe]) -> Result<Arrival, String> {
-    let words: Vec<&str> = line.split_whitespace().collect();
-    let [at, items, rest @ ..] = words.as_slice() else {
-        return Err("use: time recipe[,recipe] [promise_seconds] [priority]".to_owned());
-    };
-    let seconds = |text: &str| {
-        let seconds = text.parse::<f64>().ok().filter(|s| (0.0..=1e7).contains(s));
-        seconds.map(|s| (s * 1_000.0) as Millis).ok_or_else(|| format!("{text:?} is not a number of seconds"))
-    };
-    let recipe = |name: &str| -> Result<RecipeId, String> {
-        let known = menu.iter().find(|r| r.id.as_str() == name).map(|r| r.id.clone());
-        known.ok_or_else(|| format!("{name:?} is not on the menu"))
-    };
-    Ok(Arrival {
-        is_for_later: false,
-        at: if at.contains(':') { time_of_day::parse(at)? } else { seconds(at)? },
-        items: items.split(',').map(recipe).collect::<Result<_, _>>()?,
-        promise_ms: rest.first().map(|text| seconds(text)).transpose()?,
-        priority: match rest.get(1) {
-            Some(text) => text.parse().map_err(|_| format!("{text:?} is not a priority: use -128 to 127"))?,
-            None => 0,
-        },
-    })
+    let (arrivals, calendar) = list::read(text, menu).ok()?.select_arrivals(None);
+    Some((calendar?.start_ms + arrivals.first()?.at) % DAY_MS)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::kitchen::recipe::built_in_menu;
+    use crate::simulate::time_of_day;
 
     #[test]
     fn from_text_parses_orders_and_reports_error_line() {

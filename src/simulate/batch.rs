@@ -17,18 +17,31 @@ pub struct Cancelled;
 
 /// Returns the outcome of each plan, with the wall-clock time that its run took.
 pub fn run_all(plans: &[Plan], watch: Watch) -> Result<Vec<(Outcome, Duration)>, Cancelled> {
-    let total = plans.iter().map(Plan::count_pizzas).sum();
+    run_each(plans.len(), plans.iter().map(Plan::count_pizzas).sum(), &|n| plans[n].clone(), true, watch)
+}
+
+/// Simulates `count` plans with `total` pizzas. To save memory, each plan is created when it is due, and its tasks can be dropped at once.
+pub(super) fn run_each(
+    count: usize,
+    total: u64,
+    create_plan: &(dyn Fn(usize) -> Plan + Sync),
+    keeps_tasks: bool,
+    watch: Watch,
+) -> Result<Vec<(Outcome, Duration)>, Cancelled> {
     let (next, packed) = (AtomicUsize::new(0), AtomicU64::new(0));
-    let results: Vec<OnceLock<_>> = plans.iter().map(|_| OnceLock::new()).collect();
+    let results: Vec<OnceLock<_>> = (0..count).map(|_| OnceLock::new()).collect();
     let add = |more: u64| watch(packed.fetch_add(more, Relaxed) + more, total);
     let work = || -> Option<()> {
         loop {
-            let n = next.fetch_add(1, Relaxed);
-            let result = run_one(plans.get(n)?, &add)?;
-            results[n].get_or_init(|| result);
+            let n = Some(next.fetch_add(1, Relaxed)).filter(|n| *n < count)?;
+            let (mut outcome, took) = run_one(&create_plan(n), &add)?;
+            if !keeps_tasks {
+                outcome.spans = Vec::new();
+            }
+            results[n].get_or_init(|| (outcome, took));
         }
     };
-    let threads = std::thread::available_parallelism().map_or(1, usize::from).min(plans.len());
+    let threads = std::thread::available_parallelism().map_or(1, usize::from).min(count);
     std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
     results.into_iter().map(|result| result.into_inner().ok_or(Cancelled)).collect()
 }

@@ -8,7 +8,10 @@ pub mod arrivals;
 pub mod batch;
 pub mod chance;
 pub mod compare;
+pub mod days;
 mod machine;
+mod merge;
+pub mod order_file;
 pub mod picture;
 pub mod plan;
 pub mod result;
@@ -16,7 +19,9 @@ mod run;
 #[cfg(test)]
 mod tests;
 pub mod time_of_day;
+pub mod words;
 mod world;
+pub mod worst;
 
 pub use plan::{BadPlan, LinePlan, Plan};
 pub use result::Outcome;

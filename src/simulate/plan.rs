@@ -21,16 +21,21 @@ pub struct LinePlan {
 impl LinePlan {
     /// Returns the highest rate that the line can sustain with these pizzas.
     pub fn steady_rate(&self, pizzas: &[Recipe]) -> Option<SteadyRate> {
+        self.find_steady_rate(pizzas.iter())
+    }
+
+    pub(super) fn find_steady_rate<'a>(&self, pizzas: impl Iterator<Item = &'a Recipe>) -> Option<SteadyRate> {
         let line = |slots| limit::Line { before: self.before, slots, after: self.after };
         let Some(belt) = self.conveyor else {
-            return limit::steady_rate(&pizzas.iter().collect(), line(self.ovens * self.slots_per_oven));
+            return limit::steady_rate(&pizzas.collect(), line(self.ovens * self.slots_per_oven));
         };
         // Model the conveyor's entry as a single oven slot. Each pizza occupies that slot for `spacing_ms` plus one transfer time.
         // `limit::steady_rate` assumes that a slot is occupied for the baking time plus two transfer times, so set the baking time to
         // `spacing_ms` minus one transfer time.
         let at_entry = |r: &Recipe| Recipe { bake_ms: belt.spacing_ms.saturating_sub(r.transfer_ms), ..r.clone() };
-        let pizzas: Vec<Recipe> = pizzas.iter().map(at_entry).collect();
-        limit::steady_rate(&pizzas.iter().collect(), line(self.ovens))
+        let mut mix = limit::Mix::default();
+        pizzas.for_each(|recipe| mix.extend([&at_entry(recipe)]));
+        limit::steady_rate(&mix, line(self.ovens))
     }
 
     /// Returns (ID prefix, kind, device count, lanes per device) for each kind of device. Devices of each kind are numbered from 1.
@@ -171,7 +176,7 @@ pub struct Plan {
 
 impl Plan {
     /// Creates a plan without orders, noise or failures. If the ovens are conveyors, each recipe's baking time is set to the belt's travel
-    /// time.
+    /// time. Tell the user about that change, because a real kitchen refuses a recipe that differs by more than 5%.
     pub fn new(line: LinePlan, mut menu: Vec<Recipe>) -> Self {
         if let Some(belt) = line.conveyor {
             menu.iter_mut().for_each(|recipe| recipe.bake_ms = belt.travel_ms);

@@ -62,6 +62,8 @@ impl OrderResult {
 pub struct Outcome {
     /// The line, such as 2/4/2.
     pub line: String,
+    /// Number of days that were simulated separately; 1 for a single run. Durations and rates exclude the time between the days.
+    pub days: usize,
     /// Orders that were accepted.
     pub orders: usize,
     /// Orders that were refused.
@@ -186,13 +188,11 @@ impl Tally {
         let makespan_ms = self.last_packed.saturating_sub(first);
         let packed = kitchen.meta().packed;
         let orders: Vec<OrderResult> = self.orders.into_values().collect();
-        let mut flows: Vec<Millis> = orders.iter().filter_map(|o| Some(o.ready_at? - o.placed_at)).collect();
-        flows.sort_unstable();
-        let mut spreads: Vec<Millis> = orders.iter().filter_map(OrderResult::measure_spread_ms).collect();
-        spreads.sort_unstable();
+        let (flows, spreads) = measure_orders(&orders);
         let hours = makespan_ms.max(1) as f64 / 3_600_000.0;
         Outcome {
             line: plan.line.to_string(),
+            days: 1,
             orders: orders.len(),
             refused: self.refused,
             refused_why: self.refused_why,
@@ -221,6 +221,15 @@ impl Tally {
             spans,
         }
     }
+}
+
+/// Returns the sorted times from arrival until ready, and the sorted spreads.
+pub(super) fn measure_orders(orders: &[OrderResult]) -> (Vec<Millis>, Vec<Millis>) {
+    let mut flows: Vec<Millis> = orders.iter().filter_map(|o| Some(o.ready_at? - o.placed_at)).collect();
+    flows.sort_unstable();
+    let mut spreads: Vec<Millis> = orders.iter().filter_map(OrderResult::measure_spread_ms).collect();
+    spreads.sort_unstable();
+    (flows, spreads)
 }
 
 /// Maximum number of arrival times that `bound_of` samples, in addition to the last one.

@@ -2,7 +2,8 @@
 
 use crate::kitchen::Millis;
 
-pub const DAY_MS: Millis = 24 * 3_600_000;
+pub const HOUR_MS: Millis = 3_600_000;
+pub const DAY_MS: Millis = 24 * HOUR_MS;
 
 /// Parses `19:00` or `19:00:30`.
 pub fn parse(text: &str) -> Result<Millis, String> {

@@ -11,6 +11,7 @@ use crate::simulate::compare::Prices;
 use crate::simulate::plan::Failures;
 use crate::simulate::{LinePlan, time_of_day};
 
+use super::order_file::ExportArgs;
 use super::replay::{Day, parse_zone};
 
 /// Valid values of `--demand`.
@@ -62,11 +63,16 @@ pub struct Args {
     /// prep_s, bake_s and finish_s. The output of "brigade ctl --json recipes list" also works.
     #[arg(long, value_name = "MENU")]
     pub menu: Option<String>,
-    /// Read the orders from this file, one per line
+    /// Read the orders from a CSV export, or from a list
     ///
-    /// The format is "time recipe[,recipe] [promise_seconds] [priority]". The time is a time of day, such as 19:00, or a number of seconds.
-    #[arg(long, value_name = "FILE", group = "source")]
+    /// An export needs a header row, and columns for the time and the dish. Dishes that are not on the menu get default times.
+    ///
+    /// A list has one order per line: "[date] time recipe[,recipe] [promise_seconds] [priority]". The time is a time of day, such as
+    /// 19:00, or a number of seconds.
+    #[arg(long, value_name = "FILE", groups = ["source", "recorded"])]
     pub orders: Option<PathBuf>,
+    #[command(flatten)]
+    pub export: ExportArgs,
     /// Order rate in pizzas per hour [default: 80% of the first --line's capacity]
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = within::<1, 100_000>)]
     pub rate: Option<f64>,
@@ -76,13 +82,13 @@ pub struct Args {
     /// Replay a real kitchen's orders from a file or a replica's URL
     ///
     /// The file must contain the response to GET /v1/orders?status=all (JSON).
-    #[arg(long, value_name = "FILE|URL", group = "source")]
+    #[arg(long, value_name = "FILE|URL", groups = ["source", "recorded"])]
     pub replay: Option<String>,
-    /// Replay only this day: friday, yesterday, today or 2026-07-24
-    #[arg(long, requires = "replay", conflicts_with_all = NOT_REPLAY)]
+    /// Simulate only this day: busiest, friday, yesterday, today or 2026-07-24
+    #[arg(long, requires = "recorded", conflicts_with_all = INVENTED)]
     pub day: Option<Day>,
-    /// Interpret replayed order times in this time zone [default: the kitchen's, or UTC]
-    #[arg(long, value_name = "ZONE", requires = "replay", conflicts_with_all = NOT_REPLAY, value_parser = parse_zone)]
+    /// Interpret recorded order times in this time zone [default: the kitchen's, or UTC]
+    #[arg(long, value_name = "ZONE", requires = "recorded", conflicts_with_all = INVENTED, value_parser = parse_zone)]
     pub time_zone: Option<TimeZone>,
     /// Scale the number of orders to this percentage
     #[arg(long, value_name = "PERCENT", default_value_t = 100, conflicts_with_all = ["reach", "at_once"],
@@ -137,7 +143,7 @@ pub struct Args {
     pub seed: u64,
     /// Number of consecutive seeds to run, starting at --seed [default: 10, or 1 if nothing is random]
     ///
-    /// The table shows the mean and the range over all seeds.
+    /// The table shows the mean and the range over all seeds. For orders from ten or more days, the default is 1.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub seeds: Option<u64>,
     /// Write a chart comparing all lines to this SVG file
@@ -147,7 +153,7 @@ pub struct Args {
     pub svg: Option<PathBuf>,
     /// Write the recommended line's timeline to this SVG file
     ///
-    /// The chart covers the first run. It shows what each device did, and when the orders were ready.
+    /// The chart covers the first run, or its worst day. It shows what each device did, and when the orders were ready.
     #[arg(long, value_name = "FILE")]
     pub timeline: Option<PathBuf>,
     /// Print the full table of results
@@ -161,8 +167,8 @@ pub struct Args {
 /// Options that select an order source and conflict with `--hours`, `--peak` and `--items-max`.
 const OTHER_SOURCES: [&str; 3] = ["orders", "at_once", "replay"];
 
-/// Options that select an order source and conflict with the replay-specific options.
-const NOT_REPLAY: [&str; 4] = ["orders", "at_once", "rate", "reach"];
+/// Options that generate orders, and conflict with the options for recorded orders.
+const INVENTED: [&str; 3] = ["at_once", "rate", "reach"];
 
 /// Spare capacity kept in case an after-oven robot fails; see `NMinusOne`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

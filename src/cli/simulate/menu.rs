@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use crate::kitchen::Recipe;
 use crate::kitchen::recipe::built_in_menu;
 use crate::simulate::arrivals::reference_menu;
+use crate::simulate::order_file::decode_text;
 
 /// Default number of recipes in the reference menu.
 const REFERENCE: usize = 150;
@@ -33,9 +34,11 @@ impl Menu {
             "reference" => Ok(Self::Reference),
             path => {
                 let help = "--menu must be built-in, reference or a file";
-                let text = std::fs::read_to_string(path)
-                    .with_context(|| format!("can't read the menu file {path} ({help})"))?;
-                Self::parse(&text).with_context(|| format!("the menu {path}"))
+                let bytes = std::fs::read(path).with_context(|| format!("can't read the menu file {path} ({help})"))?;
+                decode_text(&bytes)
+                    .map_err(Into::into)
+                    .and_then(|(text, _)| Self::parse(&text))
+                    .with_context(|| format!("the menu {path}"))
             }
         }
     }
@@ -46,6 +49,7 @@ impl Menu {
             true => serde_json::from_str(text).context(FORMAT)?,
             false => toml::from_str(text).context(FORMAT)?,
         };
+        reject_stray_recipes(&file)?;
         let recipes = file.pointer("/menu/recipes").or(file.get("items")).and_then(Value::as_array).context(FORMAT)?;
         let parse = |(n, recipe)| parse_recipe(recipe).with_context(|| format!("recipe {} ({FORMAT})", n + 1));
         Self::given(recipes.iter().enumerate().map(parse).collect::<Result<_>>()?)
@@ -84,6 +88,25 @@ impl Menu {
             Self::Given(recipes) => format!("menu with {} recipes", recipes.len()),
         }
     }
+}
+
+/// Rejects a misspelt table, which would otherwise drop its recipes from the menu.
+fn reject_stray_recipes(file: &Value) -> Result<()> {
+    let list_keys = |table: &Value| table.as_object().cloned().unwrap_or_default();
+    if let Some(key) = list_keys(&file["menu"]).keys().find(|key| !["recipes", "speed"].contains(&key.as_str())) {
+        bail!("{:?} is unknown: {FORMAT}", format!("menu.{key}"));
+    }
+    let used = if file.pointer("/menu/recipes").is_some() { "menu" } else { "items" };
+    match list_keys(file).iter().find(|(key, value)| *key != used && has_recipe(value)) {
+        Some((key, _)) => bail!("the table {key:?} has a recipe: {FORMAT}"),
+        None => Ok(()),
+    }
+}
+
+fn has_recipe(value: &Value) -> bool {
+    let is_in_table = |(key, value): (&String, &Value)| key == "bake_s" || key == "bake_ms" || has_recipe(value);
+    value.as_object().is_some_and(|table| table.iter().any(is_in_table))
+        || value.as_array().is_some_and(|values| values.iter().any(has_recipe))
 }
 
 /// Parses a recipe whose times may be given in seconds. Fields that have little effect on planning are optional. Their defaults come from
@@ -125,6 +148,14 @@ mod tests {
         assert_eq!((tonno.prep_ms, tonno.bake_ms, tonno.window_ms), (50_000, 90_500, 60_000));
         let listed = json!({ "items": built_in_menu() }).to_string();
         assert_eq!(Menu::parse(&listed).unwrap().recipes(None, 0), built_in_menu());
+    }
+
+    #[test]
+    fn menu_rejects_misspelt_table_but_accepts_other_sections() {
+        let parse = |more: &str| Menu::parse(&format!("{TONNO}{more}")).map(drop).map_err(|error| error.to_string());
+        assert!(parse(&TONNO.replace("recipes", "recipe")).unwrap_err().starts_with("\"menu.recipe\" is unknown"));
+        assert!(parse(&TONNO.replace("menu", "menus")).unwrap_err().starts_with("the table \"menus\" has a recipe"));
+        assert_eq!(parse("[settings]\npromise_ms = 1"), Ok(()));
     }
 
     #[test]

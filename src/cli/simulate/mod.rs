@@ -5,11 +5,13 @@
 
 mod answer;
 mod args;
-mod menu;
+mod conveyor;
+pub(super) mod menu;
+pub(super) mod order_file;
 mod orders;
 mod progress;
 mod reach;
-mod replay;
+pub(super) mod replay;
 mod scenario;
 mod serve;
 mod show;
@@ -19,8 +21,11 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result};
 
+use crate::kitchen::Millis;
 use crate::simulate::batch::{Watch, run_all};
 use crate::simulate::compare::describe_line;
+use crate::simulate::days::run_days;
+use crate::simulate::worst::find_worst_day;
 use crate::simulate::{LinePlan, Outcome, picture};
 
 pub use args::Args;
@@ -68,6 +73,7 @@ fn simulate_all(args: &Args, scenario: &Scenario, report: &mut Report) -> Result
             None => simulate_line(args, scenario, line, policy, &|packed, total| progress.show(packed, total))?,
         });
     }
+    report.add_notes(scenario.describe_menu_changes(args, &lines)?);
     let menu = scenario.recipes(args.seed);
     report.compare(&scenario.question(args, &menu, args.price.unwrap_or_default(), found_line));
     draw_pictures(args, scenario, report)
@@ -81,24 +87,41 @@ fn list_lines(scenario: &Scenario, found: Option<LinePlan>) -> Vec<LinePlan> {
 /// Simulates one combination of line and policy, once for each seed.
 fn simulate_line(args: &Args, scenario: &Scenario, line: LinePlan, policy: Policy, watch: Watch) -> Result<Vec<Run>> {
     let plans = scenario.seeds(args).map(|seed| scenario.plan(args, line, policy, seed)).collect::<Result<Vec<_>>>()?;
-    let results = run_all(&plans, watch)?.into_iter().zip(&plans);
+    let results = match scenario.orders.find_dates() {
+        Some(calendar) => run_days(&plans, calendar, watch)?,
+        None => run_all(&plans, watch)?,
+    };
+    let results = results.into_iter().zip(&plans);
     Ok(results.map(|((outcome, took), plan)| Run { line, policy, seed: plan.seed, took, outcome }).collect())
 }
 
 fn draw_pictures(args: &Args, scenario: &Scenario, report: &Report) -> Result<()> {
     let comparison = report.comparison();
-    let draw_timeline = || -> Result<String> {
-        let run = report.first_run_of_choice();
-        let (line, policy, seed) = (run.line, run.policy, run.seed);
-        let title = format!("{} (Line {line}, N-1 policy {}, seed {seed})", describe_line(line), policy.as_str());
-        Ok(picture::draw_timeline(&title, comparison.start_ms, &scenario.plan(args, line, policy, seed)?, &run.outcome))
-    };
+    let draw_timeline = || draw_timeline(args, scenario, report.first_run_of_choice(), comparison.start_ms);
     match args.svg.as_deref() {
         Some(path) if comparison.lines.len() == 1 && args.reach.is_none() => write_picture(path, draw_timeline()?)?,
         Some(path) => write_picture(path, picture::draw_comparison(comparison, &report.describe_assumptions()))?,
         None => {}
     }
     args.timeline.as_deref().map_or(Ok(()), |path| write_picture(path, draw_timeline()?))
+}
+
+/// Draws a run. Of several days, draws only the worst. That day is simulated again, because its tasks were not kept.
+fn draw_timeline(args: &Args, scenario: &Scenario, run: &Run, start_ms: Option<Millis>) -> Result<String> {
+    let (line, policy, seed) = (run.line, run.policy, run.seed);
+    let title = format!("{} (Line {line}, N-1 policy {}, seed {seed})", describe_line(line), policy.as_str());
+    let plan = scenario.plan(args, line, policy, seed)?;
+    let worst = scenario.orders.find_dates().filter(|_| run.outcome.days > 1).and_then(|calendar| {
+        let worst = find_worst_day(&[&run.outcome], calendar)?;
+        let (day, at) = calendar.plan_day(&plan, worst.at)?;
+        Some((format!("{title} on the worst day, {}", worst.date?), calendar.start_ms + at, day))
+    });
+    Ok(match worst {
+        Some((title, start_ms, day)) => {
+            picture::draw_timeline(&title, Some(start_ms), &day, &crate::simulate::run(&day))
+        }
+        None => picture::draw_timeline(&title, start_ms, &plan, &run.outcome),
+    })
 }
 
 fn write_picture(path: &Path, svg: String) -> Result<()> {

@@ -2,16 +2,18 @@
 
 use std::ops::Range;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Result, bail, ensure};
 
 use crate::kitchen::{Millis, Recipe};
-use crate::simulate::arrivals::{Rate, at_once, at_rate, at_rate_with_peak, find_start, from_text};
+use crate::simulate::arrivals::{Rate, at_once, at_rate, at_rate_with_peak};
+use crate::simulate::days::Calendar;
 use crate::simulate::plan::Arrival;
 use crate::simulate::{LinePlan, time_of_day};
 
 use super::args::Args;
 use super::menu::Menu;
-use super::replay::Replayed;
+use super::order_file::FileOrders;
+use super::replay::{Day, Replayed};
 
 /// Default order rate, as a percentage of the maximum throughput of the first production line being simulated.
 const LOAD_PERCENT: f64 = 80.0;
@@ -23,8 +25,8 @@ pub enum Orders {
     AtOnce(usize),
     /// Orders that arrive randomly at the given rate. They are generated from each run's seed.
     AtRate(Random),
-    /// Orders from a file, with the file's path and text.
-    Text { path: String, text: String },
+    /// Orders from a file, or from one day in it.
+    File(FileOrders),
     /// Orders from a real kitchen.
     Replay(Replayed),
 }
@@ -36,9 +38,11 @@ impl Orders {
             return Ok(Self::AtOnce(pizzas as usize));
         }
         if let Some(path) = &args.orders {
-            let text =
-                std::fs::read_to_string(path).with_context(|| format!("can't read orders from {}", path.display()))?;
-            return Ok(Self::Text { path: path.display().to_string(), text });
+            let options = args.export.to_options(args.time_zone.clone());
+            let all = FileOrders::load(path, &menu.recipes(None, args.seed), &options)?;
+            // The page shows one day at a time.
+            let day = args.day.or((args.serve.is_some() && all.count_days() > 0).then_some(Day::Busiest));
+            return Ok(Self::File(day.map(|day| all.choose_day(day)).transpose()?.unwrap_or(all)));
         }
         let kept_up = line.map_or(0.0, |line| limit_per_hour(&menu.recipes(None, args.seed), line));
         Random::new(args, args.reach.or(args.rate).unwrap_or(kept_up * LOAD_PERCENT / 100.0)).map(Self::AtRate)
@@ -50,7 +54,7 @@ impl Orders {
             Self::AtOnce(pizzas) => at_once(menu, *pizzas, None),
             Self::AtRate(Random { rate, peak: None, .. }) => at_rate(menu, *rate, seed),
             Self::AtRate(Random { rate, peak: Some(peak), .. }) => at_rate_with_peak(menu, *rate, peak.clone(), seed),
-            Self::Text { path, text } => from_text(text, menu).with_context(|| format!("the orders {path}"))?,
+            Self::File(orders) => orders.file.select_arrivals(orders.day).0,
             Self::Replay(replayed) => replayed.arrivals.clone(),
         };
         if arrivals.is_empty() {
@@ -64,18 +68,35 @@ impl Orders {
     pub fn recipes_wanted(&self) -> Option<usize> {
         match self {
             Self::AtOnce(pizzas) => Some(*pizzas),
-            Self::AtRate(_) | Self::Text { .. } | Self::Replay(_) => None,
+            Self::AtRate(_) | Self::File(_) | Self::Replay(_) => None,
         }
     }
 
     /// Returns the time of day at which the runs start, if known.
-    pub fn start_ms(&self, menu: &[Recipe]) -> Option<Millis> {
+    pub fn start_ms(&self) -> Option<Millis> {
         match self {
             Self::AtOnce(_) => None,
             Self::AtRate(random) => random.start_ms,
-            Self::Text { text, .. } => find_start(text, menu),
+            Self::File(_) => self.find_calendar().map(|calendar| calendar.start_ms % time_of_day::DAY_MS),
             Self::Replay(replayed) => replayed.start_ms,
         }
+    }
+
+    pub fn as_file(&self) -> Option<&FileOrders> {
+        match self {
+            Self::File(orders) => Some(orders),
+            Self::AtOnce(_) | Self::AtRate(_) | Self::Replay(_) => None,
+        }
+    }
+
+    /// Returns the calendar of a file that has times of day.
+    pub fn find_calendar(&self) -> Option<Calendar> {
+        self.as_file().and_then(|orders| orders.file.select_arrivals(orders.day).1)
+    }
+
+    /// Returns the calendar of a file that has dates.
+    pub fn find_dates(&self) -> Option<Calendar> {
+        self.find_calendar().filter(|calendar| calendar.first_day.is_some())
     }
 
     /// Returns a description for the report.
@@ -83,7 +104,8 @@ impl Orders {
         match self {
             Self::AtOnce(pizzas) => format!("{pizzas} pizzas ordered at the start"),
             Self::AtRate(random) => random.name(),
-            Self::Text { path, .. } => format!("orders from {path}"),
+            Self::File(FileOrders { path, day: None, .. }) => format!("orders from {path}"),
+            Self::File(FileOrders { path, day: Some(day), .. }) => format!("orders from {path} on {day}"),
             Self::Replay(replayed) => replayed.name.clone(),
         }
     }

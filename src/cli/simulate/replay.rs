@@ -12,6 +12,7 @@ use jiff::tz::TimeZone;
 use serde::Deserialize;
 
 use crate::kitchen::Recipe;
+use crate::simulate::order_file::decode_text;
 use crate::simulate::plan::Arrival;
 
 use super::Args;
@@ -21,6 +22,9 @@ use calendar::Calendar;
 pub use calendar::{Day, parse_zone};
 pub use recording::{Recording, Replayed};
 pub use replica::Unreachable;
+
+const FORMAT: &str =
+    "the file must contain responses to GET /v1/orders?status=all: {\"items\": […]} (for CSV, use --orders)";
 
 /// Page of orders, as returned by `GET /v1/orders`.
 #[derive(Deserialize)]
@@ -60,7 +64,8 @@ pub async fn read(from: &str, named: Option<Menu>, args: &Args) -> Result<(Menu,
     if from.starts_with("http://") || from.starts_with("https://") {
         return replica::read(from, named, args).await;
     }
-    let text = std::fs::read_to_string(from).with_context(|| format!("can't read orders from {from}"))?;
+    let bytes = std::fs::read(from).with_context(|| format!("can't read orders from {from}"))?;
+    let (text, _) = decode_text(&bytes).with_context(|| format!("the orders {from}"))?;
     let orders = from_json(&text).with_context(|| format!("the orders {from}"))?;
     let calendar = Calendar { zone: args.time_zone.clone().unwrap_or(TimeZone::UTC), day_start: Time::midnight() };
     Ok((named.unwrap_or(Menu::BuiltIn), Recording::new(orders, calendar, None)?))
@@ -71,7 +76,7 @@ fn from_json(text: &str) -> Result<Vec<Order>> {
     let mut orders = Vec::new();
     let mut next = None;
     for page in serde_json::Deserializer::from_str(text).into_iter::<Page>() {
-        let page = page.context("the file must contain responses to GET /v1/orders?status=all: {\"items\": […]}")?;
+        let page = page.context(FORMAT)?;
         orders.extend(page.items);
         next = page.next;
     }

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 
 use crate::kitchen::{Millis, Recipe, Settings};
 use crate::simulate::compare::{Goal, Prices, Question, Reached};
 use crate::simulate::{LinePlan, Plan, arrivals};
 
 use super::args::{Args, Policy};
+use super::conveyor::describe_changed_times;
 use super::menu::Menu;
 use super::orders::Orders;
 use super::replay::{self, Recording};
@@ -34,6 +35,8 @@ pub struct Scenario {
 
 /// Reads the menu and the orders.
 pub async fn scenario(args: &Args) -> Result<Scenario> {
+    let lacks_export = args.orders.is_none() && args.export.to_options(None).is_for_export();
+    ensure!(!lacks_export, "--columns, --date-order and --ignore describe an export: add --orders FILE");
     let named = args.menu.as_deref().map(Menu::read).transpose()?;
     let (menu, recording) = match &args.replay {
         Some(from) => replay::read(from, named, args).await.map(|(menu, recording)| (menu, Some(recording)))?,
@@ -54,7 +57,8 @@ impl Scenario {
     pub fn seeds(&self, args: &Args) -> std::ops::Range<u64> {
         let has_random_orders = matches!(self.orders, Orders::AtRate(_)) || self.demand_percent != 100;
         let is_random = args.varies_with_seed() || matches!(self.menu, Menu::Reference) || has_random_orders;
-        args.seed..args.seed.saturating_add(args.seeds.unwrap_or(if is_random { SEEDS } else { 1 }))
+        let has_many_days = self.orders.as_file().is_some_and(|orders| orders.count_days() as u64 >= SEEDS);
+        args.seed..args.seed.saturating_add(args.seeds.unwrap_or(if is_random && !has_many_days { SEEDS } else { 1 }))
     }
 
     /// Returns the plan for one run.
@@ -75,14 +79,28 @@ impl Scenario {
         })
     }
 
+    /// Returns the menu, and the recipes with default times for the other dishes in a file.
     pub fn recipes(&self, seed: u64) -> Vec<Recipe> {
-        self.menu.recipes(self.orders.recipes_wanted(), seed)
+        let mut recipes = self.menu.recipes(self.orders.recipes_wanted(), seed);
+        recipes.extend(self.orders.as_file().iter().flat_map(|orders| orders.file.added.iter().cloned()));
+        recipes
+    }
+
+    /// Returns a note for each kind of conveyor in `lines` that changes the menu. The counts are those of the first seed.
+    pub fn describe_menu_changes(&self, args: &Args, lines: &[LinePlan]) -> Result<Vec<String>> {
+        let is_new = |(n, line): &(usize, &LinePlan)| lines[..*n].iter().all(|other| other.conveyor != line.conveyor);
+        let (menu, mut notes) = (self.recipes(args.seed), Vec::new());
+        for (_, line) in lines.iter().enumerate().filter(is_new).filter(|(_, line)| line.conveyor.is_some()) {
+            let plan = self.plan(args, *line, self.policies[0], args.seed)?;
+            notes.extend(describe_changed_times(*line, &menu, &plan.arrivals));
+        }
+        Ok(notes)
     }
 
     pub fn goal(&self, args: &Args) -> Goal {
         let rate = match &self.orders {
             Orders::AtRate(random) => Some(random.rate.pizzas_per_hour * f64::from(self.demand_percent) / 100.0),
-            Orders::AtOnce(_) | Orders::Text { .. } | Orders::Replay(_) => None,
+            Orders::AtOnce(_) | Orders::File(_) | Orders::Replay(_) => None,
         };
         Goal { on_time_percent: args.at_once.is_none().then_some(args.on_time), pizzas_per_hour: rate }
     }
@@ -96,7 +114,7 @@ impl Scenario {
         found: Option<LinePlan>,
     ) -> Question<'a> {
         let reached = found.map(|line| Reached { line, is_new_kitchen: self.owned.is_none() });
-        let start_ms: Option<Millis> = self.orders.start_ms(menu);
+        let start_ms: Option<Millis> = self.orders.start_ms();
         Question { goal: self.goal(args), prices, menu, reached, start_ms }
     }
 

@@ -7,11 +7,14 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::simulate::compare::{Comparison, Question, Summary};
+use crate::simulate::days::Calendar;
 use crate::simulate::result::{OrderResult, Span};
+use crate::simulate::worst::{Period, find_worst_day, find_worst_hour};
 use crate::simulate::{LinePlan, Outcome};
 
 use super::answer::{format_answer, format_table};
 use super::args::{Args, Policy};
+use super::order_file::FileOrders;
 use super::{Scenario, mean};
 
 pub struct Run {
@@ -32,6 +35,7 @@ pub struct Report {
     about: About,
     runs: Vec<Run>,
     comparison: Option<Comparison>,
+    calendar: Option<Calendar>,
 }
 
 /// Parameters that all runs have in common.
@@ -43,6 +47,32 @@ struct About {
     robots_mtbf_min: Option<f64>,
     ovens_mtbf_min: Option<f64>,
     seeds: Vec<u64>,
+    /// Contents of the whole `--orders` file.
+    read: Option<Read>,
+    /// Sentences about the input, and about every assumption or change that was made to simulate it.
+    notes: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Read {
+    orders: usize,
+    pizzas: usize,
+    /// Number of days with orders, or 0 if the file has no dates.
+    days: usize,
+    /// Names of the dishes that got default times.
+    dishes_not_on_menu: Vec<String>,
+}
+
+impl Read {
+    fn of(FileOrders { file, .. }: &FileOrders) -> Self {
+        let dishes_not_on_menu = file.added.iter().map(|recipe| recipe.title.clone()).collect();
+        Self {
+            orders: file.orders.len(),
+            pizzas: file.count_pizzas(),
+            days: file.list_days().len(),
+            dishes_not_on_menu,
+        }
+    }
 }
 
 /// Results for one combination of production line and policy, averaged over all seeds. Times are in milliseconds.
@@ -72,6 +102,10 @@ pub struct Row {
     promises_kept_percent: f64,
     device_failures: f64,
     busy_percent: BTreeMap<&'static str, f64>,
+    /// None unless the orders come from a file with dates.
+    worst_day: Option<Period>,
+    /// None unless the orders come from a file with times of day.
+    worst_hour: Option<Period>,
     /// Ratio of simulated time to wall-clock time. This is the only nondeterministic figure.
     times_real_time: f64,
 }
@@ -84,7 +118,7 @@ struct RunView<'a> {
     #[serde(flatten)]
     outcome: &'a Outcome,
     order_results: &'a [OrderResult],
-    /// All tasks. Included only for the first run.
+    /// All tasks. Included only for the first run, and only if it covers a single day.
     #[serde(skip_serializing_if = "Option::is_none")]
     tasks: Option<&'a [Span]>,
 }
@@ -102,7 +136,7 @@ struct FullReport<'a> {
 impl<'a> RunView<'a> {
     fn of(run: &'a Run, with_tasks: bool) -> Self {
         let outcome = &run.outcome;
-        let tasks = with_tasks.then_some(outcome.spans.as_slice());
+        let tasks = (with_tasks && outcome.days == 1).then_some(outcome.spans.as_slice());
         Self { policy: run.policy.as_str(), seed: run.seed, outcome, order_results: &outcome.order_results, tasks }
     }
 }
@@ -116,8 +150,18 @@ impl Report {
             robots_mtbf_min: args.robots_mtbf_min,
             ovens_mtbf_min: args.ovens_mtbf_min,
             seeds: scenario.seeds(args).collect(),
+            read: scenario.orders.as_file().map(Read::of),
+            notes: scenario.orders.as_file().map(FileOrders::list_notes).unwrap_or_default(),
         };
-        Self { about, runs: Vec::new(), comparison: None }
+        Self { about, runs: Vec::new(), comparison: None, calendar: scenario.orders.find_calendar() }
+    }
+
+    pub fn add_notes(&mut self, notes: Vec<String>) {
+        self.about.notes.extend(notes);
+    }
+
+    pub fn notes(&self) -> &[String] {
+        &self.about.notes
     }
 
     /// Adds the runs for one combination of production line and policy.
@@ -139,7 +183,8 @@ impl Report {
     }
 
     pub fn describe_assumptions(&self) -> String {
-        self.about.sentence()
+        // The caller ends the last sentence.
+        format!("{}. {}", self.about.sentence(), self.about.notes.join(" ")).trim_end_matches(['.', ' ']).to_owned()
     }
 
     /// Prints the report to standard output. A closed pipe (`| head`) is not an error.
@@ -161,7 +206,7 @@ impl Report {
     }
 
     fn rows(&self) -> Vec<Row> {
-        self.groups().map(Row::of).collect()
+        self.groups().map(|runs| Row::of(runs, self.calendar)).collect()
     }
 
     pub fn json(&self) -> String {
@@ -175,11 +220,29 @@ impl Report {
     pub fn text(&self) -> String {
         let rows =
             [HEAD.map(str::to_owned)].into_iter().chain(self.rows().iter().map(Row::cells)).map(Vec::from).collect();
-        format!("{}\n\n{}{}", self.about.sentence(), align(rows), self.warnings())
+        format!("{}\n\n{}{}", self.introduce_table(), align(rows), self.warnings())
     }
 
     pub fn short_text(&self) -> String {
-        format!("{}\n\n{}{}", self.about.sentence(), format_table(self.comparison()), self.warnings())
+        format!("{}\n\n{}{}", self.introduce_table(), format_table(self.comparison()), self.warnings())
+    }
+
+    /// Returns the lines above the table: the worst periods, the parameters and the notes.
+    fn introduce_table(&self) -> String {
+        let mut lines = self.describe_worst();
+        lines.extend((!lines.is_empty()).then(String::new));
+        lines.into_iter().chain([self.about.sentence()]).chain(self.about.notes.clone()).collect::<Vec<_>>().join("\n")
+    }
+
+    fn describe_worst(&self) -> Vec<String> {
+        let (Some(calendar), comparison) = (self.calendar, self.comparison()) else { return Vec::new() };
+        let mut lines = Vec::new();
+        for ((row, summary), runs) in self.rows().into_iter().zip(&comparison.lines).zip(self.groups()) {
+            let (name, day) = (comparison.name(summary), row.worst_day.filter(|_| runs[0].outcome.days > 1));
+            lines.extend(day.map(|day| format!("Worst day on {name}: {}.", day.describe(calendar))));
+            lines.extend(row.worst_hour.map(|hour| format!("Worst hour on {name}: {}.", hour.describe(calendar))));
+        }
+        lines
     }
 
     fn warnings(&self) -> String {
@@ -242,7 +305,8 @@ const HEAD: [&str; 16] = [
 ];
 
 impl Row {
-    fn of(runs: &[Run]) -> Self {
+    fn of(runs: &[Run], calendar: Option<Calendar>) -> Self {
+        let outcomes: Vec<&Outcome> = runs.iter().map(|run| &run.outcome).collect();
         let first = &runs[0];
         let pizzas = |o: &Outcome| o.order_results.iter().map(|order| order.pizzas).sum::<usize>() as f64;
         let busy = |stage: &'static str| (stage, mean(runs, |o| o.busy_percent.get(stage).copied().unwrap_or(0.0)));
@@ -272,6 +336,8 @@ impl Row {
             promises_kept_percent: mean(runs, |o| 100.0 * o.promises_kept as f64 / o.orders.max(1) as f64),
             device_failures: mean(runs, |o| o.device_failures as f64),
             busy_percent: ["before", "ovens", "after"].into_iter().map(busy).collect(),
+            worst_day: calendar.and_then(|calendar| find_worst_day(&outcomes, calendar)),
+            worst_hour: calendar.and_then(|calendar| find_worst_hour(&outcomes, calendar)),
             times_real_time: runs.iter().map(|r| r.outcome.makespan_ms as f64 / 1e3).sum::<f64>() / took.max(1e-6),
         }
     }

@@ -1,3 +1,5 @@
+pub(super) mod exports;
+
 use clap::Parser;
 use serde_json::Value;
 

@@ -65,8 +65,19 @@ impl std::str::FromStr for Prices {
                 "late" => &mut prices.late,
                 _ => return Err(invalid()),
             };
+            reject_thousands_separator(amount)?;
             *price = Some(amount.parse().map_err(|_| invalid())?);
         }
         prices.check()
+    }
+}
+
+/// Rejects an amount such as `30.000`, which means 30000 in many countries.
+fn reject_thousands_separator(amount: &str) -> Result<(), String> {
+    match amount.split_once('.') {
+        Some((whole, rest)) if rest.len() == 3 && matches!(whole.parse(), Ok(1..1_000)) => {
+            Err(format!("the dot in {amount:?} is ambiguous: write {whole}{rest}, or use two decimals"))
+        }
+        Some(_) | None => Ok(()),
     }
 }

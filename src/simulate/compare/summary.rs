@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::kitchen::Millis;
 use crate::simulate::result::{OrderResult, quantile};
+use crate::simulate::time_of_day::DAY_MS;
 use crate::simulate::{LinePlan, Outcome};
 
 use super::{Layout, Stage};
@@ -51,17 +52,18 @@ pub struct Summary {
     pub wait_minutes: Figure,
     /// 90th percentile of the time between packing an order's first pizza and packing its last.
     pub spread_minutes: f64,
+    /// Late orders per day. A run without dates counts as one day.
     pub late_orders: f64,
     pub burnt: f64,
     pub bottleneck: Stage,
     /// Utilization of each stage, in the order of `Stage::ALL`.
     pub busy_percent: [f64; 3],
     /// Waiting times over the course of the run. Each point is a pair: a time since the start, and the mean wait (in minutes) of the orders
-    /// placed around that time.
+    /// placed around that time. Several days are laid over each other.
     pub waits: Vec<(Millis, f64)>,
     /// Total price of the devices that would have to be bought, if known.
     pub price: Option<f64>,
-    /// Cost of late orders per run, if known.
+    /// Cost of late orders per day, if known.
     pub late_cost: Option<f64>,
 }
 
@@ -79,7 +81,7 @@ impl Summary {
             on_time_percent: measure(&|o| 100.0 * o.promises_kept as f64 / (o.orders + o.refused).max(1) as f64),
             wait_minutes: measure(&measure_wait_p95),
             spread_minutes: measure(&|o| o.spread_p90_ms as f64 / 60_000.0).mean,
-            late_orders: measure(&|o| (o.orders + o.refused - o.promises_kept) as f64).mean,
+            late_orders: measure(&|o| (o.orders + o.refused - o.promises_kept) as f64 / o.days as f64).mean,
             burnt: measure(&|o| o.burnt as f64).mean,
             bottleneck: match outcomes[0].bottleneck {
                 "prep" => Stage::Prep,
@@ -106,11 +108,13 @@ fn measure_wait_p95(outcome: &Outcome) -> f64 {
 
 fn trace_waits(outcomes: &[&Outcome]) -> Vec<(Millis, f64)> {
     let orders = || outcomes.iter().flat_map(|outcome| &outcome.order_results);
-    let last = orders().map(|order| order.placed_at).max().unwrap_or(0);
+    let has_days = outcomes.iter().any(|outcome| outcome.days > 1);
+    let place = |order: &OrderResult| if has_days { order.placed_at % DAY_MS } else { order.placed_at };
+    let last = orders().map(place).max().unwrap_or(0);
     let step = (last / POINTS_MAX + 1).next_multiple_of(600_000);
     let mut periods: BTreeMap<u64, Vec<Millis>> = BTreeMap::new();
     for (order, wait) in orders().filter_map(|order| Some((order, measure_wait(order)?))) {
-        periods.entry(order.placed_at / step).or_default().push(wait);
+        periods.entry(place(order) / step).or_default().push(wait);
     }
     let mean = |waits: &[Millis]| waits.iter().sum::<Millis>() as f64 / waits.len() as f64 / 60_000.0;
     periods.iter().map(|(n, waits)| (n * step + step / 2, mean(waits))).collect()

@@ -52,9 +52,9 @@ pub struct Verdict {
     pub useless: Vec<Stage>,
     /// The smallest line that could sustain the order rate in theory. Set only if the chosen line can't sustain that rate.
     pub at_least: Option<Layout>,
-    /// Money that the chosen line saves per run, because fewer orders are late.
+    /// Money that the chosen line saves per day, because fewer orders are late.
     pub savings: Option<f64>,
-    /// Number of runs needed for the savings to cover the purchase price. Each run represents one day.
+    /// Number of days needed for the savings to cover the purchase price.
     pub payback_days: Option<f64>,
 }
 

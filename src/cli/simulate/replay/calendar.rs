@@ -12,6 +12,8 @@ const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "frid
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Day {
     Date(Date),
+    /// The day with the most pizzas.
+    Busiest,
     Today,
     Yesterday,
     /// A weekday, where Monday is 0. Selects the most recent occurrence of this weekday that has orders, excluding today.
@@ -21,15 +23,17 @@ pub enum Day {
 impl Day {
     pub const FRIDAY: Self = Self::Weekday(4);
 
-    /// Returns the latest date in `days` that matches `self`.
-    pub fn find(self, days: impl Iterator<Item = Date>, today: Date) -> Option<Date> {
+    /// Returns the latest date in `days` that matches `self`. Each date is given with its number of pizzas.
+    pub fn find(self, days: impl Iterator<Item = (Date, usize)>, today: Date) -> Option<Date> {
         let matches = |day: &Date| match self {
             Self::Date(date) => *day == date,
+            Self::Busiest => true,
             Self::Today => *day == today,
             Self::Yesterday => today.yesterday().is_ok_and(|yesterday| *day == yesterday),
             Self::Weekday(n) => *day < today && day.weekday().to_monday_zero_offset() == n,
         };
-        days.filter(matches).max()
+        let rank = |(day, pizzas): &(Date, usize)| (if self == Self::Busiest { *pizzas } else { 0 }, *day);
+        days.filter(|(day, _)| matches(day)).max_by_key(rank).map(|(day, _)| day)
     }
 }
 
@@ -40,11 +44,12 @@ impl std::str::FromStr for Day {
         let name = text.to_lowercase();
         match (name.as_str(), WEEKDAYS.iter().position(|weekday| *weekday == name)) {
             (_, Some(n)) => Ok(Self::Weekday(n as i8)),
+            ("busiest", _) => Ok(Self::Busiest),
             ("today", _) => Ok(Self::Today),
             ("yesterday", _) => Ok(Self::Yesterday),
             _ => Date::strptime("%Y-%m-%d", text)
                 .map(Self::Date)
-                .map_err(|_| "use a date such as 2026-07-24, a weekday such as friday, today or yesterday"),
+                .map_err(|_| "use a date such as 2026-07-24, a weekday such as friday, today, yesterday or busiest"),
         }
     }
 }
@@ -91,9 +96,9 @@ mod tests {
     #[test]
     fn day_names_select_past_days_with_orders() {
         let days = [date(2026, 7, 10), date(2026, 7, 17), date(2026, 7, 23), date(2026, 7, 24)];
-        let find = |name: &str| name.parse::<Day>().unwrap().find(days.into_iter(), days[3]);
+        let find = |name: &str| name.parse::<Day>().unwrap().find(days.into_iter().zip([5, 9, 2, 1]), days[3]);
         assert_eq!(["2026-07-10", "Friday", "yesterday", "today"].map(find), days.map(Some));
-        assert_eq!(find("monday"), None);
+        assert_eq!((find("monday"), find("busiest")), (None, Some(days[1])));
     }
 
     #[test]

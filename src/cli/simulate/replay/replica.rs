@@ -57,7 +57,7 @@ pub async fn read(base: &str, named: Option<Menu>, args: &Args) -> Result<(Menu,
     let wanted = match args.day {
         Some(Day::Date(date)) => Some(date),
         Some(Day::Today | Day::Yesterday | Day::Weekday(_)) => Some(calendar.today()),
-        None => args.serve.map(|_| calendar.today()),
+        Some(Day::Busiest) | None => args.serve.map(|_| calendar.today()),
     };
     let is_too_old = |order: &Order| {
         let placed = wall_ms(&order.placed_at).map(|wall| calendar.find_day(wall));

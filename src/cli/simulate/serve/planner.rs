@@ -16,6 +16,7 @@ use crate::simulate::compare::{Comparison, Summary};
 use crate::simulate::picture::draw_comparison;
 
 use super::super::orders::Orders;
+use super::super::replay::Day;
 use super::super::show::summarize;
 use super::super::{Args, Report, Scenario, simulate_line};
 use super::request::{Counts, DEVICES_MAX, WhatIf};
@@ -50,8 +51,11 @@ impl Planner {
 
     /// Returns the options and initial values for the page's form.
     pub fn describe_setup(&self) -> Value {
-        let days = self.scenario.recording.iter().flat_map(|recording| recording.list_days());
+        let file = self.scenario.orders.as_file();
+        let in_file = file.iter().flat_map(|orders| orders.file.list_days()).rev().map(|(day, all)| (day, all.len()));
+        let days = self.scenario.recording.iter().flat_map(|recording| recording.list_days()).chain(in_file);
         let day = if let Orders::Replay(replayed) = &self.scenario.orders { replayed.day } else { None };
+        let day = day.or(file.and_then(|orders| orders.day));
         json!({
             "days": days.map(|(day, orders)| json!({ "day": day.to_string(), "orders": orders })).collect::<Vec<_>>(),
             "day": day.map(|day| day.to_string()),
@@ -106,8 +110,10 @@ impl Planner {
         }
         let menu = scenario.recipes(args.seed);
         let comparison = Comparison::new(summaries, &scenario.question(&args, &menu, what_if.prices, None));
-        let picture = draw_comparison(&comparison, &Report::new(&args, &scenario).describe_assumptions());
-        Ok(json!({ "comparison": comparison, "picture": picture }))
+        let mut report = Report::new(&args, &scenario);
+        report.add_notes(scenario.describe_menu_changes(&args, &scenario.lines)?);
+        let picture = draw_comparison(&comparison, &report.describe_assumptions());
+        Ok(json!({ "comparison": comparison, "picture": picture, "notes": report.notes() }))
     }
 
     /// Applies a what-if request on top of the command-line arguments and scenario.
@@ -115,14 +121,21 @@ impl Planner {
         let (mut args, mut scenario) = (self.args.clone(), self.scenario.clone());
         (scenario.lines, scenario.demand_percent) = (what_if.list_lines(scenario.lines[0]), what_if.demand_percent);
         if let Some(day) = &what_if.day {
-            let recording = self.scenario.recording.as_ref().context("days require --replay")?;
             let day = Date::strptime("%Y-%m-%d", day).context("the day must be a date such as 2026-07-24")?;
-            scenario.orders = Orders::Replay(recording.select(Some(day), &scenario.recipes(args.seed))?);
+            scenario.orders = self.select_day(day)?;
         }
         args.seeds = Some((scenario.seeds(&args).count() as u64).min(SEEDS_MAX));
         let plan = scenario.plan(&args, scenario.lines[0], scenario.policies[0], args.seed)?;
         ensure!(plan.count_pizzas() <= PIZZAS_MAX, TooLarge);
         Ok((args, scenario))
+    }
+
+    fn select_day(&self, day: Date) -> Result<Orders> {
+        if let Some(orders) = self.scenario.orders.as_file() {
+            return orders.choose_day(Day::Date(day)).map(Orders::File);
+        }
+        let recording = self.scenario.recording.as_ref().context("days require --replay or --orders")?;
+        recording.select(Some(day), &self.scenario.recipes(self.args.seed)).map(Orders::Replay)
     }
 }
 

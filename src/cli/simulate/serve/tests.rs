@@ -3,6 +3,7 @@ use serde_json::json;
 use tower::ServiceExt;
 
 use super::super::scenario;
+use super::super::tests::exports::write_export;
 use super::super::tests::{parsed, write_recorded_days};
 use super::*;
 
@@ -78,4 +79,17 @@ async fn requests_over_limits_are_rejected_before_simulating() {
     }
     let answer = read_answer(&router, "day", Value::Null).await;
     assert_eq!(answer, json!({ "error": "too_large", "detail": "the page simulates at most 3000 pizzas" }));
+}
+
+#[tokio::test]
+async fn page_lists_days_of_export_and_shows_changes_to_menu() {
+    let dir = tempfile::tempdir().unwrap();
+    let router = open(&["--orders", &write_export(dir.path()), "--line", "1/1c150:45:30/1"]).await;
+    let setup: Value = serde_json::from_str(&send(&router, get_from("127.0.0.1:1", "/setup")).await.2).unwrap();
+    assert_eq!(
+        (&setup["day"], &setup["days"][1]),
+        (&json!("2020-07-25"), &json!({ "day": "2020-07-24", "orders": 4 }))
+    );
+    let notes = read_answer(&router, "day", json!("2020-07-24")).await["notes"].to_string();
+    assert!(notes.contains("Friday 2020-07-24 has 4 orders") && notes.contains("changes the menu"), "{notes}");
 }
