@@ -4,10 +4,14 @@
 
 #[path = "demo/control.rs"]
 mod control;
+#[path = "demo/losses.rs"]
+mod losses;
 #[path = "support/process.rs"]
 mod process;
 #[path = "support/python.rs"]
 mod python;
+#[path = "demo/replay.rs"]
+mod replay;
 
 use std::process::{Command, Output};
 

@@ -2,7 +2,7 @@
 
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -11,6 +11,7 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::losses::Losses;
 use super::robots::Robots;
 use super::tally::Tally;
 use super::{Args, control, say};
@@ -28,7 +29,8 @@ pub struct Kitchen {
     pub client: Client,
     pub speed: u64,
     /// IDs of the orders that the demo placed directly in this kitchen.
-    pub accepted: OnceLock<Vec<String>>,
+    pub accepted: parking_lot::Mutex<Vec<String>>,
+    pub losses: parking_lot::Mutex<Losses>,
     /// Times at which the leader was killed, in milliseconds since boot.
     pub kills: Mutex<Vec<u64>>,
     /// The kitchen's child processes. Acquire this lock after any others, and hold it only briefly.
@@ -56,7 +58,8 @@ impl Kitchen {
         let kitchen = Arc::new(Self {
             client: site.client(),
             speed: args.speed,
-            accepted: OnceLock::new(),
+            accepted: Default::default(),
+            losses: Losses::new(site.dir()).into(),
             kills: Mutex::default(),
             processes: Mutex::new(processes),
             robots: Mutex::new(Robots::of(&site.devices()?)),
@@ -127,15 +130,23 @@ impl Kitchen {
     pub async fn count_live(&self) -> Result<Tally> {
         // Read the accepted IDs before fetching the order list. Otherwise, an order accepted between the two reads would be missing from
         // the list and would appear to be lost.
-        let accepted = self.accepted.get().map_or(&[][..], Vec::as_slice);
+        let accepted = self.accepted.lock().clone();
         let orders = timeout(LIST_TIMEOUT, self.client.list_orders("all")).await.ok().flatten();
         let Live { record, offset, tally } = &mut *self.live.lock().await;
         *offset = record.read_more(&self.record, *offset).context("can't read the devices' record")?;
         match orders {
-            Some(orders) => *tally = Tally::count(&orders, record, accepted),
+            Some(orders) => {
+                *tally = Tally::count(&orders, record, &accepted);
+                self.losses.lock().report(&tally.lost_orders, &orders, record);
+            }
             None => tally.burnt = record.burnt(),
         }
         Ok(tally.clone())
+    }
+
+    /// Returns true if any count so far has had a lost order.
+    pub fn has_counted_loss(&self) -> bool {
+        !self.losses.lock().is_empty()
     }
 
     /// Stops all processes gracefully.

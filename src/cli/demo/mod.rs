@@ -1,32 +1,38 @@
 //! `brigade demo`: runs a whole kitchen on this machine. It starts three controller processes and one process for the simulated devices,
-//! and then places orders. Optionally, it kills the leader at regular intervals.
+//! and then places orders, which are generated or come from a file. Optionally, it kills the leader.
 //!
 //! The final report relies as little as possible on data from the controllers; see `tally`.
 
 mod control;
 mod invitation;
+mod kills;
 mod kitchen;
+mod losses;
 mod pool;
+mod replay;
 mod report;
 mod robots;
 mod tally;
+mod waiting;
 
-use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::Duration;
 
-use anyhow::{Context, Result, bail};
-use indicatif::{ProgressBar, ProgressStyle};
+use anyhow::{Context, Result, bail, ensure};
+use jiff::tz::TimeZone;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::clock::boottime_ms;
+use crate::kitchen::Settings;
 use crate::kitchen::limit::Line;
 use crate::shutdown;
 
-use super::local::{Plan, Processes, Record, Site, wait_until_open};
+use super::local::{Placed, Plan, Processes, Record, Site, wait_until_open};
+use super::simulate::order_file::ExportArgs;
+use super::simulate::replay::{Day, parse_zone};
 use kitchen::Kitchen;
+use replay::Replay;
 use report::Report;
 
 #[derive(clap::Args, Clone, Debug)]
@@ -37,6 +43,22 @@ pub struct Args {
     /// Pizzas per order, or 0 to cycle through 1, 2, 3, 4
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=100))]
     pizzas: u32,
+    /// Cook one day of a CSV export or list, skipping idle time
+    ///
+    /// The file has the same form as for "brigade simulate --orders".
+    #[arg(long, value_name = "FILE", conflicts_with_all = GENERATED)]
+    replay: Option<std::path::PathBuf>,
+    /// Day to replay: busiest, friday, yesterday or 2026-07-24 [default: busiest]
+    #[arg(long, requires = "replay", conflicts_with_all = GENERATED)]
+    day: Option<Day>,
+    /// Recipes for the replayed orders, as in "brigade simulate" [default: built-in]
+    #[arg(long, requires = "replay", conflicts_with_all = GENERATED)]
+    menu: Option<String>,
+    #[command(flatten)]
+    export: ExportArgs,
+    /// Convert replayed times with a UTC offset to this time zone
+    #[arg(long, value_name = "ZONE", requires = "replay", conflicts_with_all = GENERATED, value_parser = parse_zone)]
+    time_zone: Option<TimeZone>,
     /// Speed-up factor relative to real time
     ///
     /// This speeds up device work and food deadlines, but not heartbeats, leases or elections.
@@ -55,6 +77,11 @@ pub struct Args {
     /// The killed node restarts a second later.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(2..=3_600))]
     kill_leader_every: Option<u64>,
+    /// Kill the leader this many times, spread over the orders
+    ///
+    /// Each kill waits until all replicas are ready and a pizza is baking, or until all orders are closed.
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=1_000), conflicts_with_all = ["kill_leader_every", "kitchens"])]
+    kill_leader_times: Option<u32>,
     /// Require API tokens, broker passwords and signed instructions, as in production
     ///
     /// The admin token is written to a file.
@@ -73,7 +100,7 @@ pub struct Args {
     json: bool,
     /// Maximum time to wait for the orders, in seconds
     ///
-    /// With --exit, the default is 36000 divided by --speed, but at least 1800. Without --exit, the demo waits indefinitely by default.
+    /// With --exit, the default is 36000 divided by --speed, but at least 1800. --replay triples it. Without --exit, the demo waits indefinitely by default.
     #[arg(long, value_name = "SECONDS")]
     timeout: Option<u64>,
     /// Use random ports, even if the default ones are free
@@ -85,21 +112,38 @@ pub struct Args {
     #[arg(long)]
     no_restart: bool,
     /// Keep configuration, data, logs and device history in this directory
+    ///
+    /// Without this option, the demo keeps its temporary directory only if it fails or counts a lost order.
     #[arg(long, value_name = "DIR")]
     keep: Option<std::path::PathBuf>,
 }
+
+/// Options for generated orders, which conflict with those for replayed orders.
+const GENERATED: [&str; 3] = ["orders", "pizzas", "kitchens"];
 
 impl Args {
     fn plan(&self) -> Plan {
         let (brokers, line, keep) = (self.broker.iter().cloned().collect(), self.line.clone(), self.keep.clone());
         let (speed, closed, fixed_ports) = (self.speed, self.closed, !self.random_ports);
-        Plan { speed, brokers, line, keep, closed, fixed_ports, has_control_api: true, ..Plan::default() }
+        let mut settings = Settings::default();
+        if self.replay.is_some() {
+            // The file's orders were accepted once, so accept them whatever their size.
+            settings.pizzas_per_order_max = 1_000;
+        }
+        Plan { speed, brokers, line, keep, closed, fixed_ports, settings, has_control_api: true, ..Plan::default() }
     }
 
     /// Returns how long to wait for the orders, in seconds. An interactive demo has no default limit, because the user may put the kitchen
     /// on hold.
     fn timeout_s(&self) -> Option<u64> {
-        self.timeout.or(self.exit.then_some((36_000 / self.speed).max(1_800)))
+        let factor = if self.replay.is_some() { 3 } else { 1 };
+        self.timeout.or(self.exit.then_some(factor * (36_000 / self.speed).max(1_800)))
+    }
+
+    fn load_replay(&self) -> Result<Option<Replay>> {
+        let lacks_export = self.replay.is_none() && self.export.to_options(None).is_for_export();
+        ensure!(!lacks_export, "--columns, --date-order and --ignore describe an export: add --replay FILE");
+        self.replay.as_deref().map(|path| Replay::load(path, self)).transpose()
     }
 
     /// Returns an error if the demo was stopped, or if it has waited too long for its orders.
@@ -126,10 +170,14 @@ pub async fn run(args: Args) -> ExitCode {
         Ok(stop) => stop,
         Err(error) => return super::exit_code(Err(error.into())),
     };
+    let replay = match args.load_replay() {
+        Ok(replay) => replay,
+        Err(error) => return super::exit_code(Err(error)),
+    };
     if let Some(kitchens) = args.kitchens {
         return pool::run(&args, kitchens, &stop).await;
     }
-    match run_demo(&args, &stop).await {
+    match run_demo(&args, replay, &stop).await {
         Ok(report) if report.is_good() => ExitCode::SUCCESS,
         Ok(report) => {
             eprintln!("brigade: {}", report.describe_faults());
@@ -140,11 +188,11 @@ pub async fn run(args: Args) -> ExitCode {
     }
 }
 
-async fn run_demo(args: &Args, stop: &CancellationToken) -> Result<Report> {
+async fn run_demo(args: &Args, replay: Option<Replay>, stop: &CancellationToken) -> Result<Report> {
     let mut site = Site::prepare_files(&args.plan())?;
     say(&format!("Running a kitchen with three replicas and a line of devices at {}x speed", args.speed));
     invitation::warn_about_ports(args, &site);
-    let result = run_kitchen(args, &site, stop).await;
+    let result = run_kitchen(args, &mut site, replay, stop).await;
     if let Err(error) = &result
         && !args.is_ended_by_user(stop)
     {
@@ -157,10 +205,10 @@ async fn run_demo(args: &Args, stop: &CancellationToken) -> Result<Report> {
     Ok(report)
 }
 
-async fn run_kitchen(args: &Args, site: &Site, stop: &CancellationToken) -> Result<Report> {
+async fn run_kitchen(args: &Args, site: &mut Site, replay: Option<Replay>, stop: &CancellationToken) -> Result<Report> {
     say("Waiting for the replicas to elect a leader, and for the devices to connect");
     let (kitchen, line) = open_kitchen(args, site, stop).await?;
-    let result = cook_orders(args, site, &kitchen, line, stop).await;
+    let result = cook_orders(args, site, &kitchen, line, replay, stop).await;
     if let Ok(report) = &result
         && !args.exit
     {
@@ -170,6 +218,9 @@ async fn run_kitchen(args: &Args, site: &Site, stop: &CancellationToken) -> Resu
         stop.cancelled().await;
     }
     kitchen.close().await;
+    if kitchen.has_counted_loss() {
+        say(&format!("An order was counted as lost, so all data is kept in {}", site.keep().display()));
+    }
     result
 }
 
@@ -189,70 +240,36 @@ async fn cook_orders(
     site: &Site,
     kitchen: &Kitchen,
     line: Line,
+    mut replay: Option<Replay>,
     stop: &CancellationToken,
 ) -> Result<Report> {
     invitation::print_device_instructions(args, site);
     invitation::print_page_url(&site.apis()[0]);
     let began_ms = boottime_ms();
+    let placed = match &replay {
+        Some(replay) => replay.put_recipes(&kitchen.client).await.map(|()| replay.list_placed())?,
+        None => place_orders(args, kitchen).await?,
+    };
+    waiting::wait_for_orders(args, kitchen, placed.len(), replay.as_mut(), stop).await?;
+    let orders = kitchen.client.list_orders("all").await.context("can't list the orders on any replica")?;
+    let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
+    let report = Report::new(&placed, &orders, &record, &kills, began_ms, line, args.speed);
+    kitchen.losses.lock().report(&report.lost_orders, &orders, &record);
+    // The lower bound assumes that all orders arrive at the start.
+    Ok(if replay.is_some() { Report { lower_bound_s: 0.0, efficiency: 0.0, ..report } } else { report })
+}
+
+async fn place_orders(args: &Args, kitchen: &Kitchen) -> Result<Vec<Placed>> {
     let placed = kitchen.client.place_orders(args.orders, args.pizzas, args.speed).await?;
     let pizzas: usize = placed.iter().map(|order| order.items.len()).sum();
     say(&format!("The kitchen accepted {} orders with {pizzas} pizzas", placed.len()));
-    let ids = kitchen.accepted.get_or_init(|| placed.iter().map(|order| order.id.clone()).collect());
-    wait_for_orders(args, kitchen, ids, stop).await?;
-    let orders = kitchen.client.list_orders("all").await.context("can't list the orders on any replica")?;
-    let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
-    Ok(Report::new(&placed, &orders, &record, &kills, began_ms, line, args.speed))
+    kitchen.accepted.lock().extend(placed.iter().map(|order| order.id.clone()));
+    Ok(placed)
 }
 
 /// Prints a progress message to standard error.
 fn say(text: &str) {
     eprintln!("{text}");
-}
-
-/// Waits until all orders placed by the demo are closed. Meanwhile, kills the leader at the requested interval.
-async fn wait_for_orders(args: &Args, kitchen: &Kitchen, ids: &[String], stop: &CancellationToken) -> Result<()> {
-    let (since, bar) = (Instant::now(), progress_bar(ids.len() as u64));
-    let every = args.kill_leader_every.map(Duration::from_secs);
-    let mut next_kill = every.map(|every| Instant::now() + every);
-    // The progress bar is hidden if there is no terminal, so print a line after every 10% of progress instead.
-    let mut reported = 0;
-    loop {
-        if let Some(closed) = count_closed(kitchen, ids).await {
-            bar.set_position(closed as u64);
-            if bar.is_hidden() && closed >= reported + ids.len().div_ceil(10) {
-                reported = closed;
-                say(&format!("{closed} of {} orders are closed", ids.len()));
-            }
-            if closed == ids.len() {
-                break;
-            }
-        }
-        args.check_waiting(since, stop)?;
-        kitchen.check().await?;
-        if next_kill.is_some_and(|at| Instant::now() >= at)
-            && let Some(leader) = kitchen.kill_leader(false).await?
-        {
-            bar.suspend(|| say(&format!("Killed node {leader}, the leader")));
-            next_kill = every.map(|every| Instant::now() + every);
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
-    bar.finish();
-    Ok(())
-}
-
-/// Counts how many of the given orders are no longer open. Returns None if no replica responds.
-async fn count_closed(kitchen: &Kitchen, ids: &[String]) -> Option<usize> {
-    let orders = kitchen.client.list_orders("open").await?;
-    let open: BTreeSet<&str> = orders.iter().filter_map(|order| order["id"].as_str()).collect();
-    Some(ids.iter().filter(|id| !open.contains(id.as_str())).count())
-}
-
-fn progress_bar(orders: u64) -> ProgressBar {
-    let style = ProgressStyle::with_template("{bar:40} {pos} of {len} orders are closed, {elapsed}");
-    let bar = ProgressBar::new(orders);
-    bar.enable_steady_tick(Duration::from_millis(500));
-    bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::super::local::{Backend, Placed, Plan, Record, Site};
 use super::kitchen::Kitchen;
-use super::tally::{Tally, count_items, is_ready};
+use super::tally::{LostOrder, Tally, count_items, is_ready, name_lost};
 use super::{Args, invitation, open_kitchen, say};
 
 /// Result of the demo.
@@ -30,6 +30,7 @@ struct Report {
     /// Number of lost orders. An accepted order is lost if it neither became READY nor was cancelled. A ready order is lost if one of its
     /// pizzas was never packed by a device.
     lost: usize,
+    lost_orders: Vec<LostOrder>,
     /// Orders that were reassigned from one kitchen to another.
     moved: usize,
     /// Orders made by more than one kitchen.
@@ -52,6 +53,7 @@ impl Report {
         for tally in tallies {
             self.pizzas_delivered += tally.count_delivered(ids);
             self.lost += tally.lost;
+            self.lost_orders.extend(tally.lost_orders.iter().cloned());
             self.made_twice += tally.made_twice;
             self.burnt += tally.burnt;
         }
@@ -66,7 +68,8 @@ impl Report {
     fn describe_faults(&self) -> String {
         let Self { lost, made_twice, made_in_two_kitchens: doubled, pizzas_delivered, pizzas_ordered, .. } = self;
         let pizzas = format!("{pizzas_delivered} of {pizzas_ordered} pizzas delivered");
-        format!("{lost} orders lost, {doubled} made in two kitchens, {made_twice} pizzas made twice, {pizzas}")
+        let names = name_lost(&self.lost_orders);
+        format!("{lost} orders lost{names}, {doubled} made in two kitchens, {made_twice} pizzas made twice, {pizzas}")
     }
 
     fn print(&self, json: bool) {
@@ -108,7 +111,7 @@ pub async fn run(args: &Args, kitchens: u32, stop: &CancellationToken) -> ExitCo
 }
 
 async fn run_demo(args: &Args, count: u32, stop: &CancellationToken) -> Result<Report> {
-    let directory = tempfile::Builder::new().prefix("brigade-pool-").tempdir()?;
+    let mut directory = tempfile::Builder::new().prefix("brigade-pool-").tempdir()?;
     let dir = args.keep.clone().unwrap_or_else(|| directory.path().to_owned());
     std::fs::create_dir_all(&dir)?;
     let mut backend = Backend::start(&dir, !args.random_ports).await?;
@@ -125,10 +128,16 @@ async fn run_demo(args: &Args, count: u32, stop: &CancellationToken) -> Result<R
         member.kitchen.close().await;
     }
     backend.stop().await;
+    let is_lost = result.as_ref().is_ok_and(|report| report.lost > 0);
+    if is_lost || kitchens.iter().any(|member| member.kitchen.has_counted_loss()) {
+        directory.disable_cleanup(args.keep.is_none());
+        say(&format!("An order was counted as lost, so all data is kept in {}", dir.display()));
+    }
     if let Err(error) = &result
         && !args.is_ended_by_user(stop)
     {
-        say(&format!("{error:#}; use --keep DIR to keep the logs"));
+        directory.disable_cleanup(args.keep.is_none());
+        say(&format!("{error:#}; the logs of all processes are in {}", dir.display()));
     }
     result
 }
@@ -280,7 +289,10 @@ async fn compile_report(backend: &Backend, kitchens: &[Member], placed: &[Placed
         let is_cancelled = shown["status"] == "CANCELLED";
         report.completed += usize::from(is_ready(&shown));
         report.cancelled += usize::from(is_cancelled);
-        report.lost += usize::from(!is_ready(&shown) && !is_cancelled);
+        if !is_ready(&shown) && !is_cancelled {
+            report.lost += 1;
+            report.lost_orders.push(LostOrder::in_status(&order.id, &shown, " at the backend"));
+        }
         report.pizzas_ordered += if is_cancelled { 0 } else { count_items(&shown) };
         report.moved += usize::from(shown["assignment"].as_u64() > Some(1));
         let kitchen = shown["kitchen"].as_str().unwrap_or("-").to_owned();
@@ -289,7 +301,10 @@ async fn compile_report(backend: &Backend, kitchens: &[Member], placed: &[Placed
     let mut tallies = Vec::new();
     for member in kitchens {
         let orders = member.kitchen.client.list_orders("all").await.context("can't list a kitchen's orders")?;
-        tallies.push(Tally::count(&orders, &Record::read(&member.site.record())?, &[]));
+        let record = Record::read(&member.site.record())?;
+        let tally = Tally::count(&orders, &record, &[]);
+        member.kitchen.losses.lock().report(&tally.lost_orders, &orders, &record);
+        tallies.push(tally);
     }
     report.add_tallies(&tallies, &placed.iter().map(|order| order.id.clone()).collect::<Vec<_>>());
     Ok(report)

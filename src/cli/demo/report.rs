@@ -3,11 +3,13 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::tally::Tally;
+use super::tally::{LostOrder, Tally, name_lost};
 use crate::cli::local::{Placed, Record};
 use crate::kitchen::Recipe;
 use crate::kitchen::limit::{Line, lower_bound};
 use crate::kitchen::recipe::built_in_menu;
+
+const CLOSED: [&str; 5] = ["READY", "COLLECTED", "CANCELLED", "FAILED", "RETURNED"];
 
 /// Result of a demo.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -33,6 +35,9 @@ pub struct Report {
     /// Number of lost orders. An accepted order is lost if it never reached a final status. A ready order is lost if one of its pizzas was
     /// never packed by a device.
     pub lost: usize,
+    pub lost_orders: Vec<LostOrder>,
+    /// Number of pizzas in ready orders that a device recorded as burnt, dropped or rejected.
+    pub unfit_handed_out: usize,
     /// Number of times the leader was killed.
     pub failovers: usize,
     /// Duration of each failover, in milliseconds. It is measured from when the leader is killed until a device receives the first
@@ -40,7 +45,7 @@ pub struct Report {
     pub failover_ms: Vec<u64>,
     /// Seconds from the first order to the last packed pizza.
     pub makespan_s: f64,
-    /// Lower bound on the makespan of any schedule, in seconds.
+    /// Lower bound on the makespan of any schedule, in seconds. 0 for a replayed day.
     pub lower_bound_s: f64,
     /// Lower bound divided by makespan.
     pub efficiency: f64,
@@ -63,7 +68,10 @@ impl Report {
         let own: Vec<&Value> = orders.iter().filter(|order| ids.iter().any(|id| order["id"] == **id)).collect();
         let ended =
             |words: &[&str]| own.iter().filter(|order| words.iter().any(|word| order["status"] == *word)).count();
-        let unfinished = own.len() - ended(&["READY", "COLLECTED", "CANCELLED", "FAILED", "RETURNED"]);
+        let is_open = |order: &&&Value| !CLOSED.iter().any(|word| order["status"] == *word);
+        let abandon = |order: &&Value| LostOrder::in_status(order["id"].as_str().unwrap_or_default(), order, "");
+        let lost_orders: Vec<_> =
+            tally.lost_orders.iter().cloned().chain(own.iter().filter(is_open).map(abandon)).collect();
         let makespan_ms = record.last_packed_ms().unwrap_or(began_ms).saturating_sub(began_ms);
         let bound_ms = lower_bound(&recipes(placed, speed), line).map_or(0, |(ms, _)| ms);
         Self {
@@ -76,7 +84,9 @@ impl Report {
             burnt: tally.burnt,
             made_twice: tally.made_twice,
             invariants_broken: record.collisions(),
-            lost: tally.lost + unfinished,
+            lost: lost_orders.len(),
+            lost_orders,
+            unfit_handed_out: tally.unfit_handed_out,
             failovers: kills.len(),
             failover_ms: record.failovers_ms(kills),
             makespan_s: makespan_ms as f64 / 1_000.0,
@@ -87,12 +97,14 @@ impl Report {
 
     /// Returns true if nothing was lost, burnt or made twice, and there were no collisions.
     pub fn is_good(&self) -> bool {
-        self.lost == 0 && self.made_twice == 0 && self.burnt == 0 && self.invariants_broken == 0
+        self.lost + self.unfit_handed_out == 0 && self.made_twice == 0 && self.burnt == 0 && self.invariants_broken == 0
     }
 
     pub fn describe_faults(&self) -> String {
         let Self { lost, made_twice, burnt, invariants_broken, .. } = self;
-        format!("{lost} orders lost, {made_twice} made twice, {burnt} burnt, {invariants_broken} collisions")
+        let (names, unfit) = (name_lost(&self.lost_orders), self.unfit_handed_out);
+        let spoilt = format!("{burnt} burnt, {unfit} unfit handed out");
+        format!("{lost} orders lost{names}, {made_twice} made twice, {spoilt}, {invariants_broken} collisions")
     }
 
     /// Prints a summary to standard error, or one JSON line to standard output.
@@ -113,7 +125,7 @@ impl std::fmt::Display for Report {
         writeln!(f, "  pizzas   {} delivered, {} remade", self.pizzas_delivered, self.remade)?;
         let (time, bound, share) = (self.makespan_s, self.lower_bound_s, 100.0 * self.efficiency);
         // The run can beat the lower bound if more devices join during the run, or if devices work faster than the recipes specify.
-        match time >= bound {
+        match time >= bound && bound > 0.0 {
             true => writeln!(
                 f,
                 "  time     {time:.1} s; no schedule can take less than {bound:.1} s (efficiency {share:.0}%)"

@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use crate::cli::local::Record;
 use crate::kitchen::PizzaId;
+use crate::simulate::words::list_some;
 
 /// Running totals of lost orders, duplicate pizzas and burnt pizzas in one kitchen.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -17,12 +18,28 @@ pub struct Tally {
     /// Number of lost orders. An accepted order is lost if the kitchen has no record of it. A ready order is lost if one of its pizzas was
     /// never packed by a device.
     pub lost: usize,
+    pub lost_orders: Vec<LostOrder>,
+    /// Number of pizzas in ready orders that a device recorded as burnt, dropped or rejected.
+    pub unfit_handed_out: usize,
     /// Number of times an attempt was executed twice or a pizza was delivered twice.
     pub made_twice: usize,
     pub burnt: usize,
     /// Number of packed pizzas in each ready order, by order ID.
     #[serde(skip)]
     pub delivered: BTreeMap<String, usize>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct LostOrder {
+    pub id: String,
+    pub reason: String,
+}
+
+impl LostOrder {
+    /// Describes an order whose status is wrong. `but` says why, or is empty.
+    pub fn in_status(id: &str, order: &Value, but: &str) -> Self {
+        Self { id: id.to_owned(), reason: format!("it is {}{but}", order["status"].as_str().unwrap_or("unknown")) }
+    }
 }
 
 impl Tally {
@@ -32,21 +49,52 @@ impl Tally {
         let binned = list_removed_by_staff(orders);
         let packed = record.delivered_except(&binned);
         let known: BTreeSet<&str> = orders.iter().filter_map(|order| order["id"].as_str()).collect();
-        let mut lost = accepted.iter().filter(|id| !known.contains(id.as_str())).count();
-        let mut delivered = BTreeMap::new();
+        let forget = |id: &String| LostOrder { id: id.clone(), reason: "the kitchen does not list it".to_owned() };
+        let mut lost_orders: Vec<_> = accepted.iter().filter(|id| !known.contains(id.as_str())).map(forget).collect();
+        let (unfit, mut unfit_handed_out, mut delivered) = (record.unfit(), 0, BTreeMap::new());
         for order in orders.iter().filter(|order| is_ready(order)) {
-            let number = order["number"].as_u64().unwrap_or(0);
+            let (id, number) = (order["id"].as_str().unwrap_or_default(), order["number"].as_u64().unwrap_or(0));
             let count = packed.range((number, 0)..=(number, u16::MAX)).map(|(_, times)| times).sum();
-            lost += usize::from(count < count_items(order));
-            delivered.insert(order["id"].as_str().unwrap_or_default().to_owned(), count);
+            if count < count_items(order) {
+                lost_orders.push(LostOrder::in_status(id, order, &explain_shortfall(order, record, &packed)));
+            }
+            unfit_handed_out += list_pizzas(order).filter(|pizza| unfit.contains(pizza)).count();
+            delivered.insert(id.to_owned(), count);
         }
-        Self { lost, made_twice: record.made_twice_except(&binned), burnt: record.burnt(), delivered }
+        let (made_twice, burnt) = (record.made_twice_except(&binned), record.burnt());
+        Self { lost: lost_orders.len(), lost_orders, unfit_handed_out, made_twice, burnt, delivered }
     }
 
     /// Returns the number of pizzas packed for the orders in `ids`. Only ready orders are included.
     pub fn count_delivered(&self, ids: &[String]) -> usize {
         ids.iter().filter_map(|id| self.delivered.get(id)).sum()
     }
+}
+
+/// Names a pizza of a ready order that the devices did not deliver, with their most telling fact about it.
+fn explain_shortfall(order: &Value, record: &Record, packed: &BTreeMap<(u64, u16), usize>) -> String {
+    let is_missing = |pizza: &PizzaId| packed.get(&(pizza.order, pizza.item)).is_none_or(|times| *times == 0);
+    let Some(pizza) = list_pizzas(order).find(is_missing) else { return ", but a pizza was not packed".to_owned() };
+    let (mut facts, name) = (record.list_facts(pizza.order), pizza.to_string());
+    facts.retain(|fact| fact.pizza.as_ref() == Some(&name));
+    let last_move = facts.iter().rfind(|fact| ["placed", "picked", "shelved"].contains(&fact.event.as_str()));
+    match (facts.iter().find(|fact| fact.is_unfit()), last_move) {
+        (Some(fact), _) => format!(", but pizza {pizza} was {} at {}", fact.event, fact.device),
+        (None, Some(fact)) => {
+            format!(", but no device recorded packing pizza {pizza}, which {} {} last", fact.device, fact.event)
+        }
+        (None, None) => format!(", but no device recorded packing pizza {pizza}"),
+    }
+}
+
+/// Returns the current pizza for each item.
+fn list_pizzas(order: &Value) -> impl Iterator<Item = PizzaId> {
+    order["pizzas"].as_array().into_iter().flatten().filter_map(|pizza| pizza["id"].as_str()?.parse().ok())
+}
+
+/// Returns the IDs in brackets after a space, or an empty string.
+pub fn name_lost(lost: &[LostOrder]) -> String {
+    if lost.is_empty() { String::new() } else { format!(" ({})", list_some(lost.iter().map(|order| order.id.clone()))) }
 }
 
 pub fn is_ready(order: &Value) -> bool {
@@ -96,6 +144,21 @@ mod tests {
         let own = ["demo-0".to_owned()];
         let tally = Tally::count(&orders, &pack(&["2.0.0"]), &own);
         assert_eq!((tally.lost, tally.count_delivered(&own)), (1, 0));
+    }
+
+    #[test]
+    fn lost_order_is_named_with_pizza_and_cause() {
+        let mut order = ready("a", 1, json!([]));
+        order["pizzas"] = json!([{ "id": "1.0.0" }]);
+        let judge = |events: &[&str]| {
+            let fact = |event: &&str| json!({ "device": "x", "event": event, "pizza": "1.0.0" }).to_string() + "\n";
+            let record = Record::of(&events.iter().map(fact).collect::<String>());
+            let tally = Tally::count(std::slice::from_ref(&order), &record, &[]);
+            (format!("{}: {}", tally.lost_orders[0].id, tally.lost_orders[0].reason), tally.unfit_handed_out)
+        };
+        assert_eq!(judge(&["burnt", "packed"]), ("a: it is READY, but pizza 1.0.0 was burnt at x".to_owned(), 1));
+        let unseen = "a: it is READY, but no device recorded packing pizza 1.0.0, which x picked last";
+        assert_eq!(judge(&["picked"]), (unseen.to_owned(), 0));
     }
 
     #[test]

@@ -145,7 +145,7 @@ impl Client {
     }
 
     /// Retries a PUT request until a replica accepts it. A new kitchen may reject the request until its rules version has been raised.
-    async fn put(&self, path: &str, body: &Value) -> Result<()> {
+    pub async fn put(&self, path: &str, body: &Value) -> Result<()> {
         let limit = Instant::now() + TIMEOUT;
         let mut last = "no replica responded".to_owned();
         while Instant::now() < limit {

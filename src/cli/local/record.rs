@@ -63,6 +63,11 @@ impl Record {
         self.0.iter().filter(|fact| fact.is_unfit()).filter_map(|fact| fact.pizza.as_deref()?.parse().ok()).collect()
     }
 
+    /// Returns the facts about the pizzas of the order with this number.
+    pub fn list_facts(&self, order: u64) -> Vec<&DeviceFact> {
+        self.0.iter().filter(|fact| fact.item().is_some_and(|(number, _)| number == order)).collect()
+    }
+
     /// Counts the pizzas that burnt because they stayed in a hot oven longer than their recipe allows.
     pub fn burnt(&self) -> usize {
         self.pizzas("burnt").map(|(pizza, _)| pizza).collect::<BTreeSet<_>>().len()
