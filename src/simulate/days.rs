@@ -43,6 +43,7 @@ impl Calendar {
             arrivals: day.iter().map(|arrival| Arrival { at: arrival.at - day[0].at, ..arrival.clone() }).collect(),
             menu: plan.menu.iter().filter(|recipe| ordered.contains(&recipe.id)).cloned().collect(),
             seed: plan.seed ^ (self.find_date(day[0].at).map_or(0, number) << 32),
+            omits_idle_entries: true,
             ..plan.clone()
         }
     }

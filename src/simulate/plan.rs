@@ -164,6 +164,9 @@ pub struct Plan {
     pub noise_permille: u64,
     /// If true, every bake is ended by a timer. Noise then affects only robots and cameras.
     pub has_timed_bakes: bool,
+    /// If true, the run omits log entries that tell the kitchen nothing new: reports that only confirm an acknowledgement, and deadlines
+    /// that no longer apply. That is faster. The scheduler draws its random numbers from the log index, so results differ as between seeds.
+    pub omits_idle_entries: bool,
     /// Rules version of the kitchen. An older version can be used as a baseline.
     pub rules: Rules,
     /// One-way latency between the controller and a device.
@@ -189,6 +192,7 @@ impl Plan {
             settings: Settings::default(),
             noise_permille: 0,
             has_timed_bakes: false,
+            omits_idle_entries: false,
             rules: Rules::NEWEST,
             link_ms: 0,
             person_ms: 60_000,

@@ -169,6 +169,9 @@ impl<'a> Simulation<'a> {
             Event::Deadline if self.deadline_at.is_none_or(|at| at > self.now) => {}
             Event::Deadline => {
                 self.deadline_at = None;
+                if self.plan.omits_idle_entries && self.kitchen.next_deadline().is_none_or(|at| at > self.now) {
+                    return self.schedule_deadline();
+                }
                 self.apply(Command::DeadlinesDue);
             }
         }
@@ -205,12 +208,16 @@ impl<'a> Simulation<'a> {
             self.schedule(at, Event::Instruction(Box::new(instruction)));
         }
         self.schedule_incident_answers();
+        self.schedule_deadline();
+        applied.reply
+    }
+
+    fn schedule_deadline(&mut self) {
         let next = self.kitchen.next_deadline();
         if let Some(at) = next.filter(|at| self.deadline_at.is_none_or(|before| *at < before)) {
             self.deadline_at = Some(at);
             self.schedule(at.max(self.now), Event::Deadline);
         }
-        applied.reply
     }
 
     fn schedule_incident_answers(&mut self) {

@@ -111,3 +111,16 @@ fn pizzas_in_an_order_finish_together_and_quotes_are_met_under_realistic_load() 
     let kept_percent = 100 * outcome.quotes_kept / (outcome.quotes_kept + outcome.quotes_missed);
     assert!((95..=98).contains(&kept_percent), "{kept_percent}");
 }
+
+#[test]
+fn omitting_idle_entries_keeps_result_with_and_without_failures() {
+    let mut plan = Plan::new("2/4/2/1".parse().expect("the text describes a line"), built_in_menu());
+    plan.arrivals = arrivals::at_once(&plan.menu, 40, None);
+    let full = run(&plan);
+    plan.omits_idle_entries = true;
+    let short = run(&plan);
+    assert!(short.makespan_ms.abs_diff(full.makespan_ms) < full.makespan_ms / 50, "{short:?} {full:?}");
+    plan.failures = Failures { robots_mtbf_ms: 900_000, ovens_mtbf_ms: 3_600_000, mttr_ms: 120_000, bad_permille: 20 };
+    let outcome = run(&plan);
+    assert!(outcome.packed == 40 && outcome.device_failures > 3, "{outcome:?}");
+}

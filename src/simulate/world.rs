@@ -18,6 +18,7 @@ pub struct World {
     pub chance: Chance,
     noise_permille: u64,
     has_timed_bakes: bool,
+    omits_idle_entries: bool,
     bad_permille: u64,
     /// Finished and interrupted tasks of all devices.
     pub spans: Vec<Span>,
@@ -50,6 +51,7 @@ impl World {
             chance,
             noise_permille,
             has_timed_bakes: plan.has_timed_bakes,
+            omits_idle_entries: plan.omits_idle_entries,
             bad_permille,
             spans: Vec::new(),
         }
@@ -72,7 +74,7 @@ impl World {
             Op::Cancel(attempt) => machine.cancel(instruction.id, attempt),
             Op::Acknowledge(attempt) => {
                 machine.tasks.remove(&attempt);
-                machine.is_changed = true;
+                machine.is_changed |= !self.omits_idle_entries;
             }
             Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => {
                 machine.record_result(instruction.id, crate::kitchen::CommandResult::Done);
@@ -84,7 +86,7 @@ impl World {
     pub fn start_tasks(&mut self, now: Millis) -> Vec<Started> {
         let mut started = Vec::new();
         for number in 0..self.machines.len() {
-            if !self.machines[number].is_up {
+            if !self.machines[number].is_up || self.machines[number].tasks.is_empty() {
                 continue;
             }
             for attempt in self.machines[number].startable() {
