@@ -69,6 +69,8 @@ impl Period {
     /// Returns a phrase such as `Friday 2026-07-24 from 19:00, 2 of 14 orders late (pizzas: 31, longest wait: 34 min)`.
     pub fn describe(&self, calendar: Calendar) -> String {
         let date = calendar.find_date(self.at).map(|date| date.strftime("%A %Y-%m-%d").to_string());
+        let number = (calendar.start_ms + self.at) / DAY_MS + 1;
+        let date = date.or((number > 1).then(|| format!("day {number}")));
         let when: Vec<String> = date.into_iter().chain(self.hour.as_ref().map(|hour| format!("from {hour}"))).collect();
         let [late, orders, pizzas] = [self.late_orders, self.orders, self.pizzas].map(|n| (n * 10.0).round() / 10.0);
         let minutes = (self.longest_wait_ms as f64 / 60_000.0).round();

@@ -35,7 +35,7 @@ const ROLES: [(Role, &str, &str); 8] = [
         Role::Dish,
         "dish",
         "dish dishname recipe pizzaname pizza itemname menuitem item productname product lineitemname artikelname artikel \
-         gericht produkt name",
+         gericht produkt itemdescription description name",
     ),
     (Role::Size, "size", "size pizzasize itemsize pricepointname variation größe grösse groesse"),
     (Role::Quantity, "quantity", "quantity qty lineitemquantity itemquantity quantitysold qtysold count menge anzahl"),

@@ -7,19 +7,23 @@ use crate::simulate::plan::{Arrival, BadPlan};
 use crate::simulate::time_of_day;
 
 use super::rollover::Rollover;
+use super::table::HEADER_ROWS_MAX;
 use super::{Clock, Order, OrderFile, blame_line, dates, encoding};
 
 const FORMAT: &str = "use: time recipe[,recipe] [promise_seconds] [priority]";
 /// Ten years. A larger number is probably a Unix timestamp.
 const SECONDS_MAX: f64 = 10.0 * 366.0 * 86_400.0;
 
-/// Returns true if the text is empty, or begins with a time.
+/// Returns true if the text is empty, or begins with a time. A table can begin with a number too, in a title such as `2026 sales`.
 pub(super) fn is_list(text: &str) -> bool {
     let is_time = |word: &str| {
-        let is_numeric = word.chars().all(|c| c.is_ascii_digit() || ":.-+Tes".contains(c));
-        is_numeric && word.contains(|c: char| c.is_ascii_digit())
+        word.starts_with(|c: char| c.is_ascii_digit() || "+-.".contains(c)) && !word.contains([',', ';', '|'])
     };
-    list_lines(text).next().is_none_or(|(_, line)| line.split_whitespace().next().is_some_and(is_time))
+    let is_header =
+        |line: &str| line.starts_with(|c: char| c.is_alphabetic() || c == '"') && line.contains([',', ';', '|']);
+    let begins_with_time =
+        list_lines(text).next().is_none_or(|(_, line)| line.split_whitespace().next().is_some_and(is_time));
+    begins_with_time && !list_lines(text).take(HEADER_ROWS_MAX).any(|(_, line)| is_header(line))
 }
 
 pub fn read(text: &str, menu: &[Recipe]) -> Result<OrderFile, BadPlan> {

@@ -8,7 +8,7 @@ use super::dishes::{clean_name, fold_name};
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
 /// Number of rows in which the header is expected. Titles and export details may precede it.
-const HEADER_ROWS_MAX: usize = 50;
+pub const HEADER_ROWS_MAX: usize = 50;
 
 pub struct Table<'a> {
     text: &'a str,

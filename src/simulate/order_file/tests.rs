@@ -82,6 +82,8 @@ fn ambiguous_or_broken_file_is_rejected_with_line_and_cause() {
         ("date,dish\n2015-01-01 00:00,a\n2015-01-02 00:00,a".into(), "every order is at 00:00"),
         ("time,name,Name\n18:00,a,b".into(), "two columns are named"),
         ("time,what\n18:00,a".into(), "can't tell which column has the dish. Line 1 has \"time\", \"what\""),
+        ("2015 sales\nwhen,what\n18:00,a".into(), "Line 2 has \"when\", \"what\""),
+        ("7pm funghi".into(), "line 1: \"7pm\" is not a number of seconds"),
         ("PK\x03\x04".into(), "save it as CSV"),
         ("18.00 funghi\n18.03 funghi".into(), "line 1: \"18.00\" could be a time of day or a number of seconds"),
         ("1900 funghi".into(), "write 19:00 or 1900s"),

@@ -48,6 +48,14 @@ fn days_add_up_to_whole_file_and_exclude_nights() {
 }
 
 #[test]
+fn worst_hour_of_list_without_dates_names_its_day() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "23:30 margherita\n0:40 diavola").unwrap();
+    let text = reported(&["--orders", &file.path().to_string_lossy()]).short_text();
+    assert!(text.contains("Worst hour on 2/4/2: day 2 from 00:00, 0 of 1 orders late"), "{text}");
+}
+
+#[test]
 fn conveyor_that_changes_baking_times_is_reported() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("orders").to_string_lossy().into_owned();
