@@ -44,7 +44,8 @@ fn generate_export(path: &Path) {
 fn count_busiest_day(path: &Path) -> (usize, usize) {
     let menu = brigade::kitchen::recipe::built_in_menu();
     let file = OrderFile::parse(&std::fs::read(path).unwrap(), &menu, &Options::default()).unwrap();
-    let days = file.list_days().into_iter().map(|(_, day)| (day.len(), day.iter().map(|o| o.sizes.len()).sum()));
+    let days =
+        file.list_days().into_iter().map(|(_, day)| (day.len(), day.iter().map(|o| o.arrival.items.len()).sum()));
     days.max_by_key(|(_, pizzas)| *pizzas).unwrap()
 }
 

@@ -81,7 +81,10 @@ fn explain_shortfall(order: &Value, record: &Record, packed: &BTreeMap<(u64, u16
     match (facts.iter().find(|fact| fact.is_unfit()), last_move) {
         (Some(fact), _) => format!(", but pizza {pizza} was {} at {}", fact.event, fact.device),
         (None, Some(fact)) => {
-            format!(", but no device recorded packing pizza {pizza}, which {} {} last", fact.device, fact.event)
+            // Only simulated devices record their boot ID. Other robots report through a broker, which may fail before it forwards that.
+            let doubt =
+                if fact.boot.is_none() { "; that robot is not simulated, so its message may be missing" } else { "" };
+            format!(", but no device recorded packing pizza {pizza}, which {} {} last{doubt}", fact.device, fact.event)
         }
         (None, None) => format!(", but no device recorded packing pizza {pizza}"),
     }
@@ -157,7 +160,8 @@ mod tests {
             (format!("{}: {}", tally.lost_orders[0].id, tally.lost_orders[0].reason), tally.unfit_handed_out)
         };
         assert_eq!(judge(&["burnt", "packed"]), ("a: it is READY, but pizza 1.0.0 was burnt at x".to_owned(), 1));
-        let unseen = "a: it is READY, but no device recorded packing pizza 1.0.0, which x picked last";
+        let unseen = "a: it is READY, but no device recorded packing pizza 1.0.0, which x picked last; \
+                      that robot is not simulated, so its message may be missing";
         assert_eq!(judge(&["picked"]), (unseen.to_owned(), 0));
     }
 
