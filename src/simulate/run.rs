@@ -103,7 +103,9 @@ impl<'a> Simulation<'a> {
     fn open(&mut self) {
         self.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         self.apply(Command::RaiseRules { to: self.plan.rules });
-        self.apply(Command::Configure { settings: self.plan.settings.under(self.plan.rules) });
+        // Simulated guests never leave, so nobody needs to be asked about an overdue order.
+        let settings = crate::kitchen::Settings { overdue_ms: 0, ..self.plan.settings.clone() };
+        self.apply(Command::Configure { settings: settings.under(self.plan.rules) });
         for recipe in self.plan.menu.clone() {
             self.apply(Command::PutRecipe { recipe });
         }

@@ -69,6 +69,10 @@ struct Facts {
     ovens_in_use: Vec<String>,
     /// Steps for which no device is available. Unlike the kitchen's status, this list takes zone holds into account.
     stalled: Vec<Action>,
+    /// True if an oven is too cold for every recipe.
+    is_preheating: bool,
+    /// True if the menu has dishes, but no oven can bake any of them.
+    is_menu_unbakeable: bool,
     /// Kitchen-wide holds, or None if the kitchen is not on hold. An empty list means that an emergency stop has put the kitchen on hold.
     holds: Option<Vec<Hold>>,
     /// The most urgent open incident.
@@ -178,6 +182,9 @@ impl Facts {
             are_devices_silent: kitchen.are_devices_silent(),
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
             stalled: STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect(),
+            is_preheating: kitchen.devices().any(|device| device.preheating_since.is_some()),
+            is_menu_unbakeable: kitchen.recipes().next().is_some()
+                && !kitchen.recipes().any(|r| kitchen.has_oven_for(r)),
             holds: meta.held_zones.contains("").then(|| kitchen.holds_on(&HoldTarget::Zone(String::new())).to_vec()),
             question: question.map(|question| describe_question(question, kitchen)),
             devices_out: name(&|d| belongs(d) && !is_working(d, kitchen)),
@@ -231,9 +238,16 @@ impl Facts {
             let question = self.question.clone().filter(|_| holds.is_empty());
             return Some([describe_holds(holds)].into_iter().chain(question).chain(risk).collect());
         }
-        let stage = self.stalled.first()?;
-        let missing = if self.stalled == STAGES { "device" } else { stage.as_str() };
-        let cause = Message::new(&format!("headline.no_{missing}"));
+        let Some(stage) = self.stalled.first() else {
+            return self
+                .is_menu_unbakeable
+                .then(|| [Message::new("headline.no_dish")].into_iter().chain(self.question.clone()).collect());
+        };
+        let cause = match stage {
+            _ if self.stalled == STAGES => Message::new("headline.no_device"),
+            Action::Bake if self.is_preheating => Message::new("headline.preheating"),
+            _ => Message::new(&format!("headline.no_{}", stage.as_str())),
+        };
         let needs_hands = *stage == Action::Finish && are_ovens_in_use && self.replica.are_ovens_unattended;
         let hands = needs_hands.then(|| self.ask_for_hands()).into_iter().flatten();
         Some([cause].into_iter().chain(hands).chain(self.question.clone()).collect())

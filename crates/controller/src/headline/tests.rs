@@ -128,3 +128,11 @@ fn device_incident_takes_precedence_over_older_pizza_incident() {
     let questions = [pizza, twin("oven1"), twin("oven2")];
     assert_eq!(find_most_urgent(questions.iter()), Some(&questions[1]));
 }
+
+#[test]
+fn headline_says_why_working_ovens_bake_nothing() {
+    let cold = Facts { stalled: vec![Action::Bake], is_preheating: true, ..dinner() };
+    assert_headline(&cold, Level::Alarm, "The kitchen can't cook yet: the ovens are too cold.");
+    let unsuited = Facts { is_menu_unbakeable: true, ..dinner() };
+    assert_headline(&unsuited, Level::Alarm, "The kitchen can't cook: no dish on the menu suits the ovens.");
+}

@@ -53,6 +53,11 @@ impl Kitchen {
         menu::check_available(self, recipe, item, reserved, 0)
     }
 
+    /// Returns true if an oven of this kitchen could bake the recipe, once it has the right temperature.
+    pub fn has_oven_for(&self, recipe: &Recipe) -> bool {
+        devices::find_misfit(self, recipe).is_none()
+    }
+
     /// Returns true if an oven's new temperature must be recorded, because it affects what the oven may bake or has moved far.
     pub fn is_temperature_news(&self, recorded_c: i32, new_c: i32) -> bool {
         devices::is_temperature_news(self, recorded_c, new_c)
