@@ -13,7 +13,7 @@ ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-chaos long-fleet long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
+	long long-ci long-simulate long-chaos long-fleet long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
 	bench bench-schedule bench-system bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test \
 	examples example-opcua example-ros film
@@ -64,6 +64,7 @@ long-ci: deps ## Run the long tests that CI runs, with fixed seeds; they reuse t
 
 long: long-ci ## Run all long tests, with fixed seeds
 	$(MAKE) long-adapter SEED=7
+	$(MAKE) long-day
 	$(MAKE) long-conform
 	$(MAKE) long-api PHASES=examples,coverage SEED=7
 	$(MAKE) long-page
@@ -79,6 +80,9 @@ long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KI
 
 long-fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet -- --ignored --nocapture
+
+long-day: deps ## Cook the busiest day of an export in the demo, and kill its leader ten times: FILE=orders.csv SPEED=30
+	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) $(TEST) --test demo whole_day -- --ignored --nocapture
 
 long-later: deps ## Simulate orders for later at 80% load, and measure their punctuality
 	$(TEST) --test later -- --ignored --nocapture
