@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use brigade::clock::boottime_ms;
-use brigade_check_history::{Answer, Ask, BrokerEvent, Fault};
+use brigade_check_history::{Answer, Ask, BrokerEvent, Fault, Need};
 use rustix::process::Signal;
 
 use super::{Devices, Party, TestKitchen};
@@ -211,10 +211,14 @@ impl TestKitchen {
         count
     }
 
-    /// Waits until a stale instruction (from a previous tenure) has been recorded, then replays all recorded instructions.
+    /// Waits until a stale instruction (from a previous tenure) has been recorded, then replays all recorded instructions until a device
+    /// has refused one. A single replay can be lost on a busy machine.
     pub fn replay_outdated_instructions(&self) {
         self.wait_until("an instruction from a previous tenure has been recorded", |d| d.replayer.has_outdated());
-        self.replay_instructions();
+        self.wait_until("a device has refused a stale instruction", |d| {
+            d.replay_instructions();
+            Need::StaleCommand.is_met(&d.history())
+        });
     }
 
     /// Disconnects a device from its broker, or reconnects it. The device keeps working in the meantime.
