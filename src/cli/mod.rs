@@ -46,7 +46,7 @@ enum Command {
     /// Run a whole kitchen on this machine and cook some orders
     Demo(demo::Args),
     /// Simulate a line of devices in virtual time for capacity planning
-    Simulate(simulate::Args),
+    Simulate(Box<simulate::Args>),
     /// Issue and show a kitchen's certificates
     Certs(certs::Args),
     /// Check whether a controller, backend or broker is healthy
@@ -78,7 +78,7 @@ pub fn main() -> ExitCode {
             Command::Human(args) => exit_code(human::run(args).await),
             Command::Broker(args) => exit_code(broker::run(args).await),
             Command::Demo(args) => demo::run(args).await,
-            Command::Simulate(args) => simulate::run(args).await,
+            Command::Simulate(args) => simulate::run(*args).await,
             Command::Certs(args) => exit_code(certs::run(args)),
             Command::Health(args) => exit_code(health::run(args).await),
             Command::Ctl(args) => ctl::run(args).await,
