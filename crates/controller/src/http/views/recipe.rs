@@ -232,6 +232,15 @@ fn get_default_preheat_ms() -> Millis {
     brigade_kitchen::recipe::PREHEAT_MS
 }
 
+// Clients of earlier releases may reject unknown settings, so the newer settings appear only once they have been changed.
+fn is_default_overdue_ms(ms: &Millis) -> bool {
+    *ms == get_default_overdue_ms()
+}
+
+fn is_default_preheat_ms(ms: &Millis) -> bool {
+    *ms == get_default_preheat_ms()
+}
+
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
         /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms` and `preheat_ms`, which
@@ -331,13 +340,14 @@ settings! {
     /// Maximum number of times an item is remade before an operator must decide whether to continue.
     #[schema(minimum = 1, maximum = 1_000)]
     remakes_max: u16,
-    /// How late an order may be before staff must confirm that it is still wanted, in milliseconds. 0 never asks. Non-default values
-    /// require rules version 8.
-    #[serde(default = "get_default_overdue_ms")]
+    /// How late an order may be before staff must confirm that it is still wanted, in milliseconds. 0 never asks. Omitted while it has
+    /// its default of two hours. Other values require rules version 8.
+    #[serde(default = "get_default_overdue_ms", skip_serializing_if = "is_default_overdue_ms")]
     #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
     overdue_ms: Millis,
-    /// How long an oven may stay too cold before an incident is raised, in milliseconds. Non-default values require rules version 8.
-    #[serde(default = "get_default_preheat_ms")]
+    /// How long an oven may stay too cold before an incident is raised, in milliseconds. Omitted while it has its default of 45 minutes.
+    /// Other values require rules version 8.
+    #[serde(default = "get_default_preheat_ms", skip_serializing_if = "is_default_preheat_ms")]
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     preheat_ms: Millis,
 }
