@@ -7,7 +7,7 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 
-use crate::process::Kitchen;
+use crate::process::{Kitchen, wait_for};
 use crate::releases;
 
 /// Orders that were ready when the data directory was archived.
@@ -31,15 +31,28 @@ fn cook_in_directory_of(release: &Path) {
     let archive = File::open(release.join("data.tar.gz")).expect("the archived data directory exists");
     tar::Archive::new(GzDecoder::new(archive)).unpack(&data).expect("the archive can be unpacked");
     let kitchen = Kitchen::open_with(|node| node.data_dir = data).with_devices();
-    for order in READY.into_iter().chain(OPEN) {
-        kitchen.wait_until_ready(order);
-    }
+    wait_for("the old orders to be READY", || {
+        confirm_overdue_orders(&kitchen);
+        let is_ready = |order: &str| kitchen.get(&format!("/v1/orders/{order}")).body["status"] == "READY";
+        READY.into_iter().chain(OPEN).all(is_ready).then_some(())
+    });
     kitchen.order("table-6");
     kitchen.wait_until_ready("table-6");
     let records = kitchen.get("/v1/food-safety").body;
     assert!(records["items"].as_array().is_some_and(|items| items.len() >= 6), "{records}");
     let rules = kitchen.get("/v1/cluster").body["rules"].clone();
     assert_eq!(rules, brigade::kitchen::Rules::NEWEST.0, "a single node must switch to the newest rules version");
+}
+
+/// Confirms the open orders, which have become overdue since the directory was archived.
+fn confirm_overdue_orders(kitchen: &Kitchen) {
+    let incidents = kitchen.get("/v1/incidents").body;
+    let incidents = incidents["items"].as_array().expect("the incidents are listed");
+    for incident in incidents.iter().filter(|incident| incident["kind"] == "order_overdue" && incident["open"] == true)
+    {
+        let decision = r#"{"decision":"retry","actor":"ann","reason":"the guest is still here"}"#;
+        assert_eq!(kitchen.post(&format!("/v1/incidents/{}/decision", incident["id"]), decision).status, 200);
+    }
 }
 
 #[test]

@@ -82,7 +82,11 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
             orders::update_contents(kitchen, &recipe);
         }
     }
-    orders::count_outage(kitchen);
+    // Older rules did not count outages, and the oldest did not even record them. Assume that one has just ended.
+    if from < Rules::OUTAGE_TIME && to >= Rules::OUTAGE_TIME && !kitchen.orders.is_empty() {
+        kitchen.leadership.outage_at = Some(kitchen.now());
+        orders::begin_counting_outage(kitchen);
+    }
     orders::ask_about_overdue_orders(kitchen);
     Reply::Done
 }

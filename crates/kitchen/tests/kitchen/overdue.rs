@@ -166,10 +166,12 @@ fn order_that_arrives_overdue_from_backend_waits_for_decision() {
 
 #[test]
 fn upgrade_after_night_asks_about_orders_from_before_it() {
-    let mut line = Line::under(Rules(7));
-    line.order("o1", &["plain"]);
-    switch_off_for(&mut line, 12 * HOUR);
-    line.tenure(Command::RaiseRules { to: Rules::OVERDUE_ORDERS });
-    assert_eq!(list_asked(&line), ["o1"]);
-    line.assert_sound();
+    for rules in [Rules(2), Rules(7)] {
+        let mut line = Line::under(rules);
+        line.order("o1", &["plain"]);
+        switch_off_for(&mut line, 12 * HOUR);
+        line.tenure(Command::RaiseRules { to: Rules::OVERDUE_ORDERS });
+        assert_eq!(list_asked(&line), ["o1"], "rules {rules}");
+        line.assert_sound();
+    }
 }
