@@ -176,7 +176,9 @@ impl Simulation {
         let mut wrong = None;
         for id in &self.backend.started_elsewhere {
             let id = id.as_str().parse().expect("a valid order ID");
-            let ended = || brigade_kitchen::placing::archived_order(archive, &id).map(|a| a.order.status);
+            // Staff can give up an overdue or stranded order before any of its pizzas has been started.
+            let ended =
+                || brigade_kitchen::placing::archived_order(archive, &id).filter(was_started).map(|a| a.order.status);
             let here = kitchen.order(&id).map(|o| o.status).or_else(ended);
             if matches!(here, Some(OrderStatus::InProgress | OrderStatus::Ready | OrderStatus::Failed)) {
                 wrong = Some(format!("{id} was started in the other kitchen, but is {here:?} here"));
@@ -189,4 +191,14 @@ impl Simulation {
     pub fn backend_is_done(&self) -> bool {
         self.backend.orders.values().all(|row| !row.standing.state.is_open())
     }
+}
+
+fn was_started(ended: &brigade_kitchen::ArchivedOrder) -> bool {
+    let discarded = ended.order.discarded.iter().map(|pizza| pizza.state);
+    ended
+        .pizzas
+        .iter()
+        .map(|pizza| pizza.state)
+        .chain(discarded)
+        .any(|state| state != brigade_kitchen::PizzaState::Queued)
 }
