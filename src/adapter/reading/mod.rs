@@ -61,7 +61,7 @@ impl Reader {
     }
 }
 
-/// Reads the body of an HTTP response. A body is no log, so text other than an acknowledgement or a verdict is an error.
+/// Reads the body of an HTTP response. A body holds no log lines, so any text but an acknowledgement or a verdict is an error.
 pub(super) fn read_body(id: &DeviceId, body: &str) -> Result<Message, Failure> {
     match read(id, body)? {
         Reading::Message(message) => Ok(*message),

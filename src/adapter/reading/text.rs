@@ -31,7 +31,7 @@ pub(super) fn read_verdict(line: &str) -> Option<Verdict> {
     }
 }
 
-/// A whole number is no score, because `pass 2` is more likely a log line.
+/// A score must contain `.` or `%`, because text such as `pass 2` is more likely a log line.
 fn is_score(word: &str) -> bool {
     word.contains(['.', '%']) && word.trim_end_matches('%').parse::<f64>().is_ok()
 }

@@ -114,7 +114,7 @@ pub fn without_controller(replica: ReplicaFacts) -> Headline {
     Facts { replica, ..Facts::default() }.into_headline()
 }
 
-/// Returns the problem with the main backend, given the one that the node in charge has `observed`. An expired lease alone is no problem,
+/// Returns the backend problem to report, if any. `observed` is what the node in charge has seen. An expired lease alone is not reported,
 /// because the lease is renewed only while an order is waiting.
 pub fn find_backend_problem(
     kitchen: &Kitchen,

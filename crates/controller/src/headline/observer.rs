@@ -1,5 +1,5 @@
-//! Decides when a condition has lasted long enough to be reported. An election or a start briefly looks like an outage, and nobody may be
-//! told to reach into an oven because of that. The API and the leader each call an `Observer` several times a second.
+//! Decides when a condition has lasted long enough to be reported. An election or a start briefly looks like an outage, and staff must not
+//! be told to empty the ovens for either. The API and the leader each call an `Observer` several times a second.
 
 use brigade_kitchen::{Action, Kitchen, Millis, NodeId};
 use brigade_net::clock::boottime_ms;

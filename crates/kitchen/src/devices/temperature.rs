@@ -84,9 +84,10 @@ fn report_cold_oven(kitchen: &mut Kitchen, id: &DeviceId) {
     let since = kitchen.devices.get(id).and_then(|oven| oven.preheating_since);
     let Some(report_at) = since.map(|since| since + kitchen.settings().preheat_ms) else {
         let open = kitchen.incidents.open().find(|incident| incident.question == question).map(|incident| incident.id);
-        return open
-            .into_iter()
-            .for_each(|id| people::close_incident(kitchen, id, "it is no longer preheating", "", ""));
+        if let Some(incident) = open {
+            people::close_incident(kitchen, incident, "it is no longer preheating", "", "");
+        }
+        return;
     };
     match report_at.saturating_sub(kitchen.now()) {
         0 => people::raise_once(kitchen, question),

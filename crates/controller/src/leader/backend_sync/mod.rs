@@ -205,7 +205,7 @@ fn update_backend_status(
         match answer {
             Ok(_) => contact::note_exchange(status),
             Err(error) if error.is_rejection() => status.backend_problem = Some(BackendProblem::Rejected),
-            // A single failure is no problem yet, but an existing problem continues.
+            // A single failure is not reported. If a problem is already reported, it becomes `Silent`.
             Err(_) => status.backend_problem = status.backend_problem.and(Some(BackendProblem::Silent)),
         }
     });
