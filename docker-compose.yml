@@ -5,7 +5,7 @@
 #   docker compose --profile monitoring up              # with Prometheus (127.0.0.1:9090) and Grafana (127.0.0.1:3000)
 #   MOSQUITTOS=0 docker compose --profile embedded up   # with Brigade's own brokers instead of mosquitto
 #
-# cluster/README.md explains the setup and its variables: KITCHEN, KITCHEN_BIND, KITCHEN_NAMES, KITCHEN_SPEED, MOSQUITTOS, BRIGADE_IMAGE and others.
+# docs/start/compose.md explains the setup and its variables: KITCHEN, KITCHEN_BIND, KITCHEN_NAMES, KITCHEN_SPEED, MOSQUITTOS, BRIGADE_IMAGE and others.
 # The file works with Compose 1.29 and 2. `make compose-test` tests it, and injects faults into its services.
 
 x-hardened: &hardened

@@ -1,6 +1,6 @@
 //! Floods a controller process with thousands of concurrent clients that send bad requests, send data very slowly, or stream events. The
 //! controller must keep accepting orders, and its memory use must stay bounded. `--nocapture` prints the measurements; see
-//! docs/orders/api.md for sample results from one machine.
+//! docs/develop/performance.md for sample results from one machine.
 
 #[path = "support/process.rs"]
 mod process;

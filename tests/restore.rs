@@ -31,7 +31,7 @@ fn start(kitchen: &mut Kitchen) {
     wait_for("the kitchen to be ready", || (kitchen.get("/readyz").status == 200).then_some(()));
 }
 
-/// Kills the controller and moves its data directory, as described in docs/operate/replicas.md. Returns the new path.
+/// Kills the controller and moves its data directory, as described in docs/operate/backups.md. Returns the new path.
 fn kill_and_move_data(kitchen: &mut Kitchen) -> PathBuf {
     kitchen.process.kill();
     let moved = kitchen.dir.path().join("away");

@@ -139,7 +139,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.instance }}: the last backup of kitchen {{ $labels.kitchen }} is {{ $value | humanizeDuration }} old"
-          action: "Look for the reason in the replica's log, and check the free space in backup.dir. See docs/operate/replicas.md"
+          action: "Look for the reason in the replica's log, and check the free space in backup.dir. See docs/operate/backups.md"
       - alert: BrigadeApiFails
         expr: |
           sum by (kitchen) (rate(brigade_http_requests_total{status=~"5.."}[5m]))

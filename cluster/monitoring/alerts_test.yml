@@ -174,4 +174,4 @@ tests:
           - exp_labels: { severity: ticket, instance: a, kitchen: k1 }
             exp_annotations:
               summary: "a: the last backup of kitchen k1 is 2d 2h 0m 0s old"
-              action: "Look for the reason in the replica's log, and check the free space in backup.dir. See docs/operate/replicas.md"
+              action: "Look for the reason in the replica's log, and check the free space in backup.dir. See docs/operate/backups.md"

@@ -29,7 +29,7 @@ const CONNECTIONS_MAX: usize = 20_000;
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = false)]
 pub struct Args {
-    /// Configuration file (TOML); see docs/orders/backend.md
+    /// Configuration file (TOML); see docs/reference/backend-configuration.md
     #[arg(long, value_name = "FILE", global = true)]
     config: Option<PathBuf>,
     /// Database URL, without a password: sqlite://file or postgres://user@host/name [default: sqlite://brigade.db]

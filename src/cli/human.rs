@@ -18,7 +18,7 @@ use crate::{shutdown, telemetry};
 const TOKEN_CHARACTERS_MIN: usize = 16;
 
 #[derive(clap::Args)]
-#[command(after_help = "On the tablet, open the URL that this command prints. See docs/operate/pages.md for setup.")]
+#[command(after_help = "On the tablet, open the URL that this command prints. See docs/operate/tablet.md for setup.")]
 pub struct Args {
     /// Device ID to connect as
     #[arg(long)]

@@ -1,4 +1,4 @@
-//! Tests the procedures in docs/operate/replicas.md: changing addresses when TLS is enabled, and serving the web pages behind a real nginx.
+//! Tests the procedures in docs/operate/networks.md and proxies.md: changing addresses with TLS, and serving the pages behind a real nginx.
 
 use reqwest::Url;
 
@@ -17,7 +17,7 @@ impl Kitchen {
 
     /// Starts nginx with the example configuration from the documentation, plus extra locations that contain only `proxy_pass`.
     fn start_nginx(&self, address: &str, backend: &str) -> Process {
-        let page = include_str!("../../docs/operate/replicas.md");
+        let page = include_str!("../../docs/operate/proxies.md");
         let example = page.split("```").find_map(|part| part.strip_prefix("nginx")).expect("the page has an example");
         let more =
             format!("location / {{ proxy_pass https://naples; }} location /hq/ {{ proxy_pass http://{backend}/; }}");

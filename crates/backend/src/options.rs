@@ -1,7 +1,7 @@
 //! The backend's configuration. Command-line options override environment variables (`BRIGADE_BACKEND_LEASE_MS=60000`), which override the
 //! TOML file.
 //!
-//! See docs/orders/backend.md for all keys.
+//! See docs/reference/backend-configuration.md for all keys.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

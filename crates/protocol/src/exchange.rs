@@ -3,7 +3,7 @@
 //! The kitchen's `ExchangeRequest` contains the orders that the kitchen holds, their outcomes, and the kitchen's status. The backend's
 //! `ExchangeAnswer` contains new assignments, revoked orders, and acknowledgements of the outcomes and log lines received. In pull mode,
 //! the kitchen POSTs the request and receives the response. In poll mode, the backend GETs the request from the kitchen's leader and PUTs
-//! the response. See docs/orders/backend.md.
+//! the response. See docs/orders/exchange.md.
 //!
 //! Both sides resend a message until it is acknowledged, and ignore duplicates. A lost, duplicated or delayed exchange is therefore
 //! harmless. A lease starts at `as_of`, which is the time on the kitchen's own clock when the kitchen wrote the request. The clocks of

@@ -55,7 +55,7 @@ pub enum Role {
     Shop,
     /// Can use only the endpoint for the main backend (poll mode)
     Backend,
-    /// Can do everything except add tokens and change cluster membership
+    /// Can do everything except add tokens or webhooks, and change members
     Admin,
 }
 

@@ -25,7 +25,7 @@ pub struct ExchangeQuery {
     wait_ms: u64,
 }
 
-/// `POST /v1/kitchens/{id}/exchange`: exchanges messages with a kitchen. Requires that kitchen's token. See docs/orders/backend.md.
+/// `POST /v1/kitchens/{id}/exchange`: exchanges messages with a kitchen. Requires that kitchen's token. See docs/orders/exchange.md.
 #[utoipa::path(
     post,
     path = "/v1/kitchens/{id}/exchange",
@@ -33,7 +33,7 @@ pub struct ExchangeQuery {
     tag = "kitchens",
     params(("id" = protocol::Id, Path, description = "Kitchen ID."), ExchangeQuery),
     request_body = ExchangeRequest,
-    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. See docs/orders/backend.md.")),
+    responses((status = 200, body = ExchangeAnswer, description = "The backend's answer. See docs/orders/exchange.md.")),
     extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
 )]
 pub async fn exchange(

@@ -4,7 +4,7 @@ use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use serde_json::Value;
 
 fn examples() -> Vec<Value> {
-    let docs = include_str!("../../../../docs/orders/backend.md");
+    let docs = include_str!("../../../../docs/orders/exchange.md");
     let blocks = docs.split("```json").skip(1).map(|rest| rest.split("```").next().unwrap());
     blocks.map(|block| serde_json::from_str(block).expect("examples are valid JSON")).collect()
 }

@@ -83,12 +83,12 @@ async fn unknown_route_or_method_returns_problem() {
 
 #[test]
 fn documentation_lists_every_problem() {
-    let docs = include_str!("../../../../docs/orders/backend.md");
+    let docs = include_str!("../../../../docs/reference/backend-errors.md");
     for kind in brigade_backend::api::problems::Kind::ALL {
         let (status, word, _) = kind.spec();
         assert!(
             docs.contains(&format!("| `{word}` | {status} |")),
-            "docs/orders/backend.md lacks | `{word}` | {status} |"
+            "docs/reference/backend-errors.md lacks | `{word}` | {status} |"
         );
     }
 }

@@ -32,7 +32,7 @@ pub(super) fn unsafe_notes(config: &Config) -> impl Iterator<Item = String> {
         ),
         (
             config.shared_broker_user().is_some(),
-            "UNSAFE: the nodes share a broker user, so mosquitto can't stop devices from disconnecting each other. Give each node its own: see docs/operate/access.md",
+            "UNSAFE: the nodes share a broker user, so mosquitto can't stop devices from disconnecting each other. Give each node its own: see docs/operate/upgrades.md",
         ),
     ];
     notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned())

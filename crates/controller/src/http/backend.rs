@@ -61,7 +61,7 @@ pub struct Wait {
     operation_id = "read_exchange_request",
     tag = "backend",
     params(Wait),
-    responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. See docs/orders/backend.md.")),
+    responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. See docs/orders/exchange.md.")),
     extensions(("x-problems" = json!([
         Kind::NotPolled, Kind::TooLarge, Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping,
     ]))),

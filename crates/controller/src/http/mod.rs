@@ -137,7 +137,7 @@ struct Inner {
 }
 
 /// Maximum number of open event streams per replica. This is enough for a kitchen's displays and scripts, even if another replica fails and
-/// its clients reconnect here, doubling the number of streams. A stream uses about 18 KiB of memory (figures in docs/orders/api.md).
+/// its clients reconnect here, doubling the number of streams. For the memory that a stream uses, see docs/develop/performance.md.
 const STREAMS_MAX: usize = 2_048;
 
 /// Maximum number of open API connections per replica: twice `STREAMS_MAX`, to leave room for other requests.

@@ -331,12 +331,12 @@ mod tests {
 
     #[test]
     fn api_docs_list_every_problem_type() {
-        let docs = include_str!("../../../../docs/orders/api.md");
+        let docs = include_str!("../../../../docs/reference/errors.md");
         for kind in Kind::ALL {
             let (status, word, _) = kind.spec();
             assert!(
                 docs.contains(&format!("| `{word}` | {status} |")),
-                "docs/orders/api.md does not contain | `{word}` | {status} |"
+                "docs/reference/errors.md does not contain | `{word}` | {status} |"
             );
         }
     }

@@ -2,7 +2,7 @@
 //! page.
 //!
 //! The session follows the same protocol rules as a robot's, with two differences. A task starts only when the person starts it
-//! (`Status::begins`), and the person is considered present only while the page is polling (`desk`). See docs/operate/pages.md for setup.
+//! (`Status::begins`), and the person is considered present only while the page is polling (`desk`). See docs/operate/tablet.md for setup.
 
 mod desk;
 mod page;
