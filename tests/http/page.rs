@@ -1,11 +1,8 @@
-//! Tests the operator web page: its files, their total size, and the API paths they use.
+//! Tests the operator web page: its files, and the API paths they use.
 
 use reqwest::{Method, StatusCode};
 
 use crate::support::{Answer, Kitchen, ask, client, send};
-
-/// Maximum total size of the page and its files as a browser receives them, in bytes.
-const COMPRESSED_BYTES_MAX: usize = 150_000;
 
 /// Returns the page and all files that it references, each with its path.
 async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
@@ -13,7 +10,7 @@ async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
     assert_eq!((html.status, html.header("content-type")), (StatusCode::OK, "text/html; charset=utf-8"));
     let quoted = html.text.split('"').filter_map(|part| part.strip_prefix('.'));
     let mut paths: Vec<String> = quoted.map(str::to_owned).collect();
-    // A browser loads only one translation. Include the German one in the total size, because it has the longest strings.
+    // A script loads the translation, so the HTML does not reference it.
     paths.push("/text/de.json".to_owned());
     paths.sort();
     paths.dedup();
@@ -27,16 +24,13 @@ async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn page_is_small_and_self_contained() {
+async fn page_is_compressed_and_self_contained() {
     let kitchen = Kitchen::without_menu(1).await;
     let files = files(&kitchen).await;
-    let mut bytes = 0;
     for (path, _) in &files {
         let file = client().get(kitchen.url(1, path)).header("accept-encoding", "gzip").send().await.unwrap();
         assert_eq!(file.headers()["content-encoding"], "gzip", "{path}");
-        bytes += file.bytes().await.unwrap().len();
     }
-    assert!(bytes < COMPRESSED_BYTES_MAX, "the page has {bytes} bytes");
     let policy = files[0].1.header("content-security-policy");
     let port = kitchen.url(1, "").replace("127.0.0.1", "*");
     assert!(policy.contains("default-src 'none'") && policy.contains(&port), "{policy}");

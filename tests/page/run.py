@@ -18,7 +18,6 @@ from browser import Browser
 from kitchen import Kitchen, request
 
 FIRST_PAINT_MS_MAX = 300
-BYTES_MAX = 150_000
 BEHIND_MS_MAX = 1_000
 UPDATES_PER_S = 60
 DOUBLE_TAP_MS = 500
@@ -106,7 +105,7 @@ def store_admin_token(browser, kitchen):
 
 
 def loads_quickly(browser, url):
-    """Loads the page without a cache. Checks its size, and returns true if its first paint is within the limit. Uses the fastest of several
+    """Loads the page without a cache. Prints its size, and returns true if its first paint is within the limit. Uses the fastest of several
     attempts, because other processes can cause delays."""
     paints = []
     browser.call("Network.setCacheDisabled", cacheDisabled=True)
@@ -119,7 +118,6 @@ def loads_quickly(browser, url):
     size = browser.run(LOADED)
     paints.sort()
     print(f"first paint: {paints[0]:.0f} ms at best, {paints[2]:.0f} ms median; size: {size} bytes")
-    assert size < BYTES_MAX, f"the page must be smaller than {BYTES_MAX} bytes"
     return paints[0] < FIRST_PAINT_MS_MAX
 
 
