@@ -342,7 +342,8 @@ def check_bad_pizza(browser, kitchen):
     browser.wait_for("the dialog closes", "!document.getElementById('dialog').open")
     word = kitchen.get(f"/v1/pizzas/{bad}")["word"]
     assert word["reason"] == "wrong topping" and word["actor"].endswith("ann"), word
-    browser.wait_for("the page shows the reason", "document.body.textContent.includes('Made again: judged bad')")
+    # The order may have lost other pizzas in the earlier outages, and its card lists all reasons.
+    browser.wait_for("the page shows the reason", "[...document.querySelectorAll('li.order')].some(card => /Made again: .*judged bad/.test(card.textContent))")
     print(f"pizza {bad} was reported as bad, and made again")
 
 

@@ -37,9 +37,16 @@ impl Simulation {
     }
 
     /// Resolves a conflict between two devices with the same ID: unplugs one of them at random, and restarts the other.
+    ///
+    /// A delayed report from a boot that the kitchen never saw raises the same question. The cook then finds only one device, and restarts
+    /// it as the question asks.
     pub fn unplug_twin(&mut self, id: &DeviceId) {
         let twin = LINE.len();
         if self.devices[twin].running.is_none() || self.devices[twin].id != *id || self.unplugged.is_some() {
+            if let Some(only) = self.devices.iter().position(|d| d.id == *id && d.running.is_some()) {
+                self.lose_power(only);
+                self.repair_later(Fault::NoPower(only), 300, 5_000);
+            }
             return;
         }
         self.seen.count("duplicate device IDs resolved");
