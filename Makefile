@@ -31,6 +31,7 @@ verify: deps ## Check formatting, lints, types, prose, advisories and the list o
 	scripts/lint
 	scripts/mutants --check
 	scripts/prose
+	scripts/reference --check
 	scripts/advisories
 
 fix: ## Fix formatting and lints where possible

@@ -82,24 +82,13 @@ fn operations_and_examples_in_openapi_document_are_valid() {
     described::check_document(&description().document);
 }
 
-/// docs/orders/api.md must mention every route in the OpenAPI document.
+/// docs/reference/routes.md must mention every route in the OpenAPI document.
 #[test]
 fn documentation_covers_every_route() {
-    let docs = include_str!("../../docs/orders/api.md");
-    let table: Vec<&str> =
-        docs.split("## Errors").next().unwrap().lines().filter(|line| line.starts_with("| `")).collect();
+    let docs = include_str!("../../docs/reference/routes.md");
     for (path, method, _) in operations(&description().document) {
-        let method = method.to_uppercase();
-        let (parent, word) = path.rsplit_once('/').unwrap();
-        let sibling = format!("`…/{word}`");
-        let is_named = |line: &&str| {
-            let named = line.contains(&format!("{path}`")) || (line.contains(&sibling) && line.contains(parent));
-            named && (line.contains(&format!("`{method}")) || line.contains(&format!("`{method} …")))
-        };
-        assert!(
-            docs.contains(&format!("`{method} {path}`")) || table.iter().any(is_named),
-            "docs/orders/api.md does not mention {method} {path}"
-        );
+        let route = format!("`{} {path}`", method.to_uppercase());
+        assert!(docs.contains(&route), "docs/reference/routes.md does not mention {route}: run scripts/reference");
     }
 }
 
