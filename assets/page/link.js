@@ -1,7 +1,7 @@
 // The connection to one replica: requests and the event stream. If that replica fails, the page switches to another one.
 //
 // The page is loaded from one replica, and gets the addresses of the others from /v1/cluster (store.js). They accept the page's requests,
-// because its origin is the address of a member (crates/controller/src/http/origin.rs).
+// because its origin is the address of a member (crates/controller/src/http/middleware/origin.rs).
 
 import { access, enter } from "./access.js";
 import { headers, request } from "./token.js";

@@ -5,7 +5,7 @@
 //! tests/http/fuzz.rs tests complete HTTP requests.
 //!
 //! Private decoders are tested in their own crates, with the same mutations. `crates/replica/src/decoders.rs` covers Raft messages, log
-//! entries and snapshot files. `crates/controller/src/http/decoders.rs` covers HTTP bodies and queries. To run these tests:
+//! entries and snapshot files. `crates/controller/src/http/routes/decoders.rs` covers HTTP bodies and queries. To run these tests:
 //! `cargo test --package brigade-replica --package brigade-controller decoders`.
 
 mod asyncapi;

@@ -18,11 +18,11 @@ use brigade_protocol::Id;
 
 use super::Backend;
 use super::options::StartedPolicy;
-use super::order::{Input, State, Verdict};
-use super::placing::Note;
-use super::poll::Poller;
 use super::signals::Tail;
 use super::store::{self, Error, OrderRow};
+use crate::exchange::poll::Poller;
+use crate::orders::order::{Input, State, Verdict};
+use crate::orders::placing::Note;
 
 /// Interval between rounds, unless the keeper is woken earlier.
 const ROUND: Duration = Duration::from_millis(1_000);

@@ -3,8 +3,8 @@
 //! All its state is in a database. Three pure modules make the decisions, and the simulation runs the same code: `order::Standing::decide`
 //! (how an input changes an order), `watch::Watch` (when a kitchen's lease has expired) and `routing::choose_kitchen`. The other modules:
 //!
-//! - `placing` accepts, changes and cancels orders.
-//! - `exchange` talks to kitchens, and `poll` calls those that can't call the backend.
+//! - `orders` accepts, routes, changes and cancels orders.
+//! - `exchange` talks to kitchens, and calls those that can't call the backend.
 //! - `keeper` does the periodic work.
 //! - `api` serves clients and operators.
 //! - `access` identifies callers, and `tokens` issues and revokes their tokens.
@@ -12,31 +12,18 @@
 //!
 //! The backend talks to kitchens only through `protocol::exchange` and knows nothing about their internals.
 
-mod absorb;
 mod access;
-mod amendment;
 pub mod api;
 pub mod configuration;
-mod directory;
 mod exchange;
-pub mod explain;
-mod forecast;
-mod identity;
 pub mod import;
 mod input;
 mod keeper;
-mod later;
-pub mod new_order;
-mod offers;
 mod options;
-pub mod order;
-mod placing;
-mod poll;
-pub mod routing;
+mod orders;
 mod signals;
 pub mod store;
 mod tokens;
-pub mod watch;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -48,15 +35,16 @@ use tokio_util::sync::CancellationToken;
 use brigade_net::clock;
 use brigade_protocol::Id;
 
-use directory::{Directory, Now};
 use exchange::SentInstructions;
+use exchange::directory::{Directory, Now};
 use signals::ChangeSignals;
 use store::{AuditEntry, Registration, Store};
 
-pub use exchange::{ExchangeError, Waiting};
+pub use exchange::{ExchangeError, Waiting, watch};
 pub use input::{ReservedId, check_new_id};
 pub use options::{Options, StartedPolicy, contains_password};
-pub use placing::{CancelError, PlaceError};
+pub use orders::placing::{CancelError, PlaceError};
+pub use orders::{explain, new_order, order, routing};
 pub use store::Error;
 pub use tokens::{NewToken, TokenError};
 

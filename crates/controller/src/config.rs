@@ -12,7 +12,6 @@ mod embedded_access;
 pub mod environment;
 pub mod error;
 mod signing;
-mod site;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -34,14 +33,13 @@ use brigade_protocol as protocol;
 use brigade_replica as raft;
 use brigade_web::telemetry;
 
+pub use crate::site::SiteConfig;
 pub use access::AccessConfig;
 pub use backend_link::{BackendConfig, Mode};
 pub use broker_user::BrokerUser;
 pub use check::INCARNATION_MAX;
-pub(crate) use check::is_host_and_port;
 pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
-pub use site::SiteConfig;
 
 /// `BRIGADE_*` environment variables that are used by `brigade ctl` and the tests, and are not configuration keys.
 const NON_CONFIG_KEYS: [&str; 10] = [

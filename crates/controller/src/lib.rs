@@ -1,6 +1,7 @@
 //! One controller node of a kitchen. `leader` runs the leadership loop, `http` is the API, `config` reads the
 //! configuration, and `node` starts and stops all components.
 
+mod address;
 mod audit_log;
 pub mod config;
 mod forecasts;
@@ -10,6 +11,7 @@ pub mod label;
 pub mod leader;
 pub mod node;
 mod offers;
+mod site;
 
 /// Mutates valid input for the decoder tests. Shared with tests/decoders.
 #[cfg(test)]

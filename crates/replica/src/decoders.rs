@@ -14,12 +14,11 @@ use serde::de::DeserializeOwned;
 use brigade_kitchen::{Command, Entry, Epoch, NewOrder, NewToken, Role, Rules};
 
 use super::codec::{decode, encode};
-use super::identity::{Identity, VoteSeen};
-use super::snapshot_file::{Part, SnapshotReader, SnapshotWriter, checksum};
 use super::types::{ApplyResult, LogEntry, LogId, Observed, Proposal, SnapshotMeta, StoredMembership, Types, Vote};
-use super::wire::Refused;
-
 use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
+use crate::snapshot::file::{Part, SnapshotReader, SnapshotWriter, checksum};
+use crate::storage::identity::{Identity, VoteSeen};
+use crate::transport::wire::Refused;
 
 fn log_id(index: u64) -> LogId {
     openraft::testing::log_id::<Types>(3, 1, index)

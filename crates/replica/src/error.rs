@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use brigade_kitchen::{NodeId, Rules};
 
-use super::identity;
 use super::status::LeaderInfo;
+use crate::storage::identity;
 
 /// A startup error. These errors always occur before the replica responds to any peer.
 #[derive(Debug, thiserror::Error)]

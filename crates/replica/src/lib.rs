@@ -10,72 +10,45 @@
 //!
 //! Startup: `open` → `identity` → `store` → `install` (completes an interrupted installation) → openraft → `server`.
 
-mod archive;
 pub mod backup;
 mod clock;
 mod codec;
 mod contact;
-mod crash;
-mod disks;
 mod error;
-mod events;
 mod fatal;
 mod group;
-mod identity;
-mod install;
-mod last_resort;
-mod lead;
-mod log_store;
-mod maintenance;
-mod manifest;
-mod members;
-mod network;
+mod membership;
 mod node;
 mod observer;
-mod open;
 mod options;
-mod peer_rules;
 mod propose;
-mod quorum;
 mod replica;
-mod scrub;
-pub mod server;
-mod shelf;
-mod sideline;
 mod snapshot;
-mod snapshot_file;
-mod space;
-mod state_machine;
 mod status;
-mod store;
-mod tail;
+mod storage;
+mod transport;
 mod types;
-mod wire;
-mod writer;
 
 #[cfg(test)]
 mod decoders;
-#[cfg(test)]
-mod figures;
-#[cfg(test)]
-mod suite;
 
-pub use archive::ArchiveRow;
 pub use clock::{Anchor, ReplicatedClock, Stamp};
 pub use contact::PeerClocks;
 pub use error::{Error, EventsError, MemberError, MissingResource, ProposeError, ReadError, TransferError};
-pub use events::RING_INDICES;
 pub use fatal::EXIT_CODE;
-pub use identity::{Error as IdentityError, Identity, VoteSeen};
+pub use membership::sideline::Sideline;
 pub use node::RaftNode;
 pub use observer::{Digest, Observer};
 pub use options::Options;
 pub use propose::Proposed;
-pub use sideline::Sideline;
-pub use space::Space;
 pub use status::{LeaderInfo, Role, Status};
+pub use storage::archive::ArchiveRow;
+pub use storage::events::RING_INDICES;
+pub use storage::identity::{Error as IdentityError, Identity, VoteSeen};
+pub use storage::space::Space;
+pub use transport::server;
+pub use transport::wire::Refused;
 pub use types::{Observed, Peer};
-pub use wire::Refused;
 
 /// Generates mutated input for the decoder tests. Shared with tests/decoders.
 #[cfg(test)]

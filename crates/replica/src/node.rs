@@ -15,29 +15,29 @@ use tokio::sync::{Notify, broadcast, watch};
 
 use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
 
-use super::archive::{self, ArchiveRow};
 use super::clock::{Anchor, SleepGuard};
 use super::contact::{self, Contacts};
-use super::crash;
-use super::disks::Disks;
 use super::error::{Error, EventsError};
-use super::events;
 use super::fatal::Fatal;
 use super::group::Group;
-use super::last_resort;
-use super::network::Network;
-use super::open::{self, Opened};
 use super::options::Options;
-use super::peer_rules::PeerRules;
 use super::replica::Replica;
-use super::scrub;
-use super::shelf::Shelf;
-use super::sideline::Sidelines;
-use super::space;
-use super::state_machine::StateMachine;
 use super::status::{self, LeaderInfo, Status};
-use super::store::{ARCHIVE, Store};
 use super::types::{Observed, Peer, RaftMetrics, Types};
+use crate::membership::disks::Disks;
+use crate::membership::last_resort;
+use crate::membership::peer_rules::PeerRules;
+use crate::membership::sideline::Sidelines;
+use crate::snapshot::directory::Shelf;
+use crate::snapshot::scrub;
+use crate::storage::archive::{self, ArchiveRow};
+use crate::storage::events;
+use crate::storage::open::{self, Opened};
+use crate::storage::space;
+use crate::storage::state_machine::StateMachine;
+use crate::storage::store::{ARCHIVE, Store};
+use crate::transport::crash;
+use crate::transport::network::Network;
 
 pub(crate) type Raft = openraft::Raft<Types, StateMachine>;
 

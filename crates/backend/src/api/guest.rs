@@ -12,13 +12,12 @@ use brigade_protocol::exchange::Step;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject};
 use brigade_web::rfc3339;
 
-use crate::Backend;
-use crate::order::State as Status;
-use crate::store::OrderRow;
-
 use super::extract::{Client, Id, Query};
 use super::orders::{find, unknown};
 use super::problems::{Kind, Problem};
+use crate::Backend;
+use crate::orders::order::State as Status;
+use crate::store::OrderRow;
 
 /// Limits concurrent reads by guests, who have no token and so are not subject to the per-token rate limit. Allowing only two reads at a
 /// time leaves the other database connections free for orders.

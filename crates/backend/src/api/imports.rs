@@ -12,15 +12,14 @@ use utoipa::IntoParams;
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
-use crate::import::{Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order};
-use crate::new_order::NewOrder;
-use crate::store::{AuditEntry, OrderRow};
-use crate::{Backend, CancelError};
-
 use super::extract::{Client, Id, Json, Query};
 use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::OrderView;
+use crate::import::{Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order};
+use crate::orders::new_order::NewOrder;
+use crate::store::{AuditEntry, OrderRow};
+use crate::{Backend, CancelError};
 
 /// If a pre-order is due within this time, the kitchen starts it immediately. Platforms often send pre-orders only shortly before they are
 /// due.

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use crate::Backend;
-use crate::new_order::NewOrder;
+use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
 use brigade_protocol::{self as protocol, Item};
 

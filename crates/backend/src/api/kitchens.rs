@@ -9,8 +9,8 @@ use axum::{Extension, Json as JsonBody};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::new_order::Place;
-use crate::routing::KitchenState;
+use crate::orders::new_order::Place;
+use crate::orders::routing::KitchenState;
 use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Role};
 use crate::{Backend, check_new_id};
 use brigade_protocol as protocol;
@@ -258,7 +258,7 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
                 item.kitchens += 1;
                 item.ready_in_ms = Some(quote.p95_ms.min(item.ready_in_ms.unwrap_or(u64::MAX)));
             }
-            crate::offers::merge_offer(&mut item.offer, offer);
+            crate::orders::offers::merge_offer(&mut item.offer, offer);
         }
     }
     let (items, sold_out) = items.into_values().partition(|item| item.kitchens > 0);

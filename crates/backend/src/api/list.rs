@@ -6,7 +6,7 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use crate::Backend;
-use crate::order::State as OrderState;
+use crate::orders::order::State as OrderState;
 use crate::store::{OrderFilter, OrderRow};
 use brigade_protocol as protocol;
 use brigade_web::page_limit;

@@ -10,8 +10,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::Backend;
 use crate::access::Caller;
-use crate::new_order::NewOrder;
-use crate::order::{Verdict, Why};
+use crate::orders::new_order::NewOrder;
+use crate::orders::order::{Verdict, Why};
 use crate::store::{AuditEntry, OrderRow};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;

@@ -7,9 +7,9 @@ use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use crate::Backend;
-use crate::new_order::Place;
-use crate::order::State;
-use crate::routing::KitchenState;
+use crate::orders::new_order::Place;
+use crate::orders::order::State;
+use crate::orders::routing::KitchenState;
 use crate::store::{Escalation, HistoryRow, KitchenRow, Mode, OrderRow, StoredLine};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::Report;

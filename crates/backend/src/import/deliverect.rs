@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::mapping::{ForeignOrder, Line};
 use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key};
-use crate::order::State;
+use crate::orders::order::State;
 
 /// The `productType` of a product. Modifiers and groups of modifiers have other types.
 const PRODUCT: u32 = 1;

@@ -11,7 +11,7 @@ use brigade_types::item::{Choice, Part};
 use brigade_types::text::is_control;
 
 use super::{ImportError, Intent, refuse};
-use crate::new_order::ITEMS_MAX;
+use crate::orders::new_order::ITEMS_MAX;
 
 /// The `imports.PLATFORM` table in the configuration. Its keys are PLUs for Deliverect, and names for the other platforms. An unlisted key
 /// is converted to an ID by lowercasing it and replacing spaces with hyphens.

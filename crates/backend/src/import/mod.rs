@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::new_order::NewOrder;
-use crate::order::State;
+use crate::orders::new_order::NewOrder;
+use crate::orders::order::State;
 
 pub use mapping::Mapping;
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::mapping::{ForeignOrder, Line};
 use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, refuse};
-use crate::order::State;
+use crate::orders::order::State;
 
 /// Mapping key used for a line item that has no name.
 const UNNAMED: &str = "Custom Amount";

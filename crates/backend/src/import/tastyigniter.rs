@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::mapping::{ForeignOrder, Line};
 use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, refuse};
-use crate::order::State;
+use crate::orders::order::State;
 
 const PENDING: u32 = 2;
 const PREPARATION: u32 = 3;

@@ -14,7 +14,7 @@ use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue};
 
 use super::webhooks::webhook_of;
 use super::{AuditEntry, Change, Error, Store, add_audit, int, json, number, text, to_json};
-use crate::new_order::NewOrder;
+use crate::orders::new_order::NewOrder;
 
 /// Duration of a claim: twice the timeout for a delivery attempt.
 const CLAIM_MS: u64 = 30_000;

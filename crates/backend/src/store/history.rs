@@ -3,8 +3,8 @@
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
 
-use crate::explain::Explanation;
-use crate::order::State;
+use crate::orders::explain::Explanation;
+use crate::orders::order::State;
 use brigade_protocol::Id;
 
 use super::orders::{Change, word};

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
 
-use crate::new_order::Place;
+use crate::orders::new_order::Place;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
 

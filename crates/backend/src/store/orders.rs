@@ -3,9 +3,9 @@
 use sqlx::any::AnyRow;
 use sqlx::{AnyConnection, AssertSqlSafe};
 
-use crate::explain::Explanation;
-use crate::new_order::NewOrder as Body;
-use crate::order::{Standing, State};
+use crate::orders::explain::Explanation;
+use crate::orders::new_order::NewOrder as Body;
+use crate::orders::order::{Standing, State};
 use brigade_protocol::Id;
 
 use super::changes::note;
@@ -23,7 +23,7 @@ pub struct OrderRow {
     /// Owner of the order: see `Holder::owner`.
     pub client: String,
     pub standing: Standing,
-    pub(crate) amendment: crate::amendment::Amendment,
+    pub(crate) amendment: crate::orders::amendment::Amendment,
     /// Reason for the order's most recent cancellation, failure, or return by a kitchen. Empty if no reason was given.
     pub reason: String,
     /// Kitchen that last returned the order.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::address::is_host_and_port;
 use crate::http::access::{self, FAILURES_PER_MIN, Mode, Options, REQUESTS_PER_S};
 use brigade_kitchen::TokenHash;
 
@@ -84,7 +85,7 @@ impl AccessConfig {
                 faults.push(format!("access.{name} is {value}: use 1 to 1000000"));
             }
         }
-        let is_invalid = |address: &&String| address.contains('/') || !super::check::is_host_and_port(address);
+        let is_invalid = |address: &&String| address.contains('/') || !is_host_and_port(address);
         if let Some(address) = self.audit_syslog.as_ref().filter(is_invalid) {
             faults.push(format!("access.audit_syslog is {address:?}: use host:port, such as logs.example:514"));
         }
@@ -100,7 +101,7 @@ impl AccessConfig {
 
 fn is_public_name(name: &str) -> bool {
     let has_port = name.contains(':') && !name.ends_with(']');
-    name.is_ascii() && super::is_host_and_port(&if has_port { name.to_owned() } else { format!("{name}:443") })
+    name.is_ascii() && is_host_and_port(&if has_port { name.to_owned() } else { format!("{name}:443") })
 }
 
 /// Reads a token from a file and returns its hash.

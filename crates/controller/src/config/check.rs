@@ -9,6 +9,7 @@ use brigade_kitchen::recipe::SPAN_MS_MAX;
 use brigade_kitchen::{NodeId, Recipe, Refusal, Rules};
 
 use super::{Config, Error, NodeConfig};
+use crate::address::{is_host, is_host_and_port};
 
 pub use brigade_kitchen::cluster::INCARNATION_MAX;
 
@@ -198,15 +199,6 @@ pub(super) fn listen(
         Some(_) => Err(wrong()),
         None => advertised.parse().ok().filter(|a: &SocketAddr| a.port() != 0).ok_or_else(wrong),
     }
-}
-
-pub(crate) fn is_host_and_port(address: &str) -> bool {
-    let parts = address.rsplit_once(':').map(|(host, port)| (host, port.parse::<u16>()));
-    matches!(parts, Some((host, Ok(port))) if port != 0 && is_host(host))
-}
-
-fn is_host(host: &str) -> bool {
-    !host.is_empty() && host.chars().all(|c| c.is_alphanumeric() || "-._:[]%".contains(c))
 }
 
 /// Returns warnings about settings that a network attacker could exploit. They are also logged at startup.

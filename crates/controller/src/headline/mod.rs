@@ -18,9 +18,9 @@ use utoipa::ToSchema;
 use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Standing};
 use brigade_web::Message;
 
-use crate::config::SiteConfig;
 use crate::forecasts::Forecasts;
 use crate::leader::BackendProblem;
+use crate::site::SiteConfig;
 
 use question::{describe_question, find_most_urgent, join, name_order};
 

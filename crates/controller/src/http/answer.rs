@@ -14,9 +14,9 @@ use tokio::time::{Instant, timeout, timeout_at};
 use brigade_kitchen::{AuditContext, Command, Kitchen, Millis, Reply};
 use brigade_replica::ReadError;
 
-use super::Api;
 use super::extract::Consistency;
 use super::problems::{Kind, Problem};
+use super::state::Api;
 
 /// Header that contains the log index of the state that the response reflects.
 pub const INDEX_HEADER: HeaderName = HeaderName::from_static("brigade-index");

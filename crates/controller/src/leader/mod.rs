@@ -82,7 +82,7 @@ pub struct Options {
     /// Maximum baking time while this node is in charge, in milliseconds.
     pub bake_ms_max: Millis,
     /// Site configuration. Its time zone is used for the headline shown on tablets.
-    pub site: crate::config::SiteConfig,
+    pub site: crate::site::SiteConfig,
 }
 
 /// An operator's request for this node to hand over leadership.

@@ -14,16 +14,16 @@ use openraft::EntryPayload;
 
 use brigade_kitchen::{Command, Kitchen, Row, Rules};
 
-use super::super::archive::Overlay;
 use super::super::codec::{decode, invalid};
-use super::super::identity::{FILE, Identity};
-use super::super::install::load_kitchen;
-use super::super::log_store::log_key;
-use super::super::open::read_database_content;
-use super::super::snapshot_file::{Part, SnapshotWriter};
-use super::super::store::{ARCHIVE, LOG, Store, is_damage, key};
 use super::super::types::{LogEntry, LogId, SnapshotMeta};
 use super::{CopyFile, Error};
+use crate::snapshot::file::{Part, SnapshotWriter};
+use crate::snapshot::install::load_kitchen;
+use crate::storage::archive::Overlay;
+use crate::storage::identity::{FILE, Identity};
+use crate::storage::log_store::log_key;
+use crate::storage::open::read_database_content;
+use crate::storage::store::{ARCHIVE, LOG, Store, is_damage, key};
 
 /// Writes a backup of the kitchen stored in `data_dir` to the file `to`. Returns notes for the operator about missing data.
 pub fn of_directory(data_dir: &Path, to: &Path) -> Result<Vec<String>, Error> {

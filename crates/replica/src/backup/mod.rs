@@ -1,7 +1,7 @@
 //! Backs up a whole kitchen to one file, from a running replica or from the data directory of a stopped one. Also
 //! verifies backups, and restores them as new clusters.
 //!
-//! The file is a snapshot, in the format that replicas exchange (`snapshot_file`). Every frame has a checksum, and an
+//! The file is a snapshot, in the format that replicas exchange (`snapshot::file`). Every frame has a checksum, and an
 //! end frame marks a complete file. `verify` also checks that the content is consistent. `restore` creates the first
 //! replica of a new cluster from the file.
 

@@ -19,14 +19,14 @@ use brigade_kitchen::{Kitchen, Token, invariants};
 use brigade_net::clock::wall_ms;
 use brigade_net::files::sync_directory;
 
-use super::super::events;
 use super::super::fatal::Fatal;
-use super::super::identity::{Identity, IdentityFile, VoteSeen};
 use super::super::options::Options;
-use super::super::snapshot_file::{Part, SnapshotReader};
-use super::super::store::{ARCHIVE, STATE, Store, key};
 use super::super::types::{LogId, StoredMembership, Vote};
 use super::{Error, Summary, verify};
+use crate::snapshot::file::{Part, SnapshotReader};
+use crate::storage::events;
+use crate::storage::identity::{Identity, IdentityFile, VoteSeen};
+use crate::storage::store::{ARCHIVE, STATE, Store, key};
 
 /// Upper bound on the average number of log entries per second since `OLDEST_S`. No kitchen can sustain this rate for years. This rate
 /// multiplied by the time since `OLDEST_S` is therefore higher than any log index used so far.

@@ -7,8 +7,8 @@ use std::path::Path;
 use brigade_kitchen::food_safety::{self, Chain, KeptRecord, text};
 use brigade_kitchen::{Kitchen, Rules, audit, invariants, order};
 
-use super::super::snapshot_file::{Part, SnapshotReader};
 use super::{Error, Summary};
+use crate::snapshot::file::{Part, SnapshotReader};
 
 /// Checks a backup, and returns a summary of its content. Reads the whole file once.
 pub fn verify(path: &Path) -> Result<Summary, Error> {

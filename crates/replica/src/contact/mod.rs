@@ -133,7 +133,7 @@ impl RaftNode {
 
     /// Greets a member at one address. Returns None if the member responds, but its release does not support greetings.
     pub(crate) async fn greet(&self, node: NodeId, at: &Peer) -> Result<Option<Greeting>, String> {
-        let limit = super::quorum::response_limit(self.options());
+        let limit = crate::membership::quorum::response_limit(self.options());
         let response = self.network().greet(node, at, &self.write_greeting(), limit).await;
         response.map_err(|why| format!("{}: {why}", at.peer))
     }

@@ -10,24 +10,18 @@ mod routes;
 mod token;
 mod uses;
 
-use std::net::IpAddr;
-
-use axum::extract::{FromRequestParts, MatchedPath, Request};
-use axum::http::header::{AUTHORIZATION, HeaderMap, HeaderValue, WWW_AUTHENTICATE};
+use axum::extract::FromRequestParts;
+use axum::http::HeaderMap;
 use axum::http::request::Parts;
-use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
 
 use brigade_kitchen::{Order, Role, TokenHash, TokenId};
-use brigade_net::clock::{boottime_ms, wall_ms};
+use brigade_net::clock::wall_ms;
 use brigade_web::access::token::format_actor;
 use brigade_web::access::{Credential, Denial};
-use brigade_web::{Peer, bearer};
+use brigade_web::bearer;
 
-use super::Api;
-use super::forward;
-use super::page;
 use super::problems::{Kind, Problem};
+use super::state::Api;
 
 pub use brigade_web::access::{Bucket, FAILURES_PER_MIN, Gate, Limiter, REQUESTS_PER_S};
 pub use first::{ensure_admin_token, is_first_token};
@@ -125,85 +119,9 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
     }
 }
 
-/// Checks a request's token before the request is handled or forwarded to the leader. Runs for every route.
-pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
-    // Mark the Authorization header as sensitive, so that debug output does not show the token.
-    request
-        .headers_mut()
-        .iter_mut()
-        .filter(|(name, _)| *name == AUTHORIZATION)
-        .for_each(|(_, v)| v.set_sensitive(true));
-    match admit(api, &request) {
-        Ok(caller) => {
-            super::shares::assign_connection(&request, &caller);
-            request.extensions_mut().insert(caller.clone());
-            let is_handled_here = super::address::is_handled_here(api, request.uri().path());
-            let mut response = match is_handled_here.await {
-                true => next.run(request).await,
-                false => forward::to_leader(api, request, next).await,
-            };
-            // Attach the caller to the response, because the `edge` middleware adds the cluster headers only for known callers.
-            response.extensions_mut().insert(caller);
-            response
-        }
-        Err(problem) => refuse(problem),
-    }
-}
-
-fn refuse(problem: Problem) -> Response {
-    let is_unknown = problem.kind() == Kind::Unauthenticated;
-    let mut response = problem.into_response();
-    if is_unknown {
-        response.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer realm=\"brigade\""));
-    }
-    response
-}
-
-fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
-    let options = &api.sources().access;
-    let path = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
-    if options.mode == Mode::Open {
-        return Ok(Caller::Unrestricted);
-    }
-    let authenticate = || api.0.gate.admit(api.identify(request.headers()), peer(request), boottime_ms(), wall_ms());
-    // A token is optional for `/readyz`. If the token is valid, the response includes the headline (a summary of the kitchen's state). An
-    // invalid token is recorded as a failed login, but the probe is still answered.
-    if path == Some("/readyz") && bearer(request.headers()).is_some() {
-        return Ok(authenticate().unwrap_or(Caller::Unknown));
-    }
-    if path.is_some_and(|path| page::is_file(path) || who(request.method(), path) == Who::Anyone) {
-        return Ok(Caller::Unknown);
-    }
-    let caller = authenticate()?;
-    api.note_use(&caller, request.headers());
-    // Skip the role check for an unknown path, because the request will fail anyway.
-    let allowed = path.is_none_or(|path| caller.is_permitted_by(who(request.method(), path)));
-    if allowed { Ok(caller) } else { Err(forbidden(request, &caller)) }
-}
-
-fn peer(request: &Request) -> Option<IpAddr> {
-    request.extensions().get::<Peer>().map(|peer| peer.0.ip())
-}
-
-/// Builds the 403 error for a caller whose role lacks permission. Logs the request, because it may be an attack.
-fn forbidden(request: &Request, caller: &Caller) -> Problem {
-    let (name, role) = (caller.name().unwrap_or_default(), caller.role().map_or("none", Role::as_str));
-    let (method, path) = (request.method(), request.uri().path());
-    tracing::warn!(name, role, %method, path, "Rejected {method} {path} from {name}: the role {role} does not allow it");
-    let wanted = request.extensions().get::<MatchedPath>().map(|path| who(method, path.as_str()));
-    if wanted == Some(Who::Root) {
-        return Problem::needs_root().with("role", role);
-    }
-    let detail = format!(
-        "the token of {name} has the role {role}, but the request needs one of these roles: {}",
-        wanted.map(Who::words).unwrap_or_default()
-    );
-    Problem::new(Kind::Forbidden, detail).with("role", role)
-}
-
 impl Api {
     /// Returns the caller if the request has a known token. The token may have expired.
-    fn identify(&self, headers: &HeaderMap) -> Option<Caller> {
+    pub(super) fn identify(&self, headers: &HeaderMap) -> Option<Caller> {
         let hash = token::hash(bearer(headers)?);
         let options = &self.sources().access;
         if options.admin.as_ref().is_some_and(|admin| token::is_same(admin, &hash)) {
@@ -272,6 +190,8 @@ impl From<Denial> for Problem {
 
 #[cfg(test)]
 mod tests {
+    use axum::http::header::{AUTHORIZATION, HeaderValue};
+
     use super::*;
 
     fn headers(values: &[&str]) -> HeaderMap {

@@ -13,8 +13,9 @@ use brigade_kitchen::access::hour_of;
 use brigade_kitchen::{Command, Reply, TokenId};
 use brigade_net::clock::wall_ms;
 
-use super::super::Api;
 use super::Caller;
+use crate::http::state::Api;
+use crate::http::state::peers::url_at;
 
 /// The hour in which each token was last used, as recorded by this replica. Includes updates that are still in flight. Revoked tokens are
 /// removed, so the map stays small.
@@ -43,7 +44,7 @@ impl RecordedUses {
 
 impl Api {
     /// Updates the token's last-used hour in the background, unless it is already current.
-    pub(super) fn note_use(&self, caller: &Caller, headers: &HeaderMap) {
+    pub(in crate::http) fn note_use(&self, caller: &Caller, headers: &HeaderMap) {
         let Caller::Holder { token, used_hour, .. } = caller else { return };
         let hour = hour_of(wall_ms());
         if *used_hour >= Some(hour) || !self.0.recorded_uses.begin(token, hour) {
@@ -65,7 +66,7 @@ impl Api {
             return recorded.is_ok_and(|recorded| !matches!(recorded.reply, Reply::Refused(_)));
         }
         let Some((leader, authorization)) = self.node().leader().zip(authorization) else { return false };
-        let request = self.0.client.get(super::super::forward::url_at(self, &leader, "/v1/access"));
+        let request = self.0.client.get(url_at(self, &leader, "/v1/access"));
         request.header(AUTHORIZATION, authorization).send().await.is_ok_and(|response| response.status().is_success())
     }
 }

@@ -13,7 +13,7 @@ use super::hold::HoldView;
 use super::time::{rfc3339, until};
 use super::word;
 use super::words::{BottleneckWord, KitchenStateWord};
-use crate::http::ClusterInfo;
+use crate::http::state::ClusterInfo;
 
 /// Current status and load of the kitchen.
 #[derive(Clone, Debug, Serialize, ToSchema)]

@@ -1,0 +1,242 @@
+//! Poll mode: the backend calls the kitchen. Used when a kitchen is unable or not allowed to call the backend. Only the direction of the
+//! connection differs from pull mode.
+//!
+//! Each kitchen is polled by one backend instance, which holds a claim and renews it every second. Another instance takes over the claim if
+//! it sees no renewal for `STALE_MS`, according to its own monotonic clock. It would be wasteful but harmless for two instances to poll the
+//! same kitchen: the lock on the kitchen's row serializes exchanges, and kitchens ignore duplicate responses.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use reqwest::StatusCode;
+use tokio::task::JoinHandle;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use brigade_net::tls::Dialer;
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
+use brigade_protocol::{Id, Millis};
+
+use super::watch::Watch;
+use super::{ExchangeError, Waiting};
+use crate::Backend;
+use crate::store::{self, Error, Mode, Registration};
+
+/// Interval at which claims are renewed.
+const RENEW: Duration = Duration::from_secs(1);
+/// Time after which another instance may take over a claim that has not been renewed, in milliseconds.
+const STALE_MS: Millis = 5_000;
+/// Minimum and maximum backoff for an unresponsive kitchen, in milliseconds.
+const RETRY_MS: (u64, u64) = (100, 5_000);
+/// Extra time allowed for a kitchen's response, on top of the requested long-poll duration.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Why polling a kitchen failed.
+#[derive(Debug, thiserror::Error)]
+enum PollError {
+    #[error("no URL is registered")]
+    NoUrl,
+    #[error("the request failed: {0}")]
+    Http(#[from] reqwest::Error),
+    #[error(transparent)]
+    Exchange(#[from] ExchangeError),
+}
+
+impl PollError {
+    /// Returns true if the kitchen rejected the backend's token.
+    fn is_refusal(&self) -> bool {
+        let status = match self {
+            Self::Http(error) => error.status(),
+            Self::NoUrl | Self::Exchange(_) => None,
+        };
+        matches!(status, Some(StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN))
+    }
+}
+
+/// The kitchens that this instance polls.
+pub(crate) struct Poller {
+    backend: Backend,
+    instance: String,
+    client: reqwest::Client,
+    claims: Watch,
+    polled: BTreeMap<Id, (CancellationToken, JoinHandle<()>)>,
+}
+
+impl Poller {
+    pub(crate) fn new(backend: Backend, dialer: &Dialer) -> Self {
+        let client = dialer.http().build().expect("a client without certificate files can always be built");
+        let instance = format!("{:016x}", rand::random::<u64>());
+        Self { backend, instance, client, claims: Watch::default(), polled: BTreeMap::new() }
+    }
+
+    /// Claims kitchens and polls them until the future is dropped.
+    pub(crate) async fn run(mut self) {
+        loop {
+            if let Err(error) = self.claim().await {
+                tracing::warn!(%error, "Failed to claim kitchens for polling, will retry: {error}");
+            }
+            sleep(RENEW).await;
+        }
+    }
+
+    async fn claim(&mut self) -> Result<(), Error> {
+        let wanted = self.backend.poll_kitchens();
+        if wanted.is_empty() && self.polled.is_empty() {
+            return Ok(());
+        }
+        let instance = self.instance.clone();
+        let store = self.backend.store().clone();
+        store.write(move |c| Box::pin(async move { store::renew_claims(c, &instance).await })).await?;
+        let claims = store.claims().await?;
+        let now_ms = self.backend.now().ms;
+        claims.iter().for_each(|claim| self.claims.record_beat(&claim.kitchen, claim.beat, STALE_MS, now_ms));
+        let mut mine = Vec::new();
+        for kitchen in wanted {
+            let claim = claims.iter().find(|claim| claim.kitchen == kitchen);
+            if claim.is_some_and(|claim| claim.instance == self.instance)
+                || self.claim_kitchen(&kitchen, claim.is_some()).await?
+            {
+                mine.push(kitchen);
+            }
+        }
+        self.update_polls(&mine);
+        Ok(())
+    }
+
+    /// Claims a kitchen, unless another instance is polling it. Returns true if the claim succeeded.
+    async fn claim_kitchen(&self, kitchen: &Id, is_claimed: bool) -> Result<bool, Error> {
+        let over = self.claims.lease_over(kitchen, 0, self.backend.now().ms);
+        if is_claimed && over.is_none() {
+            return Ok(false);
+        }
+        let (id, instance) = (kitchen.clone(), self.instance.clone());
+        let seen = over.filter(|_| is_claimed);
+        self.backend.store().write(move |c| Box::pin(async move { store::claim(c, &id, &instance, seen).await })).await
+    }
+
+    /// Starts polling newly claimed kitchens, and stops polling those that this instance no longer claims.
+    fn update_polls(&mut self, mine: &[Id]) {
+        self.polled.retain(|kitchen, (stop, task)| {
+            let stays = mine.contains(kitchen) && !task.is_finished();
+            if !stays {
+                stop.cancel();
+            }
+            stays
+        });
+        for kitchen in mine {
+            if !self.polled.contains_key(kitchen) {
+                let stop = self.backend.0.stop.child_token();
+                let poll = poll(self.backend.clone(), self.client.clone(), kitchen.clone());
+                let task = stop.clone().run_until_cancelled_owned(poll);
+                self.polled
+                    .insert(kitchen.clone(), (stop, tokio::spawn(async move { task.await.unwrap_or_default() })));
+            }
+        }
+    }
+}
+
+impl Drop for Poller {
+    fn drop(&mut self) {
+        self.polled.values().for_each(|(stop, _)| stop.cancel());
+    }
+}
+
+impl Backend {
+    fn poll_kitchens(&self) -> Vec<Id> {
+        let directory = self.directory();
+        let polled = directory.rows().filter(|row| row.registration.mode == Mode::Poll);
+        polled.map(|row| row.registration.id.clone()).collect()
+    }
+
+    fn registration(&self, kitchen: &Id) -> Option<Registration> {
+        self.directory().rows().find(|row| row.registration.id == *kitchen).map(|row| row.registration.clone())
+    }
+}
+
+/// Runs the exchange loop for one kitchen.
+async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
+    let (mut tries, mut retry_ms) = (0, RETRY_MS.0);
+    let (mut last, mut is_refused) = (None, false);
+    loop {
+        match turn(&backend, &client, &kitchen, tries, &mut last).await {
+            Ok(()) => (retry_ms, is_refused) = (RETRY_MS.0, false),
+            Err(error) => {
+                // Warn only once, because the poller keeps retrying.
+                if error.is_refusal() && !std::mem::replace(&mut is_refused, true) {
+                    let what = "create a token with the role backend in the kitchen, and register it here as the kitchen's api_token";
+                    tracing::warn!(%kitchen, %error, "Kitchen {kitchen} rejected the backend's token: {what}");
+                }
+                tracing::debug!(%kitchen, %error, "Failed to poll kitchen {kitchen}: {error}");
+                metrics::counter!("brigade_backend_polls_failed_total").increment(1);
+                // Try the next replica: this one may be down.
+                tries += 1;
+                // Jitter spreads out the retries for kitchens that failed at the same time.
+                sleep(Duration::from_millis(rand::random_range(retry_ms / 2..=retry_ms))).await;
+                retry_ms = (retry_ms * 2).min(RETRY_MS.1);
+            }
+        }
+    }
+}
+
+/// Performs one exchange in poll mode: fetches the kitchen's request, then sends the backend's response. If the backend has no instructions
+/// for the kitchen, the fetch is a long poll, which the kitchen may hold open until it has something to report.
+async fn turn(
+    backend: &Backend,
+    client: &reqwest::Client,
+    kitchen: &Id,
+    tries: usize,
+    last: &mut Option<ExchangeRequest>,
+) -> Result<(), PollError> {
+    let registration = backend.registration(kitchen).ok_or(PollError::NoUrl)?;
+    let url = registration.urls.get(tries % registration.urls.len().max(1)).ok_or(PollError::NoUrl)?;
+    let connection = KitchenClient {
+        client,
+        url: format!("{}/v1/backend/exchange", url.trim_end_matches('/')),
+        registration: &registration,
+    };
+    let mut signal = backend.signals().subscribe_to_kitchen(kitchen);
+    let request = loop {
+        signal.mark_unchanged();
+        let news = match last.as_ref() {
+            Some(request) => backend.has_news(kitchen, request).await?,
+            None => true,
+        };
+        let wait_ms = if news { 0 } else { backend.options().wait_ms_max() };
+        tokio::select! {
+            request = connection.fetch_request(wait_ms) => break request?,
+            // There are new instructions for the kitchen. Abandon the long poll, and poll again without waiting.
+            _ = signal.changed(), if wait_ms > 0 => {}
+        }
+    };
+    let answer = backend.exchange(kitchen, &request, Waiting::No).await?;
+    connection.send_answer(&answer).await?;
+    *last = Some(request);
+    Ok(())
+}
+
+/// HTTP client for one polled kitchen.
+struct KitchenClient<'a> {
+    client: &'a reqwest::Client,
+    url: String,
+    registration: &'a Registration,
+}
+
+impl KitchenClient<'_> {
+    async fn fetch_request(&self, wait_ms: Millis) -> Result<ExchangeRequest, reqwest::Error> {
+        let request = self.client.get(&self.url).query(&[("wait_ms", wait_ms)]);
+        let request = request.timeout(Duration::from_millis(wait_ms) + RESPONSE_TIMEOUT);
+        self.authorized(request).send().await?.error_for_status()?.json().await
+    }
+
+    async fn send_answer(&self, answer: &ExchangeAnswer) -> Result<(), reqwest::Error> {
+        let request = self.client.put(&self.url).json(answer).timeout(RESPONSE_TIMEOUT);
+        self.authorized(request).send().await?.error_for_status().map(drop)
+    }
+
+    fn authorized(&self, request: reqwest::RequestBuilder) -> reqwest::RequestBuilder {
+        match self.registration.api_token.as_str() {
+            "" => request,
+            token => request.bearer_auth(token),
+        }
+    }
+}

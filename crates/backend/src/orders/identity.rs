@@ -1,0 +1,64 @@
+//! Handles duplicate and out-of-order requests: retries, reused IDs, and cancellations that arrive before their orders.
+
+use brigade_protocol::Id;
+use brigade_types::ticket::{Content, RETRY_MS, Ticket, are_same_items};
+
+use super::new_order::NewOrder;
+use crate::store::{self, AuditEntry, Holder, OrderRow};
+use crate::{Backend, CancelError, PlaceError};
+
+impl Backend {
+    /// Returns the order if `body` is a retry of the request that placed it.
+    pub(crate) fn check_retry(&self, row: OrderRow, body: &NewOrder, client: &str) -> Result<OrderRow, PlaceError> {
+        let (wall, order, state) = (self.now().wall, row.id.clone(), row.standing.state);
+        if row.client != client {
+            return Err(PlaceError::Reused(order));
+        }
+        if !state.is_open() && wall.saturating_sub(row.changed_wall) > RETRY_MS {
+            return Err(PlaceError::Ended { order, state });
+        }
+        match find_difference(&row, body, wall.saturating_sub(row.placed_wall)) {
+            Some(field) => Err(PlaceError::Differs { order, state, field }),
+            None => Ok(row),
+        }
+    }
+
+    /// Cancels an order on behalf of a caller. If the order does not exist or is not visible to the caller, stores the cancellation and
+    /// fails with `Unknown`.
+    pub async fn cancel_for(&self, caller: &Holder, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
+        let scope = caller.scope();
+        let is_visible = |row: OrderRow| scope.as_ref().is_none_or(|owner| *owner == row.client);
+        if !self.store().order(order).await?.is_some_and(is_visible) {
+            let (client, id) = (scope.clone().unwrap_or_default(), order.clone());
+            let (reason, wall) = (describe_cancellation(&entry), self.now().wall);
+            self.store()
+                .write(move |c| {
+                    Box::pin(async move { store::add_early_cancellation(c, &client, &id, &reason, wall).await })
+                })
+                .await?;
+            // Look for the order again, because a concurrent request may have stored it just before this cancellation was stored.
+            if !self.store().order(order).await?.is_some_and(is_visible) {
+                return Err(CancelError::Unknown(order.clone()));
+            }
+        }
+        self.cancel(order, entry).await
+    }
+}
+
+pub(crate) fn describe_cancellation(entry: &AuditEntry) -> String {
+    if entry.reason.is_empty() { format!("cancelled by {}", entry.actor) } else { entry.reason.clone() }
+}
+
+fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'static str> {
+    // The items may have been changed since the order was placed, so also accept a retry that has the original items.
+    let placed = row.amendment.placed.as_ref().filter(|placed| are_same_items(placed, &retry.items));
+    let tickets = (row.body.ticket(), retry.ticket());
+    let first = Content { items: placed.unwrap_or(&row.body.items), ..extract_content(&row.body, &tickets.0) };
+    first
+        .find_difference(&extract_content(retry, &tickets.1), age_ms)
+        .or((row.body.place != retry.place).then_some("place"))
+}
+
+fn extract_content<'a>(body: &'a NewOrder, ticket: &'a Ticket) -> Content<'a> {
+    Content { items: &body.items, note: &body.note, priority: body.priority, ticket, ready_wall: body.ready_wall() }
+}

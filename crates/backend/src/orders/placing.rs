@@ -1,0 +1,291 @@
+//! Places, changes and cancels orders. The `order` module decides on each change, and this module stores it with a compare-and-set.
+
+use brigade_protocol::{Id, Item, Millis};
+
+use super::explain::{Explanation, Other};
+use super::new_order::NewOrder;
+use super::order::{Input, State, Verdict, Why};
+use super::routing::{Choice, NoKitchen, Wanted, choose_kitchen};
+use crate::Backend;
+use crate::exchange::directory::Directory;
+use crate::input::{ReservedId, check_new_id};
+use crate::store::{self, AuditEntry, Change, Connection, Error, OrderRow};
+
+/// Maximum number of attempts to update an order when writes conflict.
+const TRIES_MAX: usize = 16;
+
+/// Why an order was rejected. Rejected orders are not stored.
+#[derive(Debug, thiserror::Error)]
+pub enum PlaceError {
+    #[error(transparent)]
+    BadId(#[from] ReservedId),
+    /// The ID is already used by another owner's order. The error must not reveal whether the two orders have the same content.
+    #[error("the ID {0} is already used by another order: use a new ID for a new order")]
+    Reused(Id),
+    /// The same owner has already placed an order with this ID, but with a different value for `field`.
+    #[error("order {order} exists and is {state}, but differs in {field}: use a new ID for a new order")]
+    Differs { order: Id, state: State, field: &'static str },
+    /// The ID belongs to an earlier order. That order ended so long ago that this request can't be a retry.
+    #[error(
+        "the ID {order} belongs to an earlier order that is {state}: use a new ID, and put numbers that repeat in display_number"
+    )]
+    Ended { order: Id, state: State },
+    /// `ready_at` is in the past or too far ahead.
+    #[error("{0}")]
+    BadTime(String),
+    /// No kitchen has room at the requested time.
+    #[error("every kitchen is fully booked around that time: choose another ready_at, or order fewer pizzas")]
+    FullyBooked,
+    /// One of the recipes is not on any kitchen's menu.
+    #[error("no kitchen offers the recipe {0}: see /v1/menu")]
+    UnknownRecipe(Id),
+    /// One of the items has a size or options that no kitchen offers.
+    #[error("no kitchen offers {0}: see /v1/menu")]
+    UnknownOption(String),
+    /// At every kitchen that offers these items, at least one of the items is sold out.
+    #[error("{0} is sold out: see /v1/menu")]
+    SoldOut(String),
+    /// No kitchen can currently take the order.
+    #[error("no kitchen can make this order at the moment: try again later")]
+    NoKitchen(Vec<Other>),
+    /// No kitchen can deliver the order in time.
+    #[error("no kitchen can deliver in time: the order could arrive in {} s at the earliest. Allow more time, or try again later", earliest_ms / 1_000)]
+    TooLate {
+        /// Earliest possible delivery time, in milliseconds from now.
+        earliest_ms: Millis,
+    },
+    /// A database operation failed.
+    #[error(transparent)]
+    Store(#[from] Error),
+}
+
+/// Why an order was not cancelled.
+#[derive(Debug, thiserror::Error)]
+pub enum CancelError {
+    /// The order does not exist.
+    #[error("there is no order {0}: if it arrives within a day, it will be cancelled")]
+    Unknown(Id),
+    /// The order is closed.
+    #[error("order {} is {}: it can no longer be cancelled", .0.id, .0.standing.state)]
+    TooLate(Box<OrderRow>),
+    /// A database operation failed.
+    #[error(transparent)]
+    Store(#[from] Error),
+}
+
+/// Extra details about a change, to be recorded in the order's history.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Note {
+    pub what: String,
+    pub reason: Option<String>,
+    pub why: Option<Explanation>,
+    /// The request that caused the change. None if the backend made the decision.
+    pub entry: Option<AuditEntry>,
+}
+
+impl Note {
+    /// Builds a note that describes how an order ended. The text names the actor before the reason, so that a crafted reason can't be used
+    /// to spoof the actor.
+    fn of_ending(what: &str, reason: &str, entry: Option<AuditEntry>) -> Self {
+        let what = match &entry {
+            None => format!("{what}: {reason}"),
+            Some(entry) if entry.reason.is_empty() => format!("{what} by {}", entry.actor),
+            Some(entry) => format!("{what} by {} ({})", entry.actor, entry.reason),
+        };
+        Self { what, reason: Some(reason.to_owned()), why: None, entry }
+    }
+}
+
+impl Backend {
+    /// Places an order idempotently. Returns the row, and whether this call created it.
+    pub async fn place(
+        &self,
+        id: Id,
+        body: NewOrder,
+        client: &str,
+        entry: AuditEntry,
+    ) -> Result<(OrderRow, bool), PlaceError> {
+        let _booking = if body.ready_at.is_some() { Some(self.0.booking.lock().await) } else { None };
+        if let Some(row) = self.store().order(&id).await? {
+            return Ok((self.check_retry(row, &body, client)?, false));
+        }
+        check_new_id(&id)?;
+        let choice = match body.ready_wall() {
+            Some(ready_wall) => self.choose_for_later(&body, ready_wall).await?,
+            None => self.choose(&body, body.promise_ms, None, true)?,
+        };
+        let kitchen = Some(choice.kitchen.clone());
+        let new = store::NewOrder { id: id.clone(), body, client: client.to_owned(), kitchen, why: Some(choice.why) };
+        let (wall, insert) = (self.now().wall, new.clone());
+        let created = self.store().write(move |c| Box::pin(insert_in(c, insert, entry, wall))).await?;
+        let Some(row) = created else {
+            // A concurrent request has just placed the same order.
+            let row = self.store().order(&id).await?.ok_or(Error::Contention)?;
+            return Ok((self.check_retry(row, &new.body, client)?, false));
+        };
+        self.signal_change(&id, [Some(&choice.kitchen), None]);
+        tracing::debug!(order.id = %id, kitchen = %choice.kitchen, "Assigned order {id} to kitchen {}", choice.kitchen);
+        Ok((row, true))
+    }
+
+    /// Chooses the best kitchen for an order, and immediately adds the order's pizzas to that kitchen's load.
+    pub(crate) fn choose(
+        &self,
+        body: &NewOrder,
+        promise_ms: Millis,
+        returned_by: Option<&Id>,
+        is_new: bool,
+    ) -> Result<Choice, PlaceError> {
+        let mut directory = self.directory();
+        // The lateness limit applies only to new orders. An accepted order is made even if it will be late.
+        let late_ms_max = is_new.then_some(self.options().late_ms_max);
+        let wanted =
+            Wanted { items: &body.items, note: &body.note, due_wall: None, promise_ms, late_ms_max, returned_by };
+        let choice = self.best_kitchen(&directory, body, &wanted)?;
+        directory.assigned(&choice.kitchen, body.items.len() as u64);
+        Ok(choice)
+    }
+
+    /// Estimates when and where an order would be ready. Stores nothing.
+    pub async fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
+        if let Some(ready_wall) = body.ready_wall() {
+            return self.choose_for_later(body, ready_wall).await;
+        }
+        let (items, promise_ms) = (&body.items, body.promise_ms);
+        let wanted =
+            Wanted { items, note: &body.note, due_wall: None, promise_ms, late_ms_max: None, returned_by: None };
+        self.best_kitchen(&self.directory(), body, &wanted)
+    }
+
+    fn best_kitchen(&self, directory: &Directory, body: &NewOrder, wanted: &Wanted) -> Result<Choice, PlaceError> {
+        check_recipes(directory, &body.items)?;
+        let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
+        choose_kitchen(wanted, &candidates).map_err(|no| match no {
+            NoKitchen::Now(why) => {
+                super::offers::find_menu_error(wanted, &candidates).unwrap_or(PlaceError::NoKitchen(why))
+            }
+            NoKitchen::TooLate { earliest_ms } => PlaceError::TooLate { earliest_ms },
+        })
+    }
+
+    /// Cancels an order immediately if it has not been started. Otherwise, asks its kitchen to cancel it.
+    pub async fn cancel(&self, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
+        let reason = super::identity::describe_cancellation(&entry);
+        let note = Note::of_ending("cancellation", &reason, Some(entry));
+        let changed = self.change(order, None, Input::Cancel, note).await?;
+        let (row, verdict) = changed.ok_or_else(|| CancelError::Unknown(order.clone()))?;
+        match verdict {
+            Verdict::Change(_) | Verdict::Unchanged(Why::SameState) => Ok(row),
+            Verdict::Unchanged(
+                Why::Closed | Why::Outdated | Why::NotAssigned | Why::NotWaiting | Why::Started | Why::NotStarted,
+            ) => Err(CancelError::TooLate(Box::new(row))),
+        }
+    }
+
+    /// Abandons a started order whose kitchen is unreachable.
+    pub(crate) async fn fail(
+        &self,
+        order: &Id,
+        reason: &str,
+        entry: Option<AuditEntry>,
+    ) -> Result<Option<(OrderRow, Verdict)>, Error> {
+        let note = Note::of_ending("given up", reason, entry);
+        self.change(order, None, Input::Fail, note).await
+    }
+
+    /// Applies an input to an order and stores the result. Returns the updated order, or None if it does not exist.
+    ///
+    /// If `expected` is set, it contains a kitchen ID and a value of that kitchen's exchange counter. The order is then changed only if the
+    /// counter still has that value, and the kitchen's row stays locked until the change is committed.
+    pub(crate) async fn change(
+        &self,
+        order: &Id,
+        expected: Option<(Id, u64)>,
+        input: Input,
+        note: Note,
+    ) -> Result<Option<(OrderRow, Verdict)>, Error> {
+        let (wall, id) = (self.now().wall, order.clone());
+        let done = self.store().write(move |c| Box::pin(decide_in(c, id, expected, input, note, wall))).await?;
+        Ok(done.map(|(before, after, verdict)| {
+            if matches!(verdict, Verdict::Change(_)) {
+                self.signal_change(order, [before.standing.kitchen.as_ref(), after.standing.kitchen.as_ref()]);
+            }
+            (after, verdict)
+        }))
+    }
+
+    /// Wakes any requests waiting on `order` or `kitchens`.
+    pub(crate) fn signal_change(&self, order: &Id, kitchens: [Option<&Id>; 2]) {
+        self.signals().signal_order(order.as_str());
+        kitchens.into_iter().flatten().for_each(|kitchen| self.signals().signal_kitchen(kitchen.as_str()));
+    }
+}
+
+/// Inserts an order. If a cancellation for it has already arrived, cancels the order immediately. Returns None if the ID is in use.
+async fn insert_in(
+    connection: &mut Connection,
+    new: store::NewOrder,
+    entry: AuditEntry,
+    wall: u64,
+) -> Result<Option<OrderRow>, Error> {
+    let cancellation = store::find_early_cancellation(connection, &new.client, &new.id, wall).await?;
+    if !store::insert_order(connection, &new, wall).await? {
+        return Ok(None);
+    }
+    store::add_audit(connection, &entry).await?;
+    if let Some(reason) = cancellation {
+        let note = Note::of_ending("cancelled before it arrived", &reason, None);
+        decide_in(connection, new.id.clone(), None, Input::Cancel, note, wall).await?;
+    }
+    store::order_in(connection, &new.id).await
+}
+
+async fn decide_in(
+    connection: &mut Connection,
+    id: Id,
+    expected: Option<(Id, u64)>,
+    input: Input,
+    note: Note,
+    wall: u64,
+) -> Result<Option<(OrderRow, OrderRow, Verdict)>, Error> {
+    if let Some((kitchen, beat)) = expected
+        && !store::lock_at_beat(connection, &kitchen, beat).await?
+    {
+        // The kitchen has made contact in the meantime, so its lease has not expired.
+        let row = store::order_in(connection, &id).await?;
+        return Ok(row.map(|row| (row.clone(), row, Verdict::Unchanged(Why::NotAssigned))));
+    }
+    for _ in 0..TRIES_MAX {
+        let Some(row) = store::order_in(connection, &id).await? else { return Ok(None) };
+        let standing = match row.standing.decide(&input) {
+            Verdict::Change(standing) => standing,
+            Verdict::Unchanged(why) => return Ok(Some((row.clone(), row, Verdict::Unchanged(why)))),
+        };
+        let Note { what, reason, why, entry } = note.clone();
+        let change = Change { standing: standing.clone(), what, reason, returned_by: None, why };
+        if store::change_order(connection, &row, &change, wall).await? {
+            if let Some(entry) = &entry {
+                store::add_audit(connection, entry).await?;
+            }
+            return Ok(Some((row.clone(), changed(row, change, wall), Verdict::Change(standing))));
+        }
+    }
+    Err(Error::Contention)
+}
+
+/// Applies `change` and returns the updated row.
+pub(crate) fn changed(row: OrderRow, change: Change, wall: u64) -> OrderRow {
+    OrderRow {
+        standing: change.standing,
+        reason: change.reason.unwrap_or(row.reason),
+        returned_by: change.returned_by.or(row.returned_by),
+        revision: row.revision + 1,
+        changed_wall: wall,
+        ..row
+    }
+}
+
+pub(crate) fn check_recipes(directory: &Directory, items: &[Item]) -> Result<(), PlaceError> {
+    let unknown = items.iter().map(|item| Id::from(&item.recipe)).find(|recipe| !directory.knows(recipe));
+    unknown.map_or(Ok(()), |recipe| Err(PlaceError::UnknownRecipe(recipe)))
+}

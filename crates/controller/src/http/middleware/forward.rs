@@ -1,0 +1,169 @@
+//! Forwards writes to the leader, so that clients can send them to any replica.
+//!
+//! The body is read once, with a size limit, so that the request can be retried during an election. A request is retried only if it is known not to
+//! have been applied. Otherwise, its outcome is unknown, and the client must retry the request with the same key.
+
+use std::time::Duration;
+
+use axum::body::{Body, Bytes};
+use axum::extract::Request;
+use axum::http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, LOCATION, RETRY_AFTER, WWW_AUTHENTICATE};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use futures::StreamExt;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::{Instant, timeout};
+
+use brigade_replica::LeaderInfo;
+
+use crate::http::answer::{LEADER_WAIT, RETRY_PAUSE};
+use crate::http::paths;
+use crate::http::problems::{Kind, NOT_APPLIED_HEADER, Problem};
+use crate::http::state::Api;
+use crate::http::state::peers::url_at;
+
+/// Maximum size of a request body, in bytes.
+pub const BODY_BYTES_MAX: usize = 1 << 20;
+
+/// Maximum size of a body that can be read without a permit, in bytes. Larger bodies must wait for one of `LARGE_BODIES_MAX` permits.
+/// Without this limit, a thousand clients that never finish sending their bodies could take up a gigabyte of memory.
+const SMALL_BODY_BYTES: usize = 64 << 10;
+
+/// Maximum time that a large body waits for a permit.
+const LARGE_BODY_WAIT: Duration = Duration::from_secs(5);
+
+/// When a body is too large, the server reads and discards the rest of it, up to these size and time limits. If the server stopped reading
+/// immediately, the client might not see the response.
+const DRAIN_BYTES_MAX: usize = 32 << 20;
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Header with the node ID of the replica that forwarded the request. A request with this header is not forwarded again.
+const FORWARDED_HEADER: HeaderName = HeaderName::from_static("brigade-forwarded-by");
+
+/// Serves reads locally and routes writes to the leader. The backend's polling requests always go to the leader, even if they are
+/// read-only, because the backend uses the responses to decide what to send to the kitchen.
+pub async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
+    let for_leader = request.uri().path() == paths::EXCHANGE;
+    if request.method().is_safe() && !for_leader {
+        return next.run(request).await;
+    }
+    write(api, request, next).await.unwrap_or_else(IntoResponse::into_response)
+}
+
+async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Problem> {
+    let (parts, body) = request.into_parts();
+    let (body, _held) = read_body(api, &parts.headers, body).await?;
+    let limit = Instant::now() + LEADER_WAIT;
+    let mut status = api.node().watch_status();
+    loop {
+        let problem = match try_once(api, &parts, &body, next.clone()).await {
+            Ok(response) => return Ok(response),
+            Err(problem) => problem,
+        };
+        let is_forwarded = parts.headers.contains_key(FORWARDED_HEADER);
+        if problem.kind() != Kind::NoLeader || is_forwarded || Instant::now() > limit {
+            return Err(problem);
+        }
+        // Check again for a leader when the status changes, or after a short pause.
+        drop(timeout(RETRY_PAUSE, status.changed()).await);
+    }
+}
+
+/// Tries to handle the request once. `Kind::NoLeader` means that nothing was written, so the request is safe to retry.
+async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<Response, Problem> {
+    if api.node().is_leading() {
+        let request = Request::from_parts(parts.clone(), Body::from(body.clone()));
+        let response = next.run(request).await;
+        let led = response.extensions().get() != Some(&Kind::NoLeader);
+        return if led { Ok(response) } else { Err(Problem::no_leader()) };
+    }
+    let others = api.node().leader().filter(|leader| leader.node != api.node().node_id());
+    match others {
+        Some(leader) if !parts.headers.contains_key(FORWARDED_HEADER) => forward(api, &leader, parts, body).await,
+        _ => Err(Problem::no_leader()),
+    }
+}
+
+async fn forward(api: &Api, leader: &LeaderInfo, parts: &Parts, body: &Bytes) -> Result<Response, Problem> {
+    let path = parts.uri.path_and_query().map_or("/", |p| p.as_str());
+    let mut headers: HeaderMap = parts.headers.clone();
+    for hop in ["host", "connection", "content-length", "transfer-encoding", "expect", "keep-alive", "upgrade", "te"] {
+        headers.remove(hop);
+    }
+    // This replica has already checked the `Origin` header. Remove it, because the leader might not recognize the origin.
+    headers.remove("origin");
+    headers.insert(FORWARDED_HEADER, HeaderValue::from(api.node().node_id()));
+    let request = api.0.client.request(parts.method.clone(), url_at(api, leader, path));
+    match request.headers(headers).body(body.clone()).send().await {
+        Ok(response) if response.headers().contains_key(NOT_APPLIED_HEADER) => Err(Problem::no_leader()),
+        Ok(response) => relay_response(response).await,
+        Err(error) if error.is_connect() || error.is_builder() => Err(Problem::no_leader()),
+        Err(error) => {
+            tracing::debug!(leader = leader.node, %error, "No response from the leader, node {}: {error}", leader.node);
+            Err(Problem::outcome_unknown())
+        }
+    }
+}
+
+async fn relay_response(answer: reqwest::Response) -> Result<Response, Problem> {
+    let (status, headers) = (answer.status(), answer.headers().clone());
+    let body = answer.bytes().await.map_err(|_| Problem::outcome_unknown())?;
+    let mut response = (status, body).into_response();
+    let ours = |name: &HeaderName| name.as_str().starts_with("brigade-");
+    let passed = |name: &HeaderName| {
+        ours(name) || [CACHE_CONTROL, CONTENT_TYPE, LOCATION, RETRY_AFTER, WWW_AUTHENTICATE].contains(name)
+    };
+    response.headers_mut().remove(CONTENT_TYPE);
+    response.headers_mut().extend(
+        headers.into_iter().filter_map(|(name, value)| name.map(|n| (n, value))).filter(|(name, _)| passed(name)),
+    );
+    Ok(response)
+}
+
+/// Reads the body. For a large body, also returns a permit, which must be held as long as the body is in memory.
+async fn read_body(
+    api: &Api,
+    headers: &HeaderMap,
+    body: Body,
+) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Problem> {
+    let declared = headers.get(CONTENT_LENGTH).and_then(|v| v.to_str().ok()).and_then(|v| v.parse::<usize>().ok());
+    let (declared, mut chunks) = (declared.unwrap_or(0), body.into_data_stream());
+    // Allocate memory only for the bytes received, not for the declared length.
+    let (mut bytes, mut permit) = (Vec::new(), None);
+    while let Some(chunk) = chunks.next().await {
+        let chunk =
+            chunk.map_err(|e| Problem::new(Kind::MalformedJson, format!("the request body is incomplete: {e}")))?;
+        // The declared length is checked too, so that an oversized body is refused before it waits for a permit.
+        if declared.max(bytes.len() + chunk.len()) > BODY_BYTES_MAX {
+            drop(timeout(DRAIN_TIMEOUT, drain(chunks)).await);
+            let detail = format!("the body is larger than {BODY_BYTES_MAX} bytes: send a smaller one");
+            return Err(Problem::new(Kind::TooLarge, detail).with("bytes_max", BODY_BYTES_MAX));
+        }
+        if permit.is_none() && bytes.len() + chunk.len() > SMALL_BODY_BYTES {
+            permit = Some(acquire_large_body_permit(api).await?);
+        }
+        bytes.extend_from_slice(&chunk);
+    }
+    Ok((bytes.into(), permit))
+}
+
+/// Acquires a permit for a large body. Gives up well before the request times out, so that the client can still be told that nothing was
+/// written.
+async fn acquire_large_body_permit(api: &Api) -> Result<OwnedSemaphorePermit, Problem> {
+    let permit = timeout(LARGE_BODY_WAIT, api.0.large_bodies.clone().acquire_owned()).await;
+    let full =
+        || Problem::new(Kind::TimeLimit, "too many large requests are in progress: try again, or send a smaller one");
+    Ok(permit.map_err(|_| full().not_applied())?.expect("the semaphore is never closed"))
+}
+
+/// Reads and discards the rest of the body. If the connection were closed while the client was still sending, the client would see a reset instead of
+/// the response.
+async fn drain(mut chunks: axum::body::BodyDataStream) {
+    let mut bytes_left = DRAIN_BYTES_MAX;
+    while let Some(Ok(chunk)) = chunks.next().await {
+        let Some(left) = bytes_left.checked_sub(chunk.len()) else { return };
+        bytes_left = left;
+    }
+}

@@ -1,0 +1,6 @@
+//! The steps that every request passes before its handler, in this order: `edge`, `origin`, `guard` and `forward`.
+
+pub mod edge;
+pub mod forward;
+mod guard;
+mod origin;

@@ -1,0 +1,13 @@
+//! Paths of the routes that the middleware or the OpenAPI description treats specially.
+
+/// The backend's exchange. Unlike other reads, GET requests to this path are forwarded to the leader.
+pub const EXCHANGE: &str = "/v1/backend/exchange";
+
+/// Events. This route is exempt from the usual request timeout, because streams and polls have their own timeouts.
+pub const EVENTS: &str = "/v1/events";
+
+/// Quotes. This route is read-only despite using POST.
+pub const QUOTES: &str = "/v1/quotes";
+
+/// A member's addresses. This is the only write that works without a leader.
+pub const ADDRESS: &str = "/v1/cluster/address";

@@ -1,0 +1,148 @@
+//! Issues guest links, and shows guests the progress of their orders. The links are defined in `brigade_web::guest`.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::{HeaderMap, header};
+use axum::response::IntoResponse;
+
+use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus};
+use brigade_net::clock::wall_ms;
+use brigade_protocol::Id as IdText;
+use brigade_protocol::exchange::Step;
+use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Signer, Stage, Subject};
+
+use super::orders::unknown;
+use crate::forecasts::find_step;
+use crate::headline::question::name_recipe;
+use crate::http::access::{Caller, Mode};
+use crate::http::answer::Answer;
+use crate::http::extract::{Consistency, Id, Query};
+use crate::http::problems::{Kind, Problem};
+use crate::http::state::Api;
+use crate::http::state::observation::cut_off;
+use crate::http::state::peers;
+use crate::http::views::time::rfc3339;
+
+/// `GET /v1/orders/{id}/guest-link`: returns a link that lets the guest track this order.
+///
+/// The link grants no other access. It works on any replica for as long as your token is valid.
+#[utoipa::path(
+    get,
+    path = "/v1/orders/{id}/guest-link",
+    operation_id = "issue_guest_link",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client."), LinkQuery),
+    responses((status = 200, body = GuestLink)),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage, Kind::NoQuorum, Kind::Stopping]))),
+)]
+pub async fn issue_link(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<OrderId>,
+    Query(query): Query<LinkQuery>,
+) -> Result<Answer<GuestLink>, Problem> {
+    let found = api.find(&caller, Consistency::Linearizable, &id, |o, _, _| o.placed_wall, |a| a.order.placed_wall);
+    let found = found.await?;
+    let signer_id = match &caller {
+        Caller::Holder { token, .. } => token.as_str(),
+        Caller::Unrestricted | Caller::Unknown | Caller::Configured => "",
+    };
+    let signer = find_signer(&api, signer_id).ok_or_else(|| unknown(&id))?;
+    let link = signer.issue_link(Subject { id: id.as_str(), placed_wall: found.body }, &query)?;
+    Ok(found.map(|_| link))
+}
+
+/// `GET /guest/{id}`: shows the progress of an order to the holder of its guest link.
+///
+/// An invalid key gets the same response as an unknown order.
+#[utoipa::path(
+    get,
+    path = "/guest/{id}",
+    operation_id = "show_order_to_guest",
+    tag = "orders",
+    security(()),
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client."), GuestQuery),
+    responses((status = 200, body = GuestView)),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage, Kind::NoLeader, Kind::Stopping]))),
+)]
+pub async fn show(
+    State(api): State<Api>,
+    headers: HeaderMap,
+    Id(id): Id<OrderId>,
+    Query(query): Query<GuestQuery>,
+) -> Result<impl IntoResponse, Problem> {
+    if cut_off(&api).await.is_some() {
+        return Err(Problem::new(Kind::NoLeader, "this replica is cut off: try again, or use another replica"));
+    }
+    let signer = find_signer(&api, query.signer_id()).ok_or_else(|| unknown(&id))?;
+    let is_signed =
+        |order: &Order| signer.has_signed(Subject { id: id.as_str(), placed_wall: order.placed_wall }, &query);
+    let open = |order: &Order, kitchen: &Kitchen, now| {
+        is_signed(order).then(|| GuestView { expected_at: expect(&api, order, kitchen, now), ..view(order, kitchen) })
+    };
+    let closed = |ArchivedOrder { order, .. }: &ArchivedOrder| {
+        is_signed(order).then(|| api.node().with_kitchen(|kitchen| view(order, kitchen)))
+    };
+    let view = api.find_order_on_replica(&id, open, closed).await?.or(|| unknown(&id))?.body;
+    let cluster = &api.sources().cluster;
+    let kitchen = cluster.site.title.as_ref().unwrap_or(&cluster.kitchen).clone();
+    Ok((
+        [(header::CACHE_CONTROL, "no-store")],
+        Json(GuestView { kitchen, replicas: list_replicas(&api, &headers), ..view }),
+    ))
+}
+
+/// Returns a signer for guest links, based on the token with this ID. Returns None if the token is unknown or has expired. When tokens are
+/// not required, links are signed without a secret, because anyone can read any order anyway.
+fn find_signer(api: &Api, id: &str) -> Option<Signer> {
+    let access = &api.sources().access;
+    let hash = match (access.mode, id) {
+        (Mode::Open, _) => return Some(Signer::default()),
+        (Mode::Tokens, "") => access.admin.clone()?,
+        (Mode::Tokens, _) => api.node().with_kitchen(|kitchen| {
+            let token = kitchen.token(&id.parse().ok()?)?;
+            token.ends_wall().is_none_or(|ends| wall_ms() < ends).then(|| token.new.hash.clone())
+        })?,
+    };
+    Some(Signer { id: id.to_owned(), hash: hash.into() })
+}
+
+/// Returns the addresses of the cluster's members, but only if the guest connected directly to a member. The addresses are not revealed to
+/// guests who connect through a proxy.
+fn list_replicas(api: &Api, headers: &HeaderMap) -> Vec<String> {
+    let addresses = peers::addresses(api);
+    let is_direct = headers.get(header::HOST).is_some_and(|host| addresses.iter().any(|address| host == address));
+    if is_direct { addresses } else { Vec::new() }
+}
+
+fn expect(api: &Api, order: &Order, kitchen: &Kitchen, now: Millis) -> Option<String> {
+    let forecast = api.0.forecasts.get(order, kitchen, now).map(|times| times.to_wall(kitchen, now).0);
+    forecast.max(order.ready_wall).map(rfc3339)
+}
+
+fn view(order: &Order, kitchen: &Kitchen) -> GuestView {
+    GuestView {
+        kitchen: String::new(),
+        display_number: order.ticket.display_number.clone(),
+        stage: find_stage(order, kitchen),
+        pizzas: order.items.iter().map(|item| name_recipe(&item.recipe, kitchen)).collect(),
+        expected_at: None,
+        replicas: Vec::new(),
+    }
+}
+
+fn find_stage(order: &Order, kitchen: &Kitchen) -> Stage {
+    match order.status {
+        OrderStatus::Accepted => Stage::Accepted,
+        OrderStatus::InProgress => match find_step(order, kitchen) {
+            Some(Step::Baking) => Stage::Baking,
+            Some(Step::Packing) => Stage::Packing,
+            Some(Step::Preparing) | None => Stage::Preparing,
+        },
+        OrderStatus::Ready => Stage::Ready,
+        OrderStatus::Collected => Stage::Collected,
+        // An order that was returned to the backend may still be made by another kitchen, so show it to the guest as accepted.
+        OrderStatus::Returned => Stage::Accepted,
+        OrderStatus::Cancelled | OrderStatus::Failed => Stage::Cancelled,
+    }
+}

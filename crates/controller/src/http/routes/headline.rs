@@ -1,0 +1,27 @@
+//! Serves the headline, which `crate::headline` computes.
+
+use axum::extract::State;
+
+use crate::headline::{Headline, ReplicaFacts};
+use crate::http::answer::Answer;
+use crate::http::state::Api;
+use crate::http::state::observation::{cut_off, observe};
+
+/// `GET /v1/headline`: summarizes the kitchen's status in one sentence.
+///
+/// The replica responds from its local state, even without a quorum. If it reports an alarm, check the other replicas too, because this
+/// replica may simply be cut off from them. An election is only a warning.
+#[utoipa::path(
+    get,
+    path = "/v1/headline",
+    operation_id = "show_headline",
+    tag = "kitchen",
+    responses((status = 200, body = Headline)),
+)]
+pub async fn show(State(api): State<Api>) -> Answer<Headline> {
+    read(&api, observe(&api, cut_off(&api).await.is_some()))
+}
+
+pub fn read(api: &Api, replica: ReplicaFacts) -> Answer<Headline> {
+    api.read_now(|kitchen, now| Headline::of(kitchen, now, replica, &api.0.forecasts, &api.sources().cluster.site))
+}

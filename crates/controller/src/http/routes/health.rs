@@ -1,0 +1,103 @@
+//! Liveness and readiness checks. Neither needs a quorum.
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::{Method, StatusCode};
+
+use brigade_kitchen::Kitchen;
+use brigade_replica::Sideline;
+
+use super::headline;
+use crate::headline::{ReplicaFacts, describe_backend_problem, find_backend_problem, without_controller};
+use crate::http::access::{Caller, who};
+use crate::http::problems::{Kind, Problem};
+use crate::http::state::Api;
+use crate::http::state::observation::{cut_off, observe};
+use crate::http::views::cluster::ReadyView;
+
+/// Maximum number of committed entries that a replica may have left to apply and still be considered ready.
+const BEHIND_MAX: u64 = 1_000;
+
+/// `GET /livez`: checks whether this replica is running.
+///
+/// Returns 503 if the process must be restarted.
+#[utoipa::path(
+    get,
+    path = "/livez",
+    operation_id = "check_liveness",
+    tag = "monitoring",
+    security(()),
+    responses((status = 200, body = String, content_type = "text/plain")),
+    extensions(("x-problems" = json!([Kind::Stopping]))),
+)]
+pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
+    match api.node().watch_fatal().borrow().as_ref() {
+        None => Ok("ok\n"),
+        Some(reason) => Err(Problem::new(Kind::Stopping, format!("this replica stopped: {reason}"))),
+    }
+}
+
+/// `GET /readyz`: checks whether this replica is ready for requests.
+///
+/// If the replica is not ready, returns 503 and lists the reasons.
+#[utoipa::path(
+    get,
+    path = "/readyz",
+    operation_id = "check_readiness",
+    tag = "monitoring",
+    security(()),
+    responses(
+        (status = 200, body = ReadyView, description = "The replica is ready."),
+        (status = 503, body = ReadyView, description = "The replica is not ready."),
+    ),
+)]
+pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, Json<ReadyView>) {
+    let cut_off = cut_off(&api).await;
+    let replica = observe(&api, cut_off.is_some());
+    let warnings = warnings(&api, &replica);
+    // This route requires no token, but the full headline can contain device and staff names. Show the full headline only to callers that
+    // have access to `/v1/headline`.
+    let headline = match caller.is_permitted_by(who(&Method::GET, "/v1/headline")) {
+        true => Some(headline::read(&api, replica).body),
+        false => cut_off.is_some().then(|| without_controller(replica)),
+    };
+    let reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off).collect();
+    let headline = headline.map(|headline| headline.text);
+    let status = if reasons.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+    (status, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings, headline }))
+}
+
+fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {
+    let space = api.node().space();
+    let (free, min) = (space.free_bytes.unwrap_or(0) >> 20, space.free_min_bytes >> 20);
+    let low = format!("the disk is nearly full: {free} MB are free, and {min} MB are needed. Free up space");
+    let in_maintenance = matches!(api.node().sideline(), Some(Sideline::Maintenance));
+    let in_maintenance = in_maintenance.then(|| "this node is in maintenance: it votes, but can't lead".to_owned());
+    let backend = api.read_now(|kitchen, now| find_backend_problem(kitchen, now, replica.backend_problem)).body;
+    let backend = backend.map(|problem| describe_backend_problem(problem).to_english());
+    let warnings = [space.is_low().then_some(low), in_maintenance, api.node().clock_warning(), backend];
+    let outdated = replica.outdated_members.iter().map(|member| describe_outdated_member(api, *member));
+    warnings.into_iter().flatten().chain(outdated).collect()
+}
+
+fn describe_outdated_member(api: &Api, member: u64) -> String {
+    let (current, newest) = (api.node().with_kitchen(Kitchen::rules), api.node().options().rules_max);
+    let cause = match api.node().watch_rules().borrow().get(&member) {
+        Some(rules) => format!("supports only version {rules}. Upgrade it, or remove its rules_max"),
+        None => "has not reported its version. Start it, or remove it from the cluster".to_owned(),
+    };
+    format!("the kitchen uses rules version {current} instead of {newest}, because node {member} {cause}")
+}
+
+fn reasons(api: &Api) -> Vec<String> {
+    let node = api.node();
+    let mut reasons = Vec::new();
+    if let Some(reason) = node.watch_fatal().borrow().as_ref() {
+        reasons.push(format!("this replica stopped: {reason}"));
+    }
+    let behind = node.status().committed.unwrap_or(0).saturating_sub(node.applied_index());
+    if behind > BEHIND_MAX {
+        reasons.push(format!("{behind} committed log entries have not been applied yet"));
+    }
+    reasons
+}

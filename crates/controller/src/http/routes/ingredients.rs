@@ -1,0 +1,135 @@
+//! Handlers for the stock of ingredients.
+
+use axum::extract::State;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::ids::{DeliveryId, IngredientId};
+use brigade_kitchen::{AuditContext, Command, Kitchen, MenuChange};
+use brigade_protocol::Id as IdText;
+
+use crate::http::answer::Answer;
+use crate::http::extract::{Id, Json, Plain, Query};
+use crate::http::problems::{Kind, Problem};
+use crate::http::requester::{Requester, Word};
+use crate::http::state::Api;
+use crate::http::views::Items;
+use crate::http::views::menu::IngredientView;
+
+type StockAnswer = Result<Answer<Items<IngredientView>>, Problem>;
+
+/// A request to set an ingredient's stock level after a stock count.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CountBody {
+    /// Total amount in the kitchen, including the contents of the hoppers.
+    #[schema(maximum = 1_000_000_000)]
+    level: u64,
+    /// Low-stock warning threshold. Default: the previous threshold, or five portions if none was set.
+    #[schema(maximum = 1_000_000_000)]
+    low: Option<u64>,
+    /// Your name.
+    #[schema(max_length = 100)]
+    actor: Option<String>,
+    /// Reason for the request.
+    #[schema(max_length = 200)]
+    reason: Option<String>,
+}
+
+/// A delivery of an ingredient.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeliveryBody {
+    /// A delivery ID of your choice, such as the number on the delivery note. The request is ignored if one of the ingredient's last 32
+    /// deliveries has the same ID.
+    id: DeliveryId,
+    /// Amount to add.
+    #[schema(minimum = 1, maximum = 1_000_000_000)]
+    amount: u64,
+    /// Your name.
+    #[schema(max_length = 100)]
+    actor: Option<String>,
+    /// Reason for the request.
+    #[schema(max_length = 200)]
+    reason: Option<String>,
+}
+
+/// `GET /v1/ingredients`: lists the ingredients with their levels and forecasts.
+#[utoipa::path(
+    get,
+    path = "/v1/ingredients",
+    operation_id = "list_ingredients",
+    tag = "menu",
+    params(Plain),
+    responses((status = 200, body = Items<IngredientView>)),
+)]
+pub async fn list(State(api): State<Api>, Query(query): Query<Plain>) -> StockAnswer {
+    api.read(query.consistency, |kitchen, _| list_stock(kitchen)).await
+}
+
+/// `POST /v1/ingredients/{id}/count`: sets the stock level of an ingredient.
+///
+/// From then on, the level is reduced whenever a pizza is prepared with the ingredient.
+#[utoipa::path(
+    post,
+    path = "/v1/ingredients/{id}/count",
+    operation_id = "count_stock",
+    tag = "menu",
+    params(("id" = IdText, Path, description = "Ingredient ID.")),
+    request_body = CountBody,
+    responses((status = 200, body = Items<IngredientView>)),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+)]
+pub async fn count(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(ingredient): Id<IngredientId>,
+    Json(body): Json<CountBody>,
+) -> StockAnswer {
+    let asked = requester.audit_context(&Word { actor: body.actor, reason: body.reason })?;
+    change_stock(&api, asked, MenuChange::CountStock { ingredient, level: body.level, low: body.low }).await
+}
+
+/// `DELETE /v1/ingredients/{id}/count`: stops tracking an ingredient's stock.
+#[utoipa::path(
+    delete,
+    path = "/v1/ingredients/{id}/count",
+    operation_id = "forget_count",
+    tag = "menu",
+    params(("id" = IdText, Path, description = "Ingredient ID.")),
+    responses((status = 200, body = Items<IngredientView>)),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+)]
+pub async fn forget(State(api): State<Api>, requester: Requester, Id(ingredient): Id<IngredientId>) -> StockAnswer {
+    change_stock(&api, requester.context_from_headers()?, MenuChange::ForgetCount { ingredient }).await
+}
+
+/// `POST /v1/ingredients/{id}/deliveries`: adds a delivery to the stock.
+#[utoipa::path(
+    post,
+    path = "/v1/ingredients/{id}/deliveries",
+    operation_id = "add_delivery",
+    tag = "menu",
+    params(("id" = IdText, Path, description = "Ingredient ID.")),
+    request_body = DeliveryBody,
+    responses((status = 200, body = Items<IngredientView>)),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld, Kind::IdempotencyKeyReused]))),
+)]
+pub async fn deliver(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(ingredient): Id<IngredientId>,
+    Json(body): Json<DeliveryBody>,
+) -> StockAnswer {
+    let asked = requester.audit_context(&Word { actor: body.actor, reason: body.reason })?;
+    change_stock(&api, asked, MenuChange::AddDelivery { ingredient, delivery: body.id, amount: body.amount }).await
+}
+
+async fn change_stock(api: &Api, asked: AuditContext, change: MenuChange) -> StockAnswer {
+    api.write(asked, Command::ChangeMenu(change)).await?;
+    Ok(api.read_now(|kitchen, _| list_stock(kitchen)))
+}
+
+fn list_stock(kitchen: &Kitchen) -> Items<IngredientView> {
+    Items { items: kitchen.forecast_stock().into_iter().map(IngredientView::of).collect() }
+}

@@ -1,0 +1,216 @@
+//! Handlers for kitchen status and statistics, and for draining, holding and resuming the kitchen.
+
+use axum::extract::State;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::{Command, Kitchen, Millis, Role};
+
+use super::overrides::OverrideBody;
+use crate::headline::find_backend_problem;
+use crate::http::access::Caller;
+use crate::http::answer::Answer;
+use crate::http::extract::{MaybeJson, Plain, Query, check_text};
+use crate::http::problems::{Kind, Problem};
+use crate::http::requester::{Requester, Word};
+use crate::http::state::Api;
+use crate::http::views::kitchen::{Backlog, KitchenView, StatisticsView};
+
+/// `GET /v1/kitchen`: returns the kitchen's status, capacity, load and production rate.
+#[utoipa::path(
+    get,
+    path = "/v1/kitchen",
+    operation_id = "show_kitchen",
+    tag = "kitchen",
+    params(Plain),
+    responses((status = 200, body = KitchenView)),
+)]
+pub async fn show(
+    State(api): State<Api>,
+    caller: Caller,
+    Query(query): Query<Plain>,
+) -> Result<Answer<KitchenView>, Problem> {
+    let read = api.read(query.consistency, |kitchen, now| view(&api, kitchen, now));
+    let mut answer = read.await?.map(with_limit);
+    answer.body.in_charge.take_if(|_| answer.staleness.is_some() && api.is_isolated());
+    // Shops must not see the names of staff.
+    if caller.role() == Some(Role::Shop) {
+        answer.body.holds.clear();
+    }
+    Ok(answer)
+}
+
+fn view(api: &Api, kitchen: &Kitchen, now: Millis) -> (KitchenView, Backlog) {
+    let backend_problem = find_backend_problem(kitchen, now, api.sources().leader.borrow().backend_problem);
+    (
+        KitchenView { backend_problem, ..KitchenView::of(&api.sources().cluster, kitchen, now) },
+        Backlog::of(kitchen, now),
+    )
+}
+
+/// Fills in `limit` and `rate`. This requires sorting all queued pizzas, so the function is called after the kitchen's lock has been
+/// released.
+fn with_limit((view, backlog): (KitchenView, Backlog)) -> KitchenView {
+    KitchenView { limit: backlog.limit(), rate: backlog.rate(), ..view }
+}
+
+fn local_kitchen_view(api: &Api) -> Answer<KitchenView> {
+    api.read_now(|kitchen, now| view(api, kitchen, now)).map(with_limit)
+}
+
+/// `POST /v1/kitchen/drain`: stops accepting new orders.
+///
+/// The kitchen still finishes the orders that it has already accepted.
+#[utoipa::path(
+    post,
+    path = "/v1/kitchen/drain",
+    operation_id = "drain_kitchen",
+    tag = "kitchen",
+    request_body = Option<Word>,
+    responses((status = 200, body = KitchenView)),
+)]
+pub async fn drain(
+    State(api): State<Api>,
+    requester: Requester,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<KitchenView>, Problem> {
+    set_draining(&api, &requester, &said, true).await
+}
+
+/// `POST /v1/kitchen/undrain`: starts accepting new orders again.
+#[utoipa::path(
+    post,
+    path = "/v1/kitchen/undrain",
+    operation_id = "undrain_kitchen",
+    tag = "kitchen",
+    request_body = Option<Word>,
+    responses((status = 200, body = KitchenView)),
+)]
+pub async fn undrain(
+    State(api): State<Api>,
+    requester: Requester,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<KitchenView>, Problem> {
+    set_draining(&api, &requester, &said, false).await
+}
+
+async fn set_draining(
+    api: &Api,
+    requester: &Requester,
+    said: &Word,
+    draining: bool,
+) -> Result<Answer<KitchenView>, Problem> {
+    api.write(requester.audit_context(said)?, Command::Drain { draining }).await?;
+    Ok(local_kitchen_view(api))
+}
+
+/// A zone to hold or resume.
+#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "zone": "line-2", "actor": "ann", "reason": "cleaning" })))]
+pub struct ZoneBody {
+    /// Name of the zone, at most 48 bytes in UTF-8. Empty or missing for the whole kitchen.
+    #[serde(default)]
+    #[schema(max_length = 48)]
+    zone: String,
+    /// Your name, for the audit log.
+    #[serde(default)]
+    #[schema(max_length = 100)]
+    actor: Option<String>,
+    /// Reason for the request, for the audit log.
+    #[serde(default)]
+    #[schema(max_length = 200)]
+    reason: Option<String>,
+    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason, and applies only when
+    /// resuming.
+    #[serde(default, rename = "override")]
+    #[schema(max_items = 8)]
+    overrides: Vec<String>,
+}
+
+/// `POST /v1/kitchen/hold`: stops all devices in a zone, or in the whole kitchen.
+///
+/// The caller is recorded as the owner of the hold. A hold does not replace lock-out/tag-out or the hard-wired emergency stop.
+#[utoipa::path(
+    post,
+    path = "/v1/kitchen/hold",
+    operation_id = "hold_kitchen",
+    tag = "kitchen",
+    request_body = Option<ZoneBody>,
+    responses((status = 200, body = KitchenView)),
+)]
+pub async fn hold(
+    State(api): State<Api>,
+    requester: Requester,
+    MaybeJson(body): MaybeJson<ZoneBody>,
+) -> Result<Answer<KitchenView>, Problem> {
+    set_held(&api, &requester, body, true).await
+}
+
+/// `POST /v1/kitchen/resume`: releases the hold on a zone, or on the whole kitchen.
+///
+/// Without `override`, only the caller's own hold is released. Resuming the kitchen does not release holds on individual zones or devices.
+#[utoipa::path(
+    post,
+    path = "/v1/kitchen/resume",
+    operation_id = "resume_kitchen",
+    tag = "kitchen",
+    request_body = Option<ZoneBody>,
+    responses((status = 200, body = KitchenView)),
+    extensions(("x-problems" = json!([Kind::HeldByOther]))),
+)]
+pub async fn resume(
+    State(api): State<Api>,
+    requester: Requester,
+    MaybeJson(body): MaybeJson<ZoneBody>,
+) -> Result<Answer<KitchenView>, Problem> {
+    set_held(&api, &requester, body, false).await
+}
+
+async fn set_held(
+    api: &Api,
+    requester: &Requester,
+    body: ZoneBody,
+    held: bool,
+) -> Result<Answer<KitchenView>, Problem> {
+    let ZoneBody { zone, actor, reason, overrides } = body;
+    if held && !overrides.is_empty() {
+        return Err(Problem::new(Kind::Invalid, "override is only for resuming: remove it to add your own hold"));
+    }
+    let asked = OverrideBody { actor, reason, overrides }.into_context(api, requester)?;
+    // Skip name validation when releasing an existing hold. An earlier version may have accepted a zone name that is now invalid.
+    let ends_hold = !held && api.node().with_kitchen(|kitchen| kitchen.held_zones().contains(&zone));
+    let zone = if ends_hold { zone } else { check_text("zone", zone, 48)? };
+    if held {
+        api.node().with_kitchen(|kitchen| check_zone(kitchen, &zone))?;
+    }
+    let actor = asked.signature();
+    api.write(asked, Command::HoldZone { zone, held, actor }).await?;
+    Ok(local_kitchen_view(api))
+}
+
+/// Rejects a zone that has no devices, because a hold on a misspelt zone would have no effect. Any zone is accepted if the kitchen has no
+/// devices at all.
+fn check_zone(kitchen: &brigade_kitchen::Kitchen, zone: &str) -> Result<(), Problem> {
+    let is_known = kitchen.devices().any(|device| device.facts.zone == zone);
+    if zone.is_empty() || is_known || kitchen.devices().next().is_none() {
+        return Ok(());
+    }
+    let detail = format!(
+        "nothing was stopped, because no device is in zone {zone}: correct the zone, or omit it to hold the whole kitchen"
+    );
+    Err(Problem::new(Kind::Invalid, detail))
+}
+
+/// `GET /v1/statistics`: returns totals since the kitchen was set up.
+#[utoipa::path(
+    get,
+    path = "/v1/statistics",
+    operation_id = "show_statistics",
+    tag = "kitchen",
+    params(Plain),
+    responses((status = 200, body = StatisticsView)),
+)]
+pub async fn statistics(State(api): State<Api>, Query(query): Query<Plain>) -> Result<Answer<StatisticsView>, Problem> {
+    api.read(query.consistency, |kitchen, _| StatisticsView::of(kitchen)).await
+}

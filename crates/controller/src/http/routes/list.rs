@@ -1,0 +1,216 @@
+//! Paginated listing of open and archived orders. Pages are sorted by order number. An order keeps its number when it is closed, so pages neither
+//! skip nor repeat orders.
+
+use axum::extract::State;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use utoipa::{IntoParams, ToSchema};
+
+use brigade_kitchen::order::{archive_number_key, number_of};
+use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId};
+use brigade_replica::ArchiveRow;
+use brigade_web::page_limit;
+
+use crate::http::access::Caller;
+use crate::http::answer::Answer;
+use crate::http::extract::{Consistency, Query};
+use crate::http::problems::{Kind, Problem};
+use crate::http::state::Api;
+use crate::http::views::order::{OrderPage, OrderView, StatusFilter};
+use crate::http::views::words::StatusFilterWord;
+
+/// Maximum number of orders per page.
+const PAGE_MAX: usize = 500;
+/// Maximum number of archived orders scanned per request, including those that don't match the filter. A page may therefore be short even
+/// if more pages follow.
+const SCANNED_MAX: usize = 2_000;
+
+/// Query parameters, such as `?status=open&limit=50&cursor=…&order=newest`.
+#[derive(Clone, Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct ListQuery {
+    /// Return only orders with this status. Default: all orders.
+    #[serde(default)]
+    #[param(value_type = Option<StatusFilterWord>, inline)]
+    status: Option<String>,
+    /// Maximum number of orders to return. Default: 50.
+    #[serde(default)]
+    #[param(minimum = 1, maximum = 500)]
+    limit: Option<usize>,
+    /// Value of `next` from the previous page. Default: return the first page.
+    #[serde(default)]
+    cursor: Option<u64>,
+    /// Sort order. Default: newest first.
+    #[serde(default)]
+    #[param(inline)]
+    order: Direction,
+    /// Whether the response must be up to date. Default: `linearizable`.
+    #[serde(default)]
+    #[param(inline)]
+    consistency: Consistency,
+}
+
+/// Sort order of a list.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum Direction {
+    /// Newest order first.
+    #[default]
+    Newest,
+    /// Oldest order first.
+    Oldest,
+}
+
+/// Parsed query parameters.
+#[derive(Clone, Copy)]
+struct Page {
+    filter: StatusFilter,
+    limit: usize,
+    cursor: Option<u64>,
+    direction: Direction,
+}
+
+/// The orders that match the filter, keyed by number. `scanned_upto` is the last order number scanned, or None if the scan reached the end
+/// of the archive.
+struct Found {
+    orders: BTreeMap<u64, OrderView>,
+    scanned_upto: Option<u64>,
+}
+
+/// `GET /v1/orders`: lists open and closed orders, one page at a time.
+///
+/// A page may have fewer orders than `limit`, or none, even if more orders follow. Continue until `next` is null.
+#[utoipa::path(
+    get,
+    path = "/v1/orders",
+    operation_id = "list_orders",
+    tag = "orders",
+    params(ListQuery),
+    responses((status = 200, body = OrderPage)),
+    extensions(("x-problems" = json!([Kind::Storage]))),
+)]
+pub async fn list(
+    State(api): State<Api>,
+    caller: Caller,
+    Query(query): Query<ListQuery>,
+) -> Result<Answer<OrderPage>, Problem> {
+    let filter = query.status.as_deref().map_or(Ok(StatusFilter::All), str::parse);
+    let filter = filter.map_err(|e| Problem::new(Kind::BadQuery, e))?;
+    let limit = page_limit(query.limit, 50, PAGE_MAX)?;
+    let page = Page { filter, limit, cursor: query.cursor, direction: query.order };
+    // Read the open orders before the archive. That way, an order that is closed between the two reads is found twice rather than missed.
+    let open = api.read(query.consistency, |kitchen, now| page.open(&api, &caller, kitchen, now)).await?;
+    if filter.is_open_only() {
+        return Ok(open.map(|orders| page.build_page(Found { orders, scanned_upto: None })));
+    }
+    api.wait_until_written(open.index).await?;
+    let reader = api.clone();
+    let closed =
+        tokio::task::spawn_blocking(move || page.closed(&reader, &caller)).await.map_err(Problem::storage)??;
+    Ok(open.map(|mut orders| {
+        orders.extend(closed.orders);
+        page.build_page(Found { orders, scanned_upto: closed.scanned_upto })
+    }))
+}
+
+impl Page {
+    fn is_after_cursor(&self, number: u64) -> bool {
+        match self.direction {
+            Direction::Newest => self.cursor.is_none_or(|cursor| number < cursor),
+            Direction::Oldest => self.cursor.is_none_or(|cursor| number > cursor),
+        }
+    }
+
+    fn open(&self, api: &Api, caller: &Caller, kitchen: &Kitchen, now: Millis) -> BTreeMap<u64, OrderView> {
+        let mut orders: Vec<_> = kitchen
+            .orders()
+            .filter(|o| self.filter.matches(o) && self.is_after_cursor(o.number) && caller.may_see(o))
+            .collect();
+        orders.sort_unstable_by_key(|order| order.number);
+        if self.direction == Direction::Newest {
+            orders.reverse();
+        }
+        orders.truncate(self.limit + 1);
+        let forecasts = api.0.forecasts.list(&orders, kitchen, now);
+        let view =
+            |(order, forecast): (&Order, _)| (order.number, OrderView::with_forecast(order, kitchen, now, forecast));
+        orders.into_iter().zip(forecasts).map(view).collect()
+    }
+
+    fn closed(&self, api: &Api, caller: &Caller) -> Result<Found, Problem> {
+        let mut found = Found { orders: BTreeMap::new(), scanned_upto: None };
+        let mut key = self.first_key();
+        for _ in 0..SCANNED_MAX / self.limit.max(100) {
+            let rows = self.rows(api, &key)?;
+            let Some(last) = rows.last().map(|(key, _)| key.clone()) else {
+                found.scanned_upto = None;
+                return Ok(found);
+            };
+            for (key, value) in rows {
+                let Some(number) = number_of(&key) else {
+                    // The scan has passed the last order key, so there are no more archived orders.
+                    found.scanned_upto = None;
+                    return Ok(found);
+                };
+                found.scanned_upto = Some(number);
+                found.add(api, caller, number, &value, self.filter)?;
+                if found.orders.len() > self.limit {
+                    return Ok(found);
+                }
+            }
+            key = last;
+        }
+        Ok(found)
+    }
+
+    /// Returns the archive key to start from (exclusive).
+    fn first_key(&self) -> Vec<u8> {
+        match (self.direction, self.cursor) {
+            (_, Some(cursor)) => archive_number_key(cursor),
+            (Direction::Newest, None) => b"n0".to_vec(),
+            (Direction::Oldest, None) => b"n/".to_vec(),
+        }
+    }
+
+    fn rows(&self, api: &Api, key: &[u8]) -> Result<Vec<ArchiveRow>, Problem> {
+        let limit = self.limit.max(100);
+        let rows = match self.direction {
+            Direction::Newest => api.node().archive_page_back(Some(key), limit),
+            Direction::Oldest => api.node().archive_page(Some(key), limit),
+        };
+        rows.map_err(Problem::storage)
+    }
+
+    fn build_page(&self, found: Found) -> OrderPage {
+        let mut items: Vec<OrderView> = found.orders.into_values().collect();
+        if self.direction == Direction::Newest {
+            items.reverse();
+        }
+        // If the archive scan has not yet reached an open order's number, leave that order for a later page.
+        let next_page = Self { cursor: found.scanned_upto, ..*self };
+        items.retain(|order| found.scanned_upto.is_none() || !next_page.is_after_cursor(order.number));
+        let more = items.len() > self.limit;
+        items.truncate(self.limit);
+        let last = items.last().map(|o| o.number);
+        // The cursor must not advance beyond the last archived order that was scanned, or the next page would skip orders.
+        let next = if more { last } else { found.scanned_upto };
+        OrderPage { items, next: next.map(|number| number.to_string()) }
+    }
+}
+
+impl Found {
+    fn add(&mut self, api: &Api, caller: &Caller, number: u64, id: &[u8], filter: StatusFilter) -> Result<(), Problem> {
+        let id = std::str::from_utf8(id).ok().and_then(|id| OrderId::try_from(id.to_owned()).ok());
+        let id =
+            id.ok_or_else(|| Problem::storage(format!("the archive has an invalid order ID for number {number}")))?;
+        // If an order was returned to the backend and then assigned to this kitchen again, it has a new number. Skip the entry for its old
+        // number.
+        let is_it =
+            |a: &ArchivedOrder| a.order.number == number && filter.matches(&a.order) && caller.may_see(&a.order);
+        if let Some(archived) = api.archived(&id)?.filter(is_it) {
+            self.orders.insert(number, OrderView::archived(&archived));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,154 @@
+//! The table of routes, and their handlers.
+
+mod address;
+mod audit;
+mod backend;
+mod backup;
+mod changes;
+mod cluster;
+#[cfg(test)]
+mod decoders;
+mod describe;
+mod devices;
+mod event_filter;
+mod events;
+mod food_safety;
+mod guest;
+mod headline;
+mod health;
+mod history;
+mod incidents;
+mod ingredients;
+mod kitchen;
+mod labels;
+mod list;
+mod logs;
+mod menu;
+mod metrics;
+mod order_changes;
+mod orders;
+mod overrides;
+mod page;
+mod pizzas;
+mod quotes;
+mod recipes;
+mod tokens;
+mod webhooks;
+
+use axum::Router;
+use utoipa::OpenApi;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::problems::{Kind, Problem};
+use super::state::Api;
+
+/// Returns the router for the API, the pages' files and unknown requests.
+pub fn build_router() -> Router<Api> {
+    let (router, _) = routes().split_for_parts();
+    router.merge(page::files()).fallback(unknown_route).method_not_allowed_fallback(method_not_allowed)
+}
+
+/// Returns all routes with their descriptions.
+fn routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::with_openapi(describe::Description::openapi())
+        .merge(order_routes())
+        .merge(device_routes())
+        .merge(kitchen_routes())
+        .merge(operator_routes())
+        .routes(routes!(page::index))
+        .routes(routes!(health::livez))
+        .routes(routes!(health::readyz))
+        .routes(routes!(metrics::metrics))
+        .routes(routes!(describe::openapi))
+}
+
+fn order_routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(list::list, orders::create))
+        .routes(routes!(orders::show, orders::place, orders::withdraw))
+        .routes(routes!(history::show))
+        .routes(routes!(guest::issue_link))
+        .routes(routes!(guest::show))
+        .routes(routes!(orders::cancel))
+        .routes(routes!(orders::collect))
+        .routes(routes!(order_changes::undo_collection))
+        .routes(routes!(order_changes::replace_items))
+        .routes(routes!(order_changes::cancel_pizza))
+        .routes(routes!(pizzas::show))
+        .routes(routes!(labels::show))
+        .routes(routes!(pizzas::remake))
+        .routes(routes!(quotes::explain_pizza))
+        .routes(routes!(quotes::quote))
+}
+
+fn device_routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(devices::list))
+        .routes(routes!(devices::show))
+        .routes(routes!(quotes::explain_device))
+        .routes(routes!(devices::adopt))
+        .routes(routes!(devices::drain))
+        .routes(routes!(devices::hold))
+        .routes(routes!(devices::resume))
+        .routes(routes!(devices::maintenance))
+        .routes(routes!(devices::release))
+        .routes(routes!(devices::retire))
+        .routes(routes!(devices::heat_off))
+}
+
+fn kitchen_routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(kitchen::show))
+        .routes(routes!(headline::show))
+        .routes(routes!(kitchen::drain))
+        .routes(routes!(kitchen::undrain))
+        .routes(routes!(kitchen::hold))
+        .routes(routes!(kitchen::resume))
+        .routes(routes!(recipes::settings, recipes::configure))
+        .routes(routes!(kitchen::statistics))
+        .routes(routes!(food_safety::production::show))
+        .routes(routes!(recipes::list))
+        .routes(routes!(recipes::show, recipes::put, menu::remove_recipe))
+        .routes(routes!(menu::show))
+        .routes(routes!(menu::mark_sold_out))
+        .routes(routes!(menu::mark_available))
+        .routes(routes!(ingredients::list))
+        .routes(routes!(ingredients::count, ingredients::forget))
+        .routes(routes!(ingredients::deliver))
+}
+
+fn operator_routes() -> OpenApiRouter<Api> {
+    OpenApiRouter::new()
+        .routes(routes!(incidents::list))
+        .routes(routes!(incidents::decide))
+        .routes(routes!(incidents::escalations))
+        .routes(routes!(food_safety::list))
+        .routes(routes!(events::events))
+        .routes(routes!(logs::list))
+        .routes(routes!(backend::ask, backend::answer))
+        .routes(routes!(audit::list))
+        .routes(routes!(tokens::access))
+        .routes(routes!(tokens::list, tokens::add))
+        .routes(routes!(tokens::revoke))
+        .routes(routes!(webhooks::list))
+        .routes(routes!(webhooks::put, webhooks::remove))
+        .routes(routes!(webhooks::list_deliveries))
+        .routes(routes!(webhooks::redeliver))
+        .routes(routes!(cluster::show))
+        .routes(routes!(cluster::transfer))
+        .routes(routes!(cluster::join))
+        .routes(routes!(cluster::leave))
+        .routes(routes!(backup::back_up))
+        .routes(routes!(cluster::replace))
+        .routes(routes!(cluster::maintenance))
+        .routes(routes!(address::set))
+}
+
+async fn unknown_route() -> Problem {
+    Problem::new(Kind::UnknownRoute, "see /openapi.json for the routes")
+}
+
+async fn method_not_allowed() -> Problem {
+    Problem::new(Kind::MethodNotAllowed, "the allow header lists the methods that this path supports")
+}

@@ -1,0 +1,127 @@
+//! Handlers for changing an order's items, cancelling one pizza, and undoing a collection.
+
+use axum::extract::State;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::{AuditContext, Command, Item, OrderChange, OrderId, PizzaId};
+use brigade_protocol::Id as IdText;
+
+use super::orders::check_items;
+use super::pizzas::find_order_id;
+use crate::http::access::Caller;
+use crate::http::answer::Answer;
+use crate::http::extract::{Existing, Id, Json, MaybeJson, PizzaPath};
+use crate::http::problems::{Kind, Problem};
+use crate::http::requester::{Requester, Word};
+use crate::http::state::Api;
+use crate::http::views::order::OrderView;
+
+/// The new items of an order.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "items": ["margherita", "diavola"] })))]
+pub struct ItemsBody {
+    /// The complete list of items, including unchanged ones, in any order.
+    #[schema(min_items = 1, max_items = 1_000)]
+    items: Vec<Item>,
+    /// The items that the caller last saw. The request is refused if the order's items have changed since then.
+    #[serde(default)]
+    #[schema(min_items = 1, max_items = 1_000)]
+    previous_items: Option<Vec<Item>>,
+    /// Your name.
+    #[serde(default)]
+    #[schema(max_length = 100)]
+    actor: Option<String>,
+    /// Reason for the change.
+    #[serde(default)]
+    #[schema(max_length = 200)]
+    reason: Option<String>,
+}
+
+/// `PUT /v1/orders/{id}/items`: adds, changes or removes items in an open order.
+///
+/// Pizzas for unchanged items are not affected. If the new list omits an item that has already been started, none of the changes are
+/// applied.
+#[utoipa::path(
+    put,
+    path = "/v1/orders/{id}/items",
+    operation_id = "change_order",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
+    request_body = ItemsBody,
+    responses((status = 200, body = OrderView, description = "The order's items now match the request.")),
+    extensions(("x-problems" = json!([
+        Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut,
+        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+    ]))),
+)]
+pub async fn replace_items(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(Existing(id)): Id<Existing<OrderId>>,
+    Json(body): Json<ItemsBody>,
+) -> Result<Answer<OrderView>, Problem> {
+    let ItemsBody { items, previous_items: previous, actor, reason } = body;
+    previous.iter().chain([&items]).try_for_each(|list| check_items(list, ""))?;
+    change(&api, requester.audit_context(&Word { actor, reason })?, id, OrderChange::Items { items, previous }).await
+}
+
+/// `POST /v1/pizzas/{id}/cancellation`: removes one pizza from an open order.
+///
+/// A pizza that has been started is thrown away. Cancelling the last pizza cancels the order.
+#[utoipa::path(
+    post,
+    path = "/v1/pizzas/{id}/cancellation",
+    operation_id = "cancel_pizza",
+    tag = "orders",
+    params(PizzaPath),
+    request_body = Option<Word>,
+    responses((status = 200, body = OrderView, description = "The order without this pizza.")),
+    extensions(("x-problems" = json!([
+        Kind::UnknownPizza, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+    ]))),
+)]
+pub async fn cancel_pizza(
+    State(api): State<Api>,
+    caller: Caller,
+    requester: Requester,
+    Id(pizza): Id<PizzaId>,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<OrderView>, Problem> {
+    let asked = requester.audit_context(&said)?;
+    let id = find_order_id(&api, &caller, pizza).await?;
+    change(&api, asked, id, OrderChange::CancelPizza { pizza }).await
+}
+
+/// `POST /v1/orders/{id}/collection/undo`: changes a collected order back to READY, up to 10 minutes after collection.
+#[utoipa::path(
+    post,
+    path = "/v1/orders/{id}/collection/undo",
+    operation_id = "undo_collection",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
+    request_body = Option<Word>,
+    responses((status = 200, body = OrderView, description = "The order is ready to be handed out.")),
+    extensions(("x-problems" = json!([
+        Kind::UnknownOrder, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+    ]))),
+)]
+pub async fn undo_collection(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(Existing(id)): Id<Existing<OrderId>>,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<OrderView>, Problem> {
+    change(&api, requester.audit_context(&said)?, id, OrderChange::UndoCollection).await
+}
+
+async fn change(
+    api: &Api,
+    asked: AuditContext,
+    id: OrderId,
+    change: OrderChange,
+) -> Result<Answer<OrderView>, Problem> {
+    api.write(asked, Command::ChangeOrder { order: id.clone(), change }).await?;
+    api.find_order_on_replica(&id, OrderView::open, OrderView::archived).await
+}

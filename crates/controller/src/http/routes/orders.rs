@@ -1,0 +1,349 @@
+//! Handlers for placing, fetching, cancelling and collecting orders. See also `list` and `history`.
+
+use axum::extract::State;
+use axum::http::{HeaderMap, Method, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::order::archive_key;
+use brigade_kitchen::rows::decode;
+use brigade_kitchen::{
+    ArchivedOrder, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
+};
+use brigade_protocol::Id as IdText;
+
+use crate::forecasts::Forecast;
+use crate::http::access::Caller;
+use crate::http::answer::Answer;
+use crate::http::extract::{Consistency, Existing, Id, Json, MaybeJson, Plain, Query, key_of};
+use crate::http::problems::{Kind, Problem};
+use crate::http::requester::{Requester, Word};
+use crate::http::state::Api;
+use crate::http::views::order::OrderView;
+
+/// A new order. Its ID is in the path or in the `Idempotency-Key` header.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
+pub struct NewOrderBody {
+    /// Items, one for each pizza. The setting `pizzas_per_order_max` limits their number.
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub(in crate::http) items: Vec<Item>,
+    /// The guest's note for the whole order: one line of at most 500 bytes.
+    #[serde(default)]
+    #[schema(max_length = 500)]
+    pub(in crate::http) note: String,
+    /// Priority of the order. Orders with a higher number are made first.
+    #[serde(default)]
+    #[schema(minimum = -128, maximum = 127)]
+    pub(in crate::http) priority: i8,
+    /// Promised lead time for the order, in milliseconds. Default: the setting `promise_ms`.
+    #[serde(default)]
+    #[schema(value_type = Option<u64>, maximum = 86_400_000)]
+    pub(in crate::http) promise_ms: Option<Millis>,
+    /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
+    #[serde(default)]
+    pub(in crate::http) ready_at: Option<brigade_web::Timestamp>,
+    /// Short number that staff call out, such as `7`. It need not be unique.
+    #[serde(default)]
+    #[schema(max_length = 16)]
+    display_number: String,
+    /// Name of the guest.
+    #[serde(default)]
+    #[schema(max_length = 100)]
+    guest_name: String,
+    /// The shop's own reference for the order, in any format, such as `Shop/0042`.
+    #[serde(default)]
+    #[schema(max_length = 255)]
+    reference: String,
+}
+
+impl NewOrderBody {
+    /// Rejects an order that is too large or has conflicting fields, so that it never reaches the log.
+    pub(in crate::http) fn check(&self) -> Result<(), Problem> {
+        if self.ready_at.is_some() && self.promise_ms.is_some() {
+            return Err(Problem::new(Kind::Invalid, "ready_at and promise_ms are mutually exclusive: send only one"));
+        }
+        self.ticket().check().map_err(|why| Problem::new(Kind::Invalid, why))?;
+        check_items(&self.items, &self.note)
+    }
+
+    fn ticket(&self) -> Ticket {
+        Ticket {
+            display_number: self.display_number.clone(),
+            guest_name: self.guest_name.clone(),
+            reference: self.reference.clone(),
+        }
+    }
+
+    fn into_order(self, id: OrderId) -> NewOrder {
+        let (ticket, ready_wall) = (self.ticket(), self.ready_at.map(|time| time.0));
+        let Self { items, note, priority, promise_ms, .. } = self;
+        NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall }
+    }
+}
+
+pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Problem> {
+    if !(1..=1_000).contains(&items.len()) {
+        return Err(Problem::new(Kind::Invalid, format!("items has {} recipes, but must have 1 to 1000", items.len())));
+    }
+    brigade_kitchen::item::check_order(items, note).map_err(|why| Problem::new(Kind::Invalid, why))
+}
+
+/// `PUT /v1/orders/{id}`: places an order with a client-supplied ID.
+///
+/// Returns 201 if the order is new, and 200 if the same order was placed before. It is therefore safe to retry.
+#[utoipa::path(
+    put,
+    path = "/v1/orders/{id}",
+    operation_id = "place_order",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
+    request_body = NewOrderBody,
+    responses(
+        (
+            status = 201,
+            body = OrderView,
+            description = "The order was accepted.",
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
+        ),
+        (
+            status = 200,
+            body = OrderView,
+            description = "The order already exists.",
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
+        ),
+    ),
+    extensions(("x-problems" = json!([
+        Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::KitchenDraining,
+        Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
+        Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
+        Kind::OrderEnded,
+    ]))),
+)]
+pub async fn place(
+    method: Method,
+    State(api): State<Api>,
+    requester: Requester,
+    Id(id): Id<OrderId>,
+    Json(body): Json<NewOrderBody>,
+) -> Result<Response, Problem> {
+    api.refuse_if_disk_nearly_full(&id)?;
+    body.check()?;
+    let new = body.into_order(id.clone());
+    let created = match api.write(requester.context_from_headers()?, Command::PlaceOrder(new)).await? {
+        Reply::Placed { created, .. } => created,
+        Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
+    };
+    let open = |order: &Order, kitchen: &Kitchen, now| {
+        OrderView::with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now))
+    };
+    let mut answer = api.find_order_on_replica(&id, open, OrderView::archived).await?;
+    answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
+    let mut response = answer.into_response();
+    if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
+        response.headers_mut().insert(header::LOCATION, location);
+    }
+    Ok(response)
+}
+
+/// `POST /v1/orders`: places an order whose ID is given in the `Idempotency-Key` header.
+///
+/// Returns 201 if the order is new, and 200 if the same order was placed before. It is therefore safe to retry with the same key.
+#[utoipa::path(
+    post,
+    path = "/v1/orders",
+    operation_id = "place_order_by_key",
+    tag = "orders",
+    params(
+        (
+            "Idempotency-Key" = IdText,
+            Header,
+            description = "Order ID, chosen by the client. Retries must use the same one.",
+        ),
+    ),
+    request_body = NewOrderBody,
+    responses(
+        (
+            status = 201,
+            body = OrderView,
+            description = "The order was accepted.",
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
+        ),
+        (
+            status = 200,
+            body = OrderView,
+            description = "The order already exists.",
+            headers(("location" = String, description = "URL of the order, relative to the request.")),
+        ),
+    ),
+    extensions(("x-problems" = json!([
+        Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
+        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
+        Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
+        Kind::OrderEnded,
+    ]))),
+)]
+pub async fn create(
+    state: State<Api>,
+    requester: Requester,
+    headers: HeaderMap,
+    body: Result<Json<NewOrderBody>, Problem>,
+) -> Result<Response, Problem> {
+    let id = key_of(&headers, "order")?;
+    place(Method::POST, state, requester, Id(id), body?).await
+}
+
+/// `GET /v1/orders/{id}`: returns one open or closed order with its pizzas.
+#[utoipa::path(
+    get,
+    path = "/v1/orders/{id}",
+    operation_id = "show_order",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client."), Plain),
+    responses((status = 200, body = OrderView)),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
+)]
+pub async fn show(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<OrderId>,
+    Query(query): Query<Plain>,
+) -> Result<Answer<OrderView>, Problem> {
+    let open = |order: &Order, kitchen: &Kitchen, now| {
+        OrderView::with_forecast(order, kitchen, now, Forecast::compute(order, kitchen))
+    };
+    api.find(&caller, query.consistency, &id, open, OrderView::archived).await
+}
+
+/// `DELETE /v1/orders/{id}`: cancels an order.
+///
+/// This is the same as `POST /v1/orders/{id}/cancellation`.
+#[utoipa::path(
+    delete,
+    path = "/v1/orders/{id}",
+    operation_id = "withdraw_order",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
+    request_body = Option<Word>,
+    responses((status = 200, body = OrderView, description = "The order was cancelled.")),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn, Kind::TimeLimit, Kind::Storage]))),
+)]
+pub async fn withdraw(
+    state: State<Api>,
+    caller: Caller,
+    requester: Requester,
+    id: Id<Existing<OrderId>>,
+    said: MaybeJson<Word>,
+) -> Result<Answer<OrderView>, Problem> {
+    cancel(state, caller, requester, id, said).await
+}
+
+/// `POST /v1/orders/{id}/cancellation`: cancels an open order.
+///
+/// If the ID is unknown, the response is 404, but the cancellation is remembered for a day. If an order with that ID is placed during this
+/// time, it is cancelled immediately.
+#[utoipa::path(
+    post,
+    path = "/v1/orders/{id}/cancellation",
+    operation_id = "cancel_order",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
+    request_body = Option<Word>,
+    responses((status = 200, body = OrderView, description = "The order was cancelled.")),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::PointOfNoReturn, Kind::TimeLimit, Kind::Storage]))),
+)]
+pub async fn cancel(
+    State(api): State<Api>,
+    caller: Caller,
+    requester: Requester,
+    Id(Existing(id)): Id<Existing<OrderId>>,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<OrderView>, Problem> {
+    let asked = requester.audit_context(&said)?;
+    let reason = if asked.reason.is_empty() { format!("cancelled by {}", asked.actor) } else { asked.reason.clone() };
+    api.write(asked, Command::CancelOrder { order: id.clone(), reason }).await?;
+    // Check access again. If the order did not exist at the first check, another shop may have placed one with this ID since then.
+    let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| OrderView::archived(archived));
+    api.find_order_on_replica(&id, |_, _, _| None, closed).await?.or(|| unknown(&id))
+}
+
+/// `POST /v1/orders/{id}/collection`: marks a ready order as collected by the customer.
+#[utoipa::path(
+    post,
+    path = "/v1/orders/{id}/collection",
+    operation_id = "collect_order",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
+    request_body = Option<Word>,
+    responses((status = 200, body = OrderView, description = "The order was collected.")),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::TimeLimit, Kind::Storage]))),
+)]
+pub async fn collect(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(Existing(id)): Id<Existing<OrderId>>,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<OrderView>, Problem> {
+    api.write(requester.audit_context(&said)?, Command::CollectOrder { order: id.clone() }).await?;
+    api.find_order_on_replica(&id, OrderView::open, OrderView::archived).await
+}
+
+impl Api {
+    /// Returns an open or archived order, read with the given consistency. An order that the caller may not see is reported as unknown.
+    pub(in crate::http) async fn find<T>(
+        &self,
+        caller: &Caller,
+        consistency: Consistency,
+        id: &OrderId,
+        open: impl FnOnce(&Order, &Kitchen, Millis) -> T,
+        closed: impl FnOnce(&ArchivedOrder) -> T,
+    ) -> Result<Answer<T>, Problem> {
+        let staleness = self.read(consistency, |_, _| ()).await?.staleness;
+        let open = |order: &Order, kitchen: &Kitchen, now| caller.may_see(order).then(|| open(order, kitchen, now));
+        let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| closed(archived));
+        let found = self.find_order_on_replica(id, open, closed).await?.or(|| unknown(id))?;
+        Ok(Answer { staleness, ..found })
+    }
+
+    /// Returns an open or archived order from this replica's current state.
+    pub(in crate::http) async fn find_order_on_replica<T>(
+        &self,
+        id: &OrderId,
+        open: impl FnOnce(&Order, &Kitchen, Millis) -> T,
+        closed: impl FnOnce(&ArchivedOrder) -> T,
+    ) -> Result<Answer<T>, Problem> {
+        let seen = self.read_now(|kitchen, now| kitchen.order(id).map(|order| open(order, kitchen, now)));
+        if seen.body.is_some() {
+            return seen.or(|| unknown(id));
+        }
+        // The order may have just been closed. In that case, wait until it has been written to the archive.
+        self.wait_until_written(seen.index).await?;
+        let archived = self.archived(id)?;
+        seen.map(|_| archived.as_ref().map(closed)).or(|| unknown(id))
+    }
+
+    /// Rejects new orders while the disk is nearly full. If the disk filled up, this replica would stop before the open orders were
+    /// finished. Retries of previously accepted orders still succeed.
+    fn refuse_if_disk_nearly_full(&self, id: &OrderId) -> Result<(), Problem> {
+        let space = self.node().cached_space();
+        let is_known = || self.node().with_kitchen(|kitchen| kitchen.order(id).is_some());
+        if !space.is_low() || is_known() || self.archived(id)?.is_some() {
+            return Ok(());
+        }
+        let detail = "free up space on the leader's disk. The kitchen finishes accepted orders, but refuses new ones while the disk is nearly full";
+        let problem = Problem::new(Kind::StorageLow, detail).retry_after(30);
+        Err(problem.with("free_bytes", space.free_bytes).with("free_min_bytes", space.free_min_bytes))
+    }
+
+    /// Returns an order from the archive.
+    pub(in crate::http) fn archived(&self, id: &OrderId) -> Result<Option<ArchivedOrder>, Problem> {
+        let bytes = self.node().archive_get(&archive_key(id)).map_err(Problem::storage)?;
+        bytes.map(|bytes| decode(&bytes).map_err(Problem::storage)).transpose()
+    }
+}
+
+pub(in crate::http) fn unknown(id: &OrderId) -> Problem {
+    Refusal::UnknownOrder { order: id.clone() }.into()
+}

@@ -1,0 +1,149 @@
+//! Handlers for looking up a pizza (open, packed or discarded) and for requesting a manual remake.
+
+use axum::extract::State;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::order::archive_number_key;
+use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, Order, OrderId, PizzaId};
+
+use crate::http::access::Caller;
+use crate::http::answer::Answer;
+use crate::http::extract::{Id, Json, PizzaPath, Plain, Query};
+use crate::http::problems::{Kind, Problem};
+use crate::http::requester::{Requester, Word};
+use crate::http::state::Api;
+use crate::http::views::pizza::PizzaView;
+
+/// `GET /v1/pizzas/{id}`: returns one pizza, including its location, remaining baking time and time until it burns.
+#[utoipa::path(
+    get,
+    path = "/v1/pizzas/{id}",
+    operation_id = "show_pizza",
+    tag = "orders",
+    params(PizzaPath, Plain),
+    responses((status = 200, body = PizzaView)),
+    extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::Storage]))),
+)]
+pub async fn show(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<PizzaId>,
+    Query(query): Query<Plain>,
+) -> Result<Answer<PizzaView>, Problem> {
+    let seen = api.read(query.consistency, |kitchen, now| find_open(&caller, id, kitchen, now)).await?;
+    if seen.body.is_some() {
+        return seen.or(|| unknown(id));
+    }
+    api.wait_until_written(seen.index).await?;
+    let archived = find_archived(&api, &caller, id)?;
+    seen.map(|_| archived).or(|| unknown(id))
+}
+
+/// A request to remake a bad pizza. The person's name and reason are recorded with the pizza.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "actor": "ann", "reason": "wrong topping" })))]
+pub struct RemakeBody {
+    /// Name of the person rejecting the pizza.
+    #[schema(min_length = 1, max_length = 100)]
+    actor: String,
+    /// Reason for the rejection.
+    #[schema(min_length = 1, max_length = 200)]
+    reason: String,
+}
+
+/// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and remakes it.
+///
+/// Returns the replacement pizza. The replacement has a new ID, so retrying the request does not make a second one.
+#[utoipa::path(
+    post,
+    path = "/v1/pizzas/{id}/remake",
+    operation_id = "remake_pizza",
+    tag = "people",
+    params(PizzaPath),
+    request_body = RemakeBody,
+    responses((status = 200, body = PizzaView, description = "The replacement pizza.")),
+    extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::TimeLimit, Kind::Storage]))),
+)]
+pub async fn remake(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(id): Id<PizzaId>,
+    Json(body): Json<RemakeBody>,
+) -> Result<Answer<PizzaView>, Problem> {
+    if body.actor.trim().is_empty() || body.reason.trim().is_empty() {
+        return Err(Problem::new(
+            Kind::Invalid,
+            "actor and reason must not be empty: they are recorded with the remake",
+        ));
+    }
+    let asked = requester.audit_context(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
+    let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
+    api.write(asked, Command::RemakePizza { pizza: id, actor, reason }).await?;
+    let seen = api.read_now(|kitchen, now| find_current(id, kitchen, now));
+    if seen.body.is_some() {
+        return seen.or(|| unknown(id));
+    }
+    // The order may have just been closed, so wait until it has been written to the archive.
+    api.wait_until_written(seen.index).await?;
+    let closed = find_closed_order(&api, id)?.and_then(|ArchivedOrder { order, pizzas }| {
+        let now = order.ended_at.unwrap_or(order.placed_at);
+        pizzas.iter().find(|p| p.id.item == id.item).map(|p| PizzaView::of(p, now))
+    });
+    seen.map(|_| closed).or(|| unknown(id))
+}
+
+/// Returns the current pizza for the item that `id` belongs to, if the order is open.
+fn find_current(id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
+    let order = kitchen.orders().find(|o| o.number == id.order)?;
+    let current = order.pizzas.get(order.find_position(id)?)?;
+    kitchen.pizza(*current).map(|p| PizzaView::of(p, now))
+}
+
+fn find_open(caller: &Caller, id: PizzaId, kitchen: &Kitchen, now: Millis) -> Option<PizzaView> {
+    let order = find_open_order(caller, id, kitchen)?;
+    kitchen.pizza(id).map(|p| PizzaView::of(p, now)).or_else(|| find_discarded(id, order, now))
+}
+
+/// Returns the pizza's order if the order is open and the caller may see it.
+pub(in crate::http) fn find_open_order<'a>(caller: &Caller, id: PizzaId, kitchen: &'a Kitchen) -> Option<&'a Order> {
+    let of_current = kitchen.pizza(id).and_then(|pizza| kitchen.order(&pizza.order));
+    of_current.or_else(|| kitchen.orders().find(|o| o.number == id.order)).filter(|order| caller.may_see(order))
+}
+
+/// Returns the ID of the order that the pizza belongs to, if the caller may see that order. Searches both open and closed orders.
+pub(in crate::http) async fn find_order_id(api: &Api, caller: &Caller, id: PizzaId) -> Result<OrderId, Problem> {
+    let find = |kitchen: &Kitchen, _| find_open_order(caller, id, kitchen).map(|order| order.id.clone());
+    let seen = api.read(crate::http::extract::Consistency::Linearizable, find).await?;
+    if let Some(order) = seen.body {
+        return Ok(order);
+    }
+    api.wait_until_written(seen.index).await?;
+    let visible = find_closed_order(api, id)?.filter(|archived| caller.may_see(&archived.order));
+    visible.map(|archived| archived.order.id).ok_or_else(|| unknown(id))
+}
+
+/// Returns the pizza's order if the order is closed.
+pub(in crate::http) fn find_closed_order(api: &Api, id: PizzaId) -> Result<Option<ArchivedOrder>, Problem> {
+    let order = api.node().archive_get(&archive_number_key(id.order)).map_err(Problem::storage)?;
+    let order = order.and_then(|order| String::from_utf8(order).ok()).and_then(|order| OrderId::try_from(order).ok());
+    Ok(order.map(|o| api.archived(&o)).transpose()?.flatten())
+}
+
+fn find_archived(api: &Api, caller: &Caller, id: PizzaId) -> Result<Option<PizzaView>, Problem> {
+    let visible = find_closed_order(api, id)?.filter(|archived| caller.may_see(&archived.order));
+    let Some(ArchivedOrder { order, pizzas }) = visible else { return Ok(None) };
+    let now = order.ended_at.unwrap_or(order.placed_at);
+    let current = pizzas.iter().find(|p| p.id == id).map(|p| PizzaView::of(p, now));
+    Ok(current.or_else(|| find_discarded(id, &order, now)))
+}
+
+fn find_discarded(id: PizzaId, order: &Order, now: Millis) -> Option<PizzaView> {
+    order.discarded.iter().find(|d| d.pizza == id).map(|d| PizzaView::discarded(d, order, now))
+}
+
+pub(in crate::http) fn unknown(id: PizzaId) -> Problem {
+    Problem::new(Kind::UnknownPizza, format!("there is no pizza {id}: see the order for the IDs of its pizzas"))
+        .with("pizza", id.to_string())
+}

@@ -1,0 +1,124 @@
+//! Handlers for recipes and kitchen settings. A PUT request replaces the whole recipe or all settings.
+
+use axum::extract::State;
+
+use brigade_kitchen::{AuditContext, Command, RecipeId, Reply};
+use brigade_protocol::Id as IdText;
+
+use super::changes::changes;
+use crate::http::answer::Answer;
+use crate::http::extract::{Id, Json, Plain, Query};
+use crate::http::problems::{Kind, Problem};
+use crate::http::requester::Requester;
+use crate::http::state::Api;
+use crate::http::views::Items;
+use crate::http::views::recipe::{RecipeBody, RecipeView, SettingsBody};
+
+/// `GET /v1/recipes`: lists the recipes on the menu.
+#[utoipa::path(
+    get,
+    path = "/v1/recipes",
+    operation_id = "list_recipes",
+    tag = "menu",
+    params(Plain),
+    responses((status = 200, body = Items<RecipeView>)),
+)]
+pub async fn list(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<Items<RecipeView>>, Problem> {
+    let read = api.read(q.consistency, |kitchen, _| kitchen.recipes().map(RecipeView::of).collect());
+    Ok(read.await?.map(|items| Items { items }))
+}
+
+/// `GET /v1/recipes/{id}`: returns one recipe.
+#[utoipa::path(
+    get,
+    path = "/v1/recipes/{id}",
+    operation_id = "show_recipe",
+    tag = "menu",
+    params(("id" = IdText, Path, description = "Recipe ID."), Plain),
+    responses((status = 200, body = RecipeView)),
+    extensions(("x-problems" = json!([Kind::NoSuchRecipe]))),
+)]
+pub async fn show(
+    State(api): State<Api>,
+    Id(id): Id<RecipeId>,
+    Query(query): Query<Plain>,
+) -> Result<Answer<RecipeView>, Problem> {
+    let read = api.read(query.consistency, |kitchen, _| kitchen.recipe(&id).map(RecipeView::of));
+    read.await?.or(|| no_such(&id))
+}
+
+/// `PUT /v1/recipes/{id}`: creates a recipe, or replaces it completely.
+///
+/// Steps that are already in progress continue with the old version of the recipe. All later steps use the new version, even for pizzas
+/// that have already been started.
+#[utoipa::path(
+    put,
+    path = "/v1/recipes/{id}",
+    operation_id = "put_recipe",
+    tag = "menu",
+    params(("id" = IdText, Path, description = "Recipe ID.")),
+    request_body = RecipeBody,
+    responses(
+        (status = 200, body = RecipeView, description = "The recipe existed and was replaced."),
+        (status = 201, body = RecipeView, description = "The recipe was created."),
+    ),
+    extensions(("x-problems" = json!([Kind::RulesTooOld]))),
+)]
+pub async fn put(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(id): Id<RecipeId>,
+    Json(body): Json<RecipeBody>,
+) -> Result<Answer<RecipeView>, Problem> {
+    let recipe = body.named(id.clone());
+    recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
+    let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).map(RecipeView::of));
+    let is_new = before.is_none();
+    let change = before.map_or("new".to_owned(), |before| changes(&before, &RecipeView::of(&recipe), &["version"]));
+    let reply =
+        api.write(AuditContext { change, ..requester.context_from_headers()? }, Command::PutRecipe { recipe }).await?;
+    let mut answer = api.read_now(|kitchen, _| kitchen.recipe(&id).map(RecipeView::of)).or(|| no_such(&id))?;
+    if reply != Reply::Unchanged && is_new {
+        answer.status = axum::http::StatusCode::CREATED;
+    }
+    Ok(answer)
+}
+
+/// `GET /v1/kitchen/settings`: returns the kitchen's settings.
+#[utoipa::path(
+    get,
+    path = "/v1/kitchen/settings",
+    operation_id = "show_settings",
+    tag = "menu",
+    params(Plain),
+    responses((status = 200, body = SettingsBody)),
+)]
+pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<SettingsBody>, Problem> {
+    api.read(q.consistency, |kitchen, _| kitchen.settings().into()).await
+}
+
+/// `PUT /v1/kitchen/settings`: replaces all settings of the kitchen.
+///
+/// The request must contain every setting. If one is missing, the request is refused.
+#[utoipa::path(
+    put,
+    path = "/v1/kitchen/settings",
+    operation_id = "put_settings",
+    tag = "menu",
+    request_body = SettingsBody,
+    responses((status = 200, body = SettingsBody)),
+)]
+pub async fn configure(
+    State(api): State<Api>,
+    requester: Requester,
+    Json(body): Json<SettingsBody>,
+) -> Result<Answer<SettingsBody>, Problem> {
+    let before = api.node().with_kitchen(|kitchen| SettingsBody::from(kitchen.settings()));
+    let asked = AuditContext { change: changes(&before, &body, &[]), ..requester.context_from_headers()? };
+    api.write(asked, Command::Configure { settings: body.into() }).await?;
+    Ok(api.read_now(|kitchen, _| kitchen.settings().into()))
+}
+
+fn no_such(id: &RecipeId) -> Problem {
+    Problem::new(Kind::NoSuchRecipe, format!("there is no recipe {id}: see /v1/recipes")).with("recipe", id.as_str())
+}

@@ -1,0 +1,129 @@
+//! The state that all requests to one replica share. Nothing here knows a route or the middleware.
+
+pub mod observation;
+pub mod peers;
+pub mod recent;
+pub mod shares;
+
+use std::sync::{Arc, OnceLock};
+
+use axum::body::Bytes;
+use tokio::sync::{Semaphore, mpsc, watch};
+use tokio_util::sync::CancellationToken;
+
+use brigade_net::tls::Dialer;
+use brigade_replica::RaftNode;
+
+use super::access;
+use crate::leader::{self, backend_sync::ChangeLimits};
+
+/// Kitchen name, site and software version, as reported by the API.
+#[derive(Clone, Debug)]
+pub struct ClusterInfo {
+    pub kitchen: String,
+    pub site: crate::site::SiteConfig,
+    pub version: String,
+}
+
+/// Renders additional metrics in the Prometheus text format. They are appended to the API's own metrics.
+pub type MoreMetrics = Arc<dyn Fn() -> String + Send + Sync>;
+
+/// Dependencies of the API handlers.
+#[derive(Clone)]
+pub struct Sources {
+    pub node: RaftNode,
+    /// Channel to the leader task, used to request a leadership transfer.
+    pub handovers: mpsc::Sender<leader::HandOverRequest>,
+    /// Status of the leader task, including its epoch, broker connections and counters.
+    pub leader: watch::Receiver<leader::Status>,
+    pub cluster: ClusterInfo,
+    /// The dialer used to connect to the APIs of other replicas.
+    pub dialer: Dialer,
+    /// Authentication mode and rate limits.
+    pub access: access::Options,
+    /// Limits on what the backend may change in poll mode. None if the kitchen is not in poll mode, in which case the backend's polling
+    /// requests are rejected.
+    pub polled: Option<ChangeLimits>,
+    /// Addresses that webhooks are allowed to target.
+    pub webhooks: brigade_web::webhook::Options,
+    /// Process-level metrics from the metrics recorder.
+    pub more_metrics: Option<MoreMetrics>,
+    /// Cancelled at shutdown to close event streams.
+    pub stop: CancellationToken,
+}
+
+/// The API of one replica. Clones share their state.
+#[derive(Clone)]
+pub struct Api(pub(super) Arc<Inner>);
+
+pub(super) struct Inner {
+    pub sources: Sources,
+    /// Receives the time of the backend's last poll.
+    pub status: Arc<watch::Sender<leader::Status>>,
+    /// Tracks how long the conditions in the headline have lasted.
+    pub observer: parking_lot::Mutex<crate::headline::Observer>,
+    /// The body of `/openapi.json`, which is built on the first request.
+    pub description: OnceLock<Bytes>,
+    /// HTTP client for requests to the leader.
+    pub client: reqwest::Client,
+    /// Rate limits for callers.
+    pub gate: access::Gate,
+    /// The time at which each token was last used, rounded down to the hour, as recorded by this replica.
+    pub recorded_uses: access::RecordedUses,
+    /// Semaphore that limits concurrent requests with bodies larger than 64 KiB.
+    pub large_bodies: Arc<Semaphore>,
+    /// The latest events, shared by all streams and polls.
+    pub recent: recent::Recent,
+    /// Recent forecasts for open orders.
+    pub forecasts: crate::forecasts::Forecasts,
+    /// Semaphore that limits the number of concurrent backups.
+    pub backups: Arc<Semaphore>,
+    /// Semaphore that limits the number of open event streams. A stream can stay open indefinitely.
+    pub streams: Arc<Semaphore>,
+    /// Number of open streams and long polls for each token.
+    pub shares: brigade_web::shares::Shares,
+}
+
+/// Maximum number of open event streams per replica. This is enough for a kitchen's displays and scripts, even if another replica fails and
+/// its clients reconnect here, doubling the number of streams. For the memory that a stream uses, see docs/develop/performance.md.
+pub const STREAMS_MAX: usize = 2_048;
+
+/// Maximum number of open API connections per replica: twice `STREAMS_MAX`, to leave room for other requests.
+pub const CONNECTIONS_MAX: usize = 4_096;
+
+/// Maximum number of concurrent backups per replica. Each keeps a snapshot of the database open.
+const BACKUPS_MAX: usize = 1;
+
+/// Maximum number of large request bodies that are held in memory at the same time.
+const LARGE_BODIES_MAX: usize = 32;
+
+impl Api {
+    /// Creates the state, and starts to observe the replica.
+    pub(super) fn start(sources: Sources, status: Arc<watch::Sender<leader::Status>>) -> Self {
+        let api = Self(Arc::new(Inner {
+            client: peers::client(&sources.dialer),
+            gate: access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min),
+            sources,
+            status,
+            observer: parking_lot::Mutex::default(),
+            description: OnceLock::new(),
+            recorded_uses: access::RecordedUses::default(),
+            large_bodies: Arc::new(Semaphore::new(LARGE_BODIES_MAX)),
+            backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
+            recent: recent::Recent::default(),
+            forecasts: crate::forecasts::Forecasts::default(),
+            streams: Arc::new(Semaphore::new(STREAMS_MAX)),
+            shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),
+        }));
+        tokio::spawn(observation::keep_observing(Arc::downgrade(&api.0)));
+        api
+    }
+
+    pub(super) fn sources(&self) -> &Sources {
+        &self.0.sources
+    }
+
+    pub(super) fn node(&self) -> &RaftNode {
+        &self.0.sources.node
+    }
+}

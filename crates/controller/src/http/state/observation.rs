@@ -1,0 +1,60 @@
+//! Observes whether this replica is in contact with a leader and a majority, and for how long it has not been.
+
+use std::sync::Weak;
+use std::time::Duration;
+
+use brigade_kitchen::NodeId;
+
+use super::{Api, Inner};
+use crate::headline::ReplicaFacts;
+
+/// Interval between observations. It is far shorter than any condition must last to be reported.
+const OBSERVE_EVERY: Duration = Duration::from_millis(200);
+
+/// Grace period on top of the election timeout, in milliseconds, so that followers stay ready during a normal failover.
+const SILENCE_MS: u64 = 1_000;
+
+pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
+    let status = api.sources().leader.borrow().clone();
+    api.0.observer.lock().observe(api.node(), &status, is_cut_off)
+}
+
+/// Observes the replica until its API stops, so that the first request during an outage already gets the alarm.
+pub(super) async fn keep_observing(inner: Weak<Inner>) {
+    while let Some(api) = inner.upgrade().map(Api).filter(|api| !api.sources().stop.is_cancelled()) {
+        observe(&api, cut_off(&api).await.is_some());
+        drop(api);
+        tokio::time::sleep(OBSERVE_EVERY).await;
+    }
+}
+
+impl Api {
+    /// Returns true if this replica has no contact with a majority. It then can't know which node leads or is in charge.
+    pub(in crate::http) fn is_isolated(&self) -> bool {
+        let term = self.node().watch_status().borrow().term;
+        self.0.observer.lock().is_isolated(term)
+    }
+
+    /// Returns the leader to report to clients.
+    pub(in crate::http) fn find_live_leader(&self) -> Option<NodeId> {
+        self.node().leader().map(|leader| leader.node).filter(|_| !self.is_isolated())
+    }
+}
+
+/// Returns the reason why this replica's state may be stale: it has no leader or no quorum. Returns None if it has both.
+pub async fn cut_off(api: &Api) -> Option<String> {
+    let (node, status) = (api.node(), api.node().status());
+    if status.leader.is_none() {
+        return Some("no leader is known: check that a majority of the replicas is running and connected".to_owned());
+    }
+    let lease_ms = 2 * node.options().election_max_ms;
+    // Check how long the leader has been silent. Followers keep reporting a failed leader as the current one until a majority elects
+    // another.
+    let silence_ms = node.silence().await.map_or(0, |silence| silence.as_millis() as u64);
+    if !node.is_leading() && status.leader.is_some() && silence_ms > lease_ms + SILENCE_MS {
+        return Some(format!("the last known leader has been silent for {silence_ms} ms"));
+    }
+    // A partitioned leader still believes that it is the leader, so check when a majority last responded to it.
+    let is_deposed = node.is_leading() && node.quorum_age_ms().is_none_or(|age| age > lease_ms);
+    is_deposed.then(|| "this replica was the leader, but can no longer reach a majority of the replicas".to_owned())
+}

@@ -1,0 +1,135 @@
+//! Replaces a leader whose process has died, without waiting for its lease to expire.
+//!
+//! Each replica keeps a long-lived request open to the leader. When the leader's process dies, the operating system closes its connections
+//! immediately. The replica then tries to reconnect. If that fails, the leader's process is presumed dead. The replicas then disregard the
+//! leader's lease, and campaign one after another. If the whole machine dies, freezes or is cut off, the connections are not closed, and
+//! the election timeout detects the failure as usual.
+//!
+//! A false alarm causes at most one election. If only one replica raises a false alarm, nothing changes. The others do not vote for that
+//! replica as long as they are in contact with the leader. The replica becomes a follower again when it receives the leader's next message.
+//!
+//! If a majority raises a false alarm, a new leader can be elected while the old leader's quorum lease is still valid. That lease expires
+//! `election_min_ms` after the majority's last acknowledgement. To allow for this overlap, the kitchen adds a margin of `election_max_ms`
+//! whenever it uses elapsed time to prove that an attempt is over.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use openraft::raft::TransferLeaderRequest;
+use tokio::io::AsyncReadExt;
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+
+use brigade_kitchen::NodeId;
+
+use super::network::PeerExit;
+use crate::node::{Inner, RaftNode};
+use crate::types::Peer;
+
+/// Delay before reconnecting to a leader that was unreachable or is shutting down.
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
+
+/// Timeout for connecting to the leader to check whether its process is alive. The connection must then stay open for the same length of
+/// time. A successful connection alone proves nothing: the operating system still accepts connections to a dying process, and closes them a
+/// moment later.
+const ALIVE_LIMIT: Duration = Duration::from_millis(50);
+
+/// Replicas start their election campaigns one after another, separated by this delay, to avoid a split vote. A replica stops waiting early
+/// if it has rejected a candidate whose log is behind its own.
+const TURN_DELAY: Duration = Duration::from_millis(50);
+
+/// Delay between election attempts. Retries are needed because the other replicas may notice the crash slightly later than this one.
+const TRY_PAUSE: Duration = Duration::from_millis(10);
+
+/// Maximum number of election attempts. If all of them fail, the replicas wait for the election timeout.
+const TRIES: u32 = 20;
+
+pub(crate) fn watch(inner: &Arc<Inner>) {
+    tokio::spawn(follow(Arc::downgrade(inner)));
+}
+
+/// Watches the current leader's process, and tries to replace the leader if the process dies. Runs until the replica stops.
+async fn follow(inner: Weak<Inner>) {
+    let Some(mut status) = inner.upgrade().map(|inner| RaftNode::of(inner).watch_status()) else { return };
+    loop {
+        let led_by = status.borrow_and_update().leader.as_ref().map(|leader| leader.node);
+        let exit = tokio::select! {
+            changed = status.wait_for(|now| now.leader.as_ref().map(|l| l.node) != led_by) => match changed {
+                Ok(_) => continue,
+                Err(_) => return,
+            },
+            exit = wait_for_leader_exit(&inner, led_by) => exit,
+        };
+        let Some(node) = inner.upgrade().map(RaftNode::of) else { return };
+        match (exit, led_by) {
+            (Some(peer), Some(leader)) if !accepts(&peer).await => node.replace_dead_leader(leader).await,
+            _ => sleep(RETRY_PAUSE).await,
+        }
+    }
+}
+
+/// Waits until the connection to the leader breaks, and returns the leader's address. Returns None if the leader is shutting down or
+/// unreachable. Never returns if there is no leader, or if this node is the leader.
+async fn wait_for_leader_exit(inner: &Weak<Inner>, leader: Option<NodeId>) -> Option<Peer> {
+    let node = inner.upgrade().map(RaftNode::of)?;
+    let other = leader.filter(|leader| *leader != node.node_id()).and_then(|id| Some((id, node.peers().remove(&id)?)));
+    let Some((leader, peer)) = other else {
+        drop(node);
+        return std::future::pending().await;
+    };
+    let network = node.network().clone();
+    drop(node);
+    (network.wait_for_peer_exit(leader, &peer).await == PeerExit::Broken).then_some(peer)
+}
+
+/// Returns true if the peer accepts a connection and keeps it open. The server never sends anything unprompted, so if a read completes, the
+/// connection must have been closed.
+async fn accepts(peer: &Peer) -> bool {
+    match timeout(ALIVE_LIMIT, TcpStream::connect(&peer.peer)).await {
+        Ok(Ok(mut connection)) => timeout(ALIVE_LIMIT, connection.read_u8()).await.is_err(),
+        Ok(Err(_)) | Err(_) => false,
+    }
+}
+
+impl RaftNode {
+    /// Wakes `replace_dead_leader` if it is waiting for its turn to campaign. Called after this node has rejected a candidate with a stale
+    /// log.
+    pub(crate) fn notify_candidate_rejected(&self) {
+        self.candidate_rejected().notify_waiters();
+    }
+
+    /// Expires a dead leader's lease, waits for this node's turn, and campaigns. Returns once `dead` is no longer
+    /// considered the leader, or after `TRIES` attempts.
+    pub async fn replace_dead_leader(&self, dead: NodeId) {
+        tracing::info!("The leader's process (node {dead}) has exited. Another replica is taking over");
+        let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
+        // Expire the dead leader's lease by simulating a leadership transfer. The target is the dead node itself, so the transfer has no
+        // other effect.
+        let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;
+        let Some(turn) = self.turn_after(dead) else { return };
+        tokio::select! {
+            () = sleep(TURN_DELAY * turn) => {}
+            () = self.candidate_rejected().notified() => {}
+        }
+        for _ in 0..TRIES {
+            if self.status().leader.is_none_or(|leader| leader.node != dead) {
+                return;
+            }
+            // The election starts with a pre-vote. The other nodes reject it if they can still hear from the leader, or if their logs are
+            // more up to date.
+            if self.raft().trigger().elect(true).await.is_err() {
+                return;
+            }
+            sleep(TRY_PAUSE).await;
+        }
+    }
+
+    /// Returns this node's position in the campaign order, or None if it is sidelined or not a voter.
+    fn turn_after(&self, dead: NodeId) -> Option<u32> {
+        let metrics = self.metrics();
+        let eligible =
+            metrics.membership_config.voter_ids().filter(|id| *id != dead && self.sideline_of(*id).is_none());
+        let eligible: std::collections::BTreeSet<NodeId> = eligible.collect();
+        eligible.iter().position(|id| *id == self.node_id()).map(|turn| turn as u32)
+    }
+}

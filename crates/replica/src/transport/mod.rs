@@ -1,0 +1,6 @@
+//! HTTP between the replicas: the client, the server and their messages.
+
+pub mod crash;
+pub mod network;
+pub mod server;
+pub mod wire;

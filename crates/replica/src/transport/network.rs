@@ -1,0 +1,407 @@
+//! HTTP client for requests to other replicas. It sends one request at a time to each peer, over persistent HTTP/1.1 connections.
+//!
+//! Except for snapshots, Raft requests time out before an election would start. Heartbeats and snapshots have their own connections, so
+//! that they are never queued behind log entries. This module does not retry failed requests; openraft does.
+
+use std::future::Future;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use axum::http::request::Builder as RequestBuilder;
+use openraft::OptionalSend;
+use openraft::alias::SnapshotOf;
+use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout as RpcTimeout, Unreachable};
+use openraft::network::{RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
+};
+use reqwest::Body;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio_util::io::ReaderStream;
+
+use brigade_kitchen::NodeId;
+use brigade_net::tls::PeerHttp;
+
+use super::wire::{self, Refused};
+use crate::codec;
+use crate::contact::{Contacts, Greeting};
+use crate::membership::disks::Disks;
+use crate::membership::peer_rules::PeerRules;
+use crate::membership::sideline::Sidelines;
+use crate::options::Options;
+use crate::replica::Replica;
+use crate::snapshot::SnapshotFile;
+use crate::types::{Peer, Types, Vote};
+
+/// A factory for the clients that openraft uses, one for each peer. All clones share the same connections.
+#[derive(Clone)]
+pub(crate) struct Network {
+    cluster: String,
+    node: NodeId,
+    append_deadline: Duration,
+    entries: PeerHttp,
+    heartbeats: PeerHttp,
+    snapshots: PeerHttp,
+    disks: Arc<Disks>,
+    rules: Arc<PeerRules>,
+    sidelines: Arc<Sidelines>,
+    replica: Arc<Replica>,
+    scheme: &'static str,
+    contacts: Arc<Contacts>,
+}
+
+impl Network {
+    /// Creates the HTTP clients of this node. Does not connect yet.
+    pub fn new(
+        options: &Options,
+        disks: Arc<Disks>,
+        rules: Arc<PeerRules>,
+        sidelines: Arc<Sidelines>,
+        replica: Arc<Replica>,
+        contacts: Arc<Contacts>,
+    ) -> Self {
+        Self {
+            cluster: options.cluster.clone(),
+            node: options.node_id,
+            append_deadline: options.append_deadline(),
+            entries: PeerHttp::new(&options.dialer),
+            heartbeats: PeerHttp::new(&options.dialer),
+            snapshots: PeerHttp::new(&options.dialer),
+            disks,
+            rules,
+            sidelines,
+            replica,
+            scheme: options.dialer.scheme(),
+            contacts,
+        }
+    }
+
+    fn to(&self, target: NodeId, peer: &Peer, client: &PeerHttp) -> PeerClient {
+        PeerClient {
+            client: client.clone(),
+            cluster: self.cluster.clone(),
+            node: self.node,
+            target,
+            scheme: self.scheme,
+            address: peer.peer.clone(),
+            contacts: self.contacts.clone(),
+            append_deadline: self.append_deadline,
+            disks: self.disks.clone(),
+            rules: self.rules.clone(),
+            sidelines: self.sidelines.clone(),
+            replica: self.replica.clone(),
+        }
+    }
+
+    pub fn contacts(&self) -> &Contacts {
+        &self.contacts
+    }
+
+    /// Sends a greeting to a member, using only the given address. Returns None if the member runs a release that does not support
+    /// greetings.
+    pub async fn greet(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        greeting: &Greeting,
+        limit: Duration,
+    ) -> Result<Option<Greeting>, PeerRequestError> {
+        let client = self.to(target, peer, &self.heartbeats);
+        match client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into(), limit).await {
+            Err(PeerRequestError::Status(StatusCode::NOT_FOUND)) => {}
+            response => return response.map(Some),
+        }
+        // A 404 could come from any web server. To confirm that this server really is the member, send a request that all releases support.
+        match client.send::<u64>(client.request_at(&peer.peer, wire::READ_INDEX), Body::default(), limit).await {
+            Ok(_) | Err(PeerRequestError::Refused(Refused::NoReadIndex)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Asks the leader for the read index. This node must apply the log up to that index before serving a read.
+    pub async fn read_index(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<u64, PeerRequestError> {
+        self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
+    }
+
+    /// Waits until the peer's process exits, or the peer announces that it is shutting down.
+    pub async fn wait_for_peer_exit(&self, target: NodeId, peer: &Peer) -> PeerExit {
+        self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await
+    }
+
+    /// Turns maintenance on or off for another node.
+    pub async fn set_maintenance(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        on: bool,
+        limit: Duration,
+    ) -> Result<(), PeerRequestError> {
+        self.to(target, peer, &self.heartbeats).call(wire::MAINTENANCE, &on, limit).await
+    }
+}
+
+impl RaftNetworkFactory<Types> for Network {
+    type Network = PeerClient;
+
+    async fn new_client(&mut self, target: NodeId, node: &Peer) -> PeerClient {
+        self.to(target, node, &self.entries)
+    }
+
+    async fn new_heartbeat_client(&mut self, target: NodeId, node: &Peer) -> PeerClient {
+        self.to(target, node, &self.heartbeats)
+    }
+
+    async fn new_snapshot_client(&mut self, target: NodeId, node: &Peer) -> PeerClient {
+        self.to(target, node, &self.snapshots)
+    }
+}
+
+/// A client for requests to one peer.
+pub(crate) struct PeerClient {
+    client: PeerHttp,
+    cluster: String,
+    node: NodeId,
+    target: NodeId,
+    scheme: &'static str,
+    /// Fallback address, used only if `contacts` has no route to the peer.
+    address: String,
+    contacts: Arc<Contacts>,
+    append_deadline: Duration,
+    disks: Arc<Disks>,
+    rules: Arc<PeerRules>,
+    sidelines: Arc<Sidelines>,
+    replica: Arc<Replica>,
+}
+
+/// Why a request did not get a usable response.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PeerRequestError {
+    #[error("no response within {0:?}")]
+    Late(Duration),
+    #[error("{0}")]
+    Refused(Refused),
+    #[error("status {0}")]
+    Status(StatusCode),
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// How a `wait_for_peer_exit` request ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PeerExit {
+    /// The connection broke, and the peer had not announced that it was shutting down.
+    Broken,
+    /// The peer is shutting down, or was unreachable.
+    Other,
+}
+
+impl PeerClient {
+    async fn wait_for_peer_exit(&self) -> PeerExit {
+        let Ok(mut response) = self.client.send(self.request(wire::ALIVE), Body::default()).await else {
+            return PeerExit::Other;
+        };
+        if !response.status().is_success() {
+            return PeerExit::Other;
+        }
+        loop {
+            match response.chunk().await {
+                Ok(Some(_)) => {}
+                Ok(None) => return PeerExit::Other,
+                Err(_) => return PeerExit::Broken,
+            }
+        }
+    }
+
+    fn request(&self, path: &str) -> RequestBuilder {
+        let route = self.contacts.find_route(self.target);
+        self.request_at(route.as_ref().map_or(&self.address, |route| &route.peer), path)
+    }
+
+    fn request_at(&self, address: &str, path: &str) -> RequestBuilder {
+        let request = RequestBuilder::new().method("POST").uri(format!("{}://{address}{path}", self.scheme));
+        let request = request.header(wire::CLUSTER_HEADER, &self.cluster).header(wire::TO_HEADER, self.target);
+        let request = request.header(wire::FROM_HEADER, self.node).header(wire::DISK_HEADER, self.disks.own_disk());
+        let (edition, seen) = (self.disks.own_edition(), self.disks.edition_of(self.target));
+        let request = request.header(wire::EDITION_HEADER, edition).header(wire::SEEN_HEADER, seen);
+        let request = request.header(wire::LINEAGE_HEADER, self.disks.lineage());
+        let request = request.header(wire::RULES_HEADER, self.rules.own_rules().0);
+        request.header(wire::SIDELINE_HEADER, self.sidelines.full_header_value())
+    }
+
+    async fn call<B: Serialize, A: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &B,
+        limit: Duration,
+    ) -> Result<A, PeerRequestError> {
+        self.send(self.request(path), codec::encode(body).into(), limit).await
+    }
+
+    async fn rpc<B: Serialize, A: DeserializeOwned>(
+        &self,
+        path: &str,
+        action: RPCTypes,
+        body: &B,
+        limit: Duration,
+    ) -> Result<A, RPCError<Types>> {
+        let request = self.request(path).header(wire::CLOCK_HEADER, self.clock());
+        let response = self.send(request, codec::encode(body).into(), limit).await;
+        response.map_err(|why| match why {
+            PeerRequestError::Late(timeout) => self.late(action, timeout).into(),
+            PeerRequestError::Refused(_) | PeerRequestError::Status(_) | PeerRequestError::Failed(_) => {
+                Unreachable::new(&why).into()
+            }
+        })
+    }
+
+    /// Returns this node's kitchen time, formatted as a header value. Returns an empty string if the cluster's clock may not have run
+    /// continuously.
+    fn clock(&self) -> String {
+        let anchor = self.replica.anchor();
+        if anchor.measured { anchor.now().to_string() } else { String::new() }
+    }
+
+    async fn send<A: DeserializeOwned>(
+        &self,
+        request: RequestBuilder,
+        body: Body,
+        limit: Duration,
+    ) -> Result<A, PeerRequestError> {
+        tokio::time::timeout(limit, self.exchange(request, body)).await.unwrap_or(Err(PeerRequestError::Late(limit)))
+    }
+
+    /// Sends a request and decodes the response. Rejects the response if the peer's disk ID has changed.
+    async fn exchange<A: DeserializeOwned>(&self, request: RequestBuilder, body: Body) -> Result<A, PeerRequestError> {
+        let response = self.client.send(request, body).await.map_err(failed)?;
+        let status = response.status();
+        let says = |name| response.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let (disk, edition) = (says(wire::DISK_HEADER).to_owned(), says(wire::EDITION_HEADER).parse().unwrap_or(0));
+        self.disks
+            .check_seen_edition(says(wire::SEEN_HEADER).parse().unwrap_or(0))
+            .map_err(PeerRequestError::Refused)?;
+        let rules = response.headers().get(wire::RULES_HEADER).and_then(|value| value.to_str().ok());
+        let rules = rules.map(str::to_owned);
+        let sideline = says(wire::SIDELINE_HEADER).to_owned();
+        let body = response.bytes().await.map_err(failed)?;
+        if !status.is_success() {
+            let refused = serde_json::from_slice(&body).map(PeerRequestError::Refused);
+            return Err(refused.unwrap_or(PeerRequestError::Status(status)));
+        }
+        self.disks.check_response(self.target, &disk, edition).map_err(PeerRequestError::Refused)?;
+        self.rules.record_rules(self.target, rules.as_deref());
+        self.sidelines.record_status(self.target, &sideline);
+        codec::decode(&body).map_err(|e| PeerRequestError::Failed(e.to_string()))
+    }
+
+    /// Records which entries a peer has acknowledged. Returns an error if the peer reports that it is missing an entry that it acknowledged
+    /// earlier.
+    fn check_acknowledgement(
+        &self,
+        request: &AppendEntriesRequest<Types>,
+        response: &AppendEntriesResponse<Types>,
+    ) -> Result<(), Refused> {
+        let (term, previous) = (request.vote.leader_id.term, request.prev_log_id.map(|id| id.index));
+        let acknowledged = match response {
+            AppendEntriesResponse::Success => request.entries.last().map(|entry| entry.log_id.index).or(previous),
+            AppendEntriesResponse::PartialSuccess(upto) => upto.map(|id| id.index),
+            AppendEntriesResponse::Conflict => {
+                return previous.map_or(Ok(()), |index| self.disks.check_missing_entry(self.target, term, index));
+            }
+            AppendEntriesResponse::HigherVote(_) => None,
+        };
+        if let Some(index) = acknowledged {
+            self.disks.acknowledge(self.target, term, index);
+        }
+        Ok(())
+    }
+
+    fn late(&self, action: RPCTypes, timeout: Duration) -> RpcTimeout<Types> {
+        RpcTimeout { action, id: self.node, target: self.target, timeout }
+    }
+
+    async fn send_snapshot(
+        &self,
+        vote: Vote,
+        snapshot: SnapshotFile,
+        limit: Duration,
+    ) -> Result<SnapshotResponse<Types>, PeerRequestError> {
+        let failed = |e: &dyn std::fmt::Display| PeerRequestError::Failed(e.to_string());
+        let file = snapshot.into_file().map_err(|e| failed(&e))?;
+        let vote = serde_json::to_string(&vote).map_err(|e| failed(&e))?;
+        let content = ReaderStream::with_capacity(tokio::fs::File::from_std(file), 256 * 1024);
+        let body = Body::wrap_stream(content);
+        let request = self.request(wire::SNAPSHOT).header(wire::VOTE_HEADER, vote);
+        self.send(request, body, limit).await
+    }
+}
+
+/// Converts an error, keeping only its root cause, such as "Connection refused".
+fn failed(error: impl std::error::Error) -> PeerRequestError {
+    let cause = std::iter::successors(error.source(), |cause| cause.source()).last();
+    PeerRequestError::Failed(cause.map_or_else(|| error.to_string(), ToString::to_string))
+}
+
+impl RaftNetworkV2<Types> for PeerClient {
+    type SnapshotData = SnapshotFile;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<Types>,
+        option: RPCOption,
+    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+        // A heartbeat must be answered before the next one is due. A request with log entries may take longer, because the peer writes them
+        // to disk. It must still be answered within the election timeout.
+        let limit = match request.entries.is_empty() {
+            true => option.soft_ttl(),
+            false => option.soft_ttl().max(self.append_deadline),
+        };
+        let response = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, limit).await?;
+        self.check_acknowledgement(&request, &response)
+            .map_err(|refused| Unreachable::new(&PeerRequestError::Refused(refused)))?;
+        Ok(response)
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        self.rpc(wire::VOTE, RPCTypes::Vote, &request, option.soft_ttl()).await
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        self.rpc(wire::PRE_VOTE, RPCTypes::Vote, &request, option.soft_ttl()).await
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<Types>,
+        option: RPCOption,
+    ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
+        self.rpc(wire::TRANSFER, RPCTypes::TransferLeader, &request, option.soft_ttl()).await
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: SnapshotOf<Types, SnapshotFile>,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        option: RPCOption,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        tokio::select! {
+            closed = cancel => Err(closed.into()),
+            sent = self.send_snapshot(vote, snapshot.snapshot, option.soft_ttl()) => sent.map_err(|why| match why {
+                PeerRequestError::Late(timeout) => self.late(RPCTypes::InstallSnapshot, timeout).into(),
+                PeerRequestError::Refused(Refused::BadSnapshot { .. }) => NetworkError::new(&why).into(),
+                PeerRequestError::Refused(_) | PeerRequestError::Status(_) | PeerRequestError::Failed(_) => Unreachable::new(&why).into(),
+            }),
+        }
+    }
+}
