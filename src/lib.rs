@@ -8,9 +8,7 @@
 //! The program consists of the libraries in `crates/`, re-exported here under short names for tests and benchmarks.
 //! docs/develop/architecture.md shows how they depend on each other.
 
-mod adapter;
 pub mod cli;
-pub mod simulate;
 
 pub use brigade_backend as backend;
 pub use brigade_controller::{config, http, leader, node};
@@ -20,6 +18,7 @@ pub use brigade_mqtt as mqtt;
 pub use brigade_net::{clock, files, loopback, secret, shutdown, tls};
 pub use brigade_protocol as protocol;
 pub use brigade_replica as raft;
+pub use brigade_simulate as simulate;
 pub use brigade_web::{self as web, telemetry};
 
 /// The device library and the simulated devices.

@@ -85,17 +85,27 @@ fn device_library_depends_on_no_database() {
     }
 }
 
-/// The adapter runs beside a machine, so it must learn about the kitchen only through the device protocol.
+/// The adapter runs beside a machine, often on a small computer, and learns about the kitchen only through the device protocol.
 #[test]
-fn adapter_uses_only_device_side_modules() {
-    let allowed = ["adapter", "clock", "device", "files", "mqtt", "protocol", "tls"];
+fn adapter_builds_without_kitchen_or_database() {
+    let crates = list_crates(&["--edges", "normal,build", "--package", "brigade-adapter"]);
+    let unwanted = ["brigade-kitchen ", "rocksdb ", "openraft ", "sqlx ", "mqtt5 "];
+    assert_eq!(crates.iter().find(|line| unwanted.iter().any(|name| line.starts_with(name))), None);
+}
+
+#[test]
+fn controller_api_layers_use_only_lower_layers() {
+    let http = root().join("crates/controller/src/http");
     let mut paths = Vec::new();
-    sources(&root().join("src/adapter"), &mut paths);
-    for path in paths {
-        let text = fs::read_to_string(&path).expect("the source file is readable");
-        let mut modules = ["crate::", "brigade_"].iter().flat_map(|prefix| text.split(prefix).skip(1));
-        let other = modules.find(|module| !allowed.iter().any(|name| module.starts_with(name)));
-        assert_eq!(other.and_then(|rest| rest.lines().next()), None, "{} may use only {allowed:?}", path.display());
+    sources(&http, &mut paths);
+    for path in paths.iter().filter(|path| !path.starts_with(http.join("routes")) && **path != http.join("mod.rs")) {
+        let text = fs::read_to_string(path).expect("the source file is readable");
+        let is_middleware = path.starts_with(http.join("middleware"));
+        for layer in ["routes"].into_iter().chain((!is_middleware).then_some("middleware")) {
+            let parent = if path.parent() == Some(&http) { "super" } else { "super::super" };
+            let is_used = ["http", parent].iter().any(|prefix| text.contains(&format!("{prefix}::{layer}")));
+            assert!(!is_used, "{} uses the layer `{layer}` above it", path.display());
+        }
     }
 }
 
@@ -188,17 +198,19 @@ fn kitchen_and_backend_use_same_names_for_shared_routes() {
     }
 }
 
+/// Returns the packages that `cargo tree` lists, each with its features.
+fn list_crates(arguments: &[&str]) -> BTreeSet<String> {
+    let mut tree = Command::new(env!("CARGO"));
+    tree.current_dir(root()).args(["tree", "--offline", "--prefix", "none", "--format", "{p} [{f}]"]);
+    let output = tree.args(arguments).output().expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
 /// Each crate must have the same features enabled in the program build as in the test build. Otherwise, that crate and all its dependents
 /// are compiled twice.
 #[test]
 fn program_and_tests_use_same_features() {
-    let list_crates = |arguments: &[&str]| -> BTreeSet<String> {
-        let mut tree = Command::new(env!("CARGO"));
-        tree.current_dir(root()).args(["tree", "--offline", "--prefix", "none", "--format", "{p} [{f}]"]);
-        let output = tree.args(arguments).output().expect("cargo runs");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8_lossy(&output.stdout).lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
-    };
     let (program, tests) = (list_crates(&["--edges", "normal,build"]), list_crates(&["--workspace"]));
     let different: Vec<_> = program.difference(&tests).collect();
     assert!(different.is_empty(), "the tests use extra crate features; enable them in Cargo.toml: {different:#?}");

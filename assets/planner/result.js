@@ -1,4 +1,4 @@
-// Shows a comparison. The server chooses the line (src/simulate/compare/verdict.rs); this file only puts the verdict into words.
+// Shows a comparison. The server chooses the line (crates/simulate/src/compare/verdict.rs); this file only puts the verdict into words.
 import { drawChart } from "./chart.js";
 import { STAGES, byId, element, minutes, noun, percent, say, whole } from "./dom.js";
 import { locale } from "./page/text.js";

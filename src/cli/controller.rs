@@ -37,7 +37,7 @@ pub async fn run(args: Args) -> ExitCode {
     telemetry::start(&config.log);
     let stop = match shutdown::on_signals() {
         Ok(stop) => stop,
-        Err(error) => return super::exit_code(Err(error.into())),
+        Err(error) => return super::exit_code(Err(anyhow::Error::from(error))),
     };
     match node::run(config, stop).await {
         Ok(()) => ExitCode::SUCCESS,

@@ -4,6 +4,8 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
+use brigade_net::exit::{exit_code, format_error};
+
 pub mod backend;
 mod backend_file;
 pub mod broker;
@@ -16,8 +18,9 @@ pub mod device;
 pub mod health;
 pub mod human;
 pub mod local;
-pub mod robot;
 pub mod simulate;
+
+pub use brigade_adapter::command as robot;
 
 /// Control kitchens of pizza-cooking robots.
 #[derive(Parser)]
@@ -87,29 +90,6 @@ pub fn main() -> ExitCode {
     });
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));
     code
-}
-
-fn exit_code(result: anyhow::Result<()>) -> ExitCode {
-    match result {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("brigade: {}", format_error(&error));
-            ExitCode::FAILURE
-        }
-    }
-}
-
-/// Returns an error and its causes as one line, without a backtrace. Omits a cause if the preceding text already contains it.
-fn format_error(error: &anyhow::Error) -> String {
-    let mut parts: Vec<String> = Vec::new();
-    for cause in error.chain() {
-        let lines: Vec<String> = cause.to_string().lines().map(|line| line.trim().to_owned()).collect();
-        let text = lines.join(" ").trim().to_owned();
-        if parts.last().is_none_or(|before| !before.contains(&text)) {
-            parts.push(text);
-        }
-    }
-    parts.join(": ")
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Utilities shared by all processes: clocks, secrets, signal handling, durable files and TLS.
 
 pub mod clock;
+pub mod exit;
 pub mod files;
 #[cfg(feature = "server")]
 pub mod listener;

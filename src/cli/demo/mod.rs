@@ -168,7 +168,7 @@ impl Args {
 pub async fn run(args: Args) -> ExitCode {
     let stop = match shutdown::on_signals() {
         Ok(stop) => stop,
-        Err(error) => return super::exit_code(Err(error.into())),
+        Err(error) => return super::exit_code(Err(anyhow::Error::from(error))),
     };
     let replay = match args.load_replay() {
         Ok(replay) => replay,

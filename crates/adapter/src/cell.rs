@@ -1,0 +1,135 @@
+//! Starts and stops the devices of a cell.
+//!
+//! Everything runs in one Tokio task, so a session never sees a partly recorded handover.
+
+use std::fs::{File, TryLockError};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::device::Adapter;
+use super::driver::Driver;
+use super::facts::build_facts;
+use super::lanes::Source;
+use super::panel::Panel;
+use super::worker::Worker;
+use super::world::World;
+use super::{Cell, Error, Machine};
+use brigade_device::runtime::{Options, Runtime};
+use brigade_device_sim::line::DeviceLine;
+use brigade_net::tls::Dialer;
+use brigade_protocol::{DeviceId, DeviceKind};
+
+/// Timeout for acquiring a device's lock. After an adapter is killed, the programs that it started can keep holding the lock: they have 2 s
+/// to exit, and the stop command can take another 10 s. The timeout must be longer than the sum of the two.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Time allowed for a session to report that its last task has ended.
+const LAST_REPORT: Duration = Duration::from_millis(100);
+
+struct Member<'a> {
+    device: &'a DeviceLine,
+    machine: &'a Machine,
+    panel: Arc<Panel>,
+    driver: Driver,
+}
+
+/// Runs all devices until `shutdown` is cancelled, and then stops their machines.
+pub async fn run_cell(cell: &Cell, state_dir: &Path, shutdown: &CancellationToken) -> Result<(), Error> {
+    cell.check()?;
+    let dialer = Dialer::for_urls(cell.line.brokers.iter().map(String::as_str), cell.line.ca.as_deref());
+    let dialer = dialer.map_err(|error| Error::Config(format!("ca: {error}")))?;
+    let mut members = Vec::new();
+    for (device, machine) in cell.devices() {
+        let dir = state_dir.join(cell.line.kitchen.as_str()).join(device.id.as_str());
+        let Some(lock) = shutdown.run_until_cancelled(lock_device(&device.id, &dir)).await.transpose()? else {
+            return Ok(());
+        };
+        let panel = Arc::new(Panel::new(device.id.clone(), build_facts(&cell.line, device, machine)?, dir));
+        members.push(Member { device, machine, driver: Driver::new(machine, lock, panel.clone())?, panel });
+    }
+    let devices = members.iter().map(|member| member.run_device(cell, member.list_ovens(&members), &dialer, shutdown));
+    join_all(devices).await.into_iter().collect()
+}
+
+/// Waits until the device is no longer controlled by another adapter, or by a program that an earlier adapter started.
+async fn lock_device(id: &DeviceId, dir: &Path) -> Result<File, Error> {
+    let describe = |source| Error::State { path: dir.to_owned(), source };
+    brigade_net::files::create_private_directory(dir).map_err(describe)?;
+    let lock = File::create(dir.join("lock")).map_err(describe)?;
+    let (deadline, mut is_logged) = (Instant::now() + LOCK_TIMEOUT, false);
+    while Instant::now() < deadline {
+        match lock.try_lock() {
+            Ok(()) => return Ok(lock),
+            Err(TryLockError::Error(error)) => return Err(describe(error)),
+            Err(TryLockError::WouldBlock) => sleep(POLL_INTERVAL).await,
+        }
+        if !std::mem::replace(&mut is_logged, true) {
+            tracing::info!("Device {id} is waiting for its previous adapter to exit");
+        }
+    }
+    Err(Error::Busy(id.clone()))
+}
+
+impl Member<'_> {
+    fn list_ovens(&self, members: &[Member<'_>]) -> Vec<Arc<Panel>> {
+        let is_served = |oven: &Machine| oven.filled_by.iter().chain(&oven.emptied_by).any(|id| *id == self.device.id);
+        members.iter().filter(|oven| is_served(oven.machine)).map(|oven| oven.panel.clone()).collect()
+    }
+
+    async fn run_device(
+        &self,
+        cell: &Cell,
+        ovens: Vec<Arc<Panel>>,
+        dialer: &Dialer,
+        shutdown: &CancellationToken,
+    ) -> Result<(), Error> {
+        let (panel, driver, stopped) = (&self.panel, &self.driver, CancellationToken::new());
+        let (world, link) = World::create_link(cell, panel, dialer);
+        let mut adapter = Adapter::new(panel.clone(), cell.line.kitchen.clone(), shutdown.clone());
+        let serve = |lane| {
+            Worker { lane, panel, driver, ovens: &ovens, world: &world, shutdown }.serve_lane(adapter.open_queue(lane))
+        };
+        let workers = join_all(panel.facts.lanes.iter().copied().map(serve));
+        let work = async {
+            let result: Result<(), Error> = workers.await.into_iter().collect();
+            sleep(LAST_REPORT).await;
+            stopped.cancel();
+            result.inspect(|()| driver.confirm_shutdown())
+        };
+        let session = self.run_session(adapter, self.build_options(cell, dialer), &stopped);
+        tokio::join!(work, driver.watch_machine(&stopped), stopped.run_until_cancelled(link.follow_world()), session).0
+    }
+
+    fn build_options(&self, cell: &Cell, dialer: &Dialer) -> Options {
+        Options {
+            password: self.device.key.clone(),
+            controller_keys: cell.line.controller_keys.clone(),
+            dialer: dialer.clone(),
+            ..Options::new(cell.line.kitchen.clone(), self.device.id.clone(), cell.line.brokers.clone())
+        }
+    }
+
+    async fn run_session(&self, adapter: Adapter, options: Options, stop: &CancellationToken) {
+        if stop.run_until_cancelled(self.wait_for_sensor()).await.is_some() {
+            Runtime::new(adapter, options).run(stop.clone()).await;
+        }
+    }
+
+    /// Waits for an oven's first sensor reading, because its session must know at power-up which slots are occupied (rule R9.7).
+    async fn wait_for_sensor(&self) {
+        if self.device.kind == DeviceKind::Oven && self.machine.filled_by.is_empty() {
+            let id = &self.device.id;
+            tracing::info!(
+                "Device {id} is waiting for its machine to report `occupied` before connecting. If the oven has no sensor, set `filled_by`"
+            );
+            while self.panel.lanes.lock().source == Source::Memory {
+                sleep(POLL_INTERVAL).await;
+            }
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! Reads and checks a cell's configuration. The format is that of a line file, with additional keys that specify how to connect to each
+//! machine.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+use toml::{Table, Value};
+
+use super::Error;
+use brigade_device_sim::line::{self, DeviceLine, Line};
+use brigade_protocol::{Action, DeviceId, DeviceKind, Millis};
+
+/// The devices of one adapter process.
+pub struct Cell {
+    pub line: Line,
+    /// One entry for each device in `line`, in the same order.
+    pub machines: Vec<Machine>,
+    /// Whether these devices exchange pizzas with any simulated devices.
+    pub is_simulated: bool,
+}
+
+/// How to reach a device's machine.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(default)]
+pub struct Machine {
+    pub exec: Option<String>,
+    pub lines: Option<String>,
+    pub http: Option<String>,
+    pub stop: Option<String>,
+    pub status: Option<String>,
+    pub typ_ms: BTreeMap<Action, Millis>,
+    pub max_ms: BTreeMap<Action, Millis>,
+    pub filled_by: Vec<DeviceId>,
+    pub emptied_by: Vec<DeviceId>,
+    /// Working directory for the commands. If None, the current directory is used.
+    #[serde(skip)]
+    pub dir: Option<PathBuf>,
+}
+
+const MACHINE_KEYS: [&str; 9] =
+    ["exec", "lines", "http", "stop", "status", "typ_ms", "max_ms", "filled_by", "emptied_by"];
+
+impl Cell {
+    pub fn read_file(path: &Path) -> Result<Self, Error> {
+        let unreadable = |error: std::io::Error| line::Error::Read { path: path.to_owned(), why: error.to_string() };
+        let mut cell = Self::parse(&std::fs::read_to_string(path).map_err(unreadable)?)?;
+        if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
+            cell.line.ca = cell.line.ca.map(|ca| dir.join(ca));
+            cell.machines.iter_mut().for_each(|machine| machine.dir = Some(dir.to_owned()));
+        }
+        Ok(cell)
+    }
+
+    pub fn parse(text: &str) -> Result<Self, Error> {
+        // Let `Line::parse` describe any syntax error, because its messages do not reveal secrets.
+        let describe = |_| Line::parse(text).expect_err("a line file must be valid TOML");
+        let mut table: Table = toml::from_str(text).map_err(describe)?;
+        let devices = table.get_mut("device").and_then(Value::as_array_mut).into_iter().flatten();
+        let machines = devices.map(extract_machine).collect::<Result<_, _>>()?;
+        Ok(Self { line: Line::parse(&table.to_string()).map_err(list_machine_keys)?, machines, is_simulated: false })
+    }
+
+    pub(super) fn devices(&self) -> impl Iterator<Item = (&DeviceLine, &Machine)> {
+        self.line.devices.iter().zip(&self.machines)
+    }
+
+    /// Rejects configurations that can't work.
+    pub fn check(&self) -> Result<(), Error> {
+        if self.machines.is_empty() {
+            return Err(Error::Config("the file has no devices: add a [[device]] table".to_owned()));
+        }
+        let is_mqtt = |url: &str| url.starts_with("mqtt://") || url.starts_with("mqtts://");
+        if let Some(url) = self.line.brokers.iter().find(|url| !is_mqtt(url)) {
+            return Err(Error::Config(format!("invalid broker {url}: use mqtt://HOST:PORT or mqtts://HOST:PORT")));
+        }
+        self.devices().try_for_each(|(device, machine)| match self.find_config_error(device, machine) {
+            Some(mistake) => Err(Error::Config(format!("device {}: {mistake}", device.id))),
+            None => super::facts::build_facts(&self.line, device, machine).map(drop),
+        })
+    }
+
+    fn find_config_error(&self, device: &DeviceLine, machine: &Machine) -> Option<&'static str> {
+        let Machine { exec, lines, http, stop, status, filled_by, emptied_by, .. } = machine;
+        let (is_oven, is_robot) = (device.kind == DeviceKind::Oven, is_robot(device.kind));
+        let forms = [exec, lines, http].into_iter().flatten().count();
+        let has_blank = [exec, lines, stop, status].into_iter().flatten().any(|command| command.trim().is_empty());
+        let mistakes = [
+            (device.kind == DeviceKind::Human, "use `brigade human` for a person"),
+            (forms > 1 || (forms == 0 && !is_oven), "specify exactly one of --exec, --lines and --http"),
+            (has_blank, "a command is empty"),
+            (
+                http.as_deref().is_some_and(|url| !is_http(url)),
+                "invalid URL: use http://HOST:PORT or https://HOST:PORT",
+            ),
+            (!(1..=16).contains(&device.lanes.len()), "list 1 to 16 lanes"),
+            (is_robot && device.lanes.len() > 1, "a robot has one lane: make each arm a separate device"),
+            (!is_robot && stop.is_some(), "only robots have a stop command"),
+            (!is_oven && !filled_by.is_empty(), "only ovens have filled_by and emptied_by"),
+            (filled_by.is_empty() != emptied_by.is_empty(), "specify both filled_by and emptied_by"),
+            (!self.has_all(filled_by, DeviceKind::BeforeOven), "filled_by must list before-oven robots in this file"),
+            (!self.has_all(emptied_by, DeviceKind::AfterOven), "emptied_by must list after-oven robots in this file"),
+        ];
+        mistakes.into_iter().find_map(|(applies, mistake)| applies.then_some(mistake))
+    }
+
+    fn has_all(&self, ids: &[DeviceId], kind: DeviceKind) -> bool {
+        ids.iter().all(|id| self.line.devices.iter().any(|device| device.id == *id && device.kind == kind))
+    }
+}
+
+pub(super) fn is_robot(kind: DeviceKind) -> bool {
+    matches!(kind, DeviceKind::BeforeOven | DeviceKind::AfterOven)
+}
+
+fn is_http(url: &str) -> bool {
+    reqwest::Url::parse(url).is_ok_and(|url| matches!(url.scheme(), "http" | "https"))
+}
+
+fn extract_machine(device: &mut Value) -> Result<Machine, Error> {
+    let take = |key: &str| Some((key.to_owned(), device.as_table_mut()?.remove(key)?));
+    let table: Table = MACHINE_KEYS.into_iter().filter_map(take).collect();
+    table.try_into().map_err(|error| Error::Config(format!("invalid [[device]] table: {error}")))
+}
+
+fn list_machine_keys(mut error: line::Error) -> line::Error {
+    if let line::Error::UnknownKey { why, .. } = &mut error {
+        *why = format!("{why}. Other valid device keys: {}", MACHINE_KEYS.join(", "));
+    }
+    error
+}

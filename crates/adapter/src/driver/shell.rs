@@ -1,0 +1,124 @@
+//! Starts a machine's programs in such a way that none of them outlives the adapter, even if the adapter is killed with SIGKILL.
+//!
+//! Each program shares a process group with a guard. The guard is a shell that kills the group when the pipe from the adapter closes. Once
+//! the adapter and all guards have exited, another shell, called the sentinel, runs the stop command. The guards and the sentinel hold the
+//! device's lock, so the next adapter waits for them to exit.
+
+use std::fs::File;
+use std::io::{self, PipeReader, PipeWriter, Write};
+use std::os::unix::process::ExitStatusExt;
+use std::path::PathBuf;
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process_group};
+use tokio::process::{Child, Command};
+
+use crate::message::{CONTROL_MS, Failure};
+
+/// Time that a `--lines` program is given to stop its machine, measured from when the program's input is closed.
+pub(super) const GRACE: Duration = Duration::from_secs(2);
+
+/// Shell script for the guard. If the script reads a process ID from its input, it waits for that process to exit before killing the
+/// process group. `$1` is the maximum wait, in tenths of a second.
+const GUARD: &str = r#"trap '' HUP INT TERM
+if read -r pid; then
+    read -r _
+    n=$1
+    while [ $((n -= 1)) -ge 0 ] && kill -0 "$pid" 2>/dev/null; do sleep 0.1; done
+fi
+kill -KILL 0"#;
+
+/// Shell script for the sentinel. The script exits if it reads a line of input. If its input is closed instead, it runs the command `$1`
+/// with a timeout of `$2` seconds.
+const SENTINEL: &str = r#"trap '' HUP INT TERM
+read -r _ && exit
+(sleep "$2"; kill -KILL 0) &
+/bin/sh -c "$1" >/dev/null 2>&1
+kill -KILL 0"#;
+
+pub(super) struct Shell {
+    dir: PathBuf,
+    lock: File,
+    sentinel_input: (PipeReader, PipeWriter),
+}
+
+/// A running program. Dropping it kills its process group.
+pub(super) struct Program {
+    pub(super) child: Child,
+    /// The guard is never reaped, so that the process group ID can't be reused.
+    guard: Child,
+    guard_input: PipeWriter,
+}
+
+impl Shell {
+    pub(super) fn new(dir: Option<PathBuf>, lock: File) -> io::Result<Self> {
+        Ok(Self { dir: dir.unwrap_or_else(|| ".".into()), lock, sentinel_input: io::pipe()? })
+    }
+
+    pub(super) fn start_sentinel(&self, stop: &str, variables: Vec<(String, String)>) -> io::Result<()> {
+        let mut sentinel = self.build_command(SENTINEL);
+        sentinel.args(["sentinel", stop, &(CONTROL_MS / 1_000).to_string()]).envs(variables);
+        sentinel.stdin(self.sentinel_input.0.try_clone()?).stdout(Stdio::null()).stderr(self.lock.try_clone()?);
+        sentinel.spawn().map(drop)
+    }
+
+    pub(super) fn disarm_sentinel(&self) {
+        // A write error is harmless: at worst, the sentinel runs the stop command a second time.
+        let _ = writeln!(&self.sentinel_input.1);
+    }
+
+    pub(super) fn start_program(&self, script: &str, variables: Vec<(String, String)>) -> io::Result<Program> {
+        let (guard, guard_input) = self.start_guard()?;
+        let mut command = self.build_command(script);
+        command.envs(variables).process_group(find_group(&guard).as_raw_nonzero().get());
+        let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+        Ok(Program { child, guard, guard_input })
+    }
+
+    fn start_guard(&self) -> io::Result<(Child, PipeWriter)> {
+        let (reader, writer) = io::pipe()?;
+        let mut guard = self.build_command(GUARD);
+        guard.args(["guard", &(GRACE.as_millis() / 100).to_string()]);
+        guard.stdin(reader).stdout(self.sentinel_input.1.try_clone()?).stderr(self.lock.try_clone()?);
+        Ok((guard.spawn()?, writer))
+    }
+
+    fn build_command(&self, script: &str) -> Command {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", script]).current_dir(&self.dir).process_group(0);
+        command
+    }
+}
+
+impl Program {
+    /// Lets the program keep running for `GRACE` after the adapter has exited.
+    pub(super) fn allow_running_after_exit(&self) -> io::Result<()> {
+        self.child.id().map_or(Ok(()), |pid| writeln!(&self.guard_input, "{pid}"))
+    }
+
+    pub(super) fn kill_group(&self) {
+        let _ = kill_process_group(find_group(&self.guard), Signal::KILL);
+    }
+}
+
+impl Drop for Program {
+    fn drop(&mut self) {
+        self.kill_group();
+    }
+}
+
+fn find_group(leader: &Child) -> Pid {
+    leader.id().and_then(|pid| Pid::from_raw(pid.cast_signed())).expect("the process has not been awaited")
+}
+
+/// Describes how a program exited. A shell exits with code 128 + N if the program was killed by signal N. It exits with 126 or 127 if it
+/// can't run the program.
+pub(super) fn describe_exit(status: ExitStatus, last_error: &str) -> Failure {
+    let detail = if last_error.is_empty() { "the program ended without an error message" } else { last_error };
+    match status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)) {
+        126 | 127 => Failure::unreachable(detail),
+        code @ 129..=192 => Failure::new(format!("SIGNAL_{}", code - 128), detail),
+        code => Failure::new(format!("EXIT_{code}"), detail),
+    }
+}

@@ -1,0 +1,129 @@
+//! Tracks where a pizza is during a robot's task. From this, the adapter infers whether the robot's gripper is occupied, and whether an
+//! oven slot without a sensor is occupied. A lane that may contain a pizza must never be treated as empty.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::lanes::{Content, Source};
+use super::message::Failure;
+use super::panel::Panel;
+use super::world::World;
+use brigade_device_sim::sim::ForeignAction;
+use brigade_protocol::{Action, Lane, TaskStart};
+
+/// The effect of one task on the location of its pizza.
+pub(super) struct Handover {
+    pub(super) task: TaskStart,
+    pub(super) action: Action,
+    device: Arc<Panel>,
+    /// The oven slot that the task uses. Set only if the oven's contents are inferred from this robot's tasks.
+    slot: Option<(Arc<Panel>, Lane)>,
+    world: World,
+    is_complete: AtomicBool,
+}
+
+impl Handover {
+    pub(super) fn new(task: TaskStart, device: Arc<Panel>, ovens: &[Arc<Panel>], world: World) -> Self {
+        let action = task.act.known().expect("the session accepts only known actions");
+        let oven = ovens.iter().find(|oven| Some(&oven.id) == task.params.oven.as_ref());
+        let slot = oven.filter(|oven| oven.lanes.lock().source == Source::Memory).cloned().zip(task.params.slot);
+        Self { task, action, device, slot, world, is_complete: AtomicBool::new(false) }
+    }
+
+    /// Durably records that the destination may be occupied. The machine must not move until this has succeeded.
+    pub(super) async fn reserve_destination(&self) -> io::Result<()> {
+        self.world.report_action(ForeignAction::Started, &self.task);
+        let Some((panel, lane)) = self.find_destination() else { return Ok(()) };
+        panel.lanes.lock().expect_pizza(lane, Some(self.task.pizza.clone()))?;
+        if self.action == Action::Prep {
+            self.set_gripper(self.name_pizza());
+        }
+        let dir = panel.dir.clone();
+        tokio::task::spawn_blocking(move || brigade_net::files::sync_directory(&dir)).await?
+    }
+
+    pub(super) fn release_destination(&self) {
+        if let Some((panel, lane)) = self.find_destination() {
+            // It is safe to ignore an error, because a leftover file only marks the lane as possibly occupied.
+            let _ = panel.lanes.lock().expect_pizza(lane, None);
+            *panel.preparing.lock() = None;
+        }
+    }
+
+    fn find_destination(&self) -> Option<(&Panel, Lane)> {
+        match self.action {
+            Action::Prep | Action::Unload => Some((&self.device, self.task.lane)),
+            Action::Load => self.slot.as_ref().map(|(oven, lane)| (&**oven, *lane)),
+            Action::Bake | Action::Finish | Action::Shelve | Action::Discard | Action::Inspect => None,
+        }
+    }
+
+    /// Records that the pizza has reached its destination. Further calls have no effect.
+    pub(super) fn record_move(&self) {
+        if self.is_complete.swap(true, Ordering::Relaxed) {
+            return;
+        }
+        let (gripper, slot, deed) = match self.action {
+            Action::Prep => (Some(self.name_pizza()), None, ForeignAction::Finished),
+            Action::Load => (Some(Content::Empty), Some(self.name_pizza()), ForeignAction::Placed),
+            Action::Unload => (Some(self.name_pizza()), Some(Content::Empty), ForeignAction::Picked),
+            Action::Finish => (Some(Content::Empty), None, ForeignAction::Packed),
+            Action::Shelve => (Some(Content::Empty), None, ForeignAction::Placed),
+            Action::Discard if self.task.params.oven.is_some() => {
+                (None, Some(Content::Empty), ForeignAction::Discarded)
+            }
+            Action::Discard => (Some(Content::Empty), None, ForeignAction::Discarded),
+            Action::Bake | Action::Inspect => (None, None, ForeignAction::Finished),
+        };
+        slot.into_iter().for_each(|content| self.set_slot(content));
+        gripper.into_iter().for_each(|content| self.set_gripper(content));
+        self.world.report_action(deed, &self.task);
+    }
+
+    pub(super) fn record_failure(&self, failure: &Failure) {
+        if !self.is_complete.load(Ordering::Relaxed) {
+            self.record_interrupted_move(failure.holds);
+        }
+        let is_empty = self.device.lanes.lock().list_holds().is_empty();
+        match failure.holds.filter(|_| self.device.is_robot()) {
+            Some(true) if is_empty => self.set_gripper(Content::Object),
+            Some(false) => {
+                self.set_gripper(Content::Empty);
+                self.world.empty_gripper(self.task.lane);
+            }
+            Some(true) | None => {}
+        }
+    }
+
+    fn record_interrupted_move(&self, holds: Option<bool>) {
+        let is_transfer = matches!(self.action, Action::Load | Action::Unload);
+        if is_transfer && holds != Some(true) {
+            self.set_slot(Content::Uncertain);
+        }
+        if self.action == Action::Unload && holds == Some(true) {
+            self.record_move();
+        }
+        // If the oven has a sensor, the sensor shows whether the pizza arrived during a load. From that, the kitchen can tell whether the
+        // pizza is still in the gripper.
+        let is_checked = self.action == Action::Load && self.slot.is_none();
+        let has_sensor = self.device.lanes.lock().source != Source::Memory;
+        if is_transfer && holds.is_none() && !is_checked && !has_sensor {
+            self.set_gripper(Content::Object);
+        }
+    }
+
+    fn name_pizza(&self) -> Content {
+        Content::Pizza(self.task.pizza.clone())
+    }
+
+    fn set_gripper(&self, content: Content) {
+        self.device.lanes.lock().set_content(self.task.lane, content);
+    }
+
+    fn set_slot(&self, content: Content) {
+        if let Some((oven, lane)) = &self.slot {
+            oven.lanes.lock().set_content(*lane, content);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Implements `brigade robot`. The adapter handles the device protocol, so the owner's program or HTTP server only has to move the
+//! machine.
+//!
+//! The adapter must never report that a task has ended, or start another one, while the machine may still be moving.
+//! docs/devices/adapter.md describes the interface to the machine.
+//!
+//! A task passes from the session (`device`) to its lane's `worker`, which calls the machine through a `driver`. Results return through the
+//! `panel`.
+
+mod belt;
+mod cell;
+pub mod command;
+mod config;
+mod device;
+mod discovery;
+mod driver;
+mod facts;
+mod handover;
+mod lanes;
+mod message;
+mod panel;
+mod reading;
+mod worker;
+mod world;
+
+use std::path::PathBuf;
+
+use brigade_protocol::DeviceId;
+
+pub use cell::run_cell;
+pub use config::{Cell, Machine};
+pub use discovery::discover_kitchen;
+pub use driver::send_last_stop;
+
+/// An error that occurred while starting or stopping the adapter.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    File(#[from] brigade_device_sim::line::Error),
+    #[error("{0}")]
+    Config(String),
+    #[error("can't use {}: {source}. Choose another directory with --state-dir", path.display())]
+    State { path: PathBuf, source: std::io::Error },
+    #[error("can't start a shell: {0}")]
+    Shell(std::io::Error),
+    #[error("another adapter is running for device {0}: stop it, or choose another --name")]
+    Busy(DeviceId),
+    #[error("device {0} did not confirm that it has stopped: check the machine")]
+    NotStopped(DeviceId),
+}

@@ -1,0 +1,158 @@
+//! The last known state of one machine. Workers and drivers update it, and the session reads it.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use super::lanes::{Lanes, Source};
+use super::message::{Failure, Message};
+use brigade_device::{DeviceEvent, Status};
+use brigade_protocol::{Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
+
+pub(super) struct Panel {
+    pub(super) id: DeviceId,
+    pub(super) facts: Facts,
+    /// The device's state directory.
+    pub(super) dir: PathBuf,
+    pub(super) lanes: Mutex<Lanes>,
+    /// The pizza that is being prepared. While this is set, the gripper is treated as occupied, even if no sensor detects the pizza yet.
+    pub(super) preparing: Mutex<Option<Hold>>,
+    /// Queue of events, which the session drains every 20 ms. The queue needs no limit of its own, because the amount of output accepted
+    /// from a program is already limited.
+    pub(super) events: Mutex<Vec<DeviceEvent>>,
+    pub(super) is_held: watch::Sender<bool>,
+    /// True while a robot may still be executing a request that an earlier process sent to it.
+    pub(super) needs_stop: watch::Sender<bool>,
+    /// True once the machine has sent any message.
+    pub(super) has_spoken: watch::Sender<bool>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    reported: Status,
+    has_status: bool,
+    is_paused: bool,
+    problems: BTreeMap<Problem, Fault>,
+}
+
+/// A reason why the device can't work.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Problem {
+    Program,
+    Status,
+    Stop,
+    HeatOff(Lane),
+}
+
+impl Panel {
+    pub(super) fn new(id: DeviceId, facts: Facts, dir: PathBuf) -> Self {
+        let lanes = Mutex::new(Lanes::read_files(&dir, &facts.lanes));
+        let (preparing, events, is_held, needs_stop, has_spoken, state) = Default::default();
+        let panel = Self { id, facts, dir, lanes, preparing, events, is_held, needs_stop, has_spoken, state };
+        panel.require_stop();
+        panel
+    }
+
+    pub(super) fn is_robot(&self) -> bool {
+        super::config::is_robot(self.facts.kind)
+    }
+
+    pub(super) fn require_stop(&self) {
+        self.needs_stop.send_replace(self.is_robot());
+    }
+
+    /// Puts the machine on hold, or releases the hold. Each time a hold begins, the machine must confirm again that it has paused.
+    pub(super) fn set_hold(&self, is_held: bool) {
+        self.state.lock().is_paused = false;
+        self.is_held.send_replace(is_held);
+    }
+
+    pub(super) fn is_paused(&self) -> bool {
+        self.state.lock().is_paused
+    }
+
+    pub(super) fn apply_status(&self, message: &Message) -> Result<(), Failure> {
+        let version = self.lanes.lock().version();
+        self.apply_polled_status(message, version)
+    }
+
+    /// Applies a status obtained by polling the machine. `version` is the version of the lane state at the time of the poll. If the lanes
+    /// have changed since then, the reported occupancy is ignored.
+    pub(super) fn apply_polled_status(&self, message: &Message, version: u64) -> Result<(), Failure> {
+        self.apply_switches(message);
+        self.has_spoken.send_replace(true);
+        let Some(occupied) = &message.occupied else { return Ok(()) };
+        if let Some(lane) = occupied.iter().find(|lane| !self.facts.lanes.contains(lane)) {
+            return Err(Failure::bad_output(format!(
+                "occupied lists {lane}, but the lanes are {:?}",
+                self.facts.lanes
+            )));
+        }
+        let mut lanes = self.lanes.lock();
+        if lanes.version() == version {
+            lanes.apply_reading(Source::Sensor, occupied);
+        }
+        Ok(())
+    }
+
+    fn apply_switches(&self, message: &Message) {
+        let State { reported, is_paused, .. } = &mut *self.state.lock();
+        *is_paused = message.paused.unwrap_or(*is_paused);
+        reported.mode = message.mode.unwrap_or(reported.mode);
+        reported.estop = message.estop.unwrap_or(reported.estop);
+        if let Some(is_stopped) = message.stopped.filter(|_| !self.is_robot()) {
+            reported.condition = is_stopped.then_some(Condition::Stopped);
+        }
+        if let Some(hoppers) = &message.hoppers {
+            reported.hoppers = brigade_protocol::read_hoppers(hoppers);
+        }
+        reported.telem = message.telem.clone().or(reported.telem.take());
+    }
+
+    /// Marks the machine's status as known. Called when the status has been read, or if the machine does not report a status at all.
+    pub(super) fn confirm_status(&self) {
+        self.state.lock().has_status = true;
+        self.clear_problem(Problem::Status);
+    }
+
+    pub(super) fn report_problem(&self, problem: Problem, failure: &Failure) {
+        let (code, remedy) = match problem {
+            Problem::Program => ("PROGRAM_FAILED", "its program runs"),
+            Problem::Status => ("STATUS_FAILED", "its status can be read"),
+            Problem::Stop => ("STOP_FAILED", "`stop` succeeds"),
+            Problem::HeatOff(_) => ("HEAT_OFF_FAILED", "`heat_off` succeeds"),
+        };
+        let fault = Fault { code: code.to_owned(), lvl: Level::Critical, task: None, detail: failure.to_string() };
+        if self.state.lock().problems.insert(problem, fault.clone()) != Some(fault) {
+            tracing::error!("Device {} will not accept work until {remedy}: {failure}", self.id);
+        }
+    }
+
+    pub(super) fn has_problem(&self, problem: Problem) -> bool {
+        self.state.lock().problems.contains_key(&problem)
+    }
+
+    pub(super) fn clear_problem(&self, problem: Problem) {
+        if let Some(fault) = self.state.lock().problems.remove(&problem) {
+            tracing::info!("Device {} has recovered from {}", self.id, fault.code);
+        }
+    }
+
+    pub(super) fn read_status(&self) -> Status {
+        let preparing = self.preparing.lock().clone();
+        let holds = preparing.map_or_else(|| self.lanes.lock().list_holds(), |hold| vec![hold]);
+        let overdue = self.lanes.lock().list_overdue();
+        let state = self.state.lock();
+        let is_starting = *self.needs_stop.borrow() || !state.has_status;
+        Status {
+            mode: if is_starting { Mode::Startup } else { state.reported.mode },
+            condition: (!state.problems.is_empty()).then_some(Condition::Stopped).or(state.reported.condition),
+            errors: state.problems.values().cloned().chain(overdue).collect(),
+            holds,
+            ..state.reported.clone()
+        }
+    }
+}
