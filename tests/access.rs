@@ -1,13 +1,11 @@
 //! Tests a real controller process that requires tokens. Covers the initial admin token, `brigade ctl` with and without a token, and
 //! restarts. Also checks that no token leaks into logs or data.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use brigade_testkit::process;
 use process::{Ended, Kitchen, Node, brigade, run};
 use serde_json::Value;
 

@@ -1,12 +1,10 @@
 //! Tests the example files in cluster/: the node configurations are valid, and the broker limits each user to its own topics.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use brigade::mqtt::{Client, Options, Publication, Qos};
+use brigade_testkit::process;
 use process::{Kitchen, Process, brigade, free_address, run, wait_for};
 use serde_json::json;
 
@@ -122,7 +120,7 @@ fn broker(kind: BrokerKind, dir: &Path) -> (Process, String) {
 fn mosquitto(dir: &Path, address: &str, passwords: &Path) -> Command {
     let (host, port) = address.split_once(':').expect("an address has a port");
     let text = std::fs::read_to_string(file("mosquitto.conf")).expect("the file exists");
-    // Leave out the TLS listeners, which `tests/enrol.rs` covers.
+    // Leave out the TLS listeners, which `tests/enrol` covers.
     let common = text.find("use_username_as_clientid").expect("the example sets use_username_as_clientid");
     let text = format!("listener {port} {host}\n{}", &text[common..]);
     let text = text.replace("/etc/mosquitto/brigade.passwd", &passwords.to_string_lossy());

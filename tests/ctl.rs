@@ -1,11 +1,9 @@
 //! Tests `brigade ctl` as a separate process: the live view, the menu and settings, the debug bundle, and shell completions.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
+use brigade_testkit::process;
 use process::{Ended, Kitchen, brigade, free_address, run};
 use serde_json::Value;
 

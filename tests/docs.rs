@@ -1,12 +1,10 @@
 //! Tests the documentation: every link must point to an existing page and heading, and the summary must list every page. `make docs` builds
 //! the website.
 
-#[path = "support/pages.rs"]
-mod pages;
-
 use std::path::Path;
 
 use brigade::cli::Cli;
+use brigade_testkit::pages;
 use clap::CommandFactory;
 use pages::pages;
 

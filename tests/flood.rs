@@ -2,14 +2,12 @@
 //! controller must keep accepting orders, and its memory use must stay bounded. `--nocapture` prints the measurements; see
 //! docs/develop/performance.md for sample results from one machine.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 use brigade::tls::Dialer;
+use brigade_testkit::process;
 use process::{Kitchen, PATIENCE, wait_for};
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

@@ -3,9 +3,6 @@
 //! The controller runs as a separate process. The devices and the tablet's server run in the test process. The simulated person sends the
 //! same HTTP requests as the buttons of the tablet's page, and moves pizzas in the simulated world.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
@@ -16,6 +13,7 @@ use brigade::device::runtime;
 use brigade::device::sim::{Place, World};
 use brigade::protocol::Id;
 use brigade::tls::Dialer;
+use brigade_testkit::process;
 use process::{Kitchen, brigade, run, wait_for};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;

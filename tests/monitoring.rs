@@ -1,13 +1,11 @@
 //! Tests the files in cluster/monitoring/. The alerts and the dashboard may use only metrics that the program exports, and promtool must
 //! accept every file.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use brigade_testkit::process;
 use process::Kitchen;
 use serde_json::{Value, json};
 

@@ -1,12 +1,10 @@
 //! Tests backup and restore with `brigade ctl`. In one test, the devices keep running while the kitchen is restored. They must then accept
 //! instructions from the restored kitchen, which must finish the open orders.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use brigade_testkit::process;
 use process::{Ended, Kitchen, Process, brigade, run, wait_for};
 use serde_json::Value;
 

@@ -3,15 +3,13 @@
 #[path = "../crates/device/examples/oven.rs"]
 #[expect(dead_code, reason = "the test replaces `main`")]
 mod example;
-#[path = "support/python.rs"]
-mod python;
-#[path = "support/session_controller.rs"]
-mod session_controller;
 
 use brigade::device::line::{self, Line, LineHandle};
 use brigade::history::DeviceFact;
 use brigade::mqtt::broker::testing::AnyBroker;
 use brigade::protocol::*;
+use brigade_testkit::python;
+use brigade_testkit::session_controller;
 use python::Robot;
 use session_controller::{Controller, task};
 use tokio_util::sync::CancellationToken;

@@ -1,10 +1,8 @@
 //! Tests controllers that can't start. They must exit with a non-zero code and print a single clear error message, never a backtrace.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::path::Path;
 
+use brigade_testkit::process;
 use process::{Ended, Kitchen, Node, brigade, free_address, run, wait_for};
 
 /// Runs `brigade controller` with the given configuration.

@@ -1,12 +1,10 @@
 //! Tests the traces that a collector receives from a real kitchen.
 
-#[path = "support/process.rs"]
-mod process;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
 use brigade::node::traces::trace_id;
+use brigade_testkit::process;
 use process::{Kitchen, wait_for};
 use serde_json::Value;
 

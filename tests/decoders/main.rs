@@ -11,7 +11,7 @@
 mod asyncapi;
 mod files;
 mod mqtt;
-#[path = "../support/mutation.rs"]
-mod mutation;
 mod record;
 mod rows;
+
+use brigade_testkit::mutation;

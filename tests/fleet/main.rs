@@ -8,16 +8,13 @@
 mod changes;
 mod fleet;
 mod killed;
-#[allow(dead_code, reason = "shared with the tests of the backend")]
-#[path = "../support/fake_kitchen.rs"]
-mod kitchen;
 mod link;
-#[path = "../support/patience.rs"]
-mod patience;
 mod verdict;
 
 use std::time::Duration;
 
+use brigade_testkit::fake_kitchen as kitchen;
+use brigade_testkit::patience;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 

@@ -1,12 +1,10 @@
 //! Tests the OpenAPI document. It must match the golden file, and list exactly the routes that the API serves. Every response in this test
 //! suite must also conform to it: `support::send` calls `check_answer` for each response.
 
-#[path = "../support/described.rs"]
-mod described;
-
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
+use brigade_testkit::described;
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 

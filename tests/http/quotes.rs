@@ -1,4 +1,4 @@
-//! Tests quotes and explanations in a kitchen without devices. tests/cli.rs tests them with devices.
+//! Tests quotes and explanations in a kitchen without devices. tests/cli tests them with devices.
 
 use reqwest::StatusCode;
 use serde_json::json;

@@ -1,14 +1,11 @@
 //! Tests the kitchen's webhooks: which targets are allowed, how secrets are handled, and delivery after the leader is killed.
 
-#[path = "../support/process.rs"]
-mod process;
-#[path = "../support/receiver.rs"]
-mod receiver;
-
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use brigade::kitchen::webhooks::{Delivery, Secret, SendResult, Webhook};
+use brigade_testkit::process;
+use brigade_testkit::receiver;
 use brigade_web::webhook::{Job, Options, Sender, sign_message};
 use reqwest::StatusCode;
 use serde_json::{Value, json};

@@ -1,9 +1,7 @@
 //! Tests how replicas report dead peers, reused node IDs and incorrect clocks.
 
-#[path = "../power/shim.rs"]
-mod shim;
-
 use super::*;
+use brigade_testkit::shim;
 
 impl Site {
     fn wait_for_line(&self, node: u64, start: usize, text: &str) -> String {

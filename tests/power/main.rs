@@ -11,8 +11,7 @@ mod founding;
 mod full;
 mod image;
 mod ledger;
-#[path = "../support/patience.rs"]
-mod patience;
 mod rounds;
-mod shim;
 mod site;
+
+use brigade_testkit::{patience, shim};

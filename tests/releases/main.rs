@@ -4,13 +4,11 @@
 //! simulation, `log-script.gz` is the scripted day, `states-*.txt` contains their hashes, and `data.tar.gz` is the data directory of a
 //! replica. docs/develop/rules-versions.md describes when and how to create these files. They are never changed.
 
-#[path = "../support/process.rs"]
-mod process;
-
 mod coverage;
 mod directory;
 mod log;
 
+use brigade_testkit::process;
 use std::path::{Path, PathBuf};
 
 /// Returns the directory of each release, oldest first.

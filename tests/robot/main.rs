@@ -12,9 +12,7 @@ mod interface;
 mod kills;
 mod menu;
 mod output;
-#[path = "../support/process.rs"]
-mod process;
 mod rig;
-#[allow(dead_code, reason = "this test program uses only some of the items")]
-#[path = "../support/session_controller.rs"]
-mod session_controller;
+
+use brigade_testkit::process;
+use brigade_testkit::session_controller;

@@ -3,10 +3,9 @@
 use std::path::PathBuf;
 
 use brigade::mqtt::broker::{Broker, Options};
-use brigade::protocol::{Action, Mode, Op, State, TaskLine, TaskStart};
 
 use crate::process::{Process, brigade};
-use crate::session_controller::{Controller, task};
+use crate::session_controller::Controller;
 
 /// The first lines of the TOML table for the device `arm`.
 pub const ROBOT: &str = "[[device]]\nid = 'arm'\nkind = 'robot.before_oven'\n";
@@ -63,34 +62,5 @@ impl Drop for Rig {
         if std::thread::panicking() {
             eprintln!("{}\n{}\n{}", self.read_file("cell.toml"), self.read_file("machine.sh"), self.read_file("log"));
         }
-    }
-}
-
-impl Controller {
-    pub async fn wait_for_state(&mut self, device: &str, matches: impl Fn(&State) -> bool) -> State {
-        self.until("a matching state", |c| c.states.get(device).filter(|state| matches(state)).cloned()).await
-    }
-
-    /// Waits until the device is ready and has a lease. A device without a lease may be reconnecting, and could miss an instruction. This
-    /// controller never resends instructions, so the device would never receive it.
-    pub async fn wait_until_ready(&mut self, device: &str) -> State {
-        self.wait_for_state(device, |state| {
-            state.fence.epoch.0 > 0 && state.mode == Mode::Automatic && state.errors.is_empty()
-        })
-        .await
-    }
-
-    /// Runs a task to completion, and acknowledges it.
-    pub async fn run_task(&mut self, device: &str, task: TaskStart) -> TaskLine {
-        self.wait_until_ready(device).await;
-        self.start(device, task.clone());
-        let has_ended = |line: &&TaskLine| line.attempt == task.attempt && line.st.is_over();
-        let line = self.until("the task to end", |c| c.states[device].tasks.iter().find(has_ended).cloned()).await;
-        self.instruct(device, Op::Ack(task.attempt));
-        line
-    }
-
-    pub async fn run_action(&mut self, device: &str, action: Action) -> TaskLine {
-        self.run_task(device, task(&action.to_string(), action, 1_500)).await
     }
 }

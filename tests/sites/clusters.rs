@@ -9,7 +9,21 @@ use serde_json::{Value, json};
 
 use crate::process::{Kitchen, PATIENCE, wait_for};
 
-impl Kitchen {
+/// The steps that these tests share.
+trait ClusterSteps {
+    fn open_copy(&self) -> Self;
+    fn read_id(&self) -> String;
+    fn with_bound_devices(self) -> Self;
+    fn list_incidents(&self) -> Vec<Value>;
+    fn wait_for_incident(&self, text: &str) -> Value;
+    fn decide(&self, incident: &Value, decision: &str);
+    fn cook(&self, order: &str);
+    fn assert_silent(&self);
+    fn wipe(&mut self);
+    fn forge_claim(&self, kitchen: &str, epoch: u64);
+}
+
+impl ClusterSteps for Kitchen {
     fn open_copy(&self) -> Self {
         Self::open_at(Some(self.node.broker.clone()))
     }

@@ -12,8 +12,3 @@ pub mod leader;
 pub mod node;
 mod offers;
 mod site;
-
-/// Mutates valid input for the decoder tests. Shared with tests/decoders.
-#[cfg(test)]
-#[path = "../../../tests/support/mutation.rs"]
-mod mutation;

@@ -15,10 +15,10 @@ use brigade_kitchen::{Command, Entry, Epoch, NewOrder, NewToken, Role, Rules};
 
 use super::codec::{decode, encode};
 use super::types::{ApplyResult, LogEntry, LogId, Observed, Proposal, SnapshotMeta, StoredMembership, Types, Vote};
-use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
 use crate::snapshot::file::{Part, SnapshotReader, SnapshotWriter, checksum};
 use crate::storage::identity::{Identity, VoteSeen};
 use crate::transport::wire::Refused;
+use brigade_testkit::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 fn log_id(index: u64) -> LogId {
     openraft::testing::log_id::<Types>(3, 1, index)

@@ -49,8 +49,3 @@ pub use storage::space::Space;
 pub use transport::server;
 pub use transport::wire::Refused;
 pub use types::{Observed, Peer};
-
-/// Generates mutated input for the decoder tests. Shared with tests/decoders.
-#[cfg(test)]
-#[path = "../../../tests/support/mutation.rs"]
-mod mutation;

@@ -4,11 +4,9 @@
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
+use brigade_testkit::patience;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
-
-#[path = "../../../tests/support/patience.rs"]
-mod patience;
 
 use patience::wait_for;
 

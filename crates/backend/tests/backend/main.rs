@@ -6,8 +6,6 @@ mod contract;
 mod exchanging;
 mod imports;
 mod isolation;
-#[path = "../../../../tests/support/fake_kitchen.rs"]
-mod kitchen;
 mod leases;
 mod menu;
 mod operating;
@@ -22,3 +20,5 @@ mod tokens;
 mod two_instances;
 mod upgrading;
 mod webhooks;
+
+use brigade_testkit::fake_kitchen as kitchen;

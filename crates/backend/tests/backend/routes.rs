@@ -1,8 +1,5 @@
 //! Tests the OpenAPI description: every route that it lists exists, and requires a token unless it is marked as public.
 
-#[path = "../../../../tests/support/described.rs"]
-pub mod described;
-
 use std::sync::OnceLock;
 
 use described::{Description, Got};
@@ -11,6 +8,7 @@ use serde_json::Value;
 
 use super::support::{Kind, Site, plain};
 use brigade_net::tls::Dialer;
+pub use brigade_testkit::described;
 use brigade_web::ProblemKind;
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/golden/backend_openapi.json");

@@ -1,12 +1,10 @@
 //! Tests the backend's webhooks with a real receiver.
 
-#[path = "../../../../tests/support/receiver.rs"]
-mod receiver;
-
 use brigade_backend::Options;
 use brigade_backend::store::{Store, expire_deliveries};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::Progress;
+use brigade_testkit::receiver;
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -27,7 +27,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::views::incident::DecisionBody;
 use crate::http::views::recipe::{RecipeBody, SettingsBody};
-use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
+use brigade_testkit::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 fn text<T: Serialize>(value: &T) -> Vec<u8> {
     serde_json::to_vec(value).expect("all keys are strings")

@@ -1,4 +1,4 @@
-//! Compiles a C file from this directory into a library that can be preloaded.
+//! Compiles a C file into a library that can be preloaded.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -2,15 +2,12 @@
 //!
 //! `UPDATE_GOLDEN=1 cargo test --test cli` updates the golden files.
 
-#[path = "cli/backend.rs"]
 mod backend;
-#[path = "support/process.rs"]
-mod process;
-#[path = "cli/simulate.rs"]
 mod simulate;
 
 use std::path::PathBuf;
 
+use brigade_testkit::process;
 use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_for};
 use serde_json::Value;
 

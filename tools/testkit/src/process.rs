@@ -1,22 +1,19 @@
 //! Runs a single-node kitchen and its devices as separate processes. Dropping a `Process` or `Kitchen` kills its processes.
-#![allow(dead_code, reason = "each test program uses only some of the items")]
-
-#[path = "patience.rs"]
-mod patience;
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use brigade::loopback::Claim;
-use brigade::tls::Dialer;
+use brigade_net::loopback::Claim;
+use brigade_net::tls::Dialer;
 use serde_json::{Value, json};
 
-pub use patience::{PATIENCE, wait_for};
+pub use crate::patience::{PATIENCE, wait_for};
 
 /// Returns a command that runs `brigade`. Backtraces are enabled, so that tests can detect a panic in the output.
 pub fn brigade(args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_brigade"));
+    let program = std::env::var_os("CARGO_BIN_EXE_brigade").expect("Cargo runs this test, in the package `brigade`");
+    let mut command = Command::new(program);
     command
         .args(args)
         .env("RUST_BACKTRACE", "full")
@@ -335,5 +332,41 @@ impl Kitchen {
             "the first tenure has ended:\n{}",
             self.log_end()
         );
+    }
+}
+
+impl Kitchen {
+    /// Runs `brigade ctl` and returns its output. Panics if it fails.
+    pub fn ctl(&self, words: &[&str]) -> String {
+        let ended = run(brigade(&[&["ctl", "--api", &self.api()], words].concat()));
+        assert_eq!(ended.code(), 0, "{}", ended.stderr);
+        ended.stdout
+    }
+
+    /// Starts a device named `x1`. `keys` contains extra settings to add to the device's line file.
+    pub fn start_device(&self, kind: &str, keys: &str) -> Process {
+        self.start_device_with(kind, keys, "")
+    }
+
+    /// Like `start_device`, but also adds `device_keys` to the device's own table.
+    pub fn start_device_with(&self, kind: &str, keys: &str, device_keys: &str) -> Process {
+        let (path, broker) = (self.dir.path().join("x1.toml"), &self.node.broker);
+        let text = format!(
+            "kitchen = 'k1'\nbrokers = ['{broker}']\n{keys}\n[[device]]\nid = 'x1'\nkind = '{kind}'\n{device_keys}"
+        );
+        std::fs::write(&path, text).unwrap();
+        Process::start(brigade(&["device", "--line", &path.to_string_lossy()]), &path.with_extension("log"))
+    }
+
+    #[track_caller]
+    pub fn wait_for_field(&self, path: &str, field: &str, value: &str) {
+        wait_for(&format!("{field} of {path} to be {value}"), || (self.get(path).body[field] == value).then_some(()));
+    }
+
+    /// Adds top-level keys to the configuration, and restarts the node.
+    pub fn restart_with(&mut self, keys: &str) {
+        self.node.more = format!("{keys}\n{}", self.node.more);
+        self.node.write("node.toml");
+        self.restart();
     }
 }

@@ -1,6 +1,5 @@
 //! Validates responses against the OpenAPI document: the status must be documented, required headers must be present, and the body must
 //! match the schema.
-#![allow(dead_code, reason = "each test program uses only some of the items")]
 
 use std::collections::BTreeMap;
 

@@ -2,21 +2,16 @@
 //!
 //! According to the devices' own record, no pizza may be lost, made twice or burnt.
 
-#[path = "demo/control.rs"]
 mod control;
-#[path = "demo/losses.rs"]
 mod losses;
-#[path = "support/process.rs"]
-mod process;
-#[path = "support/python.rs"]
-mod python;
-#[path = "demo/replay.rs"]
 mod replay;
 
 use std::process::{Command, Output};
 
 use brigade::device::line::Line;
 use brigade::mqtt::{Client, Error, Event, Options};
+use brigade_testkit::process;
+use brigade_testkit::python;
 use process::wait_for;
 use python::Robot;
 use serde_json::Value;

@@ -1,6 +1,5 @@
 //! Generates input for decoders: either arbitrary bytes or mutated valid input. Mutations include flipped bits, missing or repeated parts,
-//! extreme numbers and deep nesting. The `survives` function checks the rules that apply to every decoder. This file is also included by
-//! tests in `crates/replica/src/` and `crates/controller/src/http/`.
+//! extreme numbers and deep nesting. The `survives` function checks the rules that apply to every decoder.
 
 use std::fmt::Display;
 

@@ -1,20 +1,15 @@
 //! Tests node failure, replacement and maintenance with real controller processes while orders are in progress, with and without a witness.
 
-#[path = "members/addresses.rs"]
 mod addresses;
-#[path = "members/headline.rs"]
 mod headline;
-#[path = "support/process.rs"]
-mod process;
-#[path = "members/reports.rs"]
 mod reports;
-#[path = "members/variables.rs"]
 mod variables;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use brigade_testkit::process;
 use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
 

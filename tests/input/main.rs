@@ -1,19 +1,13 @@
 //! Sends bad input to real controller processes over HTTP and MQTT. Bad requests must be refused with a specific problem type, bad input must
 //! change nothing, and the process must keep running. tests/start.rs covers invalid configurations.
 
-#[path = "support/process.rs"]
-mod process;
-
-#[path = "input/connections.rs"]
 mod connections;
-#[path = "input/logs.rs"]
 mod logs;
-#[path = "input/rates.rs"]
 mod rates;
-#[path = "input/secrets.rs"]
 mod secrets;
 
 use brigade::kitchen::recipe::SPAN_MS_MAX;
+use brigade_testkit::process;
 use std::time::{Duration, Instant};
 
 use brigade::mqtt::broker::testing::{AnyBroker, Mosquitto};

@@ -1,6 +1,5 @@
 //! Runs `robot.py`, which was written using only the documentation in docs/, as a third-party robot would be.
 
-use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 /// A robot process that is killed on drop.
@@ -15,10 +14,7 @@ impl Drop for Robot {
 
 impl Robot {
     pub fn start(broker: &str, kitchen: &str, id: &str) -> Self {
-        // Several packages include this file, so look for the script in the parent directories, too.
-        let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-        let script = folders.find_map(|dir| Some(dir.join("tests/python/robot.py")).filter(|file| file.exists()));
-        let script = script.expect("robot.py is in the repository");
+        let script = crate::repository().join("tests/python/robot.py");
         let mut command = Command::new(interpreter());
         command.arg(script).args([broker, kitchen, id]).stdin(Stdio::null());
         Self(command.spawn().expect("Python can be started"))

@@ -2,17 +2,10 @@
 //! configured with the files that enrolment creates. The controller and the devices connect over TLS with their new keys. The broker must
 //! refuse clients without a key, and clients with another device's key.
 
-#[path = "enrol/adapter.rs"]
 mod adapter;
-#[path = "enrol/copies.rs"]
 mod copies;
-#[path = "enrol/format.rs"]
 mod format;
-#[path = "enrol/keys.rs"]
 mod keys;
-#[path = "support/process.rs"]
-mod process;
-#[path = "enrol/thieves.rs"]
 mod thieves;
 
 use std::path::{Path, PathBuf};
@@ -21,6 +14,7 @@ use std::process::Command;
 use brigade::mqtt::{Client, Event, Options, Publication, Qos};
 use brigade::protocol::signature::{PublicKey, SigningKey};
 use brigade::tls::Dialer;
+use brigade_testkit::process;
 use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;

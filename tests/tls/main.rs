@@ -1,11 +1,7 @@
 //! Tests a three-node kitchen that uses TLS for the API, the broker and the connections between replicas. Clients without the required
 //! certificate must get no response.
 
-#[path = "tls/networks.rs"]
 mod networks;
-#[path = "support/process.rs"]
-mod process;
-#[path = "tls/thieves.rs"]
 mod thieves;
 
 use std::collections::BTreeMap;
@@ -14,6 +10,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use brigade::tls::{Dialer, Identity, PeerHttp};
+use brigade_testkit::process;
 use process::{Process, brigade, free_address, run, wait_for};
 use reqwest::header::AUTHORIZATION;
 use serde_json::{Value, json};

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 /// Returns the path and text of every Markdown page in the documentation.
 pub fn pages() -> Vec<(PathBuf, String)> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = crate::repository();
     let mut pages: Vec<PathBuf> = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md", "cluster/README.md"]
         .iter()
         .map(|page| root.join(page))
