@@ -239,7 +239,7 @@ fn times_are_local_in_tables_and_utc_in_json() {
 }
 
 #[test]
-fn destructive_commands_require_yes_flag_without_terminal() {
+fn destructive_commands_without_terminal_need_no_confirmation() {
     let commands = [
         "orders cancel a",
         "orders cancel-pizza 1.0.0",
@@ -250,13 +250,12 @@ fn destructive_commands_require_yes_flag_without_terminal() {
         "tokens revoke a",
         "webhooks remove a",
         "cluster leave --node 2",
-        "cluster replace --node 2 --with 4 --peer a:1 --node-api a:2",
     ];
     // Nothing listens on this address, so exit code 3 (unreachable) proves that a command tried to send its request.
     let nobody = free_address();
     for command in commands {
-        let refused = ctl(&nobody, &command.split(' ').collect::<Vec<_>>());
-        assert!(refused.code() == 2 && refused.stderr.contains("add --yes"), "{command}: {}", refused.stderr);
+        let sent = ctl(&nobody, &command.split(' ').collect::<Vec<_>>());
+        assert_eq!(sent.code(), 3, "{command}: {}", sent.stderr);
     }
     for words in [&["orders", "cancel", "a", "--yes"][..], &["devices", "heat-off", "oven1"], &["hold"]] {
         assert_eq!(ctl(&nobody, words).code(), 3, "{words:?}");

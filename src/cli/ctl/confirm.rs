@@ -7,20 +7,18 @@ use crate::kitchen::text::escape_controls;
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Confirm {
-    /// Do not ask for confirmation; required in non-interactive use.
+    /// Do not ask for confirmation on a terminal.
     #[arg(long, short, display_order = 90)]
     yes: bool,
 }
 
 impl Confirm {
-    /// Returns an error unless the user agrees. `effect` completes the sentence "This will …".
+    /// Returns an error if the user declines. `effect` completes the sentence "This will …". A script has no terminal, and is not asked.
     pub fn ask(&self, effect: &str) -> Result<(), Failure> {
-        let effect = escape_controls(effect);
-        match (self.yes, io::stdin().is_terminal() && io::stderr().is_terminal()) {
-            (true, _) => Ok(()),
-            (false, true) => prompt(&effect, io::stdin().lock(), io::stderr()),
-            (false, false) => Err(Failure::Unconfirmed { effect }),
+        if self.yes || !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+            return Ok(());
         }
+        prompt(&escape_controls(effect), io::stdin().lock(), io::stderr())
     }
 }
 

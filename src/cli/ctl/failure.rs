@@ -26,7 +26,7 @@ pub enum Failure {
     /// The command needs a reason for the audit log.
     #[error("this command requires a reason for the audit log: add --reason TEXT")]
     NoReason,
-    /// The command needs confirmation because it can't be undone, but there is no terminal on which to prompt the user.
+    /// Never returned: a command without a terminal needs no confirmation. Kept for programs that match on this variant.
     #[error("this command will {effect}. To confirm, add --yes")]
     Unconfirmed { effect: String },
     /// The user did not confirm the command.
@@ -110,7 +110,7 @@ impl Failure {
         matches!(self, Self::Refused(refused) if matches!(refused.word.as_str(), "no-quorum" | "no-leader"))
     }
 
-    /// Returns the exit code: 2 if a required reason or --yes is missing (as for other usage errors), 3 if no replica could be reached, and
+    /// Returns the exit code: 2 if a required reason is missing (as for other usage errors), 3 if no replica could be reached, and
     /// 1 otherwise.
     pub fn exit_code(&self) -> u8 {
         match self {
