@@ -27,6 +27,9 @@ async fn api_refuses_control_characters() {
         ("/v1/recipes/{id}", "oven_program"),
     ];
     for ((route, field), control) in fields.into_iter().flat_map(|field| CONTROLS.map(|control| (field, control))) {
+        if field == "reason" && matches!(control, '\n' | '\r') {
+            continue;
+        }
         let (path, mut sent) = (route.replace("{id}", "7"), body("POST", route, &Value::Null));
         sent[field] = format!("a{control}b").into();
         let answer =
@@ -34,13 +37,24 @@ async fn api_refuses_control_characters() {
         answer.problem(422, "invalid");
     }
     // A header that is not UTF-8 is read as Latin-1.
-    for header in [b"a\x9bb".as_slice(), b"a\tb", "a\u{202e}b".as_bytes()] {
+    for header in [b"a\x9bb".as_slice(), "a\u{202e}b".as_bytes()] {
         send(client().post(kitchen.url(1, "/v1/kitchen/drain")).header("brigade-reason", header))
             .await
             .problem(422, "invalid");
     }
     assert_eq!(kitchen.get("/v1/audit").await.expect(StatusCode::OK)["items"], json!([]));
     kitchen.post("/v1/kitchen/drain", json!({ "actor": "Jürgen", "reason": "ניקוי 🍕" })).await.expect(StatusCode::OK);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn reason_with_line_breaks_is_recorded_as_one_line() {
+    let kitchen = Kitchen::without_menu(1).await;
+    kitchen
+        .post("/v1/kitchen/drain", json!({ "reason": "oven 1\r\nrattles\nand\tsmokes" }))
+        .await
+        .expect(StatusCode::OK);
+    let audit = kitchen.get("/v1/audit").await;
+    assert_eq!(audit.expect(StatusCode::OK)["items"][0]["reason"], "oven 1 rattles and smokes");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -16,6 +16,11 @@ pub fn refuse_controls(name: &str, text: &str) -> Result<(), String> {
     }
 }
 
+/// Replaces each line break and tab with a space.
+pub fn join_lines(text: &str) -> String {
+    text.replace("\r\n", " ").replace(['\n', '\r', '\t'], " ")
+}
+
 /// Replaces each control character with its JSON escape, such as `\u001b`. Applying this to a line of JSON does not change its meaning.
 pub fn escape_controls(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());

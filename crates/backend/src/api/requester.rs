@@ -13,12 +13,12 @@ use brigade_web::access::token::format_actor;
 
 use crate::access::Caller;
 use crate::store::AuditEntry;
-use brigade_types::text::is_control;
+use brigade_types::text::{is_control, join_lines};
 
 use super::extract::key_of;
 use super::problems::{Kind, Problem};
 
-/// Name and reason to record with a request. Neither may contain control characters.
+/// Name and reason to record with a request. Line breaks in the reason become spaces. Other control characters are refused.
 #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Word {
@@ -40,7 +40,7 @@ impl Word {
         if let Some(actor) = check_text("actor", self.actor, 100)? {
             entry.actor = format_actor(&entry.name, Some(&actor));
         }
-        if let Some(reason) = check_text("reason", self.reason, 200)? {
+        if let Some(reason) = check_text("reason", self.reason.as_deref().map(join_lines), 200)? {
             entry.reason = reason;
         }
         Ok(())

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::AuditContext;
+use brigade_kitchen::text::join_lines;
 
 use super::access::Caller;
 use super::extract::check_text;
@@ -81,7 +82,7 @@ impl Requester {
         Ok(AuditContext {
             actor: self.caller.actor(actor.as_deref()),
             role: self.caller.token_role(),
-            reason: check_text("reason", reason, REASON_LENGTH_MAX)?,
+            reason: check_text("reason", join_lines(&reason), REASON_LENGTH_MAX)?,
             ..AuditContext::default()
         })
     }
