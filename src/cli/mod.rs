@@ -19,6 +19,7 @@ pub mod health;
 pub mod human;
 pub mod local;
 pub mod simulate;
+mod tools;
 
 pub use brigade_adapter::command as robot;
 
@@ -58,6 +59,15 @@ enum Command {
     Ctl(ctl::Command),
     /// Print a shell completion script
     Completions(completions::Args),
+    /// Run brigade-bench
+    #[command(hide = true, disable_help_flag = true)]
+    Bench(tools::Args),
+    /// Run brigade-check-history
+    #[command(hide = true, disable_help_flag = true)]
+    CheckHistory(tools::Args),
+    /// Run brigade-conform
+    #[command(hide = true, disable_help_flag = true)]
+    Conform(tools::Args),
 }
 
 /// Runs the program. The exit code is 0 on success, 1 if the command failed or was refused, 2 for invalid arguments or configuration, 3 if
@@ -86,6 +96,9 @@ pub fn main() -> ExitCode {
             Command::Health(args) => exit_code(health::run(args).await),
             Command::Ctl(args) => ctl::run(args).await,
             Command::Completions(args) => exit_code(completions::run(&args)),
+            Command::Bench(args) => exit_code(tools::run("brigade-bench", &args)),
+            Command::CheckHistory(args) => exit_code(tools::run("brigade-check-history", &args)),
+            Command::Conform(args) => exit_code(tools::run("brigade-conform", &args)),
         }
     });
     runtime.shutdown_timeout(std::time::Duration::from_secs(5));

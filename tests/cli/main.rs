@@ -4,6 +4,7 @@
 
 mod backend;
 mod simulate;
+mod tools;
 
 use std::path::PathBuf;
 
