@@ -28,6 +28,7 @@ pub struct Caller {
     /// The token's database row. None if the caller used `operator_token` from the configuration.
     token: Option<TokenRow>,
     is_weak: bool,
+    is_root: bool,
 }
 
 impl Credential for Caller {
@@ -51,9 +52,10 @@ impl Caller {
         self.id().unwrap_or_default().to_owned()
     }
 
-    /// Returns true if the caller used `operator_token` from the configuration.
+    /// Returns true if the caller used `operator_token` from the configuration. While none is configured, the operator tokens from release
+    /// 0.1.0 take its place.
     pub fn is_root(&self) -> bool {
-        self.token.is_none()
+        self.is_root
     }
 
     /// Caps `wait` at the token's remaining lifetime.
@@ -91,9 +93,23 @@ impl Backend {
         let stored = self.store().token(&hash).await?;
         if self.options().operator_token.as_ref().is_some_and(|own| token::is_same(&token::hash(own), &hash)) {
             let holder = Holder { role: Role::Operator, name: CONFIGURED_OPERATOR.to_owned() };
-            return Ok(Some(Caller { holder, token: None, is_weak: self.options().has_weak_token() }));
+            return Ok(Some(Caller { holder, token: None, is_weak: self.options().has_weak_token(), is_root: true }));
         }
-        Ok(stored.map(|row| Caller { holder: row.holder.clone(), token: Some(row), is_weak: false }))
+        Ok(stored.map(|row| {
+            let is_root = self.options().operator_token.is_none() && row.is_founding_operator();
+            Caller { holder: row.holder.clone(), token: Some(row), is_weak: false, is_root }
+        }))
+    }
+
+    /// Ensures that `operator_token` is valid only while it is configured.
+    pub(crate) async fn forget_configured_token(&self) -> Result<(), Error> {
+        let Some(hash) = self.options().operator_token.as_deref().map(token::hash) else { return Ok(()) };
+        if !self.store().token(&hash).await?.is_some_and(|row| row.is_founding_operator()) {
+            return Ok(());
+        }
+        self.store()
+            .write(move |c| Box::pin(async move { store::remove_copy_of_configured_token(c, &hash).await }))
+            .await
     }
 
     /// Returns false if the caller's token has expired or been revoked.

@@ -102,6 +102,7 @@ impl Backend {
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stop,
         }));
+        backend.forget_configured_token().await?;
         backend.refresh().await?;
         Ok(backend)
     }

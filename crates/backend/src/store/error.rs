@@ -12,6 +12,9 @@ pub enum Error {
     /// The schema can't be migrated.
     #[error("the database schema can't be migrated")]
     Migrate(#[source] sqlx::migrate::MigrateError),
+    /// The SQLite file can't be copied before a migration. The database is unchanged.
+    #[error("the database was not upgraded, because it can't be copied to {}. Make room for that file", path.display())]
+    Backup { path: std::path::PathBuf, source: sqlx::Error },
     /// The database did not respond, or rejected a statement.
     #[error("the database operation failed")]
     Database(#[from] sqlx::Error),

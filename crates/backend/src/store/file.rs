@@ -1,20 +1,22 @@
-//! Keeps the SQLite files private. They contain the customers' locations, and the tokens for the kitchens that the backend polls.
+//! Keeps the SQLite files private, and copies them before a migration. They contain the customers' locations, and the tokens for the kitchens that the backend polls.
 
 use std::fs::{self, OpenOptions, Permissions};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use sqlx::AnyPool;
 use sqlx::any::AnyConnectOptions;
 use sqlx::sqlite::SqliteConnectOptions;
 
-const PRIVATE: u32 = 0o600;
+use brigade_net::files::{self, PRIVATE};
+
+use super::Error;
 
 /// Creates the database file with mode 0600, or tightens the permissions of existing files. SQLite creates new journals with the same mode
 /// as the database file.
 pub(super) fn make_private(url: &str) -> Result<(), sqlx::Error> {
-    let options = SqliteConnectOptions::try_from(&url.parse::<AnyConnectOptions>()?)?;
-    let path = options.get_filename();
+    let path = &find_path(url)?;
     // SQLite treats a name that starts with `file:` as a URI. In-memory databases use names of this form.
     if url.contains("mode=rwc") && !path.to_string_lossy().starts_with("file:") {
         create(path)?;
@@ -26,6 +28,29 @@ pub(super) fn make_private(url: &str) -> Result<(), sqlx::Error> {
         }
     }
     Ok(())
+}
+
+fn find_path(url: &str) -> Result<PathBuf, sqlx::Error> {
+    Ok(SqliteConnectOptions::try_from(&url.parse::<AnyConnectOptions>()?)?.get_filename().to_owned())
+}
+
+/// Copies the database to `FILE.schema-N.backup`. An older release can't open the database after a migration, but it can open this copy.
+pub(super) async fn back_up(pool: &AnyPool, url: &str, schema: usize) -> Result<(), Error> {
+    let path = find_path(url).map_err(Error::open)?.with_added_extension(format!("schema-{schema}.backup"));
+    copy_database(pool, &path).await.map_err(|source| Error::Backup { path: path.clone(), source })?;
+    let path = path.display();
+    tracing::info!(%path, "Copied the database to {path} before upgrading it from schema {schema}");
+    Ok(())
+}
+
+async fn copy_database(pool: &AnyPool, path: &Path) -> Result<(), sqlx::Error> {
+    let partial = path.with_added_extension("partial");
+    // SQLite accepts an empty file as the target, and keeps its mode.
+    let file = OpenOptions::new().write(true).create(true).truncate(true).mode(PRIVATE).open(&partial)?;
+    let copied = sqlx::query("VACUUM INTO $1").bind(partial.to_string_lossy().into_owned()).execute(pool).await;
+    copied.inspect_err(|_| drop(fs::remove_file(&partial)))?;
+    file.sync_all()?;
+    Ok(files::rename(&partial, path)?)
 }
 
 /// Creates the file if it is missing. An existing file is never opened, because closing a file releases all of this process's locks on it,

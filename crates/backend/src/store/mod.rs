@@ -14,6 +14,7 @@ mod file;
 mod history;
 mod kitchens;
 mod logs;
+mod migrations;
 mod orders;
 mod tokens;
 mod webhooks;
@@ -21,8 +22,7 @@ mod writer;
 
 use futures::future::BoxFuture;
 use sqlx::any::{AnyPoolOptions, AnyRow};
-use sqlx::migrate::{Migration, MigrationType, Migrator};
-use sqlx::{AnyConnection, AnyPool, AssertSqlSafe, Executor, Row, SqlSafeStr};
+use sqlx::{AnyConnection, AnyPool, Executor, Row};
 
 use super::options::Options;
 
@@ -42,19 +42,14 @@ pub use orders::{
     Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order,
     order_in,
 };
-pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, token_in};
+pub use tokens::{
+    Holder, Role, TokenRow, add_token, record_use, remove_copy_of_configured_token, remove_token, remove_tokens,
+    token_in,
+};
 pub use webhooks::{put_webhook, remove_webhook};
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
-
-/// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 4] = [
-    ("the tables", include_str!("schema.sql")),
-    ("access control", include_str!("access.sql")),
-    ("changes to orders", include_str!("amendments.sql")),
-    ("webhooks", include_str!("webhooks.sql")),
-];
 
 /// The database. Clones share its connections.
 #[derive(Clone)]
@@ -79,13 +74,16 @@ impl Store {
         if options.is_postgres() {
             let pool = AnyPoolOptions::new().max_connections(options.connections);
             let pool = pool.connect(&options.database).await.map_err(Error::open)?;
-            migrate(&pool, "BIGSERIAL PRIMARY KEY").await?;
+            migrations::migrate(&pool, "BIGSERIAL PRIMARY KEY").await?;
             return Ok(Self { read: pool.clone(), write: Write::Pool(pool) });
         }
         let url = with_mode(&options.database);
         file::make_private(&url).map_err(Error::open)?;
         let one = sqlite_pool(1).connect(&url).await.map_err(Error::open)?;
-        migrate(&one, "INTEGER PRIMARY KEY AUTOINCREMENT").await?;
+        if let Some(schema) = migrations::find_outdated_schema(&one).await? {
+            file::back_up(&one, &url, schema).await?;
+        }
+        migrations::migrate(&one, "INTEGER PRIMARY KEY AUTOINCREMENT").await?;
         let read = sqlite_pool(4).connect(&url).await.map_err(Error::open)?;
         Ok(Self { read, write: Write::Grouped(writer::Writer::start(one)) })
     }
@@ -142,15 +140,6 @@ fn sqlite_pool(connections: u32) -> AnyPoolOptions {
 
 fn with_mode(url: &str) -> String {
     if url.contains('?') { url.to_owned() } else { format!("{url}?mode=rwc") }
-}
-
-async fn migrate(pool: &AnyPool, serial: &str) -> Result<(), Error> {
-    let one = |(i, (name, sql)): (usize, &(&'static str, &str))| {
-        let sql = sql.replace("{serial}", serial);
-        Migration::new(i as i64 + 1, (*name).into(), MigrationType::Simple, AssertSqlSafe(sql).into_sql_str(), false)
-    };
-    let migrations: Vec<Migration> = MIGRATIONS.iter().enumerate().map(one).collect();
-    Migrator::with_migrations(migrations).run(pool).await.map_err(Error::Migrate)
 }
 
 /// Reads a non-negative integer.

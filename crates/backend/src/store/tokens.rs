@@ -9,6 +9,9 @@ use brigade_net::clock::wall_ms;
 use super::changes::{REVOCATION, add_change};
 use super::{Error, Store, int, number, text};
 
+/// The `added_by` of the operator tokens in a database that was upgraded from release 0.1.0. No token's name contains a space.
+pub(super) const FIRST_RELEASE: &str = "release 0.1.0";
+
 /// Access rights of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(rename_all = "lowercase")]
@@ -83,6 +86,11 @@ pub struct TokenRow {
 }
 
 impl TokenRow {
+    /// Returns true for an operator's token from release 0.1.0, in which every operator could issue tokens.
+    pub fn is_founding_operator(&self) -> bool {
+        self.holder.role == Role::Operator && self.added_by == FIRST_RELEASE
+    }
+
     pub fn ends_wall(&self) -> Option<u64> {
         self.life_ms.map(|life_ms| self.added_wall + life_ms)
     }
@@ -146,6 +154,14 @@ pub async fn record_use(connection: &mut AnyConnection, hash: &str, hour: u64) -
 pub async fn remove_token(connection: &mut AnyConnection, hash: &str) -> Result<(), Error> {
     sqlx::query("DELETE FROM tokens WHERE hash = $1").bind(hash).execute(&mut *connection).await?;
     add_change(connection, REVOCATION, "", wall_ms()).await
+}
+
+/// Deletes the row in which release 0.1.0 stored the configured `operator_token`. With that row, the token would stay valid after it has been
+/// replaced in the configuration.
+pub async fn remove_copy_of_configured_token(connection: &mut AnyConnection, hash: &str) -> Result<(), Error> {
+    let query = sqlx::query("DELETE FROM tokens WHERE hash = $1 AND added_by = $2");
+    query.bind(hash).bind(FIRST_RELEASE).execute(connection).await?;
+    Ok(())
 }
 
 /// Deletes all tokens of a holder.

@@ -3,12 +3,17 @@
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use brigade_backend::store::Store;
+use brigade_backend::{Backend, Options};
 use brigade_web::access::token::hash;
+use brigade_web::{Limits, serve};
 use serde_json::json;
 use sqlx::migrate::{Migration, MigrationType, Migrator};
 use sqlx::{AnyPool, AssertSqlSafe, SqlSafeStr};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 
-use super::support::{Instance, Kind, column, create_database};
+use super::support::{Instance, Kind, column, create_database, plain};
 
 /// Creates a database with the first schema version. Adds one order for each token, using the token as the order's ID.
 async fn fill_old_database(url: &str, serial: &str) -> AnyPool {
@@ -28,7 +33,7 @@ async fn fill_old_database(url: &str, serial: &str) -> AnyPool {
 
 async fn check_upgrade(api: &Instance) {
     let orders = async |token: &str| column(&api.read(token, "/v1/orders").await.1, "id");
-    assert_eq!(api.read("c", "/v1/orders").await.0, 401, "the stored copy of the configured token is deleted");
+    assert_eq!(orders("c").await.len(), 3, "an operator keeps their token");
     assert_eq!(orders("a").await, ["a"]);
     assert_eq!(orders("..").await, [".."]);
     assert_eq!(orders(&api.operator).await.len(), 3);
@@ -55,7 +60,61 @@ async fn old_sqlite_database_is_migrated_and_made_private() {
     std::fs::set_permissions(dir.path().join("brigade.db"), PermissionsExt::from_mode(0o644)).unwrap();
     let api = Instance::start(options).await;
     check_upgrade(&api).await;
-    assert_eq!(read_modes(dir.path()), [0o600; 3]);
+    assert_eq!(read_modes(dir.path()), [0o600; 4]);
+
+    let backup =
+        AnyPool::connect(&format!("sqlite://{}/brigade.db.schema-1.backup", dir.path().display())).await.unwrap();
+    let count = async |sql: &'static str| sqlx::query(sql).fetch_all(&backup).await.unwrap().len();
+    assert_eq!((count("SELECT version FROM _sqlx_migrations").await, count("SELECT id FROM orders").await), (1, 3));
+}
+
+async fn create_old_sqlite_database(dir: &Path) -> Options {
+    let options = create_database(Kind::Sqlite, dir).await.unwrap();
+    fill_old_database(&format!("{}?mode=rwc", options.database), "INTEGER PRIMARY KEY AUTOINCREMENT")
+        .await
+        .close()
+        .await;
+    options
+}
+
+#[tokio::test]
+async fn failed_backup_prevents_migration() {
+    let dir = tempfile::tempdir().unwrap();
+    let options = create_old_sqlite_database(dir.path()).await;
+    let obstacle = dir.path().join("brigade.db.schema-1.backup.partial");
+    std::fs::create_dir(&obstacle).unwrap();
+    let error = Store::open(&options).await.err().expect("the copy can't be written");
+    assert!(error.to_string().contains("brigade.db.schema-1.backup"), "{error}");
+
+    std::fs::remove_dir(&obstacle).unwrap();
+    Store::open(&options).await.unwrap();
+    assert!(dir.path().join("brigade.db.schema-1.backup").exists(), "the first attempt left schema 1 in place");
+}
+
+/// Returns the status with which a backend answers a request for a new token.
+async fn try_to_issue_token(options: Options, token: &str) -> u16 {
+    let router = Backend::open(options, CancellationToken::new()).await.unwrap().router();
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let request = plain().post(format!("http://{}/v1/tokens", listener.local_addr().unwrap())).bearer_auth(token);
+    let _server =
+        AbortOnDropHandle::new(tokio::spawn(serve(listener, router, Limits::default(), CancellationToken::new())));
+    let request = request.header("idempotency-key", "new").json(&json!({ "name": "ann", "role": "operator" }));
+    request.send().await.unwrap().status().as_u16()
+}
+
+#[tokio::test]
+async fn old_operator_token_is_root_until_one_is_configured() {
+    let dir = tempfile::tempdir().unwrap();
+    let options = create_old_sqlite_database(dir.path()).await;
+    let with = |token: Option<&str>| Options { operator_token: token.map(str::to_owned), ..options.clone() };
+    assert_eq!(try_to_issue_token(with(None), "c").await, 201);
+    assert_eq!(try_to_issue_token(with(Some("another root token")), "c").await, 403);
+    assert_eq!(try_to_issue_token(with(Some("c")), "a").await, 403);
+    assert_eq!(
+        try_to_issue_token(with(None), "c").await,
+        401,
+        "a token that was configured ends with its configuration"
+    );
 }
 
 #[tokio::test]

@@ -1,0 +1,46 @@
+//! Brings the database's schema up to date.
+
+use sqlx::migrate::{Migration, MigrationType, Migrator};
+use sqlx::{AnyPool, AssertSqlSafe, SqlSafeStr};
+
+use super::Error;
+use super::tokens::FIRST_RELEASE;
+
+/// Schema migrations, in order. Never edit a migration that has been released.
+const MIGRATIONS: [(&str, &str); 4] = [
+    ("the tables", include_str!("schema.sql")),
+    ("access control", include_str!("access.sql")),
+    ("changes to orders", include_str!("amendments.sql")),
+    ("webhooks", include_str!("webhooks.sql")),
+];
+
+/// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.
+const DELETE_OPERATORS: &str = "DELETE FROM tokens WHERE role = 'operator' AND name = 'operator';";
+
+/// Applies the missing migrations. `serial` is the database's column type for a key that counts up.
+pub(super) async fn migrate(pool: &AnyPool, serial: &str) -> Result<(), Error> {
+    let migrations = (1..)
+        .zip(MIGRATIONS)
+        .map(|(version, (name, sql))| build_migration(version, name, &sql.replace("{serial}", serial)));
+    Migrator::with_migrations(migrations.collect::<Vec<_>>()).run(pool).await.map_err(Error::Migrate)
+}
+
+/// Builds a migration with the checksum of its released text, which existing databases have recorded.
+fn build_migration(version: i64, name: &'static str, released: &str) -> Migration {
+    let to_sql = |text: &str| AssertSqlSafe(text.to_owned()).into_sql_str();
+    let mark_operators = format!("UPDATE tokens SET added_by = '{FIRST_RELEASE}' WHERE role = 'operator';");
+    Migration {
+        sql: to_sql(&released.replace(DELETE_OPERATORS, &mark_operators)),
+        ..Migration::new(version, name.into(), MigrationType::Simple, to_sql(released), false)
+    }
+}
+
+/// Returns the schema version of a SQLite database, if it has one and `migrate` would change it.
+pub(super) async fn find_outdated_schema(pool: &AnyPool) -> Result<Option<usize>, Error> {
+    let table = sqlx::query("SELECT name FROM sqlite_master WHERE name = '_sqlx_migrations'");
+    if table.fetch_optional(pool).await?.is_none() {
+        return Ok(None);
+    }
+    let applied = sqlx::query("SELECT version FROM _sqlx_migrations").fetch_all(pool).await?.len();
+    Ok((1..MIGRATIONS.len()).contains(&applied).then_some(applied))
+}
