@@ -220,7 +220,7 @@ impl Kitchen {
     /// Rejects `.` and `..` as new IDs. They can't be used in a URL path, but a client could still submit them in a JSON document. Since
     /// rules version 4.
     fn check_new_id(&self, id: &str) -> Result<(), Refusal> {
-        if ids::is_dot_segment(id) && self.rules() >= Rules::OWNED_HOLDS {
+        if ids::is_dot_segment(id) && self.rules().refuses_dot_ids() {
             return Err(Refusal::Invalid { what: format!("\"{id}\" is not a valid ID: choose another") });
         }
         Ok(())

@@ -337,16 +337,16 @@ impl Settings {
     /// that version.
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
-        if rules < Rules::OVERDUE_ORDERS {
+        if !rules.asks_about_overdue_orders() {
             (settings.overdue_ms, settings.preheat_ms) = (OVERDUE_MS, PREHEAT_MS);
         }
-        if rules < Rules::FUTURES {
+        if !rules.plans_with_futures() {
             settings.burn_price = BURN_PRICE;
             if self.n_minus_one == NMinusOne::Priced {
                 settings.n_minus_one = NMinusOne::Strict;
             }
         }
-        if rules < Rules::RETENTION {
+        if !rules.limits_archive() {
             (settings.archive_orders_max, settings.food_safety_records_max) = (0, 0);
         }
         settings

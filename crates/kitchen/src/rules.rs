@@ -6,7 +6,8 @@
 //! switches to the new one. The node in charge proposes that entry once every member is running a release that supports the new
 //! version (`leader::rules`). From then on, a node running an older release must stop.
 //!
-//! `Command::since` returns the rules version that a command needs. To add a version, see docs/develop/rules-versions.md.
+//! Each constant names a feature, and each predicate names one change of behaviour. Other code calls the predicates instead of comparing
+//! versions. `Command::since` returns the rules version that a command needs. To add a version, see docs/develop/rules-versions.md.
 
 use std::fmt;
 
@@ -76,6 +77,145 @@ impl Rules {
     pub const TIMED_HOLDS: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
+}
+
+/// Defines one method for each change of behaviour. The method returns true from the given version on.
+macro_rules! predicates {
+    ($($(#[$doc:meta])+ $name:ident: $since:expr,)+) => {
+        impl Rules {
+            $($(#[$doc])+ pub fn $name(self) -> bool {
+                self >= $since
+            })+
+        }
+    };
+}
+
+// A number stands for a released change that belongs to none of the features above.
+predicates! {
+    /// Old orders and food-safety records are deleted from the archive.
+    limits_archive: Self::RETENTION,
+    /// An attempt begins and ends at the times that its device reports.
+    uses_reported_times: Self::SAFE_FOOD,
+    /// A pizza's window begins at the earliest possible end of its bake.
+    starts_window_at_earliest_end: Self::SAFE_FOOD,
+    /// A bake keeps the window that its oven was given, even if the recipe changes.
+    records_bake_window: Self::SAFE_FOOD,
+    /// If an oven does not report the end of a bake in time, the kitchen assumes that the bake has ended.
+    ends_bakes_by_clock: Self::SAFE_FOOD,
+    /// A pizza that no robot is unloading is discarded shortly before its window ends.
+    discards_before_burning: Self::SAFE_FOOD,
+    /// A pizza is discarded if its window ends while it is being unloaded.
+    discards_late_unloads: Self::SAFE_FOOD,
+    /// The kitchen records when each pizza left its oven.
+    records_oven_exits: Self::SAFE_FOOD,
+    /// Pizzas that can still be saved are unloaded before those that will burn.
+    unloads_savable_pizzas_first: Self::SAFE_FOOD,
+    /// An oven's OVERDUE report overrides the kitchen's clock.
+    trusts_overdue_reports: Self::SAFE_FOOD,
+    /// A pizza is discarded if its bake fails after the kitchen has assumed success.
+    discards_after_late_bake_failure: Self::SAFE_FOOD,
+    /// A camera's rejection counts even after the inspection has ended.
+    accepts_late_rejections: Self::SAFE_FOOD,
+    /// A packed pizza is released only once all its inspections have ended.
+    awaits_open_inspections: Self::SAFE_FOOD,
+    /// A slot is blocked if a robot and an oven disagree about it.
+    disputes_slots: Self::SAFE_FOOD,
+    /// A discarded pizza loses its heat, and is taken out of the oven at once.
+    removes_discards_from_ovens: Self::SAFE_FOOD,
+    /// A bake must fit its oven's limits and the kitchen's ceiling.
+    limits_bakes: Self::SAFE_FOOD,
+    /// A pizza is started only if an oven may bake it.
+    starts_only_bakeable_pizzas: Self::SAFE_FOOD,
+    /// A food-safety record says `unknown` for a time that was not measured.
+    marks_unknown_times: Self::SAFE_FOOD,
+    /// Closing an order cancels its open attempts, and adds them to its pizzas' histories.
+    cancels_attempts_of_closed_orders: Self(3),
+    /// A device's declared times are lower limits for its watchdog and for the first estimate of its speed.
+    respects_declared_times: Self(3),
+    /// A bake waits for its pizza until the loading robot's watchdog expires.
+    lets_bakes_await_slow_loads: Self(3),
+    /// After a takeover, the kitchen draws no conclusions from a device that has yet to report.
+    awaits_reports_after_takeover: Self(3),
+    /// After a takeover, devices get more time to report.
+    extends_deadlines_after_takeover: Self(3),
+    /// A rebooted device's attempts stay in doubt while the device reports STARTUP.
+    awaits_startup: Self(3),
+    /// A robot is told in advance to unload a pizza when its bake ends.
+    times_unloads: Self::TIMED_UNLOADS,
+    /// A takeover cancels the unloads whose instructions have expired.
+    cancels_expired_unloads: Self::TIMED_UNLOADS,
+    /// An outage of unknown length also counts against a pizza that is missing.
+    marks_missing_pizzas_unmeasured: Self(4),
+    /// Each hold has an owner, and only an override ends another person's hold.
+    records_hold_owners: Self::OWNED_HOLDS,
+    /// Each local order belongs to the token that placed it.
+    records_order_owners: Self::OWNED_HOLDS,
+    /// Resuming a zone does not end the hold of an emergency stop.
+    keeps_emergency_holds: Self(4),
+    /// No robot reaches into an oven or a shelf that is on hold or in maintenance.
+    keeps_robots_out_of_held_places: Self(4),
+    /// A device in maintenance can't be drained.
+    refuses_drain_in_maintenance: Self(4),
+    /// A repeated `Drain` gets the reply `Unchanged`.
+    ignores_repeated_drains: Self(4),
+    /// `.` and `..` are refused as new IDs.
+    refuses_dot_ids: Self(4),
+    /// The audit log is divided into sections.
+    divides_audit_log: Self(4),
+    /// The audit log records the orders that the backend cancels or revokes.
+    audits_backend_withdrawals: Self(4),
+    /// A retired device returns to service only when an operator adopts it.
+    requires_readoption: Self::READOPTION,
+    /// Each cluster has a random ID.
+    identifies_clusters: Self::CLUSTER_ID,
+    /// A device that ignores this cluster is treated as lost.
+    detects_uncontrolled_devices: Self::CLUSTER_ID,
+    /// An oven can be a conveyor.
+    accepts_conveyors: Self::CONVEYORS,
+    /// The kitchen tracks options, ingredients and hoppers.
+    has_menu: Self::MENU,
+    /// A device is told when a person has emptied one of its lanes.
+    tells_devices_of_cleared_lanes: Self::CLEARED_LANES,
+    /// Orders can be scheduled for later, given a name, and changed.
+    changes_orders: Self::ORDER_CHANGES,
+    /// A retry is compared with its order field by field, and only until shortly after the order's end.
+    compares_retries_by_field: Self::ORDER_CHANGES,
+    /// A cancellation that arrives before its order is kept.
+    remembers_early_cancellations: Self::ORDER_CHANGES,
+    /// An order records when it was collected.
+    records_collection_times: Self::ORDER_CHANGES,
+    /// The kitchen records when an outage of unknown length ended.
+    records_outages: Self(6),
+    /// `schedule::outlook` replaces `legacy::scheduler`.
+    plans_with_futures: Self::FUTURES,
+    /// Quotes and forecasts come from the stored plan.
+    quotes_from_futures: Self::FUTURES,
+    /// The kitchen learns how much task times vary, and how often robots fail.
+    learns_variation: Self::FUTURES,
+    /// A pizza is remade if the robot that unloaded it is lost or stuck.
+    remakes_pizzas_on_lost_unloaders: Self(6),
+    /// A timeout after a hold is not a failure of the device.
+    excuses_held_timeouts: Self::BLAMELESS_HOLDS,
+    /// A pizza is remade if a camera's verdict was lost.
+    remakes_after_lost_verdicts: Self::LOST_VERDICTS,
+    /// The planner avoids finishing a scheduled order too early or too late.
+    plans_timed_orders: Self::TIMED_ORDERS,
+    /// The state records whether a new kitchen's set-up is complete.
+    records_setup: Self::RESUMABLE_SETUP,
+    /// The temperatures that ovens report count.
+    checks_temperatures: Self::BAKE_TEMPERATURES,
+    /// A camera's observations count.
+    accepts_observations: Self::OBSERVATIONS,
+    /// An outage of all nodes counts towards every open order.
+    counts_outages: Self::OUTAGE_TIME,
+    /// An order that is long overdue waits for a decision.
+    asks_about_overdue_orders: Self::OVERDUE_ORDERS,
+    /// An incident reports the orders that no oven can bake.
+    reports_stranded_orders: Self::STRANDED_ORDERS,
+    /// Sizes don't scale single pieces, and omitted toppings take no stock.
+    uses_exact_portions: Self::EXACT_PORTIONS,
+    /// A hold excuses only the time that it lasted.
+    times_holds: Self::TIMED_HOLDS,
 }
 
 impl Default for Rules {

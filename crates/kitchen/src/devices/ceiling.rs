@@ -71,7 +71,7 @@ fn fits(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> bool {
     let bake_ms = belt.map_or(recipe.bake_ms, |belt| belt.travel_ms);
     let fits_oven = oven.longest_bake_ms().is_none_or(|limit| bake_ms <= limit)
         && belt.is_none_or(|belt| belt.suits(recipe.bake_ms, recipe.transfer_ms));
-    !kitchen.has_safe_food_rules() || (fits_oven && above_ceiling(kitchen, recipe).is_none())
+    !kitchen.rules().limits_bakes() || (fits_oven && above_ceiling(kitchen, recipe).is_none())
 }
 
 /// Returns the first recipe field that exceeds the bake time ceiling. The ceiling also applies to `window_ms`, because the oven stays hot
@@ -91,7 +91,7 @@ pub(crate) fn check_bake(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Refus
 /// Returns the reason why no oven of this kitchen can bake a recipe, at any temperature. Until the first oven has announced itself, only
 /// the ceiling applies.
 pub(crate) fn find_misfit(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> {
-    if !kitchen.has_safe_food_rules() {
+    if !kitchen.rules().limits_bakes() {
         return None;
     }
     if let Some(misfit) = above_ceiling(kitchen, recipe) {

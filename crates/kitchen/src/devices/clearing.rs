@@ -54,7 +54,7 @@ pub(crate) fn clear_lanes(kitchen: &mut Kitchen) {
 /// can take that pizza out before the bake has finished.
 fn is_unused(kitchen: &Kitchen, lane: &LaneState, content: Content) -> bool {
     let is_its_bake = |a: &AttemptId| a.task.job == Job::Bake && content == Content::Pizza(a.task.pizza);
-    lane.busy.is_empty() || (kitchen.has_safe_food_rules() && lane.busy.iter().all(is_its_bake))
+    lane.busy.is_empty() || (kitchen.rules().removes_discards_from_ovens() && lane.busy.iter().all(is_its_bake))
 }
 
 fn is_foreign(kitchen: &Kitchen, content: Content, device: &DeviceId, lane: Lane) -> bool {

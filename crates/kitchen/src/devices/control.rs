@@ -8,8 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Devices, discipline, liveness, reports};
 use crate::{
-    ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, Report, Rules, Standing, leadership, people,
-    work,
+    ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, Report, Standing, leadership, people, work,
 };
 
 /// Maximum number of devices listed in the incident text.
@@ -72,7 +71,7 @@ pub(super) fn record_control(
     report: &Report,
     cluster: Option<ClusterId>,
 ) -> bool {
-    if kitchen.rules() < Rules::CLUSTER_ID {
+    if !kitchen.rules().detects_uncontrolled_devices() {
         return false;
     }
     let cause = if cluster.is_some() || report.fence > kitchen.epoch() || kitchen.cluster().has_yielded {

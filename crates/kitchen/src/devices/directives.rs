@@ -115,13 +115,13 @@ fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Refu
     let gone = matches!(device.life, Life::Lost | Life::Stuck);
     let idle = device.lanes.values().all(|l| l.busy.is_empty());
     let hint = match directive {
-        Directive::Adopt if device.standing == Standing::Retired && rules >= Rules::READOPTION => return Ok(()),
+        Directive::Adopt if device.standing == Standing::Retired && rules.requires_readoption() => return Ok(()),
         Directive::Adopt if device.standing != Standing::Pending && device.standing != Standing::Adopted => {
             "only a pending device can be adopted; use resume"
         }
         Directive::Retire | Directive::Maintain if !idle && !gone => "it is busy: drain it first",
         // Draining would take the device out of maintenance mode, which would allow it to move again.
-        Directive::Drain if device.standing == Standing::Maintenance && rules >= Rules::OWNED_HOLDS => {
+        Directive::Drain if device.standing == Standing::Maintenance && rules.refuses_drain_in_maintenance() => {
             "draining would end its maintenance: resume it first"
         }
         Directive::Release if device.quarantine.is_none() => "it is not in quarantine",

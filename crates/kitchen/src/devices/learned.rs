@@ -166,7 +166,7 @@ pub(crate) fn learn_from_attempt(kitchen: &mut Kitchen, attempt: &Attempt) {
         };
         let mut learned = before.cloned().unwrap_or_else(new);
         learned.learn(recipe.as_ref(), permille);
-        if kitchen.plans_with_futures() {
+        if kitchen.rules().learns_variation() {
             learned.learn_variation(recipe.as_ref(), permille);
         }
         if before != Some(&learned) {
@@ -185,7 +185,7 @@ pub(crate) fn expected_ms(kitchen: &Kitchen, device: &DeviceId, action: Action, 
 /// Returns the duration that a device declares for an action, or 0 once the device has completed that action.
 pub(crate) fn provisional_ms(kitchen: &Kitchen, device: &DeviceId, action: Action) -> Millis {
     let is_new = !kitchen.learned.contains(&(Some(device.clone()), action));
-    if is_new && kitchen.has_safe_food_rules() { kitchen.devices.declared_ms(device, action).0 } else { 0 }
+    if is_new && kitchen.rules().respects_declared_times() { kitchen.devices.declared_ms(device, action).0 } else { 0 }
 }
 
 #[cfg(test)]

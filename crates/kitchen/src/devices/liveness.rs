@@ -199,7 +199,7 @@ pub(super) fn discard_overdue(kitchen: &mut Kitchen, id: &DeviceId) {
 /// be stale. Since rules version 3.
 pub(crate) fn has_yet_to_report(kitchen: &Kitchen, id: &DeviceId) -> bool {
     let is_awaited = |d: &Device| d.fence < kitchen.epoch() && matches!(d.life, Life::Live | Life::Suspect);
-    kitchen.has_safe_food_rules() && kitchen.devices.get(id).is_some_and(is_awaited)
+    kitchen.rules().awaits_reports_after_takeover() && kitchen.devices.get(id).is_some_and(is_awaited)
 }
 
 /// Marks a pizza's location as unknown and raises an incident. If the incident times out, the pizza is remade.

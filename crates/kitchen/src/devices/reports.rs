@@ -10,16 +10,16 @@ use crate::incident::Question;
 use crate::pizza::{Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
-use crate::{ClusterId, Kitchen, PizzaId, Rules, orders, people, work};
+use crate::{ClusterId, Kitchen, PizzaId, orders, people, work};
 
 /// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
 
 pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) -> Result<Reply, Refusal> {
     facts.check().map_err(|why| Refusal::Invalid { what: format!("device {id} {why}") })?;
-    let stays_retired = kitchen.rules() >= Rules::READOPTION
+    let stays_retired = kitchen.rules().requires_readoption()
         && kitchen.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
-    if facts.conveyor.is_some() && kitchen.rules() < Rules::CONVEYORS {
+    if facts.conveyor.is_some() && !kitchen.rules().accepts_conveyors() {
         let what = format!("device {id} is a conveyor oven: upgrade all replicas first");
         return Err(Refusal::Invalid { what });
     }
@@ -93,7 +93,7 @@ pub(crate) fn record_report(
     let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
     record_condition(kitchen, id, report);
     let started_up = kitchen.devices.get(id).is_some_and(|d| d.starts_up);
-    if (rebooted || started_up) && report.mode == Mode::Startup && kitchen.has_safe_food_rules() {
+    if (rebooted || started_up) && report.mode == Mode::Startup && kitchen.rules().awaits_startup() {
         if rebooted {
             liveness::handle_startup(kitchen, id);
         }
@@ -213,7 +213,9 @@ fn check_safety(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     check_emergency_stop(kitchen, id, report);
     let overdue = report.errors.iter().any(|e| e == "OVERDUE");
     match overdue {
-        true if kitchen.has_safe_food_rules() => work::discard_reported_overdue(kitchen, id, &report.overdue),
+        true if kitchen.rules().trusts_overdue_reports() => {
+            work::discard_reported_overdue(kitchen, id, &report.overdue)
+        }
         true => liveness::discard_overdue(kitchen, id),
         false => {}
     }

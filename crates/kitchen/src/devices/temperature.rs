@@ -3,9 +3,7 @@
 
 use super::discipline;
 use crate::dish::{BAKE_C_MAX, BAKE_C_MIN};
-use crate::{
-    Device, DeviceId, Job, Kitchen, Life, PizzaId, Question, Recipe, Rules, Standing, TaskReport, people, schedule,
-};
+use crate::{Device, DeviceId, Job, Kitchen, Life, PizzaId, Question, Recipe, Standing, TaskReport, people, schedule};
 
 /// A temperature that affects no recipe is recorded only once it has moved by this many degrees, so that a sensor can't flood the log.
 const STEP_C: u32 = 10;
@@ -27,7 +25,7 @@ impl Recipe {
 
 /// Returns the failure code for a bake that its oven reports as finished, but at the wrong temperature.
 pub(crate) fn find_temperature_fault(kitchen: &Kitchen, task: &TaskReport) -> Option<&'static str> {
-    let is_bake = task.attempt.task.job == Job::Bake && kitchen.rules() >= Rules::BAKE_TEMPERATURES;
+    let is_bake = task.attempt.task.job == Job::Bake && kitchen.rules().checks_temperatures();
     let temp_dc = task.temp_dc.filter(|_| is_bake)?;
     let recipe = kitchen.pizzas.get(&task.attempt.task.pizza).and_then(|pizza| kitchen.recipes.get(&pizza.recipe));
     let range = recipe.and_then(|recipe| recipe.bake_temp_c).unwrap_or_default();

@@ -6,7 +6,7 @@
 use brigade_planner::{Ms, Time};
 use serde::{Deserialize, Serialize};
 
-use crate::{Action, DeviceId, Kitchen, Millis, Rules};
+use crate::{Action, DeviceId, Kitchen, Millis};
 
 /// Window size of the moving average, in samples.
 const WINDOW: i64 = 64;
@@ -80,7 +80,7 @@ impl Reliability {
 }
 
 pub(super) fn learn_reliability(kitchen: &mut Kitchen, device: &DeviceId, worked_ms: Millis, failures: u64) {
-    if kitchen.rules() >= Rules::FUTURES && kitchen.devices.get(device).is_some_and(|d| d.facts.can(Action::Unload)) {
+    if kitchen.rules().learns_variation() && kitchen.devices.get(device).is_some_and(|d| d.facts.can(Action::Unload)) {
         let record = &mut kitchen.learned.reliability;
         let divisor = 1 + u64::from(record.worked_ms > MEMORY_MS);
         record.worked_ms = record.worked_ms / divisor + worked_ms.min(MEMORY_MS);

@@ -72,18 +72,18 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
     if to <= kitchen.leadership.rules {
         return Reply::Unchanged;
     }
-    if kitchen.leadership.rules < Rules::OWNED_HOLDS && to >= Rules::OWNED_HOLDS {
+    if !kitchen.rules().divides_audit_log() && to.divides_audit_log() {
         kitchen.audit.begin_sections();
     }
     let from = std::mem::replace(&mut kitchen.leadership.rules, to);
     kitchen.event(Event::RulesRaised { rules: to });
-    if from < Rules::EXACT_PORTIONS && to >= Rules::EXACT_PORTIONS {
+    if !from.uses_exact_portions() && to.uses_exact_portions() {
         for recipe in kitchen.recipes.keys().cloned().collect::<Vec<_>>() {
             orders::update_contents(kitchen, &recipe);
         }
     }
     // Older rules did not count outages, and the oldest did not even record them. Assume that one has just ended.
-    if from < Rules::OUTAGE_TIME && to >= Rules::OUTAGE_TIME && !kitchen.orders.is_empty() {
+    if !from.counts_outages() && to.counts_outages() && !kitchen.orders.is_empty() {
         kitchen.leadership.outage_at = Some(kitchen.now());
         orders::begin_counting_outage(kitchen);
     }
@@ -106,10 +106,10 @@ pub(crate) fn take_charge(
     if !gap_measured {
         handle_unmeasured_gap(kitchen);
     }
-    if kitchen.has_safe_food_rules() {
+    if kitchen.rules().extends_deadlines_after_takeover() {
         work::extend_report_deadlines(kitchen);
     }
-    if kitchen.rules() >= Rules::TIMED_UNLOADS {
+    if kitchen.rules().cancels_expired_unloads() {
         work::cancel_expired_unloads(kitchen);
     }
     devices::update_control_incident(kitchen);
@@ -121,7 +121,7 @@ pub(crate) fn take_charge(
 /// are discarded as stale. A pizza in an oven is kept only if the oven reports that the bake is still running, or reports the exact
 /// time at which the bake ended.
 fn handle_unmeasured_gap(kitchen: &mut Kitchen) {
-    if kitchen.rules() >= Rules::ORDER_CHANGES {
+    if kitchen.rules().records_outages() {
         kitchen.leadership.outage_at = Some(kitchen.now());
         kitchen.orders.hasten_review(kitchen.now());
     }
@@ -146,7 +146,9 @@ fn handle_unmeasured_gap(kitchen: &mut Kitchen) {
             PizzaState::Prepping | PizzaState::Loading | PizzaState::Baking | PizzaState::Unloading => {
                 kitchen.pizzas.mark_unmeasured(id)
             }
-            PizzaState::Uncertain if kitchen.rules() >= Rules::TIMED_UNLOADS => kitchen.pizzas.mark_unmeasured(id),
+            PizzaState::Uncertain if kitchen.rules().marks_missing_pizzas_unmeasured() => {
+                kitchen.pizzas.mark_unmeasured(id)
+            }
             PizzaState::Queued
             | PizzaState::Finishing
             | PizzaState::Finished

@@ -12,7 +12,7 @@ impl Recipe {
     /// Returns the ingredient amounts for an item, rounded up.
     pub(super) fn sum_ingredients(&self, item: &Item, rules: Rules) -> Amounts {
         let size = item.size.as_ref().and_then(|id| self.sizes.get(id));
-        let is_exact = rules >= Rules::EXACT_PORTIONS;
+        let is_exact = rules.uses_exact_portions();
         let scale = |amount: u64, quarters: u64| {
             // An amount of 1 is a piece, such as a dough or a box. A larger pizza takes a larger piece, not more of them.
             let pct = size.filter(|_| !is_exact || amount > 1).map_or(100, |size| u64::from(size.uses_pct));

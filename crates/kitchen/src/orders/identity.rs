@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{placing, shops};
 use crate::table::{Table, owns_rows};
 use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
-use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Rules};
+use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply};
 
 /// A cancellation that arrived before its order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +26,7 @@ owns_rows!(EarlyCancellations, (Option<String>, OrderId), EarlyCancellation);
 /// Returns an error unless `new` is a retry of the request that placed the order `known`.
 pub(super) fn check_retry(kitchen: &Kitchen, known: &Order, new: &NewOrder) -> Result<(), Refusal> {
     let (order, status) = (known.id.clone(), known.status.as_str().to_owned());
-    if kitchen.rules() < Rules::ORDER_CHANGES || known.assignment.is_some() {
+    if !kitchen.rules().compares_retries_by_field() || known.assignment.is_some() {
         return if known.is_same(new) { Ok(()) } else { Err(Refusal::IdempotencyKeyReused { order }) };
     }
     if known.ended_at.zip(known.ended_wall).is_some_and(|(at, wall)| measure_age(kitchen, at, wall) > RETRY_MS) {
@@ -53,7 +53,7 @@ pub(crate) fn cancel_or_remember(
     reason: &str,
     archive: &dyn Archive,
 ) -> Result<Reply, Refusal> {
-    if kitchen.rules() < Rules::ORDER_CHANGES || kitchen.orders.find_known(id, archive).is_some() {
+    if !kitchen.rules().remembers_early_cancellations() || kitchen.orders.find_known(id, archive).is_some() {
         return placing::cancel_order(kitchen, id, reason, archive);
     }
     let shop = shops::find_shop(kitchen, entry);

@@ -75,7 +75,7 @@ fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line) -> u64 {
 
 /// Queues the orders that are due to start, and schedules the next review.
 pub(crate) fn review_scheduled_orders(kitchen: &mut Kitchen) {
-    if kitchen.rules() < crate::Rules::OUTAGE_TIME {
+    if !kitchen.rules().counts_outages() {
         catch_up_with_wall_clock(kitchen);
     }
     let mut wait_ms = REVIEW_MS_MAX;

@@ -12,7 +12,7 @@ use crate::{Kitchen, devices, menu, people, work};
 const PACKED_RECENT: usize = 16;
 
 pub(super) fn add_pizza(kitchen: &mut Kitchen, mut pizza: Pizza) {
-    if kitchen.plans_with_futures() {
+    if kitchen.rules().plans_with_futures() {
         pizza.work_ms = 0;
     }
     (pizza.uses, pizza.allergens) = kitchen.recipes.find_contents(&pizza, kitchen.rules());

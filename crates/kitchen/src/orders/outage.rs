@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::overdue;
-use crate::{Kitchen, Millis, Order, OrderId, Rules};
+use crate::{Kitchen, Millis, Order, OrderId};
 
 /// How long after an outage the wall clock may still correct its length. A machine that has just booted may be behind for a while.
 const CORRECTION_MS: Millis = 3_600_000;
@@ -74,7 +74,7 @@ pub(crate) fn begin_counting_outage(kitchen: &mut Kitchen) {
 /// Adds the time that kitchen time has missed to each order from before the last outage. Does nothing unless the wall clock shows more
 /// missed time than has been counted.
 pub(crate) fn count_outage(kitchen: &mut Kitchen) {
-    let Some(outage_at) = kitchen.leadership.outage_at().filter(|_| kitchen.rules() >= Rules::OUTAGE_TIME) else {
+    let Some(outage_at) = kitchen.leadership.outage_at().filter(|_| kitchen.rules().counts_outages()) else {
         return;
     };
     let (count, offset_ms) = (kitchen.orders.outage_count, subtract(kitchen.wall(), kitchen.now()));

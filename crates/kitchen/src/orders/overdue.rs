@@ -4,12 +4,12 @@
 //! late but moving is not interrupted.
 
 use super::{lifecycle, outage};
-use crate::{DiscardReason, Kitchen, Millis, Order, OrderId, PizzaState, Question, Rules, people};
+use crate::{DiscardReason, Kitchen, Millis, Order, OrderId, PizzaState, Question, people};
 
 /// Returns the kitchen time at which the order becomes overdue. Returns None if the kitchen does not ask, or has asked already.
 fn find_overdue_at(kitchen: &Kitchen, order: &Order) -> Option<Millis> {
     let limit_ms = kitchen.settings().overdue_ms;
-    let asks = kitchen.rules() >= Rules::OVERDUE_ORDERS && limit_ms > 0 && order.delay.incident.is_none();
+    let asks = kitchen.rules().asks_about_overdue_orders() && limit_ms > 0 && order.delay.incident.is_none();
     asks.then(|| (order.delay.accepted_late_ms + limit_ms + 1).saturating_add_signed(-order.measure_lateness(0)))
 }
 
@@ -75,7 +75,7 @@ pub(crate) fn cook_overdue_order(kitchen: &mut Kitchen, id: &OrderId) {
 /// Starts the limit again for an order that is late.
 pub(super) fn note_progress(kitchen: &mut Kitchen, id: &OrderId) {
     let late_ms = kitchen.orders.get(id).map_or(0, |order| order.measure_lateness(kitchen.now()));
-    if late_ms > 0 && kitchen.rules() >= Rules::OVERDUE_ORDERS {
+    if late_ms > 0 && kitchen.rules().asks_about_overdue_orders() {
         kitchen.orders.get_mut(id).expect("it was looked up above").delay.accepted_late_ms = late_ms as Millis;
     }
 }

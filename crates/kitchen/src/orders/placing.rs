@@ -103,7 +103,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
 
 /// Starts or ends draining. A draining kitchen accepts no new orders.
 pub(crate) fn drain(kitchen: &mut Kitchen, draining: bool) -> Result<Reply, Refusal> {
-    if kitchen.orders.is_draining == draining && kitchen.rules() >= crate::Rules::OWNED_HOLDS {
+    if kitchen.orders.is_draining == draining && kitchen.rules().ignores_repeated_drains() {
         return Ok(Reply::Unchanged);
     }
     kitchen.orders.is_draining = draining;
@@ -191,8 +191,7 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
         status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }),
     }
     archived.order.status = OrderStatus::Collected;
-    archived.order.collected =
-        (kitchen.rules() >= crate::Rules::ORDER_CHANGES).then_some((kitchen.now(), kitchen.wall()));
+    archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
     kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
     announce_order(kitchen, &archived.order);
     Ok(Reply::Done)
@@ -238,7 +237,7 @@ fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: O
     order.ended_at = Some(kitchen.now());
     order.ended_wall = Some(kitchen.wall());
     let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| lifecycle::take_pizza(kitchen, *p)).collect();
-    if kitchen.has_safe_food_rules() {
+    if kitchen.rules().cancels_attempts_of_closed_orders() {
         pizzas.iter_mut().for_each(|pizza| record_and_cancel_attempts(kitchen, pizza));
     }
     let slot = match status {

@@ -8,7 +8,7 @@ use crate::food_safety;
 use crate::order::{archive_key, archive_number_key, number_of};
 use crate::placing::archived_order;
 use crate::rows::{Row, decode, encode};
-use crate::{Archive, Kitchen, Order, OrderId, Rules};
+use crate::{Archive, Kitchen, Order, OrderId};
 
 /// Maximum number of deletions per log entry, counted separately for orders and records.
 const DELETED_MAX: usize = 4;
@@ -18,7 +18,7 @@ const POSTPONED: &[u8] = b"l/";
 
 /// Deletes the oldest orders and records if there are too many, but only a few at a time.
 pub(crate) fn apply_retention_limits(kitchen: &mut Kitchen, archive: &dyn Archive) {
-    if kitchen.rules() < Rules::RETENTION {
+    if !kitchen.rules().limits_archive() {
         return;
     }
     delete_postponed_order(kitchen, archive);

@@ -1,6 +1,6 @@
 //! Isolates shops from each other. A token with the role `shop` can see and change only the orders placed under its name.
 
-use crate::{Archive, AuditContext, Command, Entry, Kitchen, Order, Refusal, Role, Rules, Source};
+use crate::{Archive, AuditContext, Command, Entry, Kitchen, Order, Refusal, Role, Source};
 
 impl Order {
     /// Returns true if this shop may see and change the order. Local orders from before rules version 4 have no owner. Every shop can
@@ -12,7 +12,7 @@ impl Order {
 
 /// Returns the owner name for an order that is placed by this log entry.
 pub(crate) fn find_order_owner(kitchen: &Kitchen, entry: &Entry) -> Option<String> {
-    let caller = entry.asked.as_ref().filter(|_| kitchen.rules() >= Rules::OWNED_HOLDS);
+    let caller = entry.asked.as_ref().filter(|_| kitchen.rules().records_order_owners());
     caller.and_then(AuditContext::token_name).map(str::to_owned)
 }
 

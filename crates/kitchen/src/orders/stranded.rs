@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::placing;
-use crate::{Action, Kitchen, Millis, Misfit, OrderId, Pizza, PizzaState, Question, Recipe, RecipeId, Rules};
+use crate::{Action, Kitchen, Millis, Misfit, OrderId, Pizza, PizzaState, Question, Recipe, RecipeId};
 use crate::{devices, people, schedule};
 
 /// Maximum number of orders that an incident names.
@@ -60,7 +60,7 @@ fn find_cause(kitchen: &Kitchen, recipe: &Recipe) -> Option<(Misfit, Millis)> {
 
 /// Returns the stranded orders by recipe, each with the kitchen time from which they must be reported.
 fn list_stranded(kitchen: &Kitchen) -> Vec<(Stranded, Millis)> {
-    if kitchen.rules() < Rules::STRANDED_ORDERS {
+    if !kitchen.rules().reports_stranded_orders() {
         return Vec::new();
     }
     let find = |recipe: &Recipe| {
@@ -105,7 +105,7 @@ pub(crate) fn give_up_stranded_orders(kitchen: &mut Kitchen, stranded: &Stranded
 
 /// Invariant: every queued pizza has an oven that could bake it, or an incident names its recipe.
 pub(crate) fn stranded_orders_are_reported(k: &Kitchen) -> Result<(), String> {
-    let applies = k.rules() >= Rules::STRANDED_ORDERS && k.in_charge().is_some();
+    let applies = k.rules().reports_stranded_orders() && k.in_charge().is_some();
     let is_reported = |pizza: &&Pizza| list_reported(k).any(|(_, known)| known.recipe == pizza.recipe);
     let lacks_oven = |pizza: &&Pizza| k.recipes.get(&pizza.recipe).is_some_and(|r| devices::check_bake(k, r).is_err());
     let queued = k.pizzas.values().filter(|pizza| applies && pizza.state == PizzaState::Queued);

@@ -12,7 +12,7 @@ use crate::access::Role;
 use crate::command::{Act, Command, Directive};
 use crate::ids::Millis;
 use crate::rows::decode;
-use crate::{Archive, Decision, Entry, Kitchen, Reply, Rules};
+use crate::{Archive, Decision, Entry, Kitchen, Reply};
 
 pub use super::audit_sections::{Section, SectionSize};
 
@@ -119,7 +119,7 @@ pub(crate) fn record_request(
 /// Returns an audit log description for each order that the main backend cancels or revokes. Since rules version 4.
 fn describe_withdrawals(kitchen: &Kitchen, command: &Command) -> Vec<Description> {
     let Command::FollowBackend(answer) = command else { return Vec::new() };
-    if kitchen.rules() < Rules::OWNED_HOLDS {
+    if !kitchen.rules().audits_backend_withdrawals() {
         return Vec::new();
     }
     let revoked = answer.revoked.iter().map(|(order, _)| (order, "the backend took it back"));

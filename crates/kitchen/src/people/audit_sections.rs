@@ -90,7 +90,7 @@ impl AuditLog {
     /// Returns the archive rows that append a record, and that delete the oldest one in its section if the section is full.
     pub(super) fn append(&mut self, record: &AuditRecord, rules: Rules, archive: &dyn Archive) -> Vec<Row> {
         self.last += 1;
-        let (section, displaced) = if rules >= Rules::OWNED_HOLDS {
+        let (section, displaced) = if rules.divides_audit_log() {
             let section = Section::of(record);
             (section, self.make_room_in(section, archive))
         } else {

@@ -84,7 +84,7 @@ impl Holds {
         wall: u64,
     ) -> Result<bool, Refusal> {
         let mut holds = self.on(target).to_vec();
-        if rules < Rules::OWNED_HOLDS || holds.iter().any(|hold| hold.owner == caller.actor) {
+        if !rules.records_hold_owners() || holds.iter().any(|hold| hold.owner == caller.actor) {
             return Ok(false);
         }
         if holds.len() >= HOLDS_MAX {

@@ -7,7 +7,7 @@ use crate::incident::{Answer, Decision, Incident, Question};
 use crate::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
-use crate::{Kitchen, Op, Rules, devices, leadership, orders, work};
+use crate::{Kitchen, Op, devices, leadership, orders, work};
 
 /// Maximum number of closed incidents to retain.
 const CLOSED_MAX: usize = 200;
@@ -212,7 +212,8 @@ fn handle_pizza_found(kitchen: &mut Kitchen, pizza: PizzaId, place: &Place) {
 
 fn person_cleared(kitchen: &mut Kitchen, place: &Place) {
     // Tell the device that the lane was cleared. Otherwise, a device that has no sensor would keep reporting the lane's old contents.
-    if kitchen.rules() >= Rules::CLEARED_LANES && kitchen.devices.lane(place).is_some_and(|lane| lane.content.is_some())
+    if kitchen.rules().tells_devices_of_cleared_lanes()
+        && kitchen.devices.lane(place).is_some_and(|lane| lane.content.is_some())
     {
         work::instruct(kitchen, &place.device, Op::ClearLane(place.lane), kitchen.settings().start_within_ms);
     }

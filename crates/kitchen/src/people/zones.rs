@@ -2,7 +2,7 @@
 //! of hold does not release the other.
 
 use super::holds::Holds;
-use crate::{AuditContext, HoldTarget, Kitchen, Question, Refusal, Reply, Rules, work};
+use crate::{AuditContext, HoldTarget, Kitchen, Question, Refusal, Reply, work};
 
 impl Holds {
     /// Resumes a zone, unless a person has it on hold.
@@ -56,5 +56,5 @@ fn resume_zone(kitchen: &mut Kitchen, zone: &str, caller: &AuditContext) -> Resu
 fn find_emergency_stop(kitchen: &Kitchen, name: &str) -> Option<u64> {
     let is_here = |question: &Question| matches!(question, Question::EmergencyStop { zone, .. } if zone == name);
     let incident = kitchen.incidents.open().find(|incident| is_here(&incident.question))?;
-    (kitchen.rules() >= Rules::OWNED_HOLDS).then_some(incident.id)
+    (kitchen.rules().keeps_emergency_holds()).then_some(incident.id)
 }

@@ -36,7 +36,7 @@ pub struct Quote {
 pub(crate) fn quote(kitchen: &Kitchen, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
     let recipes: Vec<&Recipe> = items.iter().map(|id| kitchen.recipes.get(id)).collect::<Option<_>>()?;
     let promised_at = kitchen.now() + promise_ms.unwrap_or(kitchen.settings().promise_ms);
-    if kitchen.plans_with_futures() {
+    if kitchen.rules().quotes_from_futures() {
         return outlook::quote_from_futures(kitchen, &recipes, priority, promised_at);
     }
     let last = recipes.iter().map(|r| key(priority, promised_at, r)).max()?;

@@ -103,7 +103,7 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         unload::unload_baked(kitchen);
         shelve::fetch_shelved(kitchen);
         // The remaining slots and robots are used for new work, starting with prepared pizzas.
-        if kitchen.plans_with_futures() {
+        if kitchen.rules().plans_with_futures() {
             outlook::follow_outlook(kitchen);
         } else {
             load::reserve_slots(kitchen);

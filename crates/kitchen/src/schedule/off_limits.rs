@@ -7,12 +7,12 @@ use crate::attempt::Attempt;
 use crate::device::Standing;
 use crate::pizza::Place;
 use crate::report::AttemptId;
-use crate::{Kitchen, Rules, work};
+use crate::{Kitchen, work};
 
 /// Returns true if no robot may reach into this place.
 pub(crate) fn is_off_limits(kitchen: &Kitchen, place: &Place) -> bool {
     let in_maintenance = || kitchen.devices.get(&place.device).is_some_and(|d| d.standing == Standing::Maintenance);
-    kitchen.rules() >= Rules::OWNED_HOLDS && (kitchen.is_held(&place.device) || in_maintenance())
+    kitchen.rules().keeps_robots_out_of_held_places() && (kitchen.is_held(&place.device) || in_maintenance())
 }
 
 /// Cancels transfers that have not started and would reach into an off-limits place.

@@ -115,7 +115,7 @@ pub(super) fn has_oven_for(kitchen: &Kitchen, id: PizzaId) -> bool {
     let is_usable =
         |d: &Device| (d.is_up() && !conveyor::may_have_untracked_object(kitchen, d)) || !kitchen.devices.has_conveyor();
     let mut ovens = kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d));
-    !kitchen.has_safe_food_rules()
+    !kitchen.rules().starts_only_bakeable_pizzas()
         || recipe.is_some_and(|recipe| ovens.any(|oven| devices::may_bake(kitchen, oven, recipe)))
 }
 

@@ -26,7 +26,7 @@ pub(super) fn shelve(kitchen: &mut Kitchen, pizza: &Pizza, gripper: &Place, reci
 
 /// Returns true if shelving this pizza instead of finishing it would keep another one from burning.
 fn shelving_prevents_burn(kitchen: &Kitchen, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
-    if kitchen.plans_with_futures() {
+    if kitchen.rules().plans_with_futures() {
         return outlook::should_shelve(kitchen, robot, recipe);
     }
     let now = kitchen.now();
@@ -52,7 +52,7 @@ pub(super) fn fetch_shelved(kitchen: &mut Kitchen) {
         let idle = |d: &Device| {
             let able = super::may_begin(kitchen, d) && d.facts.can(Action::Unload) && d.facts.can(Action::Finish);
             let lane = able.then(|| d.free_lane()).flatten()?;
-            let needed = if kitchen.plans_with_futures() {
+            let needed = if kitchen.rules().plans_with_futures() {
                 !outlook::may_fetch(kitchen, &d.id, &recipe)
             } else {
                 unload::is_needed_elsewhere(kitchen, &d.id, &pizza, &recipe)

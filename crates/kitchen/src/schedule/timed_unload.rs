@@ -12,7 +12,7 @@ use crate::outbox::After;
 use crate::pizza::{Pizza, PizzaState, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
-use crate::{Action, Device, DeviceKind, Kitchen, Rules, work};
+use crate::{Action, Device, DeviceKind, Kitchen, work};
 
 /// Tolerance for an oven to be considered punctual: the maximum deviation from the recipe's baking time, in thousandths of that time.
 const PUNCTUAL_PERMILLE: u32 = 20;
@@ -20,7 +20,7 @@ const PUNCTUAL_PERMILLE: u32 = 20;
 /// Schedules timed unloads, starting with the bake that ends first. Cancels a timed unload if its robot is needed for a more urgent
 /// pizza or is no longer available.
 pub(super) fn schedule_timed_unloads(kitchen: &mut Kitchen) {
-    if kitchen.rules() < Rules::TIMED_UNLOADS {
+    if !kitchen.rules().times_unloads() {
         return;
     }
     let mut in_ovens = kitchen.pizzas.ids_in(&[PizzaState::Baking, PizzaState::Baked]);

@@ -28,15 +28,6 @@ impl Kitchen {
         self.leadership.rules()
     }
 
-    /// Returns true if the rules version is 3 or later. Under these rules, the kitchen discards food when in doubt.
-    pub(crate) fn has_safe_food_rules(&self) -> bool {
-        self.rules() >= Rules::SAFE_FOOD
-    }
-
-    pub(crate) fn plans_with_futures(&self) -> bool {
-        self.rules() >= Rules::FUTURES
-    }
-
     /// Returns true if the settings have been stored at least once.
     pub fn is_configured(&self) -> bool {
         !self.settings.is_empty()

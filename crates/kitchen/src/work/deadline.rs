@@ -100,7 +100,7 @@ fn pizza_deadlines(kitchen: &Kitchen, pizza: &Pizza, all: &mut Vec<(Millis, Due)
     match pizza.state {
         PizzaState::Prepped => all.extend(pizza.stale_at.map(|at| (at, Due::Stale(id)))),
         PizzaState::Loading => all.extend(transfer_deadline(kitchen, pizza).map(|at| (at, Due::Transfer(id)))),
-        PizzaState::Baking if kitchen.attempts.is_bake_unmonitored(pizza) || kitchen.has_safe_food_rules() => {
+        PizzaState::Baking if kitchen.attempts.is_bake_unmonitored(pizza) || kitchen.rules().ends_bakes_by_clock() => {
             all.extend(burning::bake_deadline(kitchen, pizza).map(|at| (at, Due::BakeByClock(id))));
         }
         PizzaState::Baked | PizzaState::Unloading => {
@@ -205,7 +205,7 @@ fn attempt_due(kitchen: &mut Kitchen, id: AttemptId) {
 /// Discards a pizza that has stayed in the oven longer than its window allows. Before rules version 3, the pizza was kept if a robot
 /// had already started to unload it.
 fn burns(kitchen: &mut Kitchen, id: PizzaId) {
-    if kitchen.has_safe_food_rules() {
+    if kitchen.rules().discards_late_unloads() {
         return orders::discard(kitchen, id, DiscardReason::Burnt, true);
     }
     let unloads = |a: &Attempt| a.started_at.is_some() && a.state != AttemptState::Unknown;
@@ -231,7 +231,7 @@ fn transfer_due(kitchen: &mut Kitchen, id: PizzaId) {
     }
     let oven_speaks = |slot: &Place| kitchen.devices.get(&slot.device).is_some_and(|d| d.life == Life::Live);
     match custody {
-        Custody::Between(gripper, slot) if kitchen.has_safe_food_rules() && oven_speaks(&slot) => {
+        Custody::Between(gripper, slot) if kitchen.rules().disputes_slots() && oven_speaks(&slot) => {
             disputes::remake_undetected_pizza(kitchen, id, &gripper.device, &slot);
         }
         _ => devices::mark_location_unknown(kitchen, id),

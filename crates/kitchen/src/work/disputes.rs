@@ -42,7 +42,7 @@ impl Claim {
 
 /// Returns the slot state that a robot's failure code implies, but only if that state conflicts with the oven's report.
 pub(super) fn claim_of(kitchen: &Kitchen, attempt: &Attempt, code: &str) -> Option<Claim> {
-    let slot = attempt.touches.get(1).filter(|_| kitchen.has_safe_food_rules())?;
+    let slot = attempt.touches.get(1).filter(|_| kitchen.rules().disputes_slots())?;
     let oven = kitchen.devices.get(&slot.device)?;
     let speaks = oven.facts.can(Action::Bake) && oven.life == Life::Live && oven.fence == kitchen.epoch();
     let sees = speaks.then(|| kitchen.devices.lane(slot))?.map(|lane| lane.content)?;
@@ -109,7 +109,9 @@ pub(crate) fn clear_oven_of(kitchen: &mut Kitchen, pizza: &Pizza) {
 /// Switches off the heat in a slot that holds a discarded pizza, and raises an incident. Does nothing if the incident is already open.
 pub(crate) fn request_removal(kitchen: &mut Kitchen, pizza: PizzaId, slot: &Place) {
     let question = Question::RemoveFromOven { pizza, place: slot.clone() };
-    if kitchen.has_safe_food_rules() && kitchen.incidents.open().all(|incident| incident.question != question) {
+    if kitchen.rules().removes_discards_from_ovens()
+        && kitchen.incidents.open().all(|incident| incident.question != question)
+    {
         cut_heat(kitchen, slot);
         people::raise_incident(kitchen, question, None);
     }
@@ -125,7 +127,7 @@ pub(super) fn check_discarded_load(kitchen: &mut Kitchen, attempt: &Attempt, out
 }
 
 fn dispute_if_undetected(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
-    if kitchen.has_safe_food_rules() && kitchen.devices.lane(slot).is_some_and(|lane| lane.content.is_none()) {
+    if kitchen.rules().disputes_slots() && kitchen.devices.lane(slot).is_some_and(|lane| lane.content.is_none()) {
         dispute_slot(kitchen, pizza, robot, slot, Claim::PutIn);
     }
 }

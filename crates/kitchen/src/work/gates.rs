@@ -110,7 +110,7 @@ fn station_of(kitchen: &Kitchen, pizza: &Pizza) -> Option<Place> {
 pub(crate) fn record_verdict(kitchen: &mut Kitchen, id: PizzaId, job: Job, verdict: Option<Verdict>) {
     let at = kitchen.now();
     let is_late = kitchen.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
-    if is_late && verdict == Some(Verdict::Fail) && kitchen.has_safe_food_rules() {
+    if is_late && verdict == Some(Verdict::Fail) && kitchen.rules().accepts_late_rejections() {
         return reject(kitchen, id, job);
     }
     let Some(looks) = kitchen.pizzas.count_inspection(id, job) else { return };
@@ -129,7 +129,7 @@ pub(crate) fn record_verdict(kitchen: &mut Kitchen, id: PizzaId, job: Job, verdi
 pub(crate) fn accept_late_rejection(kitchen: &mut Kitchen, task: &TaskReport) {
     let TaskId { pizza, job } = task.attempt.task;
     let is_rejection = job.action() == Action::Inspect && task.state == TaskState::Finished && task.code == "FAIL";
-    if is_rejection && kitchen.has_safe_food_rules() {
+    if is_rejection && kitchen.rules().accepts_late_rejections() {
         record_verdict(kitchen, pizza, job, Some(Verdict::Fail));
     }
 }
@@ -186,7 +186,7 @@ fn close_gate(kitchen: &mut Kitchen, id: PizzaId) {
 /// its inspections have ended, because a verdict may arrive late.
 fn release(kitchen: &mut Kitchen, id: PizzaId) {
     let is_look = |attempt: &AttemptId| attempt.task.job.action() == Action::Inspect;
-    if !kitchen.has_safe_food_rules() || !kitchen.attempts.ids_of(id).iter().any(is_look) {
+    if !kitchen.rules().awaits_open_inspections() || !kitchen.attempts.ids_of(id).iter().any(is_look) {
         orders::apply_pizza_input(kitchen, id, Input::Released);
     }
 }

@@ -4,7 +4,7 @@
 //! for the device. Since rules version 8, a hold excuses only the time that it lasted.
 
 use crate::attempt::{Attempt, HeldTime, Outcome};
-use crate::{Kitchen, Millis, Rules, devices};
+use crate::{Kitchen, Millis, devices};
 
 /// Failure code for a timeout that was caused by a hold. It is recorded instead of the `WATCHDOG` code that the device reported.
 pub const HELD_TOO_LONG: &str = "HELD_TOO_LONG";
@@ -12,7 +12,7 @@ pub const HELD_TOO_LONG: &str = "HELD_TOO_LONG";
 /// For each device on hold, marks its attempts as interrupted. The mark is needed because a watchdog may expire shortly after the hold
 /// has ended.
 pub(crate) fn mark_held_attempts(kitchen: &mut Kitchen) {
-    if kitchen.rules() < Rules::BLAMELESS_HOLDS {
+    if !kitchen.rules().excuses_held_timeouts() {
         return;
     }
     let held = kitchen.attempts().filter(|attempt| !attempt.was_held && kitchen.is_held(&attempt.device));
@@ -23,7 +23,7 @@ pub(crate) fn mark_held_attempts(kitchen: &mut Kitchen) {
 
 /// Starts and stops each attempt's timer for holds.
 pub(crate) fn time_holds(kitchen: &mut Kitchen) {
-    if kitchen.rules() < Rules::TIMED_HOLDS {
+    if !kitchen.rules().times_holds() {
         return;
     }
     let (now, is_timed) = (kitchen.now(), |attempt: &Attempt| attempt.held.is_some_and(|held| held.since.is_some()));

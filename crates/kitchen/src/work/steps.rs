@@ -136,7 +136,7 @@ fn after_bake(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
         (_, Outcome::Succeeded(_)) => {}
         // While the oven was silent, the kitchen assumed that the bake had ended as planned. It now turns out that the bake did not
         // succeed, so the pizza may be raw.
-        _ if pizza.burn_at.is_some() && kitchen.has_safe_food_rules() => {
+        _ if pizza.burn_at.is_some() && kitchen.rules().discards_after_late_bake_failure() => {
             orders::discard(kitchen, id, DiscardReason::BakeFailed, true)
         }
         _ => {}
@@ -207,13 +207,13 @@ fn after_unload(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
 /// recover. Since rules version 6.
 fn is_stranded(kitchen: &Kitchen, gripper: &Place, id: PizzaId) -> bool {
     let is_gone = kitchen.devices.get(&gripper.device).is_some_and(|d| matches!(d.life, Life::Lost | Life::Stuck));
-    kitchen.plans_with_futures() && is_gone && kitchen.devices.holds(gripper, id)
+    kitchen.rules().remakes_pizzas_on_lost_unloaders() && is_gone && kitchen.devices.holds(gripper, id)
 }
 
 fn unloaded(kitchen: &mut Kitchen, unload: &Attempt, gripper: Place) {
     let id = unload.id.task.pizza;
     kitchen.pizzas.move_to_gripper(id, gripper);
-    if kitchen.has_safe_food_rules() {
+    if kitchen.rules().records_oven_exits() {
         kitchen.pizzas.note_left_oven(id, unload.ended_at(kitchen.now()));
     } else {
         kitchen.pizzas.set_burn_time(id, None);
@@ -265,7 +265,7 @@ fn after_inspection(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome)
         Outcome::Succeeded(_) => Some(Verdict::Unsure),
         // The verdict was lost, and may have been a rejection. Remake the pizza instead of asking a person, because the pizza would
         // block a gripper until the person decided.
-        Outcome::Vanished(_) if kitchen.rules() >= crate::Rules::LOST_VERDICTS => {
+        Outcome::Vanished(_) if kitchen.rules().remakes_after_lost_verdicts() => {
             return orders::discard(kitchen, attempt.id.task.pizza, DiscardReason::VerdictLost, true);
         }
         Outcome::Failed(_) | Outcome::NotStarted(_) | Outcome::Vanished(_) => None,

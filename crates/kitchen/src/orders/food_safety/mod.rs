@@ -81,7 +81,7 @@ impl Orders {
 /// Writes a record for each pizza of a closed order. Discarded pizzas come first, in the order in which they were discarded. Pizzas
 /// that were never started are skipped, because no food was produced.
 pub(super) fn record_pizzas(kitchen: &mut Kitchen, ended: &ArchivedOrder) {
-    let format = if kitchen.has_safe_food_rules() { FORMAT } else { 1 };
+    let format = if kitchen.rules().marks_unknown_times() { FORMAT } else { 1 };
     for pizza in record::recorded_pizzas(ended, format) {
         let incidents: Vec<_> = kitchen.incidents.values().filter(|i| record::is_about(i, pizza.id)).collect();
         let chain = &kitchen.orders.food;

@@ -64,7 +64,8 @@ impl Calibration {
 /// Returns the quoted 95th-percentile completion time for a new order, or None if the order is not sampled for calibration.
 pub(crate) fn sample_quote(kitchen: &mut Kitchen, order: &Order) -> Option<Millis> {
     let now = kitchen.now();
-    if !kitchen.plans_with_futures() || order.is_scheduled || now < kitchen.outlook.calibration.next_sample_at {
+    if !kitchen.rules().quotes_from_futures() || order.is_scheduled || now < kitchen.outlook.calibration.next_sample_at
+    {
         return None;
     }
     kitchen.outlook.calibration.next_sample_at = now + SAMPLING_MS;
@@ -111,7 +112,7 @@ pub(in crate::schedule) fn quote_from_futures(
 pub(crate) fn forecast_order(kitchen: &Kitchen, id: &OrderId) -> Option<Quote> {
     let pizzas =
         || kitchen.orders.get(id).into_iter().flat_map(|order| &order.pizzas).filter_map(|id| kitchen.pizzas.get(id));
-    let first = pizzas().next().filter(|pizza| kitchen.plans_with_futures() && !pizza.is_scheduled)?;
+    let first = pizzas().next().filter(|pizza| kitchen.rules().quotes_from_futures() && !pizza.is_scheduled)?;
     let mut survey = Survey::new(kitchen, &kitchen.pizzas.ids_in(&[PizzaState::Prepped]));
     let queued: Vec<_> = pizzas().filter(|pizza| pizza.state == PizzaState::Queued).collect();
     let ahead =
