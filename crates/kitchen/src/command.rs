@@ -10,10 +10,11 @@ use super::audit::AuditContext;
 use super::device::Facts;
 use super::ids::{DeviceId, Epoch, InstructionId, Millis, NodeId, OrderId, PizzaId, TokenId};
 use super::incident::Decision;
-use super::recipe::{Recipe, Settings};
+use super::recipe::Recipe;
 use super::refusal::Refusal;
 use super::report::Report;
 use super::rules::Rules;
+use super::settings::Settings;
 use super::{ClusterId, Item, MenuChange, Rival};
 
 /// An entry in the Raft log: a command with the proposer's timestamp.

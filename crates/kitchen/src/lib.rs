@@ -19,6 +19,7 @@ pub mod recipe;
 pub mod refusal;
 pub mod rules;
 pub mod schedule;
+pub mod settings;
 pub mod state;
 pub mod status;
 pub mod webhooks;
@@ -57,13 +58,14 @@ pub use orders::outage::Delay;
 pub use orders::stranded::Stranded;
 pub use outbox::{After, Instruction, Op, Params, Task};
 pub use pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
-pub use recipe::{Gate, Recipe, Settings};
+pub use recipe::{Gate, Recipe};
 pub use refusal::Refusal;
 pub use report::{
     Ages, AttemptId, CommandResult, Condition, Content, Job, Mode, Report, TaskId, TaskReport, TaskState,
 };
 pub use rows::{Archive, BadRow, Row};
 pub use rules::Rules;
+pub use settings::Settings;
 pub use state::meta::Meta;
 pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};

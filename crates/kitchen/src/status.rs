@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::device::Standing;
 use super::event::Event;
 use super::feed::News;
-use super::recipe::NMinusOne;
+use super::settings::NMinusOne;
 use super::state::meta::keeps_in_meta;
 use super::{Action, Device, Kitchen, Millis};
 use crate::schedule;

@@ -2,7 +2,7 @@
 
 use brigade_planner::{self as planner, Bake, Line, Ms, Risk, Stay, Step, Time};
 
-use crate::recipe::{BURN_PRICE_MAX, NMinusOne};
+use crate::settings::{BURN_PRICE_MAX, NMinusOne};
 use crate::{Action, Job, Kitchen, Pizza, PizzaId, PizzaState, Place, Recipe, devices, menu, work};
 
 use super::times::Station;
