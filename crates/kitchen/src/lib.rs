@@ -12,6 +12,7 @@ pub mod command;
 pub mod devices;
 pub mod event;
 pub mod leadership;
+mod legacy;
 pub mod menu;
 pub mod orders;
 pub mod people;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Devices, discipline};
+use super::discipline;
 use crate::attempt::{Attempt, Outcome};
 use crate::command::{Life, Reply};
 use crate::device::Recovery;
@@ -15,12 +15,6 @@ use crate::pizza::{DiscardReason, Input, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
 use crate::{Device, Kitchen, Standing, orders, people, work};
-
-impl Devices {
-    fn slot_is_quiet(&self, place: &crate::Place) -> bool {
-        self.lane(place).is_some_and(|l| l.busy.is_empty())
-    }
-}
 
 /// Records the monitor's assessment of a device's heartbeats.
 pub(crate) fn judge_device(
@@ -177,21 +171,6 @@ fn discard_baking_pizzas(kitchen: &mut Kitchen, id: &DeviceId) {
     let spoiled: Vec<PizzaId> = kitchen.pizzas.list_active().filter(|p| inside(p)).map(|p| p.id).collect();
     for pizza in spoiled {
         orders::discard(kitchen, pizza, DiscardReason::BakeFailed, true);
-    }
-}
-
-/// Discards burnt pizzas after an oven has reported OVERDUE. Used only before rules version 3; later versions use
-/// `discard_reported_overdue`.
-pub(super) fn discard_overdue(kitchen: &mut Kitchen, id: &DeviceId) {
-    let overdue = |p: &crate::Pizza| {
-        p.state == PizzaState::Baked
-            && p.oven.as_ref().is_some_and(|o| o.device == *id && kitchen.devices.slot_is_quiet(o))
-    };
-    let burnt: Vec<PizzaId> = kitchen.pizzas.list_active().filter(|p| overdue(p)).map(|p| p.id).collect();
-    for pizza in burnt {
-        if kitchen.pizzas.get(&pizza).and_then(|p| p.burn_at).is_some_and(|at| at <= kitchen.now() + 1_000) {
-            orders::discard(kitchen, pizza, DiscardReason::Burnt, true);
-        }
     }
 }
 

@@ -10,7 +10,7 @@ use crate::incident::Question;
 use crate::pizza::{Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
-use crate::{ClusterId, Kitchen, PizzaId, orders, people, work};
+use crate::{ClusterId, Kitchen, PizzaId, legacy, orders, people, work};
 
 /// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
@@ -216,7 +216,7 @@ fn check_safety(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
         true if kitchen.rules().trusts_overdue_reports() => {
             work::discard_reported_overdue(kitchen, id, &report.overdue)
         }
-        true => liveness::discard_overdue(kitchen, id),
+        true => legacy::food::discard_overdue(kitchen, id),
         false => {}
     }
 }

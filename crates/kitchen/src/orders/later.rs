@@ -9,7 +9,7 @@ use brigade_types::booking::{self, Booking};
 use super::lifecycle;
 use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
-use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, schedule};
+use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, legacy, schedule};
 
 /// Bounds on the interval between reviews of scheduled orders. Each review needs a log entry.
 const REVIEW_MS_MIN: Millis = 100;
@@ -76,7 +76,7 @@ fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line) -> u64 {
 /// Queues the orders that are due to start, and schedules the next review.
 pub(crate) fn review_scheduled_orders(kitchen: &mut Kitchen) {
     if !kitchen.rules().counts_outages() {
-        catch_up_with_wall_clock(kitchen);
+        legacy::outages::catch_up_with_wall_clock(kitchen);
     }
     let mut wait_ms = REVIEW_MS_MAX;
     for (end_at, id) in plan_scheduled_orders(kitchen).into_iter().take(REVIEWED_MAX) {
@@ -124,19 +124,11 @@ fn release_order(kitchen: &mut Kitchen, id: &OrderId, end_at: Millis) {
     kitchen.event(Event::OrderReleased { order: id.clone() });
 }
 
-/// Moves scheduled orders earlier to make up for an outage of unknown length, during which kitchen time stood still. The correction is
-/// repeated on every review, because a machine that has just booted may have a wall clock that is behind for a while. Used
-/// only before rules version 8.
-fn catch_up_with_wall_clock(kitchen: &mut Kitchen) {
-    let find_earlier_time = |order: &Order| {
-        let due_at = kitchen.now() + order.ready_wall?.saturating_sub(kitchen.wall());
-        let is_earlier = kitchen.leadership.had_outage_after(order.placed_at) && due_at + 1_000 < order.promised_at;
-        is_earlier.then(|| (order.id.clone(), due_at))
-    };
-    for (id, due_at) in kitchen.scheduled_orders().filter_map(find_earlier_time).collect::<Vec<_>>() {
-        kitchen.orders.get_mut(&id).expect("it was just listed").promised_at = due_at;
-        retime_pizzas(kitchen, &id, due_at, true);
-    }
+/// Gives a scheduled order a new due time, in kitchen time.
+pub(crate) fn reschedule_order(kitchen: &mut Kitchen, id: &OrderId, due_at: Millis) {
+    let Some(order) = kitchen.orders.get_mut(id) else { return };
+    order.promised_at = due_at;
+    retime_pizzas(kitchen, id, due_at, true);
 }
 
 fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Millis, is_scheduled: bool) {

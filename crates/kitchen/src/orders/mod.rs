@@ -23,7 +23,7 @@ pub mod stranded;
 // Entry points for other folders.
 pub(crate) use changes::change_order;
 pub(crate) use identity::cancel_or_remember;
-pub(crate) use later::{check_room, review_scheduled_orders};
+pub(crate) use later::{check_room, reschedule_order, review_scheduled_orders};
 pub(crate) use lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
 pub(crate) use outage::{begin_counting_outage, count_outage};
 pub(crate) use overdue::{ask_about_overdue_orders, ask_if_overdue_is_due, cook_overdue_order, note_late_arrival};

@@ -9,7 +9,7 @@ use crate::{AttemptId, Conveyor, Device, Job, Kitchen, Millis, Pizza, Place, Rec
 
 /// Reason why a pizza can't be put on a belt yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum EntryWait {
+pub(crate) enum EntryWait {
     /// The belt carries an object whose position is unknown.
     Stray,
     /// Another pizza is being loaded.
@@ -19,7 +19,7 @@ pub(super) enum EntryWait {
 }
 
 /// Returns the recipe with its baking time and window adjusted for `belt`, if given.
-pub(super) fn adapt_recipe(recipe: &Recipe, belt: Option<Conveyor>) -> Cow<'_, Recipe> {
+pub(crate) fn adapt_recipe(recipe: &Recipe, belt: Option<Conveyor>) -> Cow<'_, Recipe> {
     let Some(belt) = belt else { return Cow::Borrowed(recipe) };
     // The oven might report the start of the bake only after the robot has finished loading. By then, the pizza is already moving along the
     // belt, so shorten the unloading window by the transfer time.
@@ -28,12 +28,12 @@ pub(super) fn adapt_recipe(recipe: &Recipe, belt: Option<Conveyor>) -> Cow<'_, R
 }
 
 /// Returns the pizza's recipe, adapted to its oven.
-pub(super) fn recipe_in_oven<'a>(kitchen: &'a Kitchen, pizza: &Pizza) -> Option<Cow<'a, Recipe>> {
+pub(crate) fn recipe_in_oven<'a>(kitchen: &'a Kitchen, pizza: &Pizza) -> Option<Cow<'a, Recipe>> {
     let belt = pizza.oven.as_ref().and_then(|slot| kitchen.devices.conveyor(&slot.device));
     Some(adapt_recipe(kitchen.recipes.get(&pizza.recipe)?, belt))
 }
 
-pub(super) fn find_entry_wait(kitchen: &Kitchen, oven: &Device) -> Option<EntryWait> {
+pub(crate) fn find_entry_wait(kitchen: &Kitchen, oven: &Device) -> Option<EntryWait> {
     oven.facts.conveyor?;
     let is_unstarted = |id: &AttemptId| kitchen.attempts.get(id).is_some_and(|bake| bake.started_at.is_none());
     let uses_entry = |id: &AttemptId| id.task.job == Job::Load || (id.task.job == Job::Bake && is_unstarted(id));
@@ -47,7 +47,7 @@ pub(super) fn find_entry_wait(kitchen: &Kitchen, oven: &Device) -> Option<EntryW
 }
 
 /// Returns true if there may be an object at an unknown position on the belt, for example after the belt has stopped.
-pub(super) fn may_have_untracked_object(kitchen: &Kitchen, oven: &Device) -> bool {
+pub(crate) fn may_have_untracked_object(kitchen: &Kitchen, oven: &Device) -> bool {
     let is_stray = |lane: &LaneState| lane.content.is_some() && !stays_on_belt(kitchen, lane, 0);
     oven.facts.conveyor.is_some() && oven.lanes.values().any(|lane| lane.blocked.is_some() || is_stray(lane))
 }
@@ -71,7 +71,7 @@ fn stays_on_belt(kitchen: &Kitchen, lane: &LaneState, span_ms: Millis) -> bool {
 }
 
 /// Arranges for the scheduler to run again as soon as any belt has room for another pizza.
-pub(super) fn replan_after_spacing(kitchen: &mut Kitchen) {
+pub(crate) fn replan_after_spacing(kitchen: &mut Kitchen) {
     let free_at = kitchen.devices.values().map(|oven| oven.entry_free_at).filter(|at| *at > kitchen.now()).min();
     if let Some(at) = free_at {
         super::replan_in(kitchen, at - kitchen.now());

@@ -4,11 +4,10 @@
 use crate::ids::{DeviceId, Millis};
 use crate::order::Waiting;
 use crate::pizza::{Pizza, PizzaState, Place};
-use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, menu, status};
+use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, legacy, menu, status};
 
-use super::conveyor::{EntryWait, adapt_recipe};
-use super::plan::PassageRequest;
-use super::{choose, conveyor, exits, line, load, off_limits, outlook, prep};
+use super::conveyor::EntryWait;
+use super::{conveyor, off_limits, outlook, prep};
 
 /// The reason for the current state of a device or a pizza.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,11 +20,11 @@ pub struct Explanation {
     pub changes_in_ms: Option<Millis>,
 }
 
-pub(super) fn why(reason: &'static str, text: String, changes_in_ms: Option<Millis>) -> Explanation {
+pub(crate) fn why(reason: &'static str, text: String, changes_in_ms: Option<Millis>) -> Explanation {
     Explanation { reason, text, changes_in_ms }
 }
 
-pub(super) fn seconds(ms: Millis) -> String {
+pub(crate) fn seconds(ms: Millis) -> String {
     format!("{}.{} s", ms / 1_000, ms % 1_000 / 100)
 }
 
@@ -137,27 +136,14 @@ fn idle_before(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
             None,
         );
     }
-    let mut plan = line::build_plan(kitchen);
-    prep::book_prepared(kitchen, &mut plan);
+
     let Some(lane) = kitchen.devices.get(id).and_then(Device::free_lane) else {
         return why("lane-taken", "its lane is occupied".to_owned(), None);
     };
     if let Some(why) = outlook::explain_planned_prep(kitchen) {
         return why;
     }
-    match prep::next_choice(kitchen, &plan, &waiting, &[Place { device: id.clone(), lane }]) {
-        Some(choice) => {
-            let recipe = kitchen.pizzas.get(&choice.pizza).map_or("", |p| p.recipe.as_str());
-            let slot_in = seconds(plan.slots[choice.slot].free_at.saturating_sub(plan.now));
-            let text = format!(
-                "starts {} ({recipe}) in {}, so that it is ready when an oven slot becomes free in {slot_in}",
-                choice.pizza,
-                seconds(choice.begin_in)
-            );
-            why("just-in-time", text, Some(choice.begin_in))
-        }
-        None => why("no-slot", "no oven slot is available".to_owned(), None),
-    }
+    legacy::scheduler::explain_next_prep(kitchen, &waiting, Place { device: id.clone(), lane })
 }
 
 fn idle_oven(kitchen: &Kitchen) -> Explanation {
@@ -167,7 +153,7 @@ fn idle_oven(kitchen: &Kitchen) -> Explanation {
     }
     let under_way = |p: &Pizza| {
         let recipe = kitchen.recipes.get(&p.recipe)?;
-        let prep_ms = p.place().map(|place| choose::prep_ms(kitchen, recipe, &place.device).0)?;
+        let prep_ms = p.place().map(|place| prep::prep_ms(kitchen, recipe, &place.device).0)?;
         Some((p.since + prep_ms).saturating_sub(kitchen.now()))
     };
     let next = kitchen.pizzas.list_active().filter(|p| p.state == PizzaState::Prepping).filter_map(under_way).min();
@@ -284,11 +270,10 @@ fn why_not_begun(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
 
 fn why_not_loaded(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     let id = pizza.id;
-    let plan = line::build_plan(kitchen);
+
     let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else {
         return why("no-recipe", format!("{id} has no recipe any more"), None);
     };
-    let request = PassageRequest { recipe, ready_at: plan.now, load_ms: load::load_ms(kitchen, pizza, recipe) };
     let ovens = kitchen
         .devices
         .values()
@@ -300,25 +285,5 @@ fn why_not_loaded(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     if let Some(why) = outlook::explain_planned_load(kitchen, pizza) {
         return why;
     }
-    let slot = plan.next_slot(|slot| slot.suits(recipe));
-    let recipe = &*adapt_recipe(recipe, slot.and_then(|slot| plan.slots[slot].belt));
-    let passage = slot.and_then(|slot| plan.passage(request, slot, 0));
-    let Some(passage) = passage else {
-        return why("no-exit", format!("{id} is waiting: no oven or no after-oven robot is available"), None);
-    };
-    let left = passage.load_at.saturating_sub(plan.now);
-    if passage.held_ms > 0 {
-        let text = format!("{id} is waiting: no robot could take it out in time if it were loaded now");
-        return why("exit-taken", text, Some(left));
-    }
-    if left > 0 {
-        return why("slots-taken", format!("{id} is waiting for an oven slot"), Some(left));
-    }
-    let late_ms = exits::delay_after_loss(kitchen, &plan, recipe, &passage);
-    if late_ms > 0 {
-        let text =
-            format!("{id} is waiting: if it were loaded now, the loss of an after-oven robot would burn a pizza (n-1)");
-        return why("n-1", text, Some(late_ms));
-    }
-    why("next", format!("{id} will be loaded next"), Some(0))
+    legacy::scheduler::explain_next_load(kitchen, pizza, recipe)
 }

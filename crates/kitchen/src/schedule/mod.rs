@@ -5,30 +5,29 @@
 //! urgent waiting ones, so its cost does not depend on the length of the queue.
 //!
 //! Files:
-//! - `outlook`: the plan for loads and preparations. Before rules version 6, `line`, `plan` and `choose` made these decisions.
-//! - `line`: when slots and robots become free
-//! - `plan`: how a pizza would be loaded, baked and unloaded
-//! - `choose`: which pizza has the lowest cost
+//! - `outlook`: the plan for loads and preparations
 //! - `prep`, `load`, `unload`, `timed_unload`, `shelve`: start the steps
-//! - `exits`: reserving and replacing robots for unloading, and checking that the loss of a robot can be tolerated
+//! - `exits`: reserving and replacing robots for unloading
+//! - `robot`, `reservations`: when each after-oven robot is busy
 //! - `off_limits`: ovens and shelves that robots must not reach into
 //! - `conveyor`: when the entry and the exit of a belt may be used
 //! - `limit`: the highest possible rate
 //! - `forecast`: quotes for new orders
 //! - `explain`: the reasons why devices and pizzas are waiting
 
-mod choose;
-mod conveyor;
+pub(crate) mod conveyor;
 mod exits;
 pub mod explain;
 pub mod forecast;
 pub mod limit;
-mod line;
-mod load;
+
+pub(crate) mod load;
 mod off_limits;
 pub mod outlook;
-mod plan;
-mod prep;
+
+pub(crate) mod prep;
+pub(crate) mod reservations;
+pub(crate) mod robot;
 mod shelve;
 mod timed_unload;
 mod unload;
@@ -48,10 +47,13 @@ use super::recipe::Recipe;
 use super::report::Content;
 use super::state::meta::keeps_in_meta;
 use super::{Device, Kitchen};
-use crate::{backend, devices, menu, orders, status, work};
+use crate::{backend, devices, legacy, menu, orders, status, work};
 
 /// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
+
+/// Assumed time until an unexpected object is removed from a slot, in milliseconds.
+pub(crate) const CLEARING_MS: Millis = 60_000;
 
 /// Minimum delay between timer-driven scheduler runs, in milliseconds. Each run needs a log entry. Without a minimum, a start
 /// time that keeps slipping by a millisecond would produce an entry every millisecond.
@@ -106,8 +108,8 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         if kitchen.rules().plans_with_futures() {
             outlook::follow_outlook(kitchen);
         } else {
-            load::reserve_slots(kitchen);
-            prep::begin_preps(kitchen);
+            legacy::scheduler::reserve_slots(kitchen);
+            legacy::scheduler::begin_preps(kitchen);
         }
         // Announce upcoming orders to the backend only after the scheduler has started as many orders as it can.
         backend::announce_starts(kitchen);

@@ -1,12 +1,12 @@
 //! Puts a pizza on a shelf if its robot is needed to save another pizza from burning. Fetches the shelved pizza once a robot is free.
 
-use super::{conveyor, off_limits, outlook, unload};
-use crate::ids::{DeviceId, Millis};
+use super::{off_limits, outlook, unload};
+use crate::ids::DeviceId;
 use crate::outbox::Params;
-use crate::pizza::{Pizza, PizzaState, Place};
+use crate::pizza::{Pizza, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
-use crate::{Action, Device, Kitchen, work};
+use crate::{Action, Device, Kitchen, legacy, work};
 
 /// Shelves a pizza if that frees its robot to save another pizza from burning. Returns false if the pizza should be finished instead.
 pub(super) fn shelve(kitchen: &mut Kitchen, pizza: &Pizza, gripper: &Place, recipe: &Recipe) -> bool {
@@ -29,16 +29,7 @@ fn shelving_prevents_burn(kitchen: &Kitchen, robot: &DeviceId, pizza: &Pizza, re
     if kitchen.rules().plans_with_futures() {
         return outlook::should_shelve(kitchen, robot, recipe);
     }
-    let now = kitchen.now();
-    let finish_ms = kitchen.learned.pace(robot, Action::Finish, &recipe.id).p90_ms(recipe.finish_ms);
-    let waits_for_it = |p: &Pizza| {
-        matches!(p.state, PizzaState::Baking | PizzaState::Baked) && p.exit.as_ref().is_none_or(|e| e.device == *robot)
-    };
-    kitchen.pizzas.list_active().filter(|p| p.id != pizza.id && waits_for_it(p)).any(|p| {
-        let window_ms = conveyor::recipe_in_oven(kitchen, p).map_or(0, |r| r.window_ms);
-        let burns_at = p.bake_end.map_or(Millis::MAX, |end| end + window_ms);
-        now + finish_ms > burns_at && now + recipe.transfer_ms <= burns_at
-    })
+    legacy::scheduler::shelving_prevents_burn(kitchen, robot, pizza, recipe)
 }
 
 /// Sends idle robots to fetch shelved pizzas, unless the robots are needed elsewhere.

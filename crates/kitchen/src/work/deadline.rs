@@ -8,7 +8,7 @@ use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{AttemptId, Job};
-use crate::{Attempt, Device, Kitchen, devices, orders, people};
+use crate::{Attempt, Device, Kitchen, devices, legacy, orders, people};
 
 /// Maximum time that a loaded oven may wait for the lease that it needs to start baking, in milliseconds. This is long enough for an
 /// election and a broker failover.
@@ -157,7 +157,10 @@ fn handle_due(kitchen: &mut Kitchen, due: Due) {
         Due::Attempt(id) => attempt_due(kitchen, id),
         Due::Proof(id) => doubt::proven_by_time(kitchen, id),
         Due::BakeByClock(id) => steps::bake_ended(kitchen, id, None),
-        Due::Burns(id) => burns(kitchen, id),
+        Due::Burns(id) if !kitchen.rules().discards_late_unloads() => {
+            legacy::food::discard_unless_unloading(kitchen, id)
+        }
+        Due::Burns(id) => orders::discard(kitchen, id, DiscardReason::Burnt, true),
         Due::Stale(id) => orders::discard(kitchen, id, DiscardReason::Stale, true),
         Due::Transfer(id) => transfer_due(kitchen, id),
         Due::Verdict(id) => gates::handle_missing_verdict(kitchen, id),
@@ -199,21 +202,6 @@ fn attempt_due(kitchen: &mut Kitchen, id: AttemptId) {
             devices::handle_stuck_device(kitchen, &device, None);
         }
         AttemptState::Unknown => {}
-    }
-}
-
-/// Discards a pizza that has stayed in the oven longer than its window allows. Before rules version 3, the pizza was kept if a robot
-/// had already started to unload it.
-fn burns(kitchen: &mut Kitchen, id: PizzaId) {
-    if kitchen.rules().discards_late_unloads() {
-        return orders::discard(kitchen, id, DiscardReason::Burnt, true);
-    }
-    let unloads = |a: &Attempt| a.started_at.is_some() && a.state != AttemptState::Unknown;
-    let being_unloaded = kitchen.attempts.latest(id, Job::Unload).is_some_and(unloads);
-    if being_unloaded {
-        kitchen.pizzas.set_burn_time(id, None);
-    } else {
-        orders::discard(kitchen, id, DiscardReason::Burnt, true);
     }
 }
 

@@ -3,8 +3,8 @@
 use brigade_planner::{Belt, Gripper, Ms, Slot, Time};
 
 use crate::device::LaneState;
+use crate::schedule::CLEARING_MS;
 use crate::schedule::conveyor::EntryWait;
-use crate::schedule::line::CLEARING_MS;
 use crate::schedule::{conveyor, exits};
 use crate::{Action, Content, Device, Place};
 

@@ -5,7 +5,7 @@ use brigade_planner::{Bake, Exit, Ms, Prep, Time};
 use crate::devices::variation::Variation;
 use crate::learned::Learned;
 use crate::schedule::conveyor::adapt_recipe;
-use crate::schedule::plan::VERDICT_MS;
+use crate::schedule::robot::VERDICT_MS;
 use crate::work::compute_report_grace_ms;
 use crate::{Action, Device, Gate, Kitchen, Millis, Recipe, devices};
 

@@ -5,12 +5,8 @@
 //! time, waiting time after the bake, and unusable gaps in a robot's schedule. The weights were tuned on the reference set
 //! (docs/plan/scheduling.md). Doubling or halving any one weight makes little difference.
 
-use crate::ids::{DeviceId, Millis};
-use crate::pizza::Pizza;
-use crate::recipe::Recipe;
-use crate::{Action, Kitchen};
-
 use super::plan::{Passage, Plan};
+use crate::{Kitchen, Millis, Pizza};
 
 /// Weight of slot idle time.
 const IDLE: u64 = 24;
@@ -42,10 +38,4 @@ pub(super) fn shortest_exit<'a>(kitchen: &Kitchen, plan: &Plan<'_>, pizzas: impl
     let Some(robot) = plan.robots.first() else { return 0 };
     let exits = pizzas.filter_map(|p| kitchen.recipes.get(&p.recipe)).map(|r| robot.exit_ms(r));
     exits.min().unwrap_or(0)
-}
-
-/// Returns the mean and the 90th percentile of the time that this robot is expected to take to prepare the recipe.
-pub(super) fn prep_ms(kitchen: &Kitchen, recipe: &Recipe, robot: &DeviceId) -> (Millis, Millis) {
-    let pace = kitchen.learned.pace(robot, Action::Prep, &recipe.id);
-    (pace.mean_ms(recipe.prep_ms), pace.p90_ms(recipe.prep_ms))
 }

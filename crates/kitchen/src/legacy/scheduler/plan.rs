@@ -1,33 +1,11 @@
-//! A short-term plan that tracks when each oven slot becomes free and when each after-oven robot is busy.
-//!
-//! The plan is rebuilt from the kitchen's state for every decision. It takes the observed variation in timing into account: each robot
-//! reservation is padded at both ends, in case the pizza is early or late.
+//! A short-term plan that tracks when each oven slot becomes free and when each after-oven robot is busy. The plan is rebuilt from the
+//! kitchen's state for every decision.
 
-use super::conveyor::adapt_recipe;
-use crate::Conveyor;
-use crate::ids::{DeviceId, Millis, RecipeId};
-use crate::learned::{Learned, Pace};
+use crate::learned::Learned;
 use crate::pizza::Exit;
-use crate::recipe::{Gate, Recipe};
-
-/// Usual time to inspect a pizza between `unload` and `finish`, in milliseconds.
-pub(super) const VERDICT_MS: Millis = 200;
-
-/// Start and end of a period in which a robot is busy.
-pub(super) type Span = (Millis, Millis);
-
-/// An after-oven robot.
-#[derive(Clone)]
-pub(super) struct Robot<'k> {
-    pub id: &'k DeviceId,
-    pub unload: Pace,
-    /// The robot's declared unload time. Set to 0 once the kitchen has learned the robot's actual speed.
-    pub declared_unload_ms: Millis,
-    pub finish: Option<&'k Learned>,
-    pub pace: Pacing,
-    /// Busy periods, sorted by start time.
-    pub spans: Vec<Span>,
-}
+use crate::schedule::conveyor::adapt_recipe;
+use crate::schedule::robot::{Pacing, Robot, Span, margin};
+use crate::{Conveyor, Millis, Recipe};
 
 /// An oven slot, or the entrance of a conveyor.
 #[derive(Clone)]
@@ -95,78 +73,10 @@ pub(super) struct PassageRequest<'r> {
     pub load_ms: Millis,
 }
 
-/// Assumed speed of the devices.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Pacing {
-    /// The observed mean, with a margin for delays.
-    Mean,
-    /// The 90th percentile of the observed times, for every step.
-    Slow,
-}
-
-impl Pacing {
-    pub fn of(self, pace: Pace) -> Pace {
-        match self {
-            Self::Mean => pace,
-            Self::Slow => Pace { mean: pace.p90_ms(1_000) as u32, deviation: 0, ..pace },
-        }
-    }
-
-    pub fn learned(self, learned: Option<&Learned>, recipe: &RecipeId) -> Pace {
-        self.of(learned.map_or(Pace::default(), |l| l.pace(recipe)))
-    }
-}
-
-/// Returns the safety margin to add at each end of a robot's reservation for unloading, in case the bake ends early or late. The margin is
-/// 7/8 of `spread_ms`, although one bake in ten is late by more than `spread_ms`. Exceeding the margin is acceptable, because a baked pizza
-/// can wait in the oven until its window ends.
-pub(super) fn margin(spread_ms: Millis) -> Millis {
-    spread_ms * 7 / 8
-}
-
 /// Returns the longest time that a baked pizza may be scheduled to wait in the oven: a quarter of its window. The remaining three quarters
 /// are reserved for unexpected delays.
 pub(super) fn planned_wait(recipe: &Recipe) -> Millis {
     recipe.window_ms / 4
-}
-
-impl<'k> Robot<'k> {
-    /// Returns how long this robot needs to unload a pizza, wait for the verdict and finish the pizza.
-    pub fn exit_ms(&self, recipe: &Recipe) -> Millis {
-        self.exit(recipe).0
-    }
-
-    /// Returns two durations: the time that this robot is expected to need to unload and finish a pizza, and the extra time that it might
-    /// need.
-    pub fn exit(&self, recipe: &Recipe) -> (Millis, Millis) {
-        let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS };
-        let finish = self.pace.learned(self.finish, &recipe.id);
-        let span = self.unload_ms(recipe) + verdict_ms + finish.mean_ms(recipe.finish_ms);
-        (span, finish.spread_ms(recipe.finish_ms))
-    }
-
-    fn unload_ms(&self, recipe: &Recipe) -> Millis {
-        self.unload.mean_ms(recipe.transfer_ms).max(self.declared_unload_ms)
-    }
-
-    /// Returns the earliest time, at or after `from`, at which the robot can start work that lasts `span` milliseconds. The robot must also
-    /// be free for the preceding `before` milliseconds.
-    pub fn gap(&self, from: Millis, before: Millis, span: Millis) -> Millis {
-        first_gap(&self.spans, from.saturating_sub(before), before + span) + before
-    }
-
-    /// Sums the unusable gaps on either side of a new span. A gap is unusable if it is shorter than `shortest`.
-    fn unusable_gaps_ms(&self, now: Millis, (from, until): Span, shortest: Millis) -> Millis {
-        let before = self.spans.iter().map(|s| s.1).filter(|end| *end <= from).max().unwrap_or(now).max(now);
-        let after = self.spans.iter().map(|s| s.0).filter(|start| *start >= until).min();
-        let scrap = |ms: Millis| if ms < shortest { ms } else { 0 };
-        scrap(from.saturating_sub(before)) + after.map_or(0, |start| scrap(start - until))
-    }
-
-    pub fn reserve(&mut self, span: Span) {
-        let at = self.spans.partition_point(|s| *s <= span);
-        self.spans.insert(at, span);
-    }
 }
 
 impl<'k> Plan<'k> {
@@ -227,31 +137,12 @@ impl<'k> Plan<'k> {
     }
 }
 
-/// Returns the start of the first gap that is at least `span` long, searching from `from` onwards. `plan` is the sorted list of busy
-/// periods.
-fn first_gap(plan: &[Span], from: Millis, span: Millis) -> Millis {
-    let mut at = from;
-    for (busy_from, busy_until) in plan {
-        if at + span <= *busy_from {
-            break;
-        }
-        at = at.max(*busy_until);
-    }
-    at
-}
-
-#[cfg(test)]
-mod tests {
-    use super::first_gap;
-
-    #[test]
-    fn first_gap_returns_earliest_gap_that_fits() {
-        let plan = [(10, 20), (25, 40), (60, 70)];
-        assert_eq!(first_gap(&plan, 0, 10), 0);
-        assert_eq!(first_gap(&plan, 5, 10), 40);
-        assert_eq!(first_gap(&plan, 5, 5), 5);
-        assert_eq!(first_gap(&plan, 20, 5), 20);
-        assert_eq!(first_gap(&plan, 41, 30), 70);
-        assert_eq!(first_gap(&[], 7, 30), 7);
+impl Robot<'_> {
+    /// Sums the unusable gaps on either side of a new span. A gap is unusable if it is shorter than `shortest`.
+    fn unusable_gaps_ms(&self, now: Millis, (from, until): Span, shortest: Millis) -> Millis {
+        let before = self.spans.iter().map(|s| s.1).filter(|end| *end <= from).max().unwrap_or(now).max(now);
+        let after = self.spans.iter().map(|s| s.0).filter(|start| *start >= until).min();
+        let scrap = |ms: Millis| if ms < shortest { ms } else { 0 };
+        scrap(from.saturating_sub(before)) + after.map_or(0, |start| scrap(start - until))
     }
 }

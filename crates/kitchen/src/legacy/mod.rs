@@ -1,0 +1,7 @@
+//! Behaviour that a later rules version has replaced. Old logs must replay to the same state, so nothing here may change its results.
+//!
+//! The rest of the crate calls this folder where a predicate of `Rules` is false.
+
+pub(crate) mod food;
+pub(crate) mod outages;
+pub(crate) mod scheduler;
