@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::kitchen::rows::{self, InMemory, decode};
 use brigade::kitchen::{
-    Applied, Command, DiscardReason, Entry, Event, Job, Kitchen, Meta, Op, Question, Refusal, Reply, Rules, Standing,
+    Applied, AuditRecord, Command, DiscardReason, Entry, Event, Job, Kitchen, Meta, Op, Question, Refusal, Reply,
+    Rules, Standing, audit,
 };
 use serde_json::{Value, json};
 
@@ -51,8 +52,9 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "CLUSTER_ID" => step.asks(|question| matches!(question, Question::AnotherCluster { has_yielded: true, .. })),
         "CONVEYORS" => step.asks(|question| matches!(question, Question::PizzaFell { .. })),
         "PLAIN_REFUSALS" => {
-            let mut values = applied.archive.iter().flat_map(|row| &row.value);
-            values.any(|value| String::from_utf8_lossy(value).contains("are open, and the limit is"))
+            let records = applied.archive.iter().filter(|row| audit::number_of(&row.key).is_some());
+            let mut records = records.filter_map(|row| AuditRecord::read(row.value.as_ref()?).ok());
+            records.any(|record| record.refusal.contains("are open, and the limit is"))
         }
         "MENU" => matches!(applied.reply, Reply::Refused(Refusal::SoldOut { .. })),
         "CLEARED_LANES" => after.outbox().any(|instruction| matches!(instruction.op, Op::ClearLane(_))),
@@ -86,6 +88,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
                 if outcome == "FAILED WATCHDOG" && step.before.attempt(*attempt).is_some_and(|known| known.was_held))
             }) && after.rules() >= Rules::BLAMELESS_HOLDS
         }
+        "MESSAGE_CODES" => step.emits(|event| event.render() != *event),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

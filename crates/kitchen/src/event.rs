@@ -112,3 +112,19 @@ pub enum Event {
         actor: String,
     },
 }
+
+impl Event {
+    /// Returns a copy of a stored event whose text is readable.
+    pub fn render(&self) -> Self {
+        let mut event = self.clone();
+        if let Self::DeviceChanged { why: text, .. }
+        | Self::DeviceFailed { what: text, .. }
+        | Self::IncidentRaised { question: text, .. }
+        | Self::IncidentClosed { answer: text, .. }
+        | Self::MenuChanged { change: text, .. } = &mut event
+        {
+            *text = crate::render_text(text);
+        }
+        event
+    }
+}

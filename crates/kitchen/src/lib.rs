@@ -14,6 +14,7 @@ pub mod event;
 pub mod leadership;
 mod legacy;
 pub mod menu;
+mod message;
 pub mod orders;
 pub mod people;
 pub mod recipe;
@@ -53,6 +54,7 @@ pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, Piz
 pub use in_charge::InCharge;
 pub use incident::{Decision, Incident, Question};
 pub use menu::MenuChange;
+pub use message::render_text;
 pub use order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::changes::OrderChange;
 pub use orders::outage::Delay;
@@ -72,12 +74,14 @@ pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};
 pub use work::observations::Observation;
 
+use message::{Denial, Message, Violation};
+
 /// The effects of one entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
     /// The reply to send to the proposer.
     pub reply: Reply,
-    /// Events for observers.
+    /// Events for observers, in their stored form. Use `Event::render` to read their texts.
     pub events: Vec<Event>,
     /// The state rows that changed. Excludes the first row, which changes with every entry (see `Kitchen::first_row`).
     pub rows: Vec<Row>,
@@ -141,13 +145,11 @@ impl Kitchen {
         self.clock.advance(index, entry);
         self.scratch = Scratch::default();
         orders::count_outage(self);
-        let reply = match leadership::check_epoch(self, entry) {
-            Ok(()) => self.execute(entry, archive).unwrap_or_else(Reply::Refused),
-            Err(refusal) => Reply::Refused(refusal),
-        };
+        let result = leadership::check_epoch(self, entry).and_then(|()| self.execute(entry, archive));
         if let Some(asked) = &entry.asked {
-            people::record_request(self, entry, asked, &reply, archive);
+            people::record_request(self, entry, asked, &result, archive);
         }
+        let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));
         orders::apply_retention_limits(self, archive);
         schedule::settle(self);
         let rows = self.drain_rows();
@@ -155,7 +157,7 @@ impl Kitchen {
         Applied { reply, events: scratch.events, rows, archive: scratch.archive }
     }
 
-    fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Refusal> {
+    fn execute(&mut self, entry: &Entry, archive: &dyn Archive) -> Result<Reply, Denial> {
         orders::check_shop(self, entry, archive)?;
         match &entry.command {
             Command::PlaceOrder(new) => orders::place_order(self, new, orders::find_order_owner(self, entry), archive),
@@ -182,7 +184,7 @@ impl Kitchen {
             }
             Command::NoteTokenUse { token, hour } => self.tokens.note_use(token, *hour),
             Command::NoteAuditSent { upto } => Ok(self.audit.note_sent(*upto)),
-            Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock),
+            Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock, self.rules()),
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
                 self.orders.name_kitchen(kitchen);
@@ -205,12 +207,12 @@ impl Kitchen {
             Command::JudgeDevice { device, life, named } => devices::judge_device(self, device, *life, named),
             Command::DeadlinesDue => work::handle_deadlines(self),
             Command::FollowBackend(answer) => backend::follow_backend(self, answer, archive),
-            Command::TakeAssignment(assigned) => Ok(backend::take_assignment(self, assigned, archive)),
+            Command::TakeAssignment(assigned) => backend::take_assignment(self, assigned, archive),
         }
     }
 
-    fn configure(&mut self, settings: &Settings) -> Result<Reply, Refusal> {
-        settings.check()?;
+    fn configure(&mut self, settings: &Settings) -> Result<Reply, Denial> {
+        settings.validate()?;
         settings.shelves.keys().try_for_each(|shelf| self.check_new_id(shelf.as_str()))?;
         if self.settings() == settings {
             return Ok(Reply::Unchanged);
@@ -222,9 +224,9 @@ impl Kitchen {
 
     /// Rejects `.` and `..` as new IDs. They can't be used in a URL path, but a client could still submit them in a JSON document. Since
     /// rules version 4.
-    fn check_new_id(&self, id: &str) -> Result<(), Refusal> {
+    fn check_new_id(&self, id: &str) -> Result<(), Denial> {
         if ids::is_dot_segment(id) && self.rules().refuses_dot_ids() {
-            return Err(Refusal::Invalid { what: format!("\"{id}\" is not a valid ID: choose another") });
+            return Err(Violation::DotId { id: id.to_owned() }.into());
         }
         Ok(())
     }
@@ -237,6 +239,11 @@ impl Kitchen {
     /// Returns the site's settings.
     pub fn settings(&self) -> &Settings {
         self.settings.current()
+    }
+
+    /// Returns the text that a row or an event stores for this message.
+    fn store_text(&self, message: impl Into<Message>) -> String {
+        message.into().store(self.rules())
     }
 
     fn event(&mut self, event: Event) {

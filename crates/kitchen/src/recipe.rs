@@ -8,6 +8,7 @@ use super::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSiz
 use super::ids::{Millis, OptionId, RecipeId};
 use super::is_zero;
 use super::refusal::Refusal;
+use crate::message::{Denial, Violation};
 
 pub use super::settings::{
     BURN_PRICE, BURN_PRICE_MAX, KEPT_MIN, NMinusOne, OVERDUE_MS, OVERDUE_MS_MAX, PREHEAT_MS, Settings,
@@ -129,6 +130,10 @@ impl Recipe {
 
     /// Rejects the recipe if one of its values is out of range.
     pub fn check(&self) -> Result<(), Refusal> {
+        Ok(self.validate()?)
+    }
+
+    pub(crate) fn validate(&self) -> Result<(), Denial> {
         let spans = [
             ("prep_ms", self.prep_ms),
             ("transfer_ms", self.transfer_ms),
@@ -139,18 +144,21 @@ impl Recipe {
         ];
         for (name, span) in spans {
             if span == 0 || span > SPAN_MS_MAX {
-                let what = format!("{name} of recipe {} is {span}: use 1 to {SPAN_MS_MAX} ms", self.id);
-                return Err(Refusal::Invalid { what });
+                return Err(Violation::RecipeTime {
+                    recipe: self.id.clone(),
+                    field: name.to_owned(),
+                    ms: span,
+                    max: SPAN_MS_MAX,
+                }
+                .into());
             }
         }
         if self.title.len() > 200 || self.oven_program.len() > 100 {
-            let what =
-                format!("title or oven_program of recipe {} is too long: use at most 200 and 100 bytes", self.id);
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::LongRecipeText { recipe: self.id.clone() }.into());
         }
         self.check_dish()
             .and_then(|()| self.check_temperatures())
-            .map_err(|why| Refusal::Invalid { what: format!("recipe {} {why}", self.id) })
+            .map_err(|flaw| Violation::Recipe { recipe: self.id.clone(), flaw }.into())
     }
 }
 

@@ -1,12 +1,12 @@
 //! Reasons why the kitchen refuses a request. A refusal is a normal reply, not an internal error. The refused request changes
 //! nothing, and the text of the refusal says what to do next.
 //!
-//! The audit log stores these texts in the replicated state, so rewording one requires a new rules version (`to_stored_text`).
+//! The state machine stores a refusal as a `message::Denial`, so these texts can be reworded in any release.
 
 use serde::{Deserialize, Serialize};
 
 use super::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId, RecipeId, TokenId};
-use super::rules::Rules;
+
 use super::vocabulary::DeviceKind;
 
 /// Reason why the kitchen refused a command.
@@ -141,27 +141,4 @@ pub enum Refusal {
         /// Description of the problem and how to fix it.
         what: String,
     },
-}
-
-impl Refusal {
-    /// Returns the text to store in the replicated state. Under an older rules version, the wording must be the same as in older releases.
-    pub(crate) fn to_stored_text(&self, rules: Rules) -> String {
-        if rules >= Rules::PLAIN_REFUSALS {
-            return self.to_string();
-        }
-        let phrases = include_str!("refusal_wording.tsv").lines().filter_map(|line| line.split_once('\t'));
-        phrases.fold(self.to_string(), |text, (current, former)| text.replace(current, former))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn stored_text_preserves_old_wording_under_older_rules() {
-        let refusal = Refusal::CapacityExceeded { open: 9, max: 9 };
-        assert_eq!(refusal.to_stored_text(Rules(5)), "9 pizzas are open of at most 9: try again later");
-        assert_eq!(refusal.to_stored_text(Rules(6)), "9 pizzas are open, and the limit is 9: try again later");
-    }
 }

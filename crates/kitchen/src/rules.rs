@@ -41,7 +41,7 @@ impl Rules {
     pub const CLUSTER_ID: Self = Self(5);
     /// Ovens can be conveyors (`devices::belt`).
     pub const CONVEYORS: Self = Self(5);
-    /// Refusal messages are stored with their new wording instead of the wording of older releases (`refusal`).
+    /// Refusal messages are stored with their new wording instead of the wording of older releases (`legacy::sentences`).
     pub const PLAIN_REFUSALS: Self = Self(6);
     /// Items have options and notes, recipes have ingredients, and dishes can be sold out (`menu`).
     pub const MENU: Self = Self(6);
@@ -75,6 +75,8 @@ impl Rules {
     pub const EXACT_PORTIONS: Self = Self(8);
     /// A hold excuses a timeout only if it lasted long enough to explain it (`work::held`).
     pub const TIMED_HOLDS: Self = Self(8);
+    /// Rows and events contain codes instead of sentences (`message`).
+    pub const MESSAGE_CODES: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -140,6 +142,8 @@ predicates! {
     extends_deadlines_after_takeover: Self(3),
     /// A rebooted device's attempts stay in doubt while the device reports STARTUP.
     awaits_startup: Self(3),
+    /// Three incidents are stored in a new wording.
+    rewords_incidents: Self(3),
     /// A robot is told in advance to unload a pizza when its bake ends.
     times_unloads: Self::TIMED_UNLOADS,
     /// A takeover cancels the unloads whose instructions have expired.
@@ -172,6 +176,8 @@ predicates! {
     detects_uncontrolled_devices: Self::CLUSTER_ID,
     /// An oven can be a conveyor.
     accepts_conveyors: Self::CONVEYORS,
+    /// Refusals are stored in a new wording.
+    rewords_refusals: Self::PLAIN_REFUSALS,
     /// The kitchen tracks options, ingredients and hoppers.
     has_menu: Self::MENU,
     /// A device is told when a person has emptied one of its lanes.
@@ -216,6 +222,8 @@ predicates! {
     uses_exact_portions: Self::EXACT_PORTIONS,
     /// A hold excuses only the time that it lasted.
     times_holds: Self::TIMED_HOLDS,
+    /// Rows and events contain a code and its values instead of a sentence.
+    stores_codes: Self::MESSAGE_CODES,
 }
 
 impl Default for Rules {

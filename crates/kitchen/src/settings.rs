@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::message::{Denial, Violation};
 use crate::recipe::SPAN_MS_MAX;
 use crate::{DeviceId, Millis, Refusal, Rules, is_zero};
 
@@ -177,6 +178,10 @@ impl Settings {
 
     /// Rejects the settings if one of their values is out of range.
     pub fn check(&self) -> Result<(), Refusal> {
+        Ok(self.validate()?)
+    }
+
+    pub(crate) fn validate(&self) -> Result<(), Denial> {
         let counts = [
             ("failures_max", u64::from(self.failures_max), 1_000),
             ("failure_window_ms", self.failure_window_ms, SPAN_MS_MAX),
@@ -199,12 +204,16 @@ impl Settings {
             ("preheat_ms", self.preheat_ms, 24 * 3_600_000),
         ];
         if self.overdue_ms > OVERDUE_MS_MAX {
-            let what = format!("setting overdue_ms is {}: use 0 to {OVERDUE_MS_MAX}", self.overdue_ms);
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::Setting {
+                name: "overdue_ms".to_owned(),
+                value: self.overdue_ms,
+                min: 0,
+                max: OVERDUE_MS_MAX,
+            }
+            .into());
         }
         if self.shelves.len() > 8 || self.shelves.values().any(|slots| !(1..=16).contains(slots)) {
-            let what = "use at most 8 shelves, with 1 to 16 slots each".to_owned();
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::Shelves.into());
         }
         let kept = [
             ("archive_orders_max", self.archive_orders_max),
@@ -212,13 +221,12 @@ impl Settings {
         ];
         for (name, value) in kept {
             if (1..KEPT_MIN).contains(&value) {
-                let what = format!("setting {name} is {value}: use {KEPT_MIN} or more, or 0 to keep all");
-                return Err(Refusal::Invalid { what });
+                return Err(Violation::RetentionSetting { name: name.to_owned(), value, min: KEPT_MIN }.into());
             }
         }
         for (name, value, max) in counts {
             if value == 0 || value > max {
-                return Err(Refusal::Invalid { what: format!("setting {name} is {value}: use 1 to {max}") });
+                return Err(Violation::Setting { name: name.to_owned(), value, min: 1, max }.into());
             }
         }
         Ok(())

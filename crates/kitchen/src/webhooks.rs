@@ -10,10 +10,11 @@ use serde::{Deserialize, Serialize};
 
 pub use brigade_types::webhook::{Delivery, DeliveryState, FAILURES_MAX, Notice, Secret, SendResult, Webhook};
 
+use crate::message::{Denial, Detail, Message, Violation};
 use crate::state::clock::Clock;
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{Millis, Order, Refusal, Reply};
+use crate::{Millis, Order, Refusal, Reply, Rules, render_text};
 
 /// Maximum number of webhooks. Every status change costs one extra log entry per webhook.
 pub const WEBHOOKS_MAX: usize = 16;
@@ -39,14 +40,14 @@ pub enum WebhookChange {
 
 impl WebhookChange {
     /// Returns the action, object and detail for the audit log.
-    pub(crate) fn describe(&self) -> Option<(&'static str, String, String)> {
+    pub(crate) fn describe(&self) -> Option<(&'static str, String, Option<Message>)> {
         let (action, id, number) = match self {
             Self::Put { webhook, .. } => ("put_webhook", &webhook.id, None),
             Self::Remove { id } => ("remove_webhook", id, None),
             Self::Redeliver { id, number } => ("redeliver_webhook", id, *number),
             Self::RecordAttempt { .. } => return None,
         };
-        Some((action, format!("webhooks/{id}"), number.map(|n| format!("delivery {n}")).unwrap_or_default()))
+        Some((action, format!("webhooks/{id}"), number.map(|number| Detail::WebhookDelivery { number }.into())))
     }
 }
 
@@ -105,7 +106,7 @@ impl Webhooks {
     }
 
     /// Queues one delivery for each webhook that is allowed to see the order. The delivery reports the order's status.
-    pub(crate) fn queue_deliveries(&mut self, order: &Order, wall: u64) {
+    pub(crate) fn queue_deliveries(&mut self, order: &Order, wall: u64, rules: Rules) {
         let receivers = self.values().map(|row| &row.webhook).filter(|w| w.shop.is_none() || w.shop == order.placed_by);
         for id in receivers.map(|webhook| webhook.id.clone()).collect::<Vec<_>>() {
             let notice = Notice {
@@ -118,7 +119,12 @@ impl Webhooks {
                 reference: order.ticket.reference.clone(),
             };
             self.last_delivery += 1;
-            self.store_delivery(&id, Delivery { number: self.last_delivery, notice, ..Delivery::default() }, wall);
+            self.store_delivery(
+                &id,
+                Delivery { number: self.last_delivery, notice, ..Delivery::default() },
+                wall,
+                rules,
+            );
         }
     }
 
@@ -129,23 +135,21 @@ impl Webhooks {
         }
     }
 
-    pub(crate) fn change(&mut self, change: &WebhookChange, clock: &Clock) -> Result<Reply, Refusal> {
+    pub(crate) fn change(&mut self, change: &WebhookChange, clock: &Clock, rules: Rules) -> Result<Reply, Denial> {
         match change {
             WebhookChange::Put { webhook, rotate_secret } => self.put(webhook.clone(), *rotate_secret),
             WebhookChange::Remove { id } => self.remove(id),
-            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, clock.wall()),
+            WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, clock.wall(), rules),
             WebhookChange::RecordAttempt { id, number, attempts, result } => {
-                Ok(self.record_delivery(id, *number, *attempts, result, clock).unwrap_or(Reply::Unchanged))
+                Ok(self.record_delivery(id, *number, *attempts, result, clock, rules).unwrap_or(Reply::Unchanged))
             }
         }
     }
 
-    fn put(&mut self, mut webhook: Webhook, rotate_secret: bool) -> Result<Reply, Refusal> {
+    fn put(&mut self, mut webhook: Webhook, rotate_secret: bool) -> Result<Reply, Denial> {
         let known = self.rows.get(&webhook.id);
         if known.is_none() && self.rows.len() >= WEBHOOKS_MAX {
-            return Err(Refusal::Invalid {
-                what: format!("there are already {WEBHOOKS_MAX} webhooks: remove one first"),
-            });
+            return Err(Violation::TooManyWebhooks { max: WEBHOOKS_MAX }.into());
         }
         if let Some(known) = known.filter(|_| !rotate_secret) {
             webhook.secret = known.webhook.secret.clone();
@@ -162,7 +166,7 @@ impl Webhooks {
         Ok(Reply::Done)
     }
 
-    fn remove(&mut self, id: &str) -> Result<Reply, Refusal> {
+    fn remove(&mut self, id: &str) -> Result<Reply, Denial> {
         self.find(id)?;
         for number in self.list_delivery_numbers(id, &DeliveryState::ALL) {
             self.take_delivery(id, number);
@@ -171,11 +175,11 @@ impl Webhooks {
         Ok(Reply::Done)
     }
 
-    fn redeliver(&mut self, id: &str, number: Option<u64>, wall: u64) -> Result<Reply, Refusal> {
+    fn redeliver(&mut self, id: &str, number: Option<u64>, wall: u64, rules: Rules) -> Result<Reply, Denial> {
         self.find(id)?;
         let numbers = match number {
             Some(number) if self.find_delivery(id, number).is_none() => {
-                return Err(Refusal::UnknownDelivery { number });
+                return Err(Refusal::UnknownDelivery { number }.into());
             }
             Some(number) => vec![number],
             None => self.list_delivery_numbers(id, &[DeliveryState::Pending, DeliveryState::Failed]),
@@ -186,6 +190,7 @@ impl Webhooks {
                 id,
                 Delivery { state: DeliveryState::Pending, failures: 0, due_at: 0, ..delivery },
                 wall,
+                rules,
             );
         }
         Ok(Reply::Done)
@@ -198,11 +203,12 @@ impl Webhooks {
         attempts: u32,
         result: &SendResult,
         clock: &Clock,
+        rules: Rules,
     ) -> Option<Reply> {
         self.find_delivery(id, number).filter(|d| d.state == DeliveryState::Pending && d.attempts == attempts)?;
         let mut delivery = self.take_delivery(id, number)?;
         delivery.record_attempt(result.clone(), clock.now());
-        self.store_delivery(id, delivery, clock.wall());
+        self.store_delivery(id, delivery, clock.wall(), rules);
         Some(Reply::Done)
     }
 
@@ -216,24 +222,37 @@ impl Webhooks {
         self.deliveries.rows.remove(&key)
     }
 
-    fn store_delivery(&mut self, id: &str, delivery: Delivery, wall: u64) {
+    fn store_delivery(&mut self, id: &str, delivery: Delivery, wall: u64, rules: Rules) {
         let state = delivery.state;
         let Some(row) = self.rows.get_mut(&id.to_owned()) else { return };
         row.counts[state as usize] += 1;
         self.deliveries.rows.insert((id.to_owned(), state, delivery.number), delivery);
         if row.counts[state as usize] > count_max(state) {
-            self.evict_delivery(id, state, wall);
+            self.evict_delivery(id, state, wall, rules);
         }
     }
 
-    fn evict_delivery(&mut self, id: &str, state: DeliveryState, wall: u64) {
+    fn evict_delivery(&mut self, id: &str, state: DeliveryState, wall: u64, rules: Rules) {
         let oldest = self.list_deliveries(id, state).next().map(|d| d.number);
         let evicted = oldest.and_then(|number| self.take_delivery(id, number));
         if let Some(delivery) = evicted.filter(|_| state == DeliveryState::Pending) {
-            let last = SendResult { wall, is_delivered: false, text: "the queue was full".to_owned() };
-            self.store_delivery(id, Delivery { state: DeliveryState::Failed, last: Some(last), ..delivery }, wall);
+            let last = SendResult { wall, is_delivered: false, text: Message::from(Detail::QueueFull).store(rules) };
+            self.store_delivery(
+                id,
+                Delivery { state: DeliveryState::Failed, last: Some(last), ..delivery },
+                wall,
+                rules,
+            );
         }
     }
+}
+
+/// Returns a copy of a stored delivery whose texts are readable.
+pub fn render_delivery(stored: &Delivery) -> Delivery {
+    let mut delivery = stored.clone();
+    let texts = delivery.notice.reason.iter_mut().chain(delivery.last.as_mut().map(|last| &mut last.text));
+    texts.for_each(|text| *text = render_text(text));
+    delivery
 }
 
 fn count_max(state: DeliveryState) -> u64 {

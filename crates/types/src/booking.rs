@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 
+use crate::Flaw;
 use crate::Millis;
 
 /// Maximum number of days in advance that an order can be scheduled.
@@ -30,11 +31,14 @@ pub struct Booking {
 /// Returns the number of milliseconds from `wall` (the current time) to `ready_wall`. Fails if `ready_wall` is in the past or too far
 /// ahead.
 pub fn check_time(ready_wall: u64, wall: u64) -> Result<Millis, String> {
+    validate_time(ready_wall, wall).map_err(|flaw| flaw.to_string())
+}
+
+/// Like `check_time`, but with a typed error.
+pub fn validate_time(ready_wall: u64, wall: u64) -> Result<Millis, Flaw> {
     match ready_wall.checked_sub(wall) {
-        None => Err("ready_at is in the past: check its time zone, or omit it to order for now".to_owned()),
-        Some(ms) if ms > AHEAD_DAYS_MAX * 86_400_000 => {
-            Err(format!("ready_at is more than {AHEAD_DAYS_MAX} days ahead: place the order later"))
-        }
+        None => Err(Flaw::TimeInPast),
+        Some(ms) if ms > AHEAD_DAYS_MAX * 86_400_000 => Err(Flaw::TimeTooFar { days_max: AHEAD_DAYS_MAX }),
         Some(ms) => Ok(ms),
     }
 }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Flaw;
 use crate::Millis;
 
 /// A belt that carries one row of pizzas through an oven at a constant speed.
@@ -21,10 +22,15 @@ const TRAVEL_MS_MAX: Millis = 4 * 3_600_000;
 impl Conveyor {
     /// Validates the timings. A robot can't tell pizzas apart, so at most one pizza may be within its reach at a time.
     pub fn check(&self) -> Result<(), String> {
+        self.validate().map_err(|flaw| flaw.to_string())
+    }
+
+    /// Like `check`, but with a typed error.
+    pub fn validate(&self) -> Result<(), Flaw> {
         if [1, self.exit_ms, self.spacing_ms, self.travel_ms, TRAVEL_MS_MAX].is_sorted() {
             return Ok(());
         }
-        Err(format!("has an invalid conveyor: use 1 <= exit_ms <= spacing_ms <= travel_ms <= {TRAVEL_MS_MAX}"))
+        Err(Flaw::ConveyorTimes { max: TRAVEL_MS_MAX })
     }
 
     /// Returns true if the belt is suitable for a recipe. The travel time must be within 5% of `bake_ms`, and a pizza must stay at the exit

@@ -4,6 +4,7 @@ pub mod booking;
 mod cluster_id;
 mod conveyor;
 pub mod dish;
+mod flaw;
 pub mod ids;
 pub mod item;
 pub mod report;
@@ -14,6 +15,7 @@ pub mod webhook;
 
 pub use cluster_id::ClusterId;
 pub use conveyor::Conveyor;
+pub use flaw::Flaw;
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
 pub use item::Item;
 pub use report::{

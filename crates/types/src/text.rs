@@ -1,5 +1,7 @@
 //! Finds and escapes characters that could be used to inject a fake line, control a terminal, or hide or reorder text.
 
+use crate::Flaw;
+
 /// Returns true for C0 and C1 control characters, line and paragraph separators, bidirectional control characters and invisible spaces.
 /// Zero-width joiners are allowed, because several writing systems need them.
 pub fn is_control(c: char) -> bool {
@@ -10,8 +12,13 @@ pub fn is_control(c: char) -> bool {
 
 /// Fails if `text` contains a control character. `name` is the name of the field, for the error message.
 pub fn refuse_controls(name: &str, text: &str) -> Result<(), String> {
+    validate_text(name, text).map_err(|flaw| flaw.to_string())
+}
+
+/// Like `refuse_controls`, but with a typed error.
+pub(crate) fn validate_text(name: &str, text: &str) -> Result<(), Flaw> {
     match text.chars().find(|c| is_control(*c)) {
-        Some(c) => Err(format!("{name} contains the control character U+{:04X}: remove it", u32::from(c))),
+        Some(c) => Err(Flaw::ControlCharacter { field: name.to_owned(), code_point: u32::from(c) }),
         None => Ok(()),
     }
 }

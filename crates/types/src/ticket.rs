@@ -3,9 +3,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Flaw;
 use crate::Millis;
 use crate::item::Item;
-use crate::text::refuse_controls;
+use crate::text::validate_text;
 
 /// Length of the retry period, which starts when an order closes. A request with the same order ID is treated as a retry if it arrives
 /// within this period. After that, it is more likely that the ID has been reused for a different guest's order.
@@ -38,14 +39,19 @@ impl Ticket {
 
     /// Fails if any field is too long or contains a control character.
     pub fn check(&self) -> Result<(), String> {
+        self.validate().map_err(|flaw| flaw.to_string())
+    }
+
+    /// Like `check`, but with a typed error.
+    pub fn validate(&self) -> Result<(), Flaw> {
         let texts = [
             ("display_number", &self.display_number, 16),
             ("guest_name", &self.guest_name, 100),
             ("reference", &self.reference, 255),
         ];
         texts.into_iter().try_for_each(|(name, text, max)| match text.chars().count() {
-            count if count > max => Err(format!("{name} has {count} characters: use at most {max}")),
-            _ => refuse_controls(name, text),
+            count if count > max => Err(Flaw::LongLabel { field: name.to_owned(), characters: count, max }),
+            _ => validate_text(name, text),
         })
     }
 }

@@ -7,7 +7,7 @@ use anyhow::Result;
 use tokio_util::sync::CancellationToken;
 
 use brigade_kitchen::Command;
-use brigade_kitchen::webhooks::{SendResult, Webhook, WebhookChange};
+use brigade_kitchen::webhooks::{SendResult, Webhook, WebhookChange, render_delivery};
 use brigade_replica::RaftNode;
 use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue, Sender, dispatch};
 
@@ -30,7 +30,7 @@ impl ReplicatedQueue {
         let now = self.0.now();
         self.0.with_kitchen(|kitchen| {
             let due = kitchen.webhooks().list_due_deliveries(&webhook.id, now).take(IN_FLIGHT_MAX);
-            due.map(|delivery| Job { webhook: webhook.clone(), delivery: delivery.clone() }).collect()
+            due.map(|delivery| Job { webhook: webhook.clone(), delivery: render_delivery(delivery) }).collect()
         })
     }
 }
@@ -49,7 +49,8 @@ impl Queue for ReplicatedQueue {
         self.0.read_barrier().await?;
         let is_current = self.0.with_kitchen(|kitchen| {
             kitchen.webhooks().find(&webhook.id).is_ok_and(|row| row.webhook == *webhook)
-                && kitchen.webhooks().find_delivery(&webhook.id, delivery.number) == Some(delivery)
+                && kitchen.webhooks().find_delivery(&webhook.id, delivery.number).map(render_delivery).as_ref()
+                    == Some(delivery)
         });
         Ok(is_current && self.may_send())
     }

@@ -13,9 +13,9 @@ use crate::assignment::{AssignedOrder, Assignment, BackendAnswer};
 use crate::command::{NewOrder, Reply};
 use crate::feed::News;
 use crate::ids::OrderId;
+use crate::message::{Denial, Message, OrderReason};
 use crate::order::{Order, OrderStatus};
 use crate::placing::archived_order;
-use crate::refusal::Refusal;
 use crate::rows::Archive;
 use crate::{Kitchen, PizzaId, menu, orders};
 
@@ -26,7 +26,7 @@ pub(crate) fn follow_backend(
     kitchen: &mut Kitchen,
     answer: &BackendAnswer,
     archive: &dyn Archive,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     kitchen.feed.note_answer(answer);
     // Process revocations before acknowledgements. Otherwise, an acknowledgement could allow an order to start even though it now
     // belongs to another kitchen.
@@ -62,18 +62,22 @@ fn revoke(kitchen: &mut Kitchen, id: &OrderId, number: u64) {
     let ours = |o: &&Order| o.is_assigned(number);
     let Some(order) = kitchen.orders.get(id).filter(ours) else { return };
     let end = if order.status == OrderStatus::Accepted { OrderStatus::Returned } else { OrderStatus::Cancelled };
-    orders::abandon_order(kitchen, id, end, "the backend took it back");
+    orders::abandon_order(kitchen, id, end, OrderReason::Revoked);
 }
 
 /// Accepts an order from the backend, or tells the backend why it was refused.
-pub(crate) fn take_assignment(kitchen: &mut Kitchen, assigned: &AssignedOrder, archive: &dyn Archive) -> Reply {
+pub(crate) fn take_assignment(
+    kitchen: &mut Kitchen,
+    assigned: &AssignedOrder,
+    archive: &dyn Archive,
+) -> Result<Reply, Denial> {
     kitchen.feed.standing.known = true;
     if let Some((status, reason)) = known_assignment(kitchen, assigned, archive) {
         report_assignment_status(kitchen, &assigned.id, assigned.assignment, status, &reason);
-        return Reply::Unchanged;
+        return Ok(Reply::Unchanged);
     }
     if kitchen.orders.contains(&assigned.id) {
-        return Reply::Unchanged;
+        return Ok(Reply::Unchanged);
     }
     let new = NewOrder {
         id: assigned.id.clone(),
@@ -88,17 +92,12 @@ pub(crate) fn take_assignment(kitchen: &mut Kitchen, assigned: &AssignedOrder, a
         Ok(()) => {
             orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
             orders::note_late_arrival(kitchen, &new.id, assigned.late_ms);
-            Reply::Placed { number: kitchen.index(), created: true }
+            Ok(Reply::Placed { number: kitchen.index(), created: true })
         }
-        Err(refusal) => {
-            report_assignment_status(
-                kitchen,
-                &new.id,
-                assigned.assignment,
-                OrderStatus::Returned,
-                &refusal.to_stored_text(kitchen.rules()),
-            );
-            Reply::Refused(refusal)
+        Err(denial) => {
+            let reason = kitchen.store_text(Message::Refusal(denial.clone()));
+            report_assignment_status(kitchen, &new.id, assigned.assignment, OrderStatus::Returned, &reason);
+            Err(denial)
         }
     }
 }
@@ -110,7 +109,7 @@ fn known_assignment(
     assigned: &AssignedOrder,
     archive: &dyn Archive,
 ) -> Option<(OrderStatus, String)> {
-    let local = || (OrderStatus::Returned, "this kitchen has a local order of that id".to_owned());
+    let local = || (OrderStatus::Returned, kitchen.store_text(OrderReason::IdUsedLocally));
     if let Some(order) = kitchen.orders.get(&assigned.id) {
         let Some(present) = order.assignment else { return Some(local()) };
         if present.number >= assigned.assignment {

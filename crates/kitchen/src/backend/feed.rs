@@ -35,7 +35,7 @@ pub enum News {
         /// Assignment number.
         assignment: u64,
         status: OrderStatus,
-        /// Reason for the cancellation, return or failure.
+        /// Reason for the cancellation, return or failure. Use `render_text` to read it.
         reason: Option<String>,
     },
     /// The items of a backend order have changed, or a change was refused. Since rules version 6.
@@ -46,6 +46,7 @@ pub enum News {
         items: Vec<crate::Item>,
         /// Sequence number of the last backend request that the kitchen has answered.
         answered: u64,
+        /// Reason why the change was refused. Use `render_text` to read it.
         refusal: Option<String>,
     },
     /// The kitchen is about to start a backend order. It will not start the order until the backend has acknowledged this notification.

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::device::Device;
 use crate::ids::{DeviceId, Millis, RecipeId};
+use crate::message::{Denial, Violation};
 use crate::recipe::Recipe;
-use crate::refusal::Refusal;
 use crate::{Action, Conveyor, Kitchen, Standing};
 
 /// Default ceiling: half an hour, in milliseconds.
@@ -38,7 +38,7 @@ pub enum Misfit {
 }
 
 impl Misfit {
-    /// Returns the reason as a sentence. It is stored in the audit log and in events, so a new wording needs a new rules version.
+    /// Returns the reason as a sentence.
     pub fn describe(&self, id: &RecipeId) -> String {
         match self {
             Self::Ceiling { field, ms, ceiling_ms } => format!(
@@ -84,8 +84,9 @@ fn above_ceiling(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> {
 }
 
 /// Rejects a recipe that no oven can bake.
-pub(crate) fn check_bake(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Refusal> {
-    find_misfit(kitchen, recipe).map_or(Ok(()), |misfit| Err(Refusal::Invalid { what: misfit.describe(&recipe.id) }))
+pub(crate) fn check_bake(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denial> {
+    find_misfit(kitchen, recipe)
+        .map_or(Ok(()), |misfit| Err(Violation::NoOven { recipe: recipe.id.clone(), misfit }.into()))
 }
 
 /// Returns the reason why no oven of this kitchen can bake a recipe, at any temperature. Until the first oven has announced itself, only

@@ -3,6 +3,7 @@
 use super::discipline;
 use crate::device::{LaneState, Recovery, Standing};
 use crate::ids::{DeviceId, InstructionId, Lane};
+use crate::message::DeviceReason;
 use crate::outbox::{Op, Params};
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{AttemptId, Content, Job};
@@ -140,6 +141,6 @@ pub(crate) fn self_test_passed(kitchen: &mut Kitchen, id: &DeviceId, instruction
     let Some(device) = kitchen.devices.get_mut(id) else { return };
     if device.recovery == Recovery::SelfTest(instruction) {
         device.recovery = Recovery::Trial;
-        discipline::announce_change(kitchen, id, "it passed its self-test, and gets a trial task");
+        discipline::announce_change(kitchen, id, DeviceReason::SelfTestPassed);
     }
 }

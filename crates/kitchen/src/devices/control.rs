@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Devices, discipline, liveness, reports};
+use crate::message::{DeviceReason, Ending};
 use crate::{
     ClusterId, Device, DeviceId, Epoch, Kitchen, Life, Question, Reply, Report, Standing, leadership, people, work,
 };
@@ -104,13 +105,13 @@ fn set_uncontrolled(kitchen: &mut Kitchen, id: &DeviceId, cause: Option<Uncontro
     }
     kitchen.devices.get_mut(id).expect("it was looked up above").uncontrolled = cause;
     if let Some(cause) = cause {
-        treat_device_as_lost(kitchen, id, &cause.describe());
+        treat_device_as_lost(kitchen, id, DeviceReason::Uncontrolled { cause });
     }
     update_control_incident(kitchen);
 }
 
 /// Treats a device as lost, without counting a failure against it.
-fn treat_device_as_lost(kitchen: &mut Kitchen, id: &DeviceId, why: &str) {
+fn treat_device_as_lost(kitchen: &mut Kitchen, id: &DeviceId, why: DeviceReason) {
     let Some(device) = kitchen.devices.get_mut(id) else { return };
     if std::mem::replace(&mut device.life, Life::Lost) != Life::Lost {
         work::mark_attempts_unknown(kitchen, id, None);
@@ -122,7 +123,7 @@ fn treat_device_as_lost(kitchen: &mut Kitchen, id: &DeviceId, why: &str) {
 pub(crate) fn give_up_devices(kitchen: &mut Kitchen) {
     for id in kitchen.devices.find_ids(|_| true) {
         kitchen.devices.get_mut(&id).expect("it was just listed").fence = Epoch(0);
-        treat_device_as_lost(kitchen, &id, "this cluster has yielded to another");
+        treat_device_as_lost(kitchen, &id, DeviceReason::ClusterYielded);
     }
     update_control_incident(kitchen);
 }
@@ -163,9 +164,7 @@ pub(crate) fn update_control_incident(kitchen: &mut Kitchen) {
     let open = kitchen.incidents.open().find(|i| matches!(i.question, Question::DevicesUncontrolled { .. }));
     match (open.map(|incident| incident.id), question) {
         (Some(incident), Some(question)) => kitchen.incidents.update(incident, question),
-        (Some(incident), None) => {
-            people::close_incident(kitchen, incident, "it no longer applies to any device", "", "")
-        }
+        (Some(incident), None) => people::close_incident(kitchen, incident, Ending::DevicesControlled),
         (None, Some(question)) => people::raise_once(kitchen, question),
         (None, None) => {}
     }
@@ -176,7 +175,7 @@ pub(crate) fn update_control_incident(kitchen: &mut Kitchen) {
 pub(crate) fn merge_old_control_incidents(kitchen: &mut Kitchen) {
     let old = kitchen.incidents.open().filter(|i| matches!(i.question, Question::ObeysAnotherController { .. }));
     for incident in old.map(|incident| incident.id).collect::<Vec<_>>() {
-        people::close_incident(kitchen, incident, "one incident now covers all such devices", "", "");
+        people::close_incident(kitchen, incident, Ending::Merged);
     }
     for id in kitchen.devices.find_ids(|d| d.fence > kitchen.epoch()) {
         let incarnation = kitchen.devices.get(&id).map_or(0, |d| d.fence.incarnation());

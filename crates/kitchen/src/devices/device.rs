@@ -8,6 +8,7 @@ use super::belt::Ride;
 use crate::Conveyor;
 use crate::command::Life;
 use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis};
+use crate::message::FactsFlaw;
 use crate::recipe::SPAN_MS_MAX;
 use crate::report::{AttemptId, Condition, Content, Mode};
 use crate::vocabulary::{Action, DeviceKind};
@@ -61,31 +62,32 @@ impl Facts {
     /// Validates the declared facts. Every replica does arithmetic on these durations, so an unbounded value could overflow and
     /// crash all replicas.
     pub fn check(&self) -> Result<(), String> {
+        self.validate().map_err(|flaw| flaw.to_string())
+    }
+
+    pub(crate) fn validate(&self) -> Result<(), FactsFlaw> {
         if let Some(action) = self.foreign_action() {
-            return Err(format!("is a {}, so it can't declare the action {action}", self.kind));
+            return Err(FactsFlaw::ForeignAction { kind: self.kind, action });
         }
         if self.conveyor.is_some() && self.kind != DeviceKind::Oven {
-            return Err(format!("is a {} and declares a conveyor: only an oven can have one", self.kind));
+            return Err(FactsFlaw::ConveyorWithoutOven { kind: self.kind });
         }
-        self.conveyor.as_ref().map_or(Ok(()), Conveyor::check)?;
+        self.conveyor.as_ref().map_or(Ok(()), Conveyor::validate).map_err(FactsFlaw::Conveyor)?;
         if self.lanes.is_empty() || self.lanes.len() > 16 {
-            return Err(format!("declares {} lanes: use 1 to 16", self.lanes.len()));
+            return Err(FactsFlaw::Lanes { lanes: self.lanes.len() });
         }
         if !(20..=60_000).contains(&self.heartbeat_ms) {
-            return Err(format!("declares a heartbeat interval of {} ms: use 20 to 60000", self.heartbeat_ms));
+            return Err(FactsFlaw::Heartbeat { ms: self.heartbeat_ms });
         }
         if self.orphan_ms > ORPHAN_MS_MAX {
-            return Err(format!(
-                "starts tasks {} ms after its last lease: use at most {ORPHAN_MS_MAX}",
-                self.orphan_ms
-            ));
+            return Err(FactsFlaw::OrphanTime { ms: self.orphan_ms, max: ORPHAN_MS_MAX });
         }
         if self.zone.len() > 48 || self.stages.len() > 8 || self.actions.len() > 32 {
-            return Err("exceeds a limit: use a zone of at most 48 bytes, 8 stages and 32 actions".to_owned());
+            return Err(FactsFlaw::TooLarge);
         }
         match self.actions.iter().find(|a| a.typ_ms > SPAN_MS_MAX || a.max_ms > SPAN_MS_MAX) {
             Some(fact) => {
-                Err(format!("needs {} ms to {}: use at most {SPAN_MS_MAX}", fact.typ_ms.max(fact.max_ms), fact.action))
+                Err(FactsFlaw::ActionTime { action: fact.action, ms: fact.typ_ms.max(fact.max_ms), max: SPAN_MS_MAX })
             }
             None => Ok(()),
         }

@@ -4,6 +4,7 @@ use super::{control, discipline, liveness};
 use crate::command::{Directive, Life, Reply};
 use crate::device::{Device, Recovery, Standing};
 use crate::ids::DeviceId;
+use crate::message::{Denial, DeviceReason, Hint};
 use crate::outbox::Op;
 use crate::refusal::Refusal;
 use crate::{Action, AuditContext, HoldTarget, Kitchen, Rules, work};
@@ -14,15 +15,15 @@ pub(crate) fn direct_device(
     directive: Directive,
     actor: &str,
     caller: &AuditContext,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let Some(device) = kitchen.devices.get(id) else {
-        return Err(Refusal::UnknownDevice { device: id.clone() });
+        return Err(Refusal::UnknownDevice { device: id.clone() }.into());
     };
     check(device, directive, kitchen.rules())?;
     let before = device.clone();
     let target = HoldTarget::Device(id.clone());
     if directive == Directive::Resume && kitchen.holds.leave_shared(&target, caller) {
-        discipline::announce_change(kitchen, id, &format!("{actor} ended their hold, but others remain"));
+        discipline::announce_change(kitchen, id, DeviceReason::OtherHoldsRemain { actor: actor.to_owned() });
         return Ok(Reply::Done);
     }
     let owners_changed = update_owners(kitchen, &target, directive, caller)?;
@@ -47,7 +48,7 @@ pub(crate) fn direct_device(
         (true, true) | (false, false) => {}
     }
     work::mark_held_attempts(kitchen);
-    discipline::announce_change(kitchen, id, &format!("requested by {actor}"));
+    discipline::announce_change(kitchen, id, DeviceReason::Requested { actor: actor.to_owned() });
     control::update_control_incident(kitchen);
     Ok(Reply::Done)
 }
@@ -58,7 +59,7 @@ fn update_owners(
     target: &HoldTarget,
     directive: Directive,
     caller: &AuditContext,
-) -> Result<bool, Refusal> {
+) -> Result<bool, Denial> {
     match directive {
         Directive::Hold | Directive::Maintain => kitchen.holds.add(target, caller, kitchen.rules(), kitchen.wall()),
         // Retiring a device releases its holds, so that they don't carry over if it is adopted again.
@@ -77,9 +78,10 @@ pub(super) fn keep_zone_hold(kitchen: &mut Kitchen, id: &DeviceId, new_zone: &st
     if device.facts.zone.is_empty() || kitchen.holds.on(&zone).is_empty() {
         return;
     }
+    let reason = DeviceReason::LeftHeldZone { zone: device.facts.zone.clone() };
     kitchen.holds.copy(&zone, HoldTarget::Device(id.clone()));
     kitchen.devices.get_mut(id).expect("it was looked up above").held = true;
-    discipline::announce_change(kitchen, id, &format!("it left {zone} during a hold"));
+    discipline::announce_change(kitchen, id, reason);
 }
 
 fn instruct_device(kitchen: &mut Kitchen, id: &DeviceId, op: Op) {
@@ -111,29 +113,29 @@ fn mark(device: &mut Device, directive: Directive) {
 }
 
 /// Rejects a directive that is invalid in the device's current state.
-fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Refusal> {
+fn check(device: &Device, directive: Directive, rules: Rules) -> Result<(), Denial> {
     let gone = matches!(device.life, Life::Lost | Life::Stuck);
     let idle = device.lanes.values().all(|l| l.busy.is_empty());
     let hint = match directive {
         Directive::Adopt if device.standing == Standing::Retired && rules.requires_readoption() => return Ok(()),
         Directive::Adopt if device.standing != Standing::Pending && device.standing != Standing::Adopted => {
-            "only a pending device can be adopted; use resume"
+            Hint::NotPending
         }
-        Directive::Retire | Directive::Maintain if !idle && !gone => "it is busy: drain it first",
+        Directive::Retire | Directive::Maintain if !idle && !gone => Hint::Busy,
         // Draining would take the device out of maintenance mode, which would allow it to move again.
         Directive::Drain if device.standing == Standing::Maintenance && rules.refuses_drain_in_maintenance() => {
-            "draining would end its maintenance: resume it first"
+            Hint::InMaintenance
         }
-        Directive::Release if device.quarantine.is_none() => "it is not in quarantine",
-        Directive::HeatOff if !device.facts.can(Action::Bake) => "heat-off applies only to ovens",
-        Directive::HeatOff if device.life == Life::Lost => "it can't be reached: switch it off by hand",
+        Directive::Release if device.quarantine.is_none() => Hint::NotInQuarantine,
+        Directive::HeatOff if !device.facts.can(Action::Bake) => Hint::NotAnOven,
+        Directive::HeatOff if device.life == Life::Lost => Hint::Unreachable,
         Directive::Drain | Directive::Hold | Directive::Resume | Directive::Maintain
             if matches!(device.standing, Standing::Pending | Standing::Retired) =>
         {
-            "it does not belong to the kitchen: adopt it first"
+            Hint::NotAdopted
         }
         _ => return Ok(()),
     };
     let state = device.state_word().to_owned();
-    Err(Refusal::DeviceState { device: device.id.clone(), state, hint: hint.to_owned() })
+    Err(Denial::DeviceState { device: device.id.clone(), state, hint })
 }

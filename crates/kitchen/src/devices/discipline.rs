@@ -5,6 +5,7 @@ use crate::device::{Failure, Quarantine, Recovery};
 use crate::event::Event;
 use crate::feed::News;
 use crate::ids::DeviceId;
+use crate::message::{DeviceFault, DeviceReason};
 use crate::{Escalation, Kitchen};
 
 /// Number of consecutive refusals that are recorded as one failure.
@@ -31,13 +32,13 @@ pub(crate) fn record_refusal(kitchen: &mut Kitchen, id: &DeviceId, code: &str) {
     device.rest_until = Some(now + (1_000 << device.refusals.min(4)));
     device.refusals += 1;
     if device.refusals % REFUSALS_MAX == 0 {
-        record_failure(kitchen, id, &format!("refuses everything: {code}"), None);
+        record_failure(kitchen, id, DeviceFault::RefusesEverything { code: code.to_owned() }, None);
     }
 }
 
 /// Records a failure. After too many failures within the failure window, the device is put into quarantine, and the backend
 /// is notified once.
-pub(crate) fn record_failure(kitchen: &mut Kitchen, id: &DeviceId, what: &str, item: Option<(u64, u16)>) {
+pub(crate) fn record_failure(kitchen: &mut Kitchen, id: &DeviceId, fault: DeviceFault, item: Option<(u64, u16)>) {
     let now = kitchen.now();
     let (window, most) = (kitchen.settings().failure_window_ms, kitchen.settings().failures_max);
     let Some(device) = kitchen.devices.get_mut(id) else { return };
@@ -48,9 +49,9 @@ pub(crate) fn record_failure(kitchen: &mut Kitchen, id: &DeviceId, what: &str, i
     let was_trial = device.recovery == Recovery::Trial;
     let free = device.quarantine.is_none();
     variation::learn_reliability(kitchen, id, 0, 1);
-    kitchen.event(Event::DeviceFailed { device: id.clone(), what: what.to_owned() });
+    kitchen.event(Event::DeviceFailed { device: id.clone(), what: kitchen.store_text(fault) });
     if free && (failures >= most || was_trial) {
-        quarantine(kitchen, id, if was_trial { "it failed its trial task" } else { "too many failures" });
+        quarantine(kitchen, id, if was_trial { DeviceReason::TrialFailed } else { DeviceReason::TooManyFailures });
     }
     // Escalate only once: further failures within the same window would tell the backend nothing new.
     if failures == most {
@@ -67,7 +68,7 @@ fn escalate(kitchen: &mut Kitchen, id: &DeviceId, failures: u32, within_ms: u64)
 
 /// Quarantines a device. Each quarantine lasts longer than the previous one. When the quarantine ends, the device must pass a self-test
 /// and complete one trial task.
-pub(crate) fn quarantine(kitchen: &mut Kitchen, id: &DeviceId, why: &str) {
+pub(crate) fn quarantine(kitchen: &mut Kitchen, id: &DeviceId, why: DeviceReason) {
     let (now, first_ms) = (kitchen.now(), kitchen.settings().quarantine_ms);
     let Some(device) = kitchen.devices.get_mut(id) else { return };
     let doublings = device.quarantines.min(5);
@@ -86,14 +87,14 @@ pub(crate) fn forget_item_failures(kitchen: &mut Kitchen, id: &DeviceId, item: (
     device.failures.retain(|f| f.item != Some(item));
     if (device.failures.len() as u32) < most && device.quarantine.is_some_and(|q| q.until.is_some()) {
         device.quarantine = None;
-        announce_change(kitchen, id, "the recipe caused its failures");
+        announce_change(kitchen, id, DeviceReason::RecipeAtFault);
     }
 }
 
-pub(super) fn announce_change(kitchen: &mut Kitchen, id: &DeviceId, why: &str) {
+pub(super) fn announce_change(kitchen: &mut Kitchen, id: &DeviceId, why: DeviceReason) {
     let Some(device) = kitchen.devices.get(id) else { return };
     let state = device.state_word().to_owned();
-    kitchen.event(Event::DeviceChanged { device: id.clone(), state, why: why.to_owned() });
+    kitchen.event(Event::DeviceChanged { device: id.clone(), state, why: kitchen.store_text(why) });
 }
 
 /// Ends a device's quarantine. A self-test follows once its lanes are clear.
@@ -107,7 +108,7 @@ pub(crate) fn end_quarantine(kitchen: &mut Kitchen, id: &DeviceId) {
         device.failures.clear();
     }
     device.recovery = Recovery::Clearing;
-    announce_change(kitchen, id, "its quarantine has ended");
+    announce_change(kitchen, id, DeviceReason::QuarantineEnded);
 }
 
 /// Clears a device's backoff and quarantine if they have expired.

@@ -11,6 +11,7 @@ use crate::command::{Life, Reply};
 use crate::device::Recovery;
 use crate::ids::{DeviceId, InstructionId, Millis, PizzaId};
 use crate::incident::Question;
+use crate::message::{Denial, DeviceFault, DeviceReason, Ending};
 use crate::pizza::{DiscardReason, Input, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
@@ -22,9 +23,9 @@ pub(crate) fn judge_device(
     id: &DeviceId,
     life: Life,
     named: &BTreeMap<InstructionId, Millis>,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let Some(device) = kitchen.devices.get(id) else {
-        return Err(Refusal::UnknownDevice { device: id.clone() });
+        return Err(Refusal::UnknownDevice { device: id.clone() }.into());
     };
     let before = device.life;
     let changes = match (before, life) {
@@ -39,7 +40,7 @@ pub(crate) fn judge_device(
     match life {
         Life::Live | Life::Suspect => {
             kitchen.devices.get_mut(id).expect("it was looked up above").life = life;
-            let why = if life == Life::Live { "its heartbeats have resumed" } else { "it missed heartbeats" };
+            let why = if life == Life::Live { DeviceReason::HeartbeatsResumed } else { DeviceReason::HeartbeatsMissed };
             discipline::announce_change(kitchen, id, why);
         }
         Life::Lost => handle_lost_device(kitchen, id, named),
@@ -52,11 +53,11 @@ fn handle_lost_device(kitchen: &mut Kitchen, id: &DeviceId, named: &BTreeMap<Ins
     let device = kitchen.devices.get_mut(id).expect("the caller looked it up");
     device.life = Life::Lost;
     let was_working = device.lanes.values().any(|l| !l.busy.is_empty());
-    discipline::announce_change(kitchen, id, "no heartbeats on any broker");
+    discipline::announce_change(kitchen, id, DeviceReason::Silent);
     work::mark_attempts_unknown(kitchen, id, Some(named));
     remake_held_pizzas(kitchen, id);
     if was_working {
-        discipline::record_failure(kitchen, id, "lost in the middle of a task", None);
+        discipline::record_failure(kitchen, id, DeviceFault::LostDuringTask, None);
     }
 }
 
@@ -73,9 +74,9 @@ pub(crate) fn handle_stuck_device(
     device.life = Life::Stuck;
     work::mark_attempts_unknown(kitchen, id, named);
     remake_held_pizzas(kitchen, id);
-    discipline::record_failure(kitchen, id, "stuck", None);
+    discipline::record_failure(kitchen, id, DeviceFault::Stuck, None);
     if kitchen.devices.get(id).is_some_and(|d| d.quarantine.is_none()) {
-        discipline::quarantine(kitchen, id, "its task is making no progress");
+        discipline::quarantine(kitchen, id, DeviceReason::NoProgress);
     }
     for attempt in kitchen.attempts.ids_on(id) {
         work::request_cancel(kitchen, attempt);
@@ -141,7 +142,7 @@ pub(super) fn handle_startup(kitchen: &mut Kitchen, id: &DeviceId) {
             orders::discard(kitchen, pizza, DiscardReason::Lost, true);
         }
     }
-    discipline::announce_change(kitchen, id, "it rebooted, and its machine may still move");
+    discipline::announce_change(kitchen, id, DeviceReason::StartingUp);
 }
 
 /// Handles a reboot. All tasks from the previous boot have ended, and the device's lanes must be cleared.
@@ -149,7 +150,7 @@ pub(super) fn handle_reboot(kitchen: &mut Kitchen, id: &DeviceId) {
     let attempts = kitchen.attempts.ids_on(id);
     kitchen.outbox.forget(id);
     if !attempts.is_empty() {
-        discipline::record_failure(kitchen, id, "rebooted in the middle of a task", None);
+        discipline::record_failure(kitchen, id, DeviceFault::RebootedDuringTask, None);
     }
     for attempt in attempts {
         work::end_attempt(kitchen, attempt, &Outcome::Vanished("REBOOTED".to_owned()));
@@ -160,7 +161,7 @@ pub(super) fn handle_reboot(kitchen: &mut Kitchen, id: &DeviceId) {
         device.recovery = Recovery::Clearing;
         device.starts_up = false;
     }
-    discipline::announce_change(kitchen, id, "it rebooted");
+    discipline::announce_change(kitchen, id, DeviceReason::Rebooted);
 }
 
 /// Discards the pizzas in an oven that was off, because its temperature during that time is unknown.
@@ -206,7 +207,7 @@ pub(super) fn end_work_of_retired_device(kitchen: &mut Kitchen, id: &DeviceId) {
         lane.ride = None;
     }
     for incident in blocked {
-        people::close_incident(kitchen, incident, "the device is gone", "", "");
+        people::close_incident(kitchen, incident, Ending::DeviceRetired);
     }
 }
 

@@ -7,6 +7,7 @@ use crate::device::{Device, Facts, Standing};
 use crate::event::Event;
 use crate::ids::DeviceId;
 use crate::incident::Question;
+use crate::message::{Denial, DeviceReason, Ending, Violation};
 use crate::pizza::{Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
@@ -15,13 +16,12 @@ use crate::{ClusterId, Kitchen, PizzaId, legacy, orders, people, work};
 /// Maximum number of previous boot IDs to keep per device.
 const FORMER_BOOTS_MAX: usize = 8;
 
-pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) -> Result<Reply, Refusal> {
-    facts.check().map_err(|why| Refusal::Invalid { what: format!("device {id} {why}") })?;
+pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) -> Result<Reply, Denial> {
+    facts.validate().map_err(|flaw| Violation::Facts { device: id.clone(), flaw })?;
     let stays_retired = kitchen.rules().requires_readoption()
         && kitchen.devices.get(id).is_some_and(|d| d.standing == Standing::Retired);
     if facts.conveyor.is_some() && !kitchen.rules().accepts_conveyors() {
-        let what = format!("device {id} is a conveyor oven: upgrade all replicas first");
-        return Err(Refusal::Invalid { what });
+        return Err(Violation::ConveyorUnsupported { device: id.clone() }.into());
     }
     match kitchen.devices.get(id) {
         Some(known) if known.facts == *facts && (known.standing != Standing::Retired || stays_retired) => {
@@ -29,7 +29,7 @@ pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) 
         }
         Some(known) if known.facts.kind != facts.kind && known.standing != Standing::Retired => {
             let (adopted, claimed) = (known.facts.kind, facts.kind);
-            Err(Refusal::KindChanged { device: id.clone(), adopted, claimed })
+            Err(Refusal::KindChanged { device: id.clone(), adopted, claimed }.into())
         }
         Some(known) if known.standing != Standing::Retired => {
             directives::keep_zone_hold(kitchen, id, &facts.zone);
@@ -56,7 +56,7 @@ pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) 
             }
             kitchen.devices.insert(device);
             kitchen.event(Event::DeviceAnnounced { device: id.clone() });
-            discipline::announce_change(kitchen, id, "it announced itself");
+            discipline::announce_change(kitchen, id, DeviceReason::Announced);
             Ok(Reply::Done)
         }
     }
@@ -68,9 +68,9 @@ pub(crate) fn record_report(
     id: &DeviceId,
     report: &Report,
     foreign: Option<ClusterId>,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let Some(device) = kitchen.devices.get(id) else {
-        return Err(Refusal::UnknownDevice { device: id.clone() });
+        return Err(Refusal::UnknownDevice { device: id.clone() }.into());
     };
     let known_boot = device.boot;
     if known_boot == Some(report.boot) {
@@ -125,7 +125,7 @@ fn handle_earlier_boot_report(kitchen: &mut Kitchen, id: &DeviceId) -> Reply {
     }
     device.quarantine = Some(crate::device::Quarantine { until: None });
     people::raise_incident(kitchen, Question::TwinDevices { device: id.clone() }, None);
-    discipline::announce_change(kitchen, id, "two devices have this ID");
+    discipline::announce_change(kitchen, id, DeviceReason::Twin);
     Reply::Done
 }
 
@@ -155,7 +155,7 @@ fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
         device.lanes.entry(*lane).or_default().content = Some(*content);
     }
     if !was_live {
-        discipline::announce_change(kitchen, id, "its heartbeats have resumed");
+        discipline::announce_change(kitchen, id, DeviceReason::HeartbeatsResumed);
     }
 }
 
@@ -191,7 +191,7 @@ pub(crate) fn resume_found_pizza(kitchen: &mut Kitchen, id: PizzaId, place: Plac
     } else {
         return;
     };
-    people::close_incidents_about(kitchen, id, "it was found");
+    people::close_incidents_about(kitchen, id, &Ending::PizzaFound);
     kitchen.pizzas.mark_found(id, place);
     orders::apply_pizza_input(kitchen, id, input);
 }

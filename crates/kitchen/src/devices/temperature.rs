@@ -3,6 +3,7 @@
 
 use super::discipline;
 use crate::dish::{BAKE_C_MAX, BAKE_C_MIN};
+use crate::message::{DeviceReason, Ending, RecipeFlaw};
 use crate::{Device, DeviceId, Job, Kitchen, Life, PizzaId, Question, Recipe, Standing, TaskReport, people, schedule};
 
 /// A temperature that affects no recipe is recorded only once it has moved by this many degrees, so that a sensor can't flood the log.
@@ -15,11 +16,11 @@ impl Recipe {
         (range.min..=range.max).contains(&celsius)
     }
 
-    pub(crate) fn check_temperatures(&self) -> Result<(), String> {
+    pub(crate) fn check_temperatures(&self) -> Result<(), RecipeFlaw> {
         if self.bake_temp_c.is_none_or(|range| [0, range.min, range.max, BAKE_C_MAX].is_sorted()) {
             return Ok(());
         }
-        Err(format!("has an invalid bake_temp_c: use 0 <= min <= max <= {BAKE_C_MAX}"))
+        Err(RecipeFlaw::Temperature { max: BAKE_C_MAX })
     }
 }
 
@@ -65,7 +66,7 @@ fn update_preheating(kitchen: &mut Kitchen, id: &DeviceId) {
     }
     let since = is_cold.then_some(kitchen.now());
     kitchen.devices.get_mut(id).expect("it was looked up above").preheating_since = since;
-    discipline::announce_change(kitchen, id, if is_cold { "it is too cold" } else { "it is no longer preheating" });
+    discipline::announce_change(kitchen, id, if is_cold { DeviceReason::TooCold } else { DeviceReason::Preheated });
 }
 
 /// Returns true if the oven is in service, and too cold for every recipe. An oven that is switched off or in maintenance is not preheating.
@@ -83,7 +84,7 @@ fn report_cold_oven(kitchen: &mut Kitchen, id: &DeviceId) {
     let Some(report_at) = since.map(|since| since + kitchen.settings().preheat_ms) else {
         let open = kitchen.incidents.open().find(|incident| incident.question == question).map(|incident| incident.id);
         if let Some(incident) = open {
-            people::close_incident(kitchen, incident, "it is no longer preheating", "", "");
+            people::close_incident(kitchen, incident, Ending::Preheated);
         }
         return;
     };

@@ -7,6 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::message::Ending;
 use crate::{ClusterId, Decision, Epoch, Kitchen, Life, NodeId, Question, Reply, devices, people};
 
 /// Maximum incarnation. This limit keeps epochs below 2^53, so that any JSON parser can read them without losing precision.
@@ -108,7 +109,7 @@ pub(crate) fn note_rival(kitchen: &mut Kitchen, rival: Rival) -> Reply {
         devices::give_up_devices(kitchen);
     }
     if let Some((incident, _)) = find_rival(kitchen) {
-        people::close_incident(kitchen, incident, "a newer incident replaces it", "", "");
+        people::close_incident(kitchen, incident, Ending::Replaced);
     }
     let Cluster { id: own, has_yielded, .. } = kitchen.leadership.cluster;
     people::raise_incident(kitchen, Question::AnotherCluster { own, rival, has_yielded }, None);

@@ -6,6 +6,7 @@ use super::cluster;
 use crate::command::{Entry, Reply};
 use crate::event::Event;
 use crate::ids::{Epoch, Millis, NodeId};
+use crate::message::Denial;
 use crate::pizza::{Custody, DiscardReason, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
@@ -21,7 +22,7 @@ pub struct InCharge {
 }
 
 /// Rejects entries from a tenure that has ended. Requests from clients and operators are exempt, because they have no epoch.
-pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Refusal> {
+pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial> {
     let needs_epoch = match entry.command {
         Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
@@ -60,8 +61,8 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Refusa
     let current = kitchen.epoch();
     match entry.epoch {
         Some(epoch) if epoch == current => Ok(()),
-        Some(epoch) => Err(Refusal::StaleEpoch { epoch, current }),
-        None if needs_epoch => Err(Refusal::StaleEpoch { epoch: Epoch(0), current }),
+        Some(epoch) => Err(Refusal::StaleEpoch { epoch, current }.into()),
+        None if needs_epoch => Err(Refusal::StaleEpoch { epoch: Epoch(0), current }.into()),
         None => Ok(()),
     }
 }
@@ -96,7 +97,7 @@ pub(crate) fn take_charge(
     node: NodeId,
     incarnation: u32,
     gap_measured: bool,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let incarnation = incarnation.max(cluster::incarnation(kitchen));
     let epoch = Epoch::new(incarnation, kitchen.index());
     kitchen.leadership.in_charge = Some(InCharge { node, epoch, since: kitchen.now() });

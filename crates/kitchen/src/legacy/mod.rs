@@ -5,3 +5,4 @@
 pub(crate) mod food;
 pub(crate) mod outages;
 pub(crate) mod scheduler;
+pub(crate) mod sentences;

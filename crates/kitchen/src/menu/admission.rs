@@ -4,6 +4,7 @@ use super::demand::{add_amounts, amount_of, subtract_amounts};
 use super::{Article, Mark, stock};
 use crate::dish::{Amounts, RESERVE_AHEAD_MS};
 use crate::ids::IngredientId;
+use crate::message::{Denial, Violation};
 use crate::{Item, Kitchen, Millis, Misfit, PizzaId, Recipe, Refusal, devices};
 
 /// The reason why an item is sold out.
@@ -22,14 +23,15 @@ pub enum Unavailable {
 }
 
 impl Unavailable {
-    fn into_refusal(self, recipe: &Recipe) -> Refusal {
+    fn into_denial(self, recipe: &Recipe) -> Denial {
         match self {
-            Self::NoOven(misfit) => Refusal::Invalid { what: misfit.describe(&recipe.id) },
+            Self::NoOven(misfit) => Violation::NoOven { recipe: recipe.id.clone(), misfit }.into(),
             Self::SoldOut(SoldOutCause { article, mark }) => Refusal::SoldOut {
                 recipe: recipe.id.clone(),
                 article,
                 until_wall: mark.and_then(|mark| mark.until_wall),
-            },
+            }
+            .into(),
         }
     }
 }
@@ -54,7 +56,7 @@ pub(crate) fn admit_items(
     items: &[Item],
     replaced: &[PizzaId],
     due_in_ms: Millis,
-) -> Result<(), Refusal> {
+) -> Result<(), Denial> {
     let find = |item: &Item| {
         kitchen.recipe(&item.recipe).ok_or_else(|| Refusal::UnknownRecipe { recipe: item.recipe.clone() })
     };
@@ -70,7 +72,7 @@ pub(crate) fn admit_items(
         .filter_map(|id| kitchen.pizzas.get(id))
         .for_each(|pizza| subtract_amounts(&mut reserved, &pizza.uses));
     for (item, recipe) in items.iter().zip(recipes) {
-        check_available(kitchen, recipe, item, &reserved, due_in_ms).map_err(|why| why.into_refusal(recipe))?;
+        check_available(kitchen, recipe, item, &reserved, due_in_ms).map_err(|why| why.into_denial(recipe))?;
         add_amounts(&mut reserved, &recipe.sum_ingredients(item, kitchen.rules()));
     }
     Ok(())
@@ -109,16 +111,19 @@ pub(crate) fn count_pizzas_left<'a>(
     uses.iter().filter_map(|(id, amount)| Some((count(id, *amount)?, id))).min()
 }
 
-fn check_options(item: &Item, recipe: &Recipe) -> Result<(), Refusal> {
-    item.check().map_err(|what| Refusal::Invalid { what })?;
+fn check_options(item: &Item, recipe: &Recipe) -> Result<(), Denial> {
+    item.validate()?;
     if let Some(option) = recipe.find_unknown_option(item) {
-        return Err(Refusal::UnknownOption { recipe: recipe.id.clone(), option: option.clone() });
+        return Err(Refusal::UnknownOption { recipe: recipe.id.clone(), option: option.clone() }.into());
     }
     for choice in &item.options {
         if let Some(option) = recipe.options.get(&choice.id).filter(|option| choice.exceeds(option.quantity_max)) {
-            let what =
-                format!("the quantity of {} is {}: use at most {}", choice.id, choice.quantity, option.quantity_max);
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::Quantity {
+                option: choice.id.clone(),
+                quantity: choice.quantity,
+                max: option.quantity_max,
+            }
+            .into());
         }
     }
     Ok(())

@@ -6,7 +6,8 @@ use super::Recipes;
 use crate::dish::{AMOUNT_MAX, Allergens, Amounts, FreeParams, Price, RecipeOption};
 use crate::ids::{OptionId, is_id};
 use crate::item::{Choice, QUANTITY_MAX};
-use crate::{Action, Item, Kitchen, Pizza, PizzaId, Recipe, Refusal, Rules};
+use crate::message::{Denial, RecipeFlaw, Violation};
+use crate::{Action, Item, Kitchen, Pizza, PizzaId, Recipe, Rules};
 
 /// Maximum length of each list in a recipe. The limit is needed because every report to the backend includes the whole menu.
 const ENTRIES_MAX: usize = 48;
@@ -33,26 +34,23 @@ impl Recipe {
         if entries > 0 || self.price.is_some() || self.is_removed { Rules::MENU } else { Rules::FIRST }
     }
 
-    pub(crate) fn check_dish(&self) -> Result<(), String> {
-        let require = |holds: bool, fault: String| if holds { Ok(()) } else { Err(fault) };
+    pub(crate) fn check_dish(&self) -> Result<(), RecipeFlaw> {
+        let require = |holds: bool, fault: RecipeFlaw| if holds { Ok(()) } else { Err(fault) };
         let allergens = self.options.values().map(|option| option.allergens.len());
         let own = [self.allergens.len(), self.sizes.len(), self.options.len()];
         let is_short = self.list_portions().map(Amounts::len).chain(allergens).chain(own).all(|n| n <= ENTRIES_MAX);
-        require(
-            is_short,
-            format!("has too many allergens, ingredients, sizes or options: use at most {ENTRIES_MAX} each"),
-        )?;
+        require(is_short, RecipeFlaw::TooManyEntries { max: ENTRIES_MAX })?;
         let has_amounts =
             self.list_portions().flatten().all(|(id, n)| is_id(id.as_str()) && (1..=AMOUNT_MAX).contains(n));
-        require(has_amounts, format!("has an invalid entry in uses: give an ID and an amount of 1 to {AMOUNT_MAX}"))?;
+        require(has_amounts, RecipeFlaw::Uses { max: AMOUNT_MAX })?;
         let has_sizes = self.sizes.values().all(|size| (1..=1_000).contains(&size.uses_pct));
-        require(has_sizes, "has an invalid uses_pct: use 1 to 1000".to_owned())?;
+        require(has_sizes, RecipeFlaw::UsesPct)?;
         let has_quantities = self.options.values().all(|option| option.quantity_max <= QUANTITY_MAX);
-        require(has_quantities, format!("has an invalid quantity_max: use 0 to {QUANTITY_MAX}"))?;
+        require(has_quantities, RecipeFlaw::QuantityMax { max: QUANTITY_MAX })?;
         let has_currency = self.price.as_ref().is_none_or(Price::is_valid);
-        require(has_currency, "has an invalid currency: use three capital letters, such as EUR".to_owned())?;
+        require(has_currency, RecipeFlaw::Currency)?;
         let has_titles = self.list_option_titles().all(|title| title.len() <= 100);
-        require(has_titles, "has a size or option with a long title: use at most 100 bytes".to_owned())
+        require(has_titles, RecipeFlaw::LongOptionTitle)
     }
 
     pub(crate) fn list_option_titles(&self) -> impl Iterator<Item = &String> {
@@ -89,13 +87,11 @@ impl Recipes {
 
 /// Refuses a recipe update that would remove an option used by an open order. Without the option, the kitchen could no longer determine
 /// that order's allergens.
-pub(super) fn check_ordered_options(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Refusal> {
+pub(super) fn check_ordered_options(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denial> {
     let mut pizzas = kitchen.pizzas.values().filter(|pizza| pizza.recipe == recipe.id);
     match pizzas.find_map(|pizza| Some((&pizza.order, recipe.find_unknown_option(pizza.custom.as_ref()?)?))) {
         None => Ok(()),
-        Some((order, option)) => Err(Refusal::Invalid {
-            what: format!("order {order} needs {option}: mark it as sold out, and remove it once the order is closed"),
-        }),
+        Some((order, option)) => Err(Violation::OptionInUse { order: order.clone(), option: option.clone() }.into()),
     }
 }
 

@@ -4,8 +4,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::Article;
+use crate::Millis;
+use crate::message::{Denial, Violation};
 use crate::table::{Table, owns_rows};
-use crate::{Millis, Refusal};
 
 /// Maximum duration of a temporary mark (one year).
 const MARK_MS_MAX: Millis = 366 * 86_400_000;
@@ -32,10 +33,9 @@ owns_rows!(Marks, Article, Mark);
 
 impl Marks {
     /// Sets a mark at wall-clock time `wall`. Returns true if the mark is new or has changed.
-    pub(super) fn set(&mut self, article: &Article, mark: Mark, wall: u64) -> Result<bool, Refusal> {
+    pub(super) fn set(&mut self, article: &Article, mark: Mark, wall: u64) -> Result<bool, Denial> {
         if mark.until_wall.is_some_and(|until| !(1..=MARK_MS_MAX).contains(&until.saturating_sub(wall))) {
-            let what = "until is in the past or more than a year ahead: correct it, or leave it out".to_owned();
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::MarkExpiry.into());
         }
         let is_changed = self.rows.get(article) != Some(&mark);
         self.rows.insert(article.clone(), mark);

@@ -29,6 +29,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{DeliveryId, IngredientId, OptionId};
+use crate::message::{Denial, Detail};
 use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply, devices, orders, schedule};
 
 pub use admission::{SoldOutCause, Unavailable};
@@ -113,14 +114,16 @@ impl fmt::Display for Article {
 
 impl MenuChange {
     /// Returns the action, object and detail for the audit log.
-    pub(crate) fn describe(&self) -> (&'static str, String, String) {
+    pub(crate) fn describe(&self) -> (&'static str, String, Detail) {
         let (action, detail) = match self {
-            Self::MarkSoldOut { .. } => ("mark_sold_out", "sold out".to_owned()),
-            Self::MarkAvailable { .. } => ("mark_available", "available".to_owned()),
-            Self::RemoveRecipe { .. } => ("remove_recipe", "removed".to_owned()),
-            Self::CountStock { level, .. } => ("count_stock", format!("counted {level}")),
-            Self::ForgetCount { .. } => ("forget_count", "no longer counted".to_owned()),
-            Self::AddDelivery { delivery, amount, .. } => ("add_delivery", format!("delivery {delivery} of {amount}")),
+            Self::MarkSoldOut { .. } => ("mark_sold_out", Detail::SoldOut),
+            Self::MarkAvailable { .. } => ("mark_available", Detail::Available),
+            Self::RemoveRecipe { .. } => ("remove_recipe", Detail::Removed),
+            Self::CountStock { level, .. } => ("count_stock", Detail::Counted { level: *level }),
+            Self::ForgetCount { .. } => ("forget_count", Detail::NoLongerCounted),
+            Self::AddDelivery { delivery, amount, .. } => {
+                ("add_delivery", Detail::StockDelivery { delivery: delivery.clone(), amount: *amount })
+            }
         };
         let article = self.article();
         let (kind, id) = article.split();
@@ -138,10 +141,10 @@ impl MenuChange {
     }
 }
 
-pub(crate) fn change_menu(kitchen: &mut Kitchen, change: &MenuChange) -> Result<Reply, Refusal> {
+pub(crate) fn change_menu(kitchen: &mut Kitchen, change: &MenuChange) -> Result<Reply, Denial> {
     let article = change.article();
     if !knows_article(kitchen, &article) {
-        return Err(Refusal::NotOnMenu { article });
+        return Err(Refusal::NotOnMenu { article }.into());
     }
     let is_changed = match change {
         MenuChange::MarkSoldOut { article, mark } => kitchen.marks.set(article, *mark, kitchen.wall())?,
@@ -156,8 +159,14 @@ pub(crate) fn change_menu(kitchen: &mut Kitchen, change: &MenuChange) -> Result<
     if !is_changed {
         return Ok(Reply::Unchanged);
     }
-    kitchen.event(Event::MenuChanged { article: article.to_string(), change: change.describe().2 });
+    announce_change(kitchen, &article, change.describe().2);
     Ok(Reply::Done)
+}
+
+fn announce_change(kitchen: &mut Kitchen, article: &Article, change: Detail) {
+    // The event is stored, so it must not depend on how an article is displayed.
+    let (kind, id) = article.split();
+    kitchen.event(Event::MenuChanged { article: format!("{kind} {id}"), change: kitchen.store_text(change) });
 }
 
 /// Returns true if this recipe, option or ingredient is known. Unknown IDs are rejected in order to catch typos and to limit the number
@@ -167,8 +176,8 @@ fn knows_article(kitchen: &Kitchen, article: &Article) -> bool {
     is_counted || kitchen.marks.contains(article) || kitchen.recipes.values().any(|recipe| article.is_part_of(recipe))
 }
 
-pub(crate) fn put_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Result<Reply, Refusal> {
-    recipe.check()?;
+pub(crate) fn put_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Result<Reply, Denial> {
+    recipe.validate()?;
     kitchen.check_new_id(recipe.id.as_str())?;
     devices::check_bake(kitchen, recipe)?;
     contents::check_ordered_options(kitchen, recipe)?;
@@ -190,7 +199,7 @@ fn remove_recipe(kitchen: &mut Kitchen, id: &RecipeId) -> bool {
 /// Removes expired marks, and sets a timer for the next expiry.
 pub(crate) fn expire_marks(kitchen: &mut Kitchen) {
     for article in kitchen.marks.expire(kitchen.wall()) {
-        kitchen.event(Event::MenuChanged { article: article.to_string(), change: "available".to_owned() });
+        announce_change(kitchen, &article, Detail::Available);
     }
     if let Some(next) = kitchen.marks.next_expiry() {
         schedule::replan_in(kitchen, next - kitchen.wall());

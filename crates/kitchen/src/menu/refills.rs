@@ -11,6 +11,7 @@ use super::demand::amount_of;
 use super::stock;
 use crate::dish::RESERVE_AHEAD_MS;
 use crate::ids::IngredientId;
+use crate::message::{Ending, OrderReason};
 use crate::schedule::LOOK_AHEAD;
 use crate::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe, orders, people, schedule};
@@ -80,7 +81,7 @@ pub(crate) fn review_stock(kitchen: &mut Kitchen) {
     let due = list_due_refills(kitchen);
     for refill in kitchen.refills.keys().filter(|refill| !due.contains(refill)).cloned().collect::<Vec<_>>() {
         let warning = kitchen.refills.rows.remove(&refill).expect("it was listed above");
-        people::close_incident(kitchen, warning.incident, "the level has changed", "", "");
+        people::close_incident(kitchen, warning.incident, Ending::LevelChanged);
     }
     for refill in due {
         if !kitchen.refills.contains(&refill) {
@@ -169,7 +170,12 @@ fn return_unsupplied_orders(kitchen: &mut Kitchen) {
         list_shortages(kitchen).filter(|(_, at)| *at <= kitchen.now()).map(|(id, _)| id.clone()).collect();
     for id in lasting {
         while let Some(order) = find_order_to_return(kitchen, &id) {
-            orders::abandon_order(kitchen, &order, OrderStatus::Returned, &format!("ingredient {id} is sold out"));
+            orders::abandon_order(
+                kitchen,
+                &order,
+                OrderStatus::Returned,
+                OrderReason::SoldOut { ingredient: id.clone() },
+            );
         }
     }
 }

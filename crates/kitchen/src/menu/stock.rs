@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::demand::{add_amounts, amount_of};
 use crate::dish::{AMOUNT_MAX, Amounts, RESERVE_AHEAD_MS};
 use crate::ids::{DeliveryId, IngredientId};
+use crate::message::{Denial, Violation};
 use crate::table::{Table, owns_rows};
 use crate::{Action, Device, Kitchen, Life, Pizza, PizzaId, PizzaState, Refusal, Standing};
 
@@ -35,9 +36,9 @@ owns_rows!(Inventory, IngredientId, Stock);
 
 impl Inventory {
     /// Records a stock count. Returns true if the count is new or has changed.
-    pub(super) fn count(&mut self, id: &IngredientId, level: u64, low: Option<u64>) -> Result<bool, Refusal> {
+    pub(super) fn count(&mut self, id: &IngredientId, level: u64, low: Option<u64>) -> Result<bool, Denial> {
         if level.max(low.unwrap_or(0)) > AMOUNT_MAX {
-            return Err(Refusal::Invalid { what: format!("level or low is too high: use at most {AMOUNT_MAX}") });
+            return Err(Violation::StockLevel { max: AMOUNT_MAX }.into());
         }
         let before = self.rows.get(id).cloned().unwrap_or_default();
         let stock = Stock { level, low: low.or(before.low), ..before };
@@ -53,19 +54,18 @@ impl Inventory {
         delivery: &DeliveryId,
         amount: u64,
         level: Option<u64>,
-    ) -> Result<bool, Refusal> {
+    ) -> Result<bool, Denial> {
         let mut stock = self.rows.get(id).cloned().unwrap_or_default();
         if let Some((_, known)) = stock.deliveries.iter().find(|(known, _)| known == delivery) {
             return if *known == amount {
                 Ok(false)
             } else {
-                Err(Refusal::DeliveryKeyReused { delivery: delivery.clone() })
+                Err(Refusal::DeliveryKeyReused { delivery: delivery.clone() }.into())
             };
         }
         stock.level = level.unwrap_or(0).saturating_add(amount);
         if amount == 0 || stock.level > AMOUNT_MAX {
-            let what = format!("amount is {amount}: use at least 1, and keep the level within {AMOUNT_MAX}");
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::DeliveryAmount { amount, max: AMOUNT_MAX }.into());
         }
         stock.deliveries.push_front((delivery.clone(), amount));
         stock.deliveries.truncate(DELIVERIES_MAX);

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{identity, later, lifecycle, placing};
 use crate::feed::News;
+use crate::message::{Denial, Hint, Message, OrderReason};
 use crate::order::archive_key;
 use crate::placing::archived_order;
 use crate::rows::encode;
@@ -23,7 +24,6 @@ pub const UNDO_MS: Millis = 10 * 60_000;
 /// Once this many items have been removed from an order, no new items can be added to it. The limit is needed because removed items are
 /// still stored in the order's row.
 const REMOVED_MAX: usize = 200;
-const STALE: &str = "its items differ from previous_items, so read the order again";
 
 /// A requested change. Repeating it has no further effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,7 +73,7 @@ pub(crate) fn change_order(
     id: &OrderId,
     change: &OrderChange,
     archive: &dyn Archive,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let order = kitchen.orders.find_known(id, archive).ok_or_else(|| Refusal::UnknownOrder { order: id.clone() })?;
     let reply = match change {
         OrderChange::Items { items, previous } => replace_items(kitchen, &order, items, previous.as_deref()),
@@ -96,13 +96,13 @@ fn replace_items_for_backend(
     number: u64,
     items: &[Item],
     revision: Option<u64>,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let is_new = order.is_assigned(assignment) && number > order.changes.answered;
     let Some(open) = kitchen.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
     open.changes.answered = number;
     let is_stale = revision.is_some_and(|revision| revision != order.count_edits());
     let result = if is_stale && !are_same_items(&order.items, items) {
-        Err(refuse(order, STALE))
+        Err(refuse(order, Hint::StaleItems))
     } else {
         replace_items(kitchen, order, items, None)
     };
@@ -111,11 +111,11 @@ fn replace_items_for_backend(
 }
 
 /// Reports the order's current items to the backend, and then closes the order if all its remaining pizzas are packed.
-fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Refusal>) {
+fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Denial>) {
     let Some(order) = kitchen.orders.get(id) else { return };
     if let Some(assignment) = order.assignment.map(|a| a.number) {
         let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
-        let refusal = refusal.map(ToString::to_string);
+        let refusal = refusal.map(|denial| kitchen.store_text(Message::Refusal(denial.clone())));
         kitchen
             .feed
             .push(News::Items { order: id.clone(), assignment, status, items, answered, refusal }, &kitchen.clock);
@@ -128,18 +128,18 @@ fn replace_items(
     order: &Order,
     items: &[Item],
     previous: Option<&[Item]>,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     if are_same_items(&order.items, items) {
         return Ok(Reply::Unchanged);
     }
     check_open(order)?;
     if previous.is_some_and(|previous| !are_same_items(previous, &order.items)) {
-        return Err(refuse(order, STALE));
+        return Err(refuse(order, Hint::StaleItems));
     }
     placing::check_item_count(kitchen, items)?;
     let (removed, added) = compare_items(kitchen, order, items);
     if let Some(pizza) = removed.iter().find(|pizza| kitchen.pizzas.has_started(**pizza)) {
-        return Err(refuse(order, &format!("pizza {pizza} has been started, so keep its item or cancel that pizza")));
+        return Err(refuse(order, Hint::PizzaStarted { pizza: *pizza }));
     }
     if !added.is_empty() {
         admit_additions(kitchen, order, items, &added, &removed)?;
@@ -169,30 +169,30 @@ fn admit_additions(
     all: &[Item],
     added: &[Item],
     removed: &[PizzaId],
-) -> Result<(), Refusal> {
+) -> Result<(), Denial> {
     if order.changes.removed.len() >= REMOVED_MAX {
-        return Err(refuse(order, "it has been changed too often, so place a new order"));
+        return Err(refuse(order, Hint::ChangedTooOften));
     }
     let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(kitchen.now()) } else { 0 };
     menu::admit_items(kitchen, added, removed, due_in_ms)?;
     match added.len().saturating_sub(removed.len()) {
         0 => Ok(()),
-        _ if kitchen.orders.is_draining => Err(Refusal::Draining),
+        _ if kitchen.orders.is_draining => Err(Refusal::Draining.into()),
         _ if order.is_scheduled => later::check_room(kitchen, all, order.promised_at, Some(&order.id)),
         more => placing::check_open_pizzas(kitchen, more),
     }
 }
 
-fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
+fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &dyn Archive) -> Result<Reply, Denial> {
     let has_existed = order.pizzas.contains(&pizza) || order.discarded.iter().any(|d| d.pizza == pizza);
     if !has_existed {
-        return Err(Refusal::UnknownPizza { pizza });
+        return Err(Refusal::UnknownPizza { pizza }.into());
     }
     let position = order.find_position(pizza).filter(|_| order.status != OrderStatus::Cancelled);
     let Some(current) = position.map(|at| order.pizzas[at]) else { return Ok(Reply::Unchanged) };
     check_open(order)?;
     if order.pizzas.len() == 1 {
-        return placing::cancel_order(kitchen, &order.id, "its last pizza was cancelled", archive);
+        return placing::cancel_with_reason(kitchen, &order.id, OrderReason::LastPizzaCancelled.into(), archive);
     }
     // If the cancelled pizza is already on the counter, staff must remove it, so that it is not handed over with the rest of the order.
     let is_on_counter = kitchen.pizzas.get(&current).is_some_and(|pizza| pizza.custody == Custody::Counter);
@@ -233,13 +233,13 @@ fn add_item(kitchen: &mut Kitchen, id: &OrderId, item: Item) {
     lifecycle::add_pizza(kitchen, pizza);
 }
 
-fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) -> Result<Reply, Refusal> {
+fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) -> Result<Reply, Denial> {
     if order.status == OrderStatus::Ready {
         return Ok(Reply::Unchanged);
     }
     let is_recent = order.collected.is_some_and(|(at, wall)| identity::measure_age(kitchen, at, wall) <= UNDO_MS);
     let Some(mut archived) = archived_order(archive, &order.id).filter(|_| is_recent) else {
-        return Err(refuse(order, &format!("only a hand-out in the last {} minutes can be undone", UNDO_MS / 60_000)));
+        return Err(refuse(order, Hint::UndoExpired { minutes: UNDO_MS / 60_000 }));
     };
     (archived.order.status, archived.order.collected) = (OrderStatus::Ready, None);
     kitchen.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
@@ -247,14 +247,10 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
     Ok(Reply::Done)
 }
 
-fn check_open(order: &Order) -> Result<(), Refusal> {
-    if order.status.is_open() {
-        Ok(())
-    } else {
-        Err(refuse(order, "it can no longer be changed, so place a new order"))
-    }
+fn check_open(order: &Order) -> Result<(), Denial> {
+    if order.status.is_open() { Ok(()) } else { Err(refuse(order, Hint::NoLongerChangeable)) }
 }
 
-fn refuse(order: &Order, hint: &str) -> Refusal {
-    Refusal::OrderState { order: order.id.clone(), status: order.status.as_str().to_owned(), hint: hint.to_owned() }
+fn refuse(order: &Order, hint: Hint) -> Denial {
+    Denial::OrderState { order: order.id.clone(), status: order.status, hint }
 }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{placing, shops};
+use crate::message::Denial;
 use crate::table::{Table, owns_rows};
 use crate::ticket::{Content, EARLY_CANCELLATION_MS, EARLY_CANCELLATIONS_MAX, RETRY_MS, are_same_items};
 use crate::{Archive, Entry, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply};
@@ -24,16 +25,16 @@ pub(crate) struct EarlyCancellations {
 owns_rows!(EarlyCancellations, (Option<String>, OrderId), EarlyCancellation);
 
 /// Returns an error unless `new` is a retry of the request that placed the order `known`.
-pub(super) fn check_retry(kitchen: &Kitchen, known: &Order, new: &NewOrder) -> Result<(), Refusal> {
+pub(super) fn check_retry(kitchen: &Kitchen, known: &Order, new: &NewOrder) -> Result<(), Denial> {
     let (order, status) = (known.id.clone(), known.status.as_str().to_owned());
     if !kitchen.rules().compares_retries_by_field() || known.assignment.is_some() {
-        return if known.is_same(new) { Ok(()) } else { Err(Refusal::IdempotencyKeyReused { order }) };
+        return if known.is_same(new) { Ok(()) } else { Err(Refusal::IdempotencyKeyReused { order }.into()) };
     }
     if known.ended_at.zip(known.ended_wall).is_some_and(|(at, wall)| measure_age(kitchen, at, wall) > RETRY_MS) {
-        return Err(Refusal::OrderEnded { order, status });
+        return Err(Refusal::OrderEnded { order, status }.into());
     }
     match find_difference(known, new, measure_age(kitchen, known.placed_at, known.placed_wall)) {
-        Some(field) => Err(Refusal::OrderDiffers { order, status, field: field.to_owned() }),
+        Some(field) => Err(Refusal::OrderDiffers { order, status, field: field.to_owned() }.into()),
         None => Ok(()),
     }
 }
@@ -52,7 +53,7 @@ pub(crate) fn cancel_or_remember(
     id: &OrderId,
     reason: &str,
     archive: &dyn Archive,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     if !kitchen.rules().remembers_early_cancellations() || kitchen.orders.find_known(id, archive).is_some() {
         return placing::cancel_order(kitchen, id, reason, archive);
     }

@@ -9,6 +9,7 @@ use brigade_types::booking::{self, Booking};
 use super::lifecycle;
 use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
+use crate::message::Denial;
 use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, legacy, schedule};
 
 /// Bounds on the interval between reviews of scheduled orders. Each review needs a log entry.
@@ -33,18 +34,18 @@ pub(super) fn compute_due_in_ms(kitchen: &Kitchen, new: &NewOrder) -> Millis {
 }
 
 /// Checks that a scheduled order can be ready at the requested time.
-pub(super) fn admit_for_later(kitchen: &Kitchen, new: &NewOrder, ready_wall: u64) -> Result<(), Refusal> {
+pub(super) fn admit_for_later(kitchen: &Kitchen, new: &NewOrder, ready_wall: u64) -> Result<(), Denial> {
     // The backend has already checked capacity and promised a time, so accept the order even if it will be late.
     if let Some(due_in_ms) = new.promise_ms {
-        booking::check_time(due_in_ms, 0).map_err(|what| Refusal::Invalid { what })?;
+        booking::validate_time(due_in_ms, 0)?;
         let open: u32 = kitchen.scheduled_orders().map(|order| order.items.len() as u32).sum();
         let max = booking::PIZZAS_MAX as u32;
-        return if open < max { Ok(()) } else { Err(Refusal::CapacityExceeded { open, max }) };
+        return if open < max { Ok(()) } else { Err(Refusal::CapacityExceeded { open, max }.into()) };
     }
-    let due_in_ms = booking::check_time(ready_wall, kitchen.wall()).map_err(|what| Refusal::Invalid { what })?;
+    let due_in_ms = booking::validate_time(ready_wall, kitchen.wall())?;
     let quote = schedule::quote(kitchen, &list_recipes(&new.items), new.priority, Some(due_in_ms));
     if let Some(quote) = quote.filter(|quote| quote.p50_ms > due_in_ms + LATE_MS_MAX) {
-        return Err(Refusal::TooMuchAhead { ready_in_ms: quote.p50_ms, promise_ms: due_in_ms });
+        return Err(Refusal::TooMuchAhead { ready_in_ms: quote.p50_ms, promise_ms: due_in_ms }.into());
     }
     check_room(kitchen, &new.items, kitchen.now() + due_in_ms, None)
 }
@@ -55,14 +56,14 @@ pub(crate) fn check_room(
     items: &[Item],
     due_at: Millis,
     replaced: Option<&OrderId>,
-) -> Result<(), Refusal> {
+) -> Result<(), Denial> {
     let others: Vec<Booking> = kitchen.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
     // Assume that devices that are switched off now will be running again by the time the order is due.
     let status = kitchen.status();
     let installed = Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of };
     let new = Booking { due_at, pizzas: items.len() as u32 };
     let has_room = booking::has_room(&others, new, compute_booking_rate(kitchen, items, installed), kitchen.now());
-    if has_room { Ok(()) } else { Err(Refusal::FullyBooked) }
+    if has_room { Ok(()) } else { Err(Refusal::FullyBooked.into()) }
 }
 
 /// Returns the line's throughput for a mix of pizzas that consists of all scheduled orders plus the items in `more`. If a stage has no

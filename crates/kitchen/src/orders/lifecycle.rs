@@ -4,6 +4,7 @@ use super::placing;
 use crate::event::Event;
 use crate::ids::{PizzaId, RecipeId};
 use crate::incident::Question;
+use crate::message::Ending;
 use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::pizza::{Custody, DiscardReason, Input, Pizza, PizzaState, advance};
 use crate::{Kitchen, devices, menu, people, work};
@@ -116,7 +117,7 @@ pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason,
     for attempt in kitchen.attempts.ids_of(id) {
         work::request_cancel(kitchen, attempt);
     }
-    people::close_incidents_about(kitchen, id, "the pizza was discarded");
+    people::close_incidents_about(kitchen, id, &Ending::PizzaDiscarded);
     work::ask_about_shelf_of(kitchen, &pizza);
     work::clear_oven_of(kitchen, &pizza);
     let remade_as = remake.then(|| queue_remake(kitchen, &pizza));

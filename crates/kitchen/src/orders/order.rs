@@ -152,7 +152,7 @@ pub struct Order {
     pub ended_at: Option<Millis>,
     /// Wall-clock time when the order was closed, for display.
     pub ended_wall: Option<u64>,
-    /// Reason for the cancellation, return or failure.
+    /// Reason for the cancellation, return or failure. Use `render_text` to read it.
     pub reason: Option<String>,
     /// Pizzas discarded while making this order.
     pub discarded: Vec<DiscardedPizza>,

@@ -6,6 +6,7 @@ use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::event::Event;
 use crate::feed::News;
 use crate::ids::{Millis, OrderId};
+use crate::message::{Denial, Ending, Message, OrderReason, Violation};
 use crate::order::{ArchivedOrder, Order, OrderStatus, archive_key, archive_number_key};
 use crate::orders::Orders;
 use crate::pizza::{DiscardReason, Pizza, PizzaState};
@@ -24,7 +25,7 @@ pub(crate) fn place_order(
     new: &NewOrder,
     placed_by: Option<String>,
     archive: &dyn Archive,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     if let Some(known) = kitchen.orders.find_known(&new.id, archive) {
         return identity::check_retry(kitchen, &known, new)
             .map(|()| Reply::Placed { number: known.number, created: false });
@@ -102,7 +103,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
 }
 
 /// Starts or ends draining. A draining kitchen accepts no new orders.
-pub(crate) fn drain(kitchen: &mut Kitchen, draining: bool) -> Result<Reply, Refusal> {
+pub(crate) fn drain(kitchen: &mut Kitchen, draining: bool) -> Result<Reply, Denial> {
     if kitchen.orders.is_draining == draining && kitchen.rules().ignores_repeated_drains() {
         return Ok(Reply::Unchanged);
     }
@@ -111,17 +112,17 @@ pub(crate) fn drain(kitchen: &mut Kitchen, draining: bool) -> Result<Reply, Refu
 }
 
 /// Checks that the kitchen can accept this order.
-pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Refusal> {
+pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Denial> {
     kitchen.check_new_id(new.id.as_str())?;
     check_item_count(kitchen, &new.items)?;
-    new.ticket.check().map_err(|what| Refusal::Invalid { what })?;
+    new.ticket.validate()?;
     if new.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) && new.ready_wall.is_none() {
-        return Err(Refusal::Invalid { what: format!("promise_ms must not exceed one day: {PROMISE_MS_MAX}") });
+        return Err(Violation::LongPromise { max: PROMISE_MS_MAX }.into());
     }
-    crate::item::check_note(&new.note).map_err(|what| Refusal::Invalid { what })?;
+    crate::item::validate_note(&new.note)?;
     menu::admit_items(kitchen, &new.items, &[], new.ready_wall.map_or(0, |_| later::compute_due_in_ms(kitchen, new)))?;
     if kitchen.orders.is_draining {
-        return Err(Refusal::Draining);
+        return Err(Refusal::Draining.into());
     }
     if let Some(ready_wall) = new.ready_wall {
         return later::admit_for_later(kitchen, new, ready_wall);
@@ -130,26 +131,25 @@ pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Refusal> {
     admit_in_time(kitchen, new)
 }
 
-pub(super) fn check_item_count(kitchen: &Kitchen, items: &[crate::Item]) -> Result<(), Refusal> {
+pub(super) fn check_item_count(kitchen: &Kitchen, items: &[crate::Item]) -> Result<(), Denial> {
     let most = kitchen.settings().pizzas_per_order_max;
     if items.is_empty() || items.len() as u32 > most {
-        let what = format!("an order must have 1 to {most} pizzas, this one has {}", items.len());
-        return Err(Refusal::Invalid { what });
+        return Err(Violation::ItemCount { items: items.len(), max: most }.into());
     }
     Ok(())
 }
 
-pub(super) fn check_open_pizzas(kitchen: &Kitchen, more: usize) -> Result<(), Refusal> {
+pub(super) fn check_open_pizzas(kitchen: &Kitchen, more: usize) -> Result<(), Denial> {
     let (open, max) = (kitchen.pizzas.open, kitchen.settings().open_pizzas_max);
-    if open + more as u32 > max { Err(Refusal::CapacityExceeded { open, max }) } else { Ok(()) }
+    if open + more as u32 > max { Err(Refusal::CapacityExceeded { open, max }.into()) } else { Ok(()) }
 }
 
 /// Refuses an order that would be ready much later than promised. The refusal contains the estimated completion time.
-fn admit_in_time(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Refusal> {
+fn admit_in_time(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Denial> {
     let promise_ms = new.promise_ms.unwrap_or(kitchen.settings().promise_ms);
     match schedule::ready_by_rate(kitchen, &crate::item::list_recipes(&new.items)) {
         Some(ready_in_ms) if ready_in_ms > promise_ms + kitchen.settings().admit_late_ms => {
-            Err(Refusal::TooMuchAhead { ready_in_ms, promise_ms })
+            Err(Refusal::TooMuchAhead { ready_in_ms, promise_ms }.into())
         }
         _ => Ok(()),
     }
@@ -160,12 +160,23 @@ pub(crate) fn cancel_order(
     id: &OrderId,
     reason: &str,
     archive: &dyn Archive,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
+    cancel_with_reason(kitchen, id, Message::Verbatim(reason.chars().take(200).collect()), archive)
+}
+
+pub(super) fn cancel_with_reason(
+    kitchen: &mut Kitchen,
+    id: &OrderId,
+    reason: Message,
+    archive: &dyn Archive,
+) -> Result<Reply, Denial> {
     let Some(order) = kitchen.orders.get(id) else {
         return match archived_order(archive, id).map(|a| a.order.status) {
-            None => Err(Refusal::UnknownOrder { order: id.clone() }),
+            None => Err(Refusal::UnknownOrder { order: id.clone() }.into()),
             Some(OrderStatus::Cancelled) => Ok(Reply::Unchanged),
-            Some(status) => Err(Refusal::PointOfNoReturn { order: id.clone(), status: status.as_str().to_owned() }),
+            Some(status) => {
+                Err(Refusal::PointOfNoReturn { order: id.clone(), status: status.as_str().to_owned() }.into())
+            }
         };
     };
     for pizza in order.pizzas.clone() {
@@ -173,22 +184,22 @@ pub(crate) fn cancel_order(
             lifecycle::discard(kitchen, pizza, DiscardReason::Cancelled, false);
         }
     }
-    let reason: String = reason.chars().take(200).collect();
+
     end_order(kitchen, id, OrderStatus::Cancelled, Some(reason));
     Ok(Reply::Done)
 }
 
-pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn Archive) -> Result<Reply, Refusal> {
+pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn Archive) -> Result<Reply, Denial> {
     if let Some(order) = kitchen.orders.get(id) {
-        return Err(Refusal::NotReady { order: id.clone(), status: order.status.as_str().to_owned() });
+        return Err(Refusal::NotReady { order: id.clone(), status: order.status.as_str().to_owned() }.into());
     }
     let Some(mut archived) = archived_order(archive, id) else {
-        return Err(Refusal::UnknownOrder { order: id.clone() });
+        return Err(Refusal::UnknownOrder { order: id.clone() }.into());
     };
     match archived.order.status {
         OrderStatus::Collected => return Ok(Reply::Unchanged),
         OrderStatus::Ready => {}
-        status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }),
+        status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }.into()),
     }
     archived.order.status = OrderStatus::Collected;
     archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
@@ -198,22 +209,22 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
 }
 
 /// Closes an order as FAILED, after an operator has given it up.
-pub(crate) fn fail_order(kitchen: &mut Kitchen, order: &OrderId, why: &str) {
+pub(crate) fn fail_order(kitchen: &mut Kitchen, order: &OrderId, why: OrderReason) {
     let Some(pizzas) = kitchen.orders.get(order).map(|o| o.pizzas.clone()) else { return };
     for pizza in pizzas {
         if kitchen.pizzas.get(&pizza).is_some_and(|p| p.state != PizzaState::Packed) {
             lifecycle::discard(kitchen, pizza, DiscardReason::Cancelled, false);
         }
     }
-    end_order(kitchen, order, OrderStatus::Failed, Some(why.to_owned()));
+    end_order(kitchen, order, OrderStatus::Failed, Some(why.into()));
 }
 
 /// Closes an order that will not be made here.
-pub(crate) fn abandon_order(kitchen: &mut Kitchen, id: &OrderId, end: OrderStatus, why: &str) {
+pub(crate) fn abandon_order(kitchen: &mut Kitchen, id: &OrderId, end: OrderStatus, why: OrderReason) {
     for pizza in kitchen.orders.get(id).map(|o| o.pizzas.clone()).unwrap_or_default() {
         lifecycle::discard(kitchen, pizza, DiscardReason::Cancelled, false);
     }
-    end_order(kitchen, id, end, Some(why.to_owned()));
+    end_order(kitchen, id, end, Some(why.into()));
 }
 
 /// Closes an order as READY if all its pizzas are packed.
@@ -226,13 +237,13 @@ pub(super) fn end_order_if_ready(kitchen: &mut Kitchen, id: &OrderId) {
 }
 
 /// Closes an order, and moves the order and its pizzas to the archive. This is the only place where orders are closed.
-fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: Option<String>) {
+fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: Option<Message>) {
     let Some(mut order) = kitchen.orders.remove(id) else { return };
     if let Some(incident) = order.delay.incident.take() {
-        people::close_incident(kitchen, incident, "the order was closed", "", "");
+        people::close_incident(kitchen, incident, Ending::OrderClosed);
     }
     order.status = status;
-    order.reason = reason;
+    order.reason = reason.map(|reason| kitchen.store_text(reason));
     order.is_scheduled = false;
     order.ended_at = Some(kitchen.now());
     order.ended_wall = Some(kitchen.wall());
@@ -285,9 +296,9 @@ pub(crate) fn return_due_at(kitchen: &Kitchen) -> Option<Millis> {
 pub(crate) fn return_orders(kitchen: &mut Kitchen) {
     let orders: Vec<OrderId> =
         kitchen.orders.values().filter(|o| later::should_return(kitchen, o)).map(|o| o.id.clone()).collect();
-    let why = format!("the kitchen is {}", kitchen.status().text());
+    let why = OrderReason::KitchenDown { status: kitchen.status().text() };
     for id in orders {
-        abandon_order(kitchen, &id, OrderStatus::Returned, &why);
+        abandon_order(kitchen, &id, OrderStatus::Returned, why.clone());
     }
 }
 
@@ -309,7 +320,7 @@ pub(super) fn announce_order(kitchen: &mut Kitchen, order: &Order) {
 
 /// Reports the order's status to the webhooks, and to the backend if the order came from there.
 fn report_order_status(kitchen: &mut Kitchen, order: &Order) {
-    kitchen.webhooks.queue_deliveries(order, kitchen.wall());
+    kitchen.webhooks.queue_deliveries(order, kitchen.wall(), kitchen.rules());
     let Some(assignment) = order.assignment else { return };
     let (order, status, reason) = (order.id.clone(), order.status, order.reason.clone());
     kitchen.feed.push(News::Order { order, assignment: assignment.number, status, reason }, &kitchen.clock);

@@ -6,6 +6,7 @@
 
 use super::lifecycle;
 use crate::ids::PizzaId;
+use crate::message::{Denial, Hint};
 use crate::order::{OrderStatus, RemakeRequest};
 use crate::pizza::{DiscardReason, PizzaState};
 use crate::placing::find_archived_by_number;
@@ -21,14 +22,14 @@ pub(crate) fn remake_pizza(
     actor: &str,
     reason: &str,
     archive: &dyn Archive,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let Some(pizza) = kitchen.pizzas.get(&id) else { return reply_for_missing_pizza(kitchen, id, archive) };
     if pizza.state == PizzaState::Queued {
         let hint = match pizza.parked {
-            Some(incident) => format!("work on it has not started: decide incident {incident}"),
-            None => "work on it has not started".to_owned(),
+            Some(incident) => Hint::Parked { incident },
+            None => Hint::NotStarted,
         };
-        return Err(Refusal::NothingToRemake { pizza: id, state: "QUEUED".to_owned(), hint });
+        return Err(Denial::NothingToRemake { pizza: id, state: "QUEUED".to_owned(), hint });
     }
     let order = pizza.order.clone();
     lifecycle::discard(kitchen, id, DiscardReason::JudgedBad, true);
@@ -42,17 +43,17 @@ pub(crate) fn remake_pizza(
 
 /// Builds the reply when the pizza is not found in the kitchen's state. The pizza may have been remade, may have left the kitchen, or
 /// may never have existed.
-fn reply_for_missing_pizza(kitchen: &Kitchen, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Refusal> {
+fn reply_for_missing_pizza(kitchen: &Kitchen, id: PizzaId, archive: &dyn Archive) -> Result<Reply, Denial> {
     let is_same = |discarded: &crate::order::DiscardedPizza| discarded.pizza == id;
     if let Some(order) = kitchen.orders.values().find(|order| order.number == id.order) {
         let remade = order.discarded.iter().any(is_same);
         if remade {
             check_not_removed(order, id)?;
         }
-        return if remade { Ok(Reply::Unchanged) } else { Err(Refusal::UnknownPizza { pizza: id }) };
+        return if remade { Ok(Reply::Unchanged) } else { Err(Refusal::UnknownPizza { pizza: id }.into()) };
     }
     let Some(ended) = find_archived_by_number(archive, id.order) else {
-        return Err(Refusal::UnknownPizza { pizza: id });
+        return Err(Refusal::UnknownPizza { pizza: id }.into());
     };
     let followed = ended.order.pizzas.iter().any(|p| p.item == id.item && p.generation > id.generation);
     if ended.order.discarded.iter().any(is_same) {
@@ -62,27 +63,25 @@ fn reply_for_missing_pizza(kitchen: &Kitchen, id: PizzaId, archive: &dyn Archive
         }
     }
     if !ended.order.pizzas.contains(&id) {
-        return Err(Refusal::UnknownPizza { pizza: id });
+        return Err(Refusal::UnknownPizza { pizza: id }.into());
     }
     let hint = match ended.order.status {
-        OrderStatus::Ready | OrderStatus::Collected => {
-            "the order has left the kitchen: place a new order for a replacement"
-        }
+        OrderStatus::Ready | OrderStatus::Collected => Hint::OrderGone,
         OrderStatus::Cancelled
         | OrderStatus::Failed
         | OrderStatus::Returned
         | OrderStatus::Accepted
-        | OrderStatus::InProgress => "its order is already closed",
+        | OrderStatus::InProgress => Hint::OrderClosed,
     };
     let state = ended.order.status.as_str().to_owned();
-    Err(Refusal::NothingToRemake { pizza: id, state, hint: hint.to_owned() })
+    Err(Denial::NothingToRemake { pizza: id, state, hint })
 }
 
 /// Refuses to remake a pizza whose item has been removed from the order. Removing items requires rules version 6.
-fn check_not_removed(order: &Order, pizza: PizzaId) -> Result<(), Refusal> {
+fn check_not_removed(order: &Order, pizza: PizzaId) -> Result<(), Denial> {
     if order.changes.removed.contains_key(&pizza.item) {
-        let hint = "it was removed from its order: order the item again".to_owned();
-        return Err(Refusal::NothingToRemake { pizza, state: "CANCELLED".to_owned(), hint });
+        let hint = Hint::ItemRemoved;
+        return Err(Denial::NothingToRemake { pizza, state: "CANCELLED".to_owned(), hint });
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Isolates shops from each other. A token with the role `shop` can see and change only the orders placed under its name.
 
+use crate::message::Denial;
 use crate::{Archive, AuditContext, Command, Entry, Kitchen, Order, Refusal, Role, Source};
 
 impl Order {
@@ -23,15 +24,17 @@ pub(super) fn find_shop(kitchen: &Kitchen, entry: &Entry) -> Option<String> {
 }
 
 /// Refuses a shop's command if it concerns another caller's order.
-pub(crate) fn check_shop(kitchen: &Kitchen, entry: &Entry, archive: &dyn Archive) -> Result<(), Refusal> {
+pub(crate) fn check_shop(kitchen: &Kitchen, entry: &Entry, archive: &dyn Archive) -> Result<(), Denial> {
     let Some(shop) = find_shop(kitchen, entry) else { return Ok(()) };
     let is_foreign = |id| kitchen.orders.find_known(id, archive).is_some_and(|order| !order.belongs_to(&shop));
     match &entry.command {
-        Command::PlaceOrder(new) if is_foreign(&new.id) => Err(Refusal::IdempotencyKeyReused { order: new.id.clone() }),
+        Command::PlaceOrder(new) if is_foreign(&new.id) => {
+            Err(Refusal::IdempotencyKeyReused { order: new.id.clone() }.into())
+        }
         Command::CancelOrder { order, .. } | Command::CollectOrder { order } | Command::ChangeOrder { order, .. }
             if is_foreign(order) =>
         {
-            Err(Refusal::UnknownOrder { order: order.clone() })
+            Err(Refusal::UnknownOrder { order: order.clone() }.into())
         }
         // The API accepts no other commands from shops.
         _ => Ok(()),

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::placing;
+use crate::message::{Ending, OrderReason};
 use crate::{Action, Kitchen, Millis, Misfit, OrderId, Pizza, PizzaState, Question, Recipe, RecipeId};
 use crate::{devices, people, schedule};
 
@@ -93,14 +94,14 @@ pub(crate) fn report_stranded_orders(kitchen: &mut Kitchen) {
         }
     }
     for (incident, _) in reported {
-        people::close_incident(kitchen, incident, "no order is stranded any more", "", "");
+        people::close_incident(kitchen, incident, Ending::NoOrderStranded);
     }
 }
 
 /// Fails the orders that an incident names. If more orders are stranded, the next incident names them.
 pub(crate) fn give_up_stranded_orders(kitchen: &mut Kitchen, stranded: &Stranded) {
-    let why = format!("no oven can bake {}", stranded.recipe);
-    stranded.orders.iter().for_each(|order| placing::fail_order(kitchen, order, &why));
+    let why = OrderReason::NoOven { recipe: stranded.recipe.clone() };
+    stranded.orders.iter().for_each(|order| placing::fail_order(kitchen, order, why.clone()));
 }
 
 /// Invariant: every queued pizza has an oven that could bake it, or an incident names its recipe.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::Reply;
 use crate::event::Event;
 use crate::ids::{Millis, TokenId};
+use crate::message::{Denial, Violation};
 use crate::refusal::Refusal;
 use crate::table::{Table, owns_rows};
 
@@ -141,13 +142,12 @@ pub fn is_name(name: &str) -> bool {
 }
 
 impl NewToken {
-    fn check(&self) -> Result<(), Refusal> {
-        let invalid = |what: String| Err(Refusal::Invalid { what });
+    fn check(&self) -> Result<(), Denial> {
         if !is_name(&self.name) {
-            return invalid(format!("a token's name must have 1 to {NAME_LENGTH_MAX} letters, digits and _ . @ -"));
+            return Err(Violation::TokenName { max: NAME_LENGTH_MAX }.into());
         }
         if self.life_ms.is_some_and(|life| !(1_000..=LIFE_MS_MAX).contains(&life)) {
-            return invalid(format!("a token's lifetime must be 1000 to {LIFE_MS_MAX} ms, or unlimited"));
+            return Err(Violation::TokenLifetime { max: LIFE_MS_MAX }.into());
         }
         Ok(())
     }
@@ -170,20 +170,14 @@ owns_rows!(Tokens, TokenId, Token);
 impl Tokens {
     /// Adds a token. The request is idempotent. If `first` is true, the token is added only if the kitchen has no permanent admin
     /// token yet. Returns None if nothing has changed.
-    pub(crate) fn add(
-        &mut self,
-        new: &NewToken,
-        first: bool,
-        actor: &str,
-        wall: u64,
-    ) -> Result<Option<Event>, Refusal> {
+    pub(crate) fn add(&mut self, new: &NewToken, first: bool, actor: &str, wall: u64) -> Result<Option<Event>, Denial> {
         new.check()?;
         if first && self.has_lasting_admin() {
             return Ok(None);
         }
         match self.rows.get(&new.id) {
             Some(known) if new.is_repeat_of(&known.new) => return Ok(None),
-            Some(_) => return Err(Refusal::TokenKeyReused { token: new.id.clone() }),
+            Some(_) => return Err(Refusal::TokenKeyReused { token: new.id.clone() }.into()),
             None => self.check_room_for(new)?,
         }
         let token = Token { new: new.clone(), added_wall: wall, added_by: actor.to_owned(), used_hour: None };
@@ -192,23 +186,22 @@ impl Tokens {
         Ok(Some(Event::TokenAdded { token, name, role, actor: actor.to_owned() }))
     }
 
-    fn check_room_for(&self, new: &NewToken) -> Result<(), Refusal> {
-        let invalid = |what: String| Err(Refusal::Invalid { what });
+    fn check_room_for(&self, new: &NewToken) -> Result<(), Denial> {
         if self.rows.len() >= TOKENS_MAX {
-            return invalid(format!("the kitchen keeps at most {TOKENS_MAX} tokens: revoke some"));
+            return Err(Violation::TooManyTokens { max: TOKENS_MAX }.into());
         }
         if self.rows.values().any(|known| known.new.hash == new.hash) {
-            return invalid("this token already exists with another ID: generate a new one".to_owned());
+            return Err(Violation::DuplicateToken.into());
         }
         Ok(())
     }
 
     /// Revokes a token. The last permanent admin token can be revoked only if `even_last` is true.
-    pub(crate) fn revoke(&mut self, id: &TokenId, even_last: bool, actor: &str) -> Result<Event, Refusal> {
+    pub(crate) fn revoke(&mut self, id: &TokenId, even_last: bool, actor: &str) -> Result<Event, Denial> {
         let token = self.rows.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
         let others = self.rows.values().filter(|t| t.new.id != *id && t.is_lasting_admin()).count();
         if token.is_lasting_admin() && others == 0 && !even_last {
-            return Err(Refusal::LastAdmin { token: id.clone() });
+            return Err(Refusal::LastAdmin { token: id.clone() }.into());
         }
         let name = token.new.name.clone();
         self.rows.remove(id);
@@ -216,7 +209,7 @@ impl Tokens {
     }
 
     /// Records the last hour in which a token was used. Stale updates are ignored.
-    pub(crate) fn note_use(&mut self, id: &TokenId, hour: u64) -> Result<Reply, Refusal> {
+    pub(crate) fn note_use(&mut self, id: &TokenId, hour: u64) -> Result<Reply, Denial> {
         let known = self.rows.get(id).ok_or_else(|| Refusal::UnknownToken { token: id.clone() })?;
         if known.used_hour >= Some(hour) {
             return Ok(Reply::Unchanged);

@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::access::Role;
 use crate::command::{Act, Command, Directive};
 use crate::ids::Millis;
+use crate::message::{Denial, Detail, Message, OrderReason};
 use crate::rows::decode;
-use crate::{Archive, Decision, Entry, Kitchen, Reply};
+use crate::{Archive, Decision, Entry, Kitchen, Reply, render_text};
 
 pub use super::audit_sections::{Section, SectionSize};
 
@@ -88,9 +89,10 @@ pub struct AuditRecord {
 }
 
 impl AuditRecord {
-    /// Decodes a record from its row in the archive.
+    /// Decodes a record from its row in the archive, and makes its texts readable.
     pub fn read(bytes: &[u8]) -> Result<Self, String> {
-        decode(bytes)
+        let record: Self = decode(bytes)?;
+        Ok(Self { detail: render_text(&record.detail), refusal: render_text(&record.refusal), ..record })
     }
 }
 
@@ -100,18 +102,18 @@ pub fn number_of(key: &[u8]) -> Option<u64> {
 }
 
 /// The action, object and detail of a record.
-type Description = (&'static str, String, String);
+type Description = (&'static str, String, Option<Message>);
 
 /// Appends a request to the audit log.
 pub(crate) fn record_request(
     kitchen: &mut Kitchen,
     entry: &Entry,
     asked: &AuditContext,
-    reply: &Reply,
+    result: &Result<Reply, Denial>,
     archive: &dyn Archive,
 ) {
     for description in describe(&entry.command).into_iter().chain(describe_withdrawals(kitchen, &entry.command)) {
-        let record = build_record(kitchen, entry, asked, reply, description);
+        let record = build_record(kitchen, entry, asked, result, description);
         kitchen.scratch.archive.extend(kitchen.audit.append(&record, kitchen.leadership.rules(), archive));
     }
 }
@@ -122,23 +124,24 @@ fn describe_withdrawals(kitchen: &Kitchen, command: &Command) -> Vec<Description
     if !kitchen.rules().audits_backend_withdrawals() {
         return Vec::new();
     }
-    let revoked = answer.revoked.iter().map(|(order, _)| (order, "the backend took it back"));
-    let cancelled = answer.cancelled.iter().map(|(order, _, reason)| (order, reason.as_str()));
+    let revoked = answer.revoked.iter().map(|(order, _)| (order, Message::from(OrderReason::Revoked)));
+    let cancelled = answer.cancelled.iter().map(|(order, _, reason)| (order, Message::Verbatim(reason.clone())));
     // Deduplicate, because a response can list the same order more than once.
     let orders: BTreeMap<_, _> = cancelled.chain(revoked).collect();
-    orders.into_iter().map(|(order, why)| ("cancel_order", format!("orders/{order}"), why.to_owned())).collect()
+    orders.into_iter().map(|(order, why)| ("cancel_order", format!("orders/{order}"), Some(why))).collect()
 }
 
 fn build_record(
     kitchen: &Kitchen,
     entry: &Entry,
     asked: &AuditContext,
-    reply: &Reply,
+    result: &Result<Reply, Denial>,
     description: Description,
 ) -> AuditRecord {
     let (action, object, detail) = description;
-    let (outcome, refusal) = outcome(&entry.command, reply, kitchen.rules());
-    let detail = if asked.change.is_empty() { detail } else { asked.change.clone() };
+    let (outcome, refusal) = outcome(&entry.command, result);
+    let detail = if asked.change.is_empty() { detail } else { Some(Message::Verbatim(asked.change.clone())) };
+    let [detail, refusal] = [detail, refusal].map(|text| text.map(|text| kitchen.store_text(text)).unwrap_or_default());
     AuditRecord {
         index: kitchen.index(),
         at: kitchen.now(),
@@ -152,19 +155,21 @@ fn build_record(
     }
 }
 
-fn outcome(command: &Command, reply: &Reply, rules: crate::Rules) -> (AuditOutcome, String) {
-    match (command, reply) {
-        (_, Reply::Refused(refusal)) => (AuditOutcome::Refused, refusal.to_stored_text(rules)),
-        (Command::NoteAct { refused: Some(why), .. }, _) => (AuditOutcome::Refused, why.clone()),
-        (Command::NoteAct { refused: None, .. }, _) => (AuditOutcome::Begun, String::new()),
-        (_, Reply::Unchanged | Reply::Placed { created: false, .. }) => (AuditOutcome::Unchanged, String::new()),
-        (_, Reply::Done | Reply::Placed { .. } | Reply::InCharge { .. }) => (AuditOutcome::Done, String::new()),
+fn outcome(command: &Command, result: &Result<Reply, Denial>) -> (AuditOutcome, Option<Message>) {
+    match (command, result) {
+        (_, Err(denial)) => (AuditOutcome::Refused, Some(Message::Refusal(denial.clone()))),
+        (Command::NoteAct { refused: Some(why), .. }, _) => {
+            (AuditOutcome::Refused, Some(Message::Verbatim(why.clone())))
+        }
+        (Command::NoteAct { refused: None, .. }, _) => (AuditOutcome::Begun, None),
+        (_, Ok(Reply::Unchanged | Reply::Placed { created: false, .. })) => (AuditOutcome::Unchanged, None),
+        (_, Ok(_)) => (AuditOutcome::Done, None),
     }
 }
 
 /// Returns the action, object and detail of a command, or None for a command that is not recorded.
 fn describe(command: &Command) -> Option<Description> {
-    let plain = |action, object: String| Some((action, object, String::new()));
+    let plain = |action, object: String| Some((action, object, None));
     match command {
         Command::PlaceOrder(new) => Some(("place_order", format!("orders/{}", new.id), items(&new.items))),
         Command::TakeAssignment(new) => Some(("place_order", format!("orders/{}", new.id), items(&new.items))),
@@ -172,23 +177,27 @@ fn describe(command: &Command) -> Option<Description> {
         Command::CollectOrder { order } => plain("collect_order", format!("orders/{order}")),
         Command::ChangeOrder { order, change } => Some(describe_order_change(format!("orders/{order}"), change)),
         Command::PutRecipe { recipe } => plain("put_recipe", format!("recipes/{}", recipe.id)),
-        Command::ChangeMenu(change) => Some(change.describe()),
+        Command::ChangeMenu(change) => {
+            let (action, object, detail) = change.describe();
+            Some((action, object, Some(detail.into())))
+        }
         Command::Configure { .. } => plain("put_settings", "kitchen/settings".to_owned()),
         Command::Drain { draining } => {
             plain(if *draining { "drain_kitchen" } else { "undrain_kitchen" }, "kitchen".to_owned())
         }
         Command::HoldZone { zone, held, .. } => {
             let action = if *held { "hold_kitchen" } else { "resume_kitchen" };
-            let detail = if zone.is_empty() { String::new() } else { format!("zone {zone}") };
+            let detail = (!zone.is_empty()).then(|| Detail::Zone { zone: zone.clone() }.into());
             Some((action, "kitchen".to_owned(), detail))
         }
         Command::DirectDevice { device, directive, .. } => plain(action_for(*directive), format!("devices/{device}")),
         Command::DecideIncident { incident, decision, .. } => {
-            Some(("decide_incident", format!("incidents/{incident}"), describe_decision(decision)))
+            Some(("decide_incident", format!("incidents/{incident}"), Some(describe_decision(decision))))
         }
         Command::RemakePizza { pizza, .. } => plain("remake_pizza", format!("pizzas/{pizza}")),
         Command::AddToken { new, .. } => {
-            Some(("add_token", format!("tokens/{}", new.id), format!("{}, {}", new.name, new.role)))
+            let detail = Detail::Token { name: new.name.clone(), role: new.role };
+            Some(("add_token", format!("tokens/{}", new.id), Some(detail.into())))
         }
         Command::RevokeToken { token, .. } => plain("revoke_token", format!("tokens/{token}")),
         Command::ChangeWebhook(change) => change.describe(),
@@ -216,21 +225,20 @@ fn describe_order_change(object: String, change: &crate::OrderChange) -> Descrip
     use crate::OrderChange::{BackendItems, CancelPizza, Items, UndoCollection};
     match change {
         Items { items: list, .. } | BackendItems { items: list, .. } => ("change_order", object, items(list)),
-        CancelPizza { pizza } => ("cancel_pizza", object, pizza.to_string()),
-        UndoCollection => ("undo_collection", object, String::new()),
+        CancelPizza { pizza } => ("cancel_pizza", object, Some(Message::Verbatim(pizza.to_string()))),
+        UndoCollection => ("undo_collection", object, None),
     }
 }
 
 fn describe_act(act: &Act) -> Description {
-    let cluster = || "cluster".to_owned();
-    match act {
+    let (action, detail) = match act {
         Act::Transfer { to } => {
-            let detail = to.map_or("to whoever has stored most".to_owned(), |to| format!("to node {to}"));
-            ("transfer_leadership", cluster(), detail)
+            ("transfer_leadership", to.map_or(Detail::TransferToAny, |node| Detail::TransferTo { node }))
         }
-        Act::Join { node, peer } => ("join_cluster", cluster(), format!("node {node} at {peer}")),
-        Act::Leave { node } => ("leave_cluster", cluster(), format!("node {node}")),
-    }
+        Act::Join { node, peer } => ("join_cluster", Detail::Join { node: *node, peer: peer.clone() }),
+        Act::Leave { node } => ("leave_cluster", Detail::Leave { node: *node }),
+    };
+    (action, "cluster".to_owned(), Some(detail.into()))
 }
 
 fn action_for(directive: Directive) -> &'static str {
@@ -246,27 +254,30 @@ fn action_for(directive: Directive) -> &'static str {
     }
 }
 
-fn describe_decision(decision: &Decision) -> String {
-    match decision {
-        Decision::PizzaGone => "pizza_gone".to_owned(),
-        Decision::OnDevice { place } => format!("on_device {}, lane {}", place.device, place.lane),
-        Decision::LaneClear => "lane_clear".to_owned(),
-        Decision::Good => "good".to_owned(),
-        Decision::Bad => "bad".to_owned(),
-        Decision::Retry => "retry".to_owned(),
-        Decision::TakeOver => "take_over".to_owned(),
-        Decision::GiveUp => "give_up".to_owned(),
-        Decision::Resolved => "resolved".to_owned(),
-    }
+fn describe_decision(decision: &Decision) -> Message {
+    let name = match decision {
+        Decision::PizzaGone => "pizza_gone",
+        Decision::OnDevice { place } => {
+            return Detail::FoundOn { device: place.device.clone(), lane: place.lane }.into();
+        }
+        Decision::LaneClear => "lane_clear",
+        Decision::Good => "good",
+        Decision::Bad => "bad",
+        Decision::Retry => "retry",
+        Decision::TakeOver => "take_over",
+        Decision::GiveUp => "give_up",
+        Decision::Resolved => "resolved",
+    };
+    Message::Verbatim(name.to_owned())
 }
 
 /// Summarizes an order by listing its first few recipes, followed by the number of remaining items.
-fn items(items: &[crate::Item]) -> String {
+fn items(items: &[crate::Item]) -> Option<Message> {
     const SHOWN_MAX: usize = 8;
-    let shown: Vec<&str> = items.iter().take(SHOWN_MAX).map(|item| item.recipe.as_str()).collect();
+    let recipes = items.iter().take(SHOWN_MAX).map(|item| item.recipe.clone()).collect();
     match items.len().saturating_sub(SHOWN_MAX) {
-        0 => shown.join(", "),
-        more => format!("{} and {more} more", shown.join(", ")),
+        0 => Some(Detail::Items { recipes }.into()),
+        more => Some(Detail::ManyItems { recipes, more }.into()),
     }
 }
 

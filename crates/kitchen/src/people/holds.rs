@@ -9,9 +9,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::message::{Denial, Violation};
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{AuditContext, DeviceId, Refusal, Reply, Rules};
+use crate::{AuditContext, DeviceId, Reply, Rules};
 
 /// Maximum number of holds on one device or zone. Without a limit, a caller could add any number of holds under different names.
 pub const HOLDS_MAX: usize = 8;
@@ -82,15 +83,13 @@ impl Holds {
         caller: &AuditContext,
         rules: Rules,
         wall: u64,
-    ) -> Result<bool, Refusal> {
+    ) -> Result<bool, Denial> {
         let mut holds = self.on(target).to_vec();
         if !rules.records_hold_owners() || holds.iter().any(|hold| hold.owner == caller.actor) {
             return Ok(false);
         }
         if holds.len() >= HOLDS_MAX {
-            let what =
-                format!("{target} already has {HOLDS_MAX} holds, so yours was not added: ask an owner to end theirs");
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::TooManyHolds { target: target.clone(), max: HOLDS_MAX }.into());
         }
         holds.push(Hold { owner: caller.actor.clone(), reason: caller.reason.clone(), since_wall: wall });
         self.rows.insert(target.clone(), holds);
@@ -110,12 +109,12 @@ impl Holds {
     }
 
     /// Releases all holds. Fails unless the caller has named every other owner and given a reason.
-    pub(crate) fn end_all(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<Reply, Refusal> {
+    pub(crate) fn end_all(&mut self, target: &HoldTarget, caller: &AuditContext) -> Result<Reply, Denial> {
         let owners = self.on(target).iter().map(|hold| hold.owner.clone());
         let owners: Vec<String> = owners.filter(|owner| *owner != caller.actor).collect();
         let has_reason = !caller.reason.trim().is_empty();
         if !owners.iter().all(|owner| has_reason && caller.overrides.contains(owner)) {
-            return Err(Refusal::HeldByOther { target: target.to_string(), owners });
+            return Err(Denial::HeldByOther { target: target.clone(), owners });
         }
         Ok(self.rows.remove(target).map_or(Reply::Unchanged, |_| Reply::Done))
     }

@@ -76,23 +76,6 @@ pub enum Question {
 }
 
 impl Question {
-    /// Returns the text to store in events and audit records. All replicas must store identical bytes, even if they run different releases.
-    /// The wording for each rules version is therefore frozen when that version is released.
-    pub(crate) fn recorded_text(&self, rules: crate::Rules) -> String {
-        match self {
-            Self::ColdOven { .. } | Self::OrderOverdue { .. } | Self::NoOven(_) => self.text(),
-            _ if rules >= crate::Rules::SAFE_FOOD => restore_ending(self.text()),
-            Self::ClearLane { place } => format!("Something lies on {place}. Take it away, then decide: lane_clear"),
-            Self::TwinDevices { device } => format!(
-                "Two devices answer to the id {device}. Switch one off, restart the other one, then decide: resolved"
-            ),
-            Self::RemoveFromCounter { pizza } => format!(
-                "Pizza {pizza} is not for the customer. If it lies on the counter, bin it; then decide: resolved"
-            ),
-            _ => restore_ending(self.text()),
-        }
-    }
-
     /// Returns the message shown to the operator, including the available decisions.
     pub fn text(&self) -> String {
         match self {
@@ -167,13 +150,6 @@ impl Question {
     }
 }
 
-/// Replaces the ending of an incident's message with the wording from the released rules version, which all replicas must store. Only the
-/// ending is matched, because the rest of the text may contain user-chosen names.
-fn restore_ending(text: String) -> String {
-    let mut endings = include_str!("recorded_endings.tsv").lines().filter_map(|line| line.split_once('\t'));
-    endings.find_map(|(shown, recorded)| Some(format!("{}{recorded}", text.strip_suffix(shown)?))).unwrap_or(text)
-}
-
 /// An operator's decision that resolves an incident.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "decision", rename_all = "snake_case")]
@@ -216,25 +192,11 @@ pub struct Incident {
 /// Resolution of an incident.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
-    /// The decision, or the reason why none was needed.
+    /// The decision, or the reason why none was needed. Use `render_text` to read it.
     pub decision: String,
     /// Person who resolved the incident. Empty if it was closed automatically.
     pub actor: String,
     pub reason: String,
     /// Kitchen time of the resolution.
     pub at: Millis,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn recorded_text_keeps_old_wording_and_leaves_zone_name_unchanged() {
-        let device = "arm".parse().unwrap();
-        let question = Question::EmergencyStop { device, zone: "choose `resolved`".into() };
-        let start = "arm reported an emergency stop; zone \"choose `resolved`\" is held. Reset it by hand, then";
-        assert_eq!(question.text(), format!("{start} choose `resolved`"));
-        assert_eq!(question.recorded_text(crate::Rules(7)), format!("{start} decide: resolved"));
-    }
 }

@@ -4,6 +4,7 @@ use crate::command::Reply;
 use crate::event::Event;
 use crate::ids::{DeviceId, Millis, PizzaId};
 use crate::incident::{Answer, Decision, Incident, Question};
+use crate::message::{Denial, Ending, Message, OrderReason, Violation};
 use crate::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
@@ -15,7 +16,10 @@ const CLOSED_MAX: usize = 200;
 pub(crate) fn raise_incident(kitchen: &mut Kitchen, question: Question, decides_itself_at: Option<Millis>) -> u64 {
     kitchen.incidents.last_id += 1;
     let id = kitchen.incidents.last_id;
-    kitchen.event(Event::IncidentRaised { incident: id, question: question.recorded_text(kitchen.rules()) });
+    kitchen.event(Event::IncidentRaised {
+        incident: id,
+        question: kitchen.store_text(Message::Question(question.clone())),
+    });
     let incident = Incident {
         id,
         question,
@@ -53,11 +57,11 @@ pub(crate) fn close_cleared_lanes(kitchen: &mut Kitchen, id: &DeviceId) {
         .collect();
     for (lane, incident) in cleared {
         kitchen.devices.unblock_lane(&Place { device: id.clone(), lane });
-        close_incident(kitchen, incident, "the device says that the lane is empty", "", "");
+        close_incident(kitchen, incident, Ending::LaneEmpty);
     }
 }
 
-pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, why: &str) {
+pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: &Ending) {
     let about = |q: &Question| match q {
         Question::WhereIsPizza { pizza } | Question::JudgePizza { pizza, .. } | Question::ItemFails { pizza, .. } => {
             *pizza == id
@@ -79,16 +83,21 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, why: &st
     };
     let open: Vec<u64> = kitchen.incidents.open().filter(|i| about(&i.question)).map(|i| i.id).collect();
     for incident in open {
-        close_incident(kitchen, incident, why, "", "");
+        close_incident(kitchen, incident, ending.clone());
     }
 }
 
-pub(crate) fn close_incident(kitchen: &mut Kitchen, id: u64, decision: &str, actor: &str, reason: &str) {
-    let at = kitchen.now();
+/// Closes an incident that needs no decision any more.
+pub(crate) fn close_incident(kitchen: &mut Kitchen, id: u64, ending: Ending) {
+    record_answer(kitchen, id, ending, "", "");
+}
+
+fn record_answer(kitchen: &mut Kitchen, id: u64, ending: Ending, actor: &str, reason: &str) {
+    let (at, decision) = (kitchen.now(), kitchen.store_text(ending));
     let Some(incident) = kitchen.incidents.get_mut(&id).filter(|i| i.answer.is_none()) else { return };
     incident.answer =
-        Some(Answer { decision: decision.to_owned(), actor: actor.to_owned(), reason: reason.to_owned(), at });
-    kitchen.event(Event::IncidentClosed { incident: id, answer: decision.to_owned() });
+        Some(Answer { decision: decision.clone(), actor: actor.to_owned(), reason: reason.to_owned(), at });
+    kitchen.event(Event::IncidentClosed { incident: id, answer: decision });
     let decided: Vec<u64> = kitchen.incidents.values().filter(|i| i.answer.is_some()).map(|i| i.id).collect();
     let surplus = decided.len().saturating_sub(CLOSED_MAX);
     for old in decided.into_iter().take(surplus) {
@@ -103,32 +112,31 @@ pub(crate) fn decide_incident(
     decision: &Decision,
     actor: &str,
     reason: &str,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let open = kitchen.incidents.get(&id).filter(|i| i.answer.is_none());
     let Some(question) = open.map(|i| i.question.clone()) else {
-        return Err(Refusal::UnknownIncident { incident: id });
+        return Err(Refusal::UnknownIncident { incident: id }.into());
     };
     check_decision(kitchen, &question, decision)?;
     let cut = |text: &str| text.chars().take(200).collect::<String>();
     // Close the incident first, because applying the decision may close all incidents for the same pizza.
-    close_incident(kitchen, id, &format!("{decision:?}"), &cut(actor), &cut(reason));
+    record_answer(kitchen, id, Ending::Decided(decision.clone()), &cut(actor), &cut(reason));
     follow_decision(kitchen, &question, decision);
     Ok(Reply::Done)
 }
 
 /// Rejects a decision that is invalid for the incident or the current state.
-fn check_decision(kitchen: &Kitchen, question: &Question, decision: &Decision) -> Result<(), Refusal> {
+fn check_decision(kitchen: &Kitchen, question: &Question, decision: &Decision) -> Result<(), Denial> {
     match (question, decision) {
         (Question::WhereIsPizza { .. }, Decision::OnDevice { place }) => {
             if kitchen.devices.lane(place).is_none() {
-                return Err(Refusal::UnknownDevice { device: place.device.clone() });
+                return Err(Refusal::UnknownDevice { device: place.device.clone() }.into());
             }
         }
         (Question::EmergencyStop { zone, .. }, Decision::Resolved) => {
             let pressed = kitchen.devices.values().find(|d| d.estop && d.facts.zone == *zone);
             if let Some(device) = pressed.map(|d| &d.id) {
-                let what = format!("{device} still reports an emergency stop: reset it by hand first");
-                return Err(Refusal::Invalid { what });
+                return Err(Violation::EmergencyStopPressed { device: device.clone() }.into());
             }
         }
         (Question::WhereIsPizza { .. }, Decision::PizzaGone)
@@ -156,7 +164,7 @@ fn check_decision(kitchen: &Kitchen, question: &Question, decision: &Decision) -
             | Question::RemoveFromCounter { .. },
             Decision::Resolved,
         ) => {}
-        (question, _) => return Err(Refusal::Invalid { what: question.recorded_text(kitchen.rules()) }),
+        (question, _) => return Err(Violation::WrongDecision { question: Box::new(question.clone()) }.into()),
     }
     Ok(())
 }
@@ -181,10 +189,12 @@ fn follow_decision(kitchen: &mut Kitchen, question: &Question, decision: &Decisi
         }
         (Question::ItemFails { pizza, .. }, Decision::Retry) => orders::retry_item(kitchen, *pizza),
         (Question::ItemFails { order, .. }, Decision::GiveUp) => {
-            orders::fail_order(kitchen, order, "it fails on different devices")
+            orders::fail_order(kitchen, order, OrderReason::ItemFails)
         }
         (Question::OrderOverdue { order }, Decision::Retry) => orders::cook_overdue_order(kitchen, order),
-        (Question::OrderOverdue { order }, Decision::GiveUp) => orders::fail_order(kitchen, order, "it was overdue"),
+        (Question::OrderOverdue { order }, Decision::GiveUp) => {
+            orders::fail_order(kitchen, order, OrderReason::Overdue)
+        }
         (Question::NoOven(stranded), Decision::GiveUp) => orders::give_up_stranded_orders(kitchen, stranded),
         (Question::ColdOven { device }, Decision::Resolved) => devices::restart_preheating(kitchen, device),
         (Question::TwinDevices { device }, Decision::Resolved) => devices::end_quarantine(kitchen, device),
@@ -223,7 +233,7 @@ fn person_cleared(kitchen: &mut Kitchen, place: &Place) {
 /// Closes an incident that has timed out. If it is a `WhereIsPizza` incident, the pizza is remade.
 pub(crate) fn close_unanswered(kitchen: &mut Kitchen, id: u64) {
     let Some(question) = kitchen.incidents.get(&id).map(|i| i.question.clone()) else { return };
-    close_incident(kitchen, id, "nobody answered in time", "", "");
+    close_incident(kitchen, id, Ending::TimedOut);
     if let Question::WhereIsPizza { pizza } = question {
         orders::discard(kitchen, pizza, DiscardReason::Lost, true);
     }

@@ -2,7 +2,8 @@
 //! of hold does not release the other.
 
 use super::holds::Holds;
-use crate::{AuditContext, HoldTarget, Kitchen, Question, Refusal, Reply, work};
+use crate::message::{Denial, Violation};
+use crate::{AuditContext, HoldTarget, Kitchen, Question, Reply, work};
 
 impl Holds {
     /// Resumes a zone, unless a person has it on hold.
@@ -13,14 +14,9 @@ impl Holds {
     }
 }
 
-pub(crate) fn hold_zone(
-    kitchen: &mut Kitchen,
-    zone: &str,
-    held: bool,
-    caller: &AuditContext,
-) -> Result<Reply, Refusal> {
+pub(crate) fn hold_zone(kitchen: &mut Kitchen, zone: &str, held: bool, caller: &AuditContext) -> Result<Reply, Denial> {
     if zone.len() > 48 {
-        return Err(Refusal::Invalid { what: "a zone's name must have at most 48 bytes".to_owned() });
+        return Err(Violation::LongZoneName.into());
     }
     if !held {
         return resume_zone(kitchen, zone, caller);
@@ -32,7 +28,7 @@ pub(crate) fn hold_zone(
     Ok(if is_new || has_new_owner { Reply::Done } else { Reply::Unchanged })
 }
 
-fn resume_zone(kitchen: &mut Kitchen, zone: &str, caller: &AuditContext) -> Result<Reply, Refusal> {
+fn resume_zone(kitchen: &mut Kitchen, zone: &str, caller: &AuditContext) -> Result<Reply, Denial> {
     let target = HoldTarget::Zone(zone.to_owned());
     if !kitchen.holds.zones.contains(zone) {
         return Ok(Reply::Unchanged);
@@ -45,8 +41,7 @@ fn resume_zone(kitchen: &mut Kitchen, zone: &str, caller: &AuditContext) -> Resu
         None => kitchen.holds.release_unowned_zone(zone),
         Some(_) if had_owner => {}
         Some(incident) => {
-            let what = format!("an emergency stop holds {target}: reset it, then resolve incident {incident}");
-            return Err(Refusal::Invalid { what });
+            return Err(Violation::HeldByEmergencyStop { target, incident }.into());
         }
     }
     Ok(Reply::Done)

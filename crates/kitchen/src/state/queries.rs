@@ -45,7 +45,7 @@ impl Kitchen {
     /// Checks whether the kitchen can accept `items`, which are due in `due_in_ms` milliseconds. `replaced` lists the queued pizzas that
     /// these items replace. The ingredients reserved for those pizzas are treated as available.
     pub fn admit_items(&self, items: &[Item], replaced: &[PizzaId], due_in_ms: Millis) -> Result<(), Refusal> {
-        menu::admit_items(self, items, replaced, due_in_ms)
+        Ok(menu::admit_items(self, items, replaced, due_in_ms)?)
     }
 
     /// Checks that an item can be ordered now. `reserved` is the result of `sum_reserved`.
@@ -91,7 +91,7 @@ impl Kitchen {
 
     /// Checks that there is enough capacity to finish `items` by `due_at` (in kitchen time), given the other scheduled orders.
     pub fn check_room(&self, items: &[Item], due_at: Millis, replaced: Option<&OrderId>) -> Result<(), Refusal> {
-        orders::check_room(self, items, due_at, replaced)
+        Ok(orders::check_room(self, items, due_at, replaced)?)
     }
 
     /// Returns one explanation for each attempt that the device is working on, or a single explanation if it is idle.

@@ -5,8 +5,8 @@ use super::{Attempts, burning, disputes, doubt, gates, outcome, steps};
 use crate::attempt::AttemptState;
 use crate::command::{Life, Reply};
 use crate::ids::{DeviceId, Millis, PizzaId};
+use crate::message::{Denial, DeviceReason};
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
-use crate::refusal::Refusal;
 use crate::report::{AttemptId, Job};
 use crate::{Attempt, Device, Kitchen, devices, legacy, orders, people};
 
@@ -44,7 +44,7 @@ pub(crate) fn next_deadline(kitchen: &Kitchen) -> Option<Millis> {
     deadlines(kitchen).into_iter().map(|(at, _)| at).min()
 }
 
-pub(crate) fn handle_deadlines(kitchen: &mut Kitchen) -> Result<Reply, Refusal> {
+pub(crate) fn handle_deadlines(kitchen: &mut Kitchen) -> Result<Reply, Denial> {
     let now = kitchen.now();
     let mut due = deadlines(kitchen);
     due.retain(|(at, _)| *at <= now);
@@ -231,7 +231,7 @@ fn expire_instruction(kitchen: &mut Kitchen, id: crate::InstructionId) {
     let Some(instruction) = kitchen.outbox.remove(&id) else { return };
     let device = instruction.device;
     if kitchen.devices.get(&device).is_some_and(|d| d.recovery == Recovery::SelfTest(id)) {
-        devices::quarantine(kitchen, &device, "its self-test timed out");
+        devices::quarantine(kitchen, &device, DeviceReason::SelfTestTimedOut);
     }
 }
 

@@ -10,6 +10,7 @@ use super::opening;
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::{DeviceId, Lane, Millis, PizzaId};
 use crate::incident::Question;
+use crate::message::Ending;
 use crate::outbox::Op;
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{Content, Job};
@@ -171,6 +172,6 @@ pub(crate) fn close_emptied_ovens(kitchen: &mut Kitchen, oven: &DeviceId) {
     };
     let open = kitchen.incidents.open().filter(|i| is_gone(&i.question));
     for incident in open.map(|i| i.id).collect::<Vec<_>>() {
-        people::close_incident(kitchen, incident, "the oven reports that it is out", "", "");
+        people::close_incident(kitchen, incident, Ending::PizzaOutOfOven);
     }
 }

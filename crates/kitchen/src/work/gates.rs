@@ -6,6 +6,7 @@ use crate::device::Device;
 use crate::event::Event;
 use crate::ids::PizzaId;
 use crate::incident::Question;
+use crate::message::{DeviceFault, Ending};
 use crate::outbox::Params;
 use crate::pizza::{DiscardReason, Input, Judgement, Pizza, PizzaState, Place};
 use crate::recipe::{Gate, Recipe};
@@ -145,8 +146,8 @@ pub(super) fn reject(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
     let culprit = pizza.history.iter().rev().find(|a| a.job == done_by).map(|a| a.device.clone());
     if let Some(culprit) = culprit {
         kitchen.pizzas.note_failure_on(id, &culprit);
-        let what = format!("{id} was judged bad after {}", done_by.as_str());
-        devices::record_failure(kitchen, &culprit, &what, Some((id.order, id.item)));
+        let fault = DeviceFault::JudgedBad { pizza: id, job: done_by };
+        devices::record_failure(kitchen, &culprit, fault, Some((id.order, id.item)));
     }
     orders::discard(kitchen, id, DiscardReason::JudgedBad, true);
 }
@@ -175,7 +176,7 @@ pub(super) fn handle_missing_verdict(kitchen: &mut Kitchen, id: PizzaId) {
 
 fn close_gate(kitchen: &mut Kitchen, id: PizzaId) {
     if let Some(incident) = kitchen.pizzas.close_gate(id).and_then(|gate| gate.incident) {
-        people::close_incident(kitchen, incident, "a camera judged it after all", "", "");
+        people::close_incident(kitchen, incident, Ending::PizzaJudged);
     }
     if kitchen.pizzas.get(&id).is_some_and(|p| p.state == PizzaState::Finished) {
         release(kitchen, id);

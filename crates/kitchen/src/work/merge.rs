@@ -3,6 +3,7 @@
 use super::{burning, disputes, gates, opening, outcome};
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::ids::{DeviceId, InstructionId};
+use crate::message::{DeviceFault, DeviceReason};
 use crate::outbox::Op;
 use crate::pizza::Place;
 use crate::report::{AttemptId, CommandResult, Job, Report, TaskReport, TaskState};
@@ -155,7 +156,7 @@ fn merge_result(
         }
         (Op::SelfTest, _) => {
             kitchen.outbox.remove(&instruction);
-            devices::quarantine(kitchen, id, "its self-test was refused or failed");
+            devices::quarantine(kitchen, id, DeviceReason::SelfTestFailed);
         }
         (Op::Hold | Op::Resume | Op::ClearLane(_), _) | (Op::HeatOff(_), CommandResult::Done) => {
             kitchen.outbox.remove(&instruction);
@@ -203,6 +204,6 @@ fn start_refused(kitchen: &mut Kitchen, id: &DeviceId, attempt: AttemptId, resul
         CommandResult::RejectedUnsupported | CommandResult::RejectedInvalid | CommandResult::RejectedOccupied
     );
     if is_device_fault && was_wanted {
-        devices::record_failure(kitchen, id, &format!("{attempt} {code}"), None);
+        devices::record_failure(kitchen, id, DeviceFault::Task { attempt, code: code.to_owned() }, None);
     }
 }

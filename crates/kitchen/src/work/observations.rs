@@ -5,6 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::gates;
+use crate::message::Denial;
 use crate::pizza::Judgement;
 use crate::{Action, Archive, DeviceId, Job, Kitchen, Millis, OrderStatus, Pizza, PizzaId, PizzaState, Question};
 use crate::{Refusal, Reply, Standing, Verdict, orders, people};
@@ -25,7 +26,7 @@ pub(crate) fn record_observation(
     camera: &DeviceId,
     observation: &Observation,
     archive: &dyn Archive,
-) -> Result<Reply, Refusal> {
+) -> Result<Reply, Denial> {
     let camera = kitchen.devices.get(camera).ok_or_else(|| Refusal::UnknownDevice { device: camera.clone() })?;
     if !camera.facts.can(Action::Inspect) || !matches!(camera.standing, Standing::Adopted | Standing::Draining) {
         return Ok(Reply::Unchanged);

@@ -4,6 +4,7 @@ use super::{disputes, opening, shelves, steps};
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
 use crate::incident::Question;
+use crate::message::{DeviceFault, Ending};
 use crate::outbox::Op;
 use crate::pizza::{Input, OVERTAKEN, PastAttempt, Pizza, PizzaState, Place};
 use crate::report::{AttemptId, Job};
@@ -51,7 +52,7 @@ fn bake_started(kitchen: &mut Kitchen, id: AttemptId, first: bool) {
     }
     if matches!(state, PizzaState::Loading | PizzaState::Uncertain) {
         kitchen.pizzas.confirm_transfer(pizza_id, slot);
-        people::close_incidents_about(kitchen, pizza_id, "the oven has it");
+        people::close_incidents_about(kitchen, pizza_id, &Ending::PizzaInOven);
         orders::apply_pizza_input(kitchen, pizza_id, Input::BakeStarted);
     }
 }
@@ -157,12 +158,12 @@ fn judge_by_outcome(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome)
         Outcome::Failed(code) if disputes::claim_of(kitchen, attempt, code).is_some() => {}
         Outcome::Failed(code) if kitchen.devices.found_exit_empty(attempt, code) => {}
         Outcome::Failed(code) => {
-            let what = format!("{} {code}", attempt.id);
+            let fault = DeviceFault::Task { attempt: attempt.id, code: code.clone() };
             // If the inspection itself failed, the pizza is not at fault.
             if attempt.id.task.job.action() != crate::Action::Inspect {
                 kitchen.pizzas.note_failure_on(pizza, &attempt.device);
             }
-            devices::record_failure(kitchen, &attempt.device, &what, Some((pizza.order, pizza.item)));
+            devices::record_failure(kitchen, &attempt.device, fault, Some((pizza.order, pizza.item)));
         }
         Outcome::NotStarted(code) if code == "CANCELLED" || code == "NEVER_NAMED" => {}
         Outcome::NotStarted(code) => devices::record_refusal(kitchen, &attempt.device, code),

@@ -210,7 +210,7 @@ impl Line {
         self.trace.push(format!("{:>7} #{} {}", self.now, self.index, brief(&entry.command)));
         let applied = self.main.apply(self.index, &entry);
         for event in &applied.events {
-            self.trace.push(format!("          {event:?}"));
+            self.trace.push(format!("          {:?}", event.render()));
         }
         if let Reply::Refused(refusal) = &applied.reply {
             self.trace.push(format!("          refused: {refusal}"));

@@ -39,7 +39,10 @@ fn resolving_incident_records_decision_and_actor() {
     assert_eq!(line.decide(incident, Decision::PizzaGone), Reply::Done);
     let on_record =
         line.kitchen().incidents().find(|i| i.id == incident).expect("it is kept").answer.clone().expect("answered");
-    assert_eq!((on_record.decision.as_str(), on_record.actor.as_str()), ("PizzaGone", "ada"));
+    assert_eq!(
+        (brigade_kitchen::render_text(&on_record.decision).as_str(), on_record.actor.as_str()),
+        ("PizzaGone", "ada")
+    );
     let again = line.decide(incident, Decision::PizzaGone);
     assert_eq!(again, Reply::Refused(Refusal::UnknownIncident { incident }));
     line.until("it is remade", |l| l.end_of("o1") == Some(OrderStatus::Ready));

@@ -7,6 +7,7 @@ mod format;
 use std::fmt;
 use std::str::FromStr;
 
+use crate::Flaw;
 use crate::ids::{BadId, OptionId, RecipeId};
 
 pub use choice::{Choice, Part, QUANTITY_MAX, Quantity};
@@ -37,15 +38,20 @@ impl Item {
 
     /// Validates the item. Skips checks that require the menu.
     pub fn check(&self) -> Result<(), String> {
+        self.validate().map_err(|flaw| flaw.to_string())
+    }
+
+    /// Like `check`, but with a typed error.
+    pub fn validate(&self) -> Result<(), Flaw> {
         if self.options.len() > OPTIONS_MAX {
-            return Err(format!("an item has {} options: use at most {OPTIONS_MAX}", self.options.len()));
+            return Err(Flaw::TooManyOptions { options: self.options.len(), max: OPTIONS_MAX });
         }
         for (n, choice) in self.options.iter().enumerate() {
             if self.options[..n].iter().any(|earlier| earlier.overlaps(choice)) {
-                return Err(format!("option {} is listed twice for the same part: use quantity instead", choice.id));
+                return Err(Flaw::RepeatedOption { option: choice.id.clone() });
             }
         }
-        check_note(&self.note)
+        validate_note(&self.note)
     }
 
     /// Returns the size and the options as text, such as `large, 2 x olives (left half)`.
@@ -63,11 +69,16 @@ pub fn describe_extras(size: Option<&OptionId>, options: &[Choice]) -> String {
 
 /// Rejects a note that is too long or contains control characters.
 pub fn check_note(note: &str) -> Result<(), String> {
+    validate_note(note).map_err(|flaw| flaw.to_string())
+}
+
+/// Like `check_note`, but with a typed error.
+pub fn validate_note(note: &str) -> Result<(), Flaw> {
     let bytes = note.len() + note.matches(['"', '\\']).count();
     if bytes > NOTE_BYTES_MAX {
-        return Err(format!("a note has {bytes} bytes in JSON: use at most {NOTE_BYTES_MAX}"));
+        return Err(Flaw::LongNote { bytes, max: NOTE_BYTES_MAX });
     }
-    crate::text::refuse_controls("note", note)
+    crate::text::validate_text("note", note)
 }
 
 /// Validates an order's items and note. Skips checks that require the menu.

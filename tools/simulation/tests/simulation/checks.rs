@@ -146,6 +146,7 @@ impl Checks {
             self.proofs.note(event, runs)?;
             match event {
                 Event::IncidentRaised { question, .. } => {
+                    let question = brigade_kitchen::render_text(question);
                     let pizza = question.split_whitespace().nth(1).unwrap_or_default();
                     if question.starts_with(&format!("Pizza {pizza} is not for the customer")) {
                         self.asked_to_remove.insert(pizza.to_owned());

@@ -129,7 +129,7 @@ impl Simulation {
         let brief = || format!("{:?}", logged.entry.command);
         if self.checks.digests.len() < index as usize {
             self.trace.note_at(now, || format!("#{index} {}", shorten(&brief())));
-            applied.events.iter().for_each(|e| self.trace.note_at(now, || format!("    {e:?}")));
+            applied.events.iter().for_each(|e| self.trace.note_at(now, || format!("    {:?}", e.render())));
         }
         self.check_applied(node, index, &applied);
         self.reply_to_proposer(node, proposal, &applied.reply);

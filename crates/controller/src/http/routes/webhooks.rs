@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 
-use brigade_kitchen::webhooks::{DeliveryState, Secret, WebhookChange};
+use brigade_kitchen::webhooks::{DeliveryState, Secret, WebhookChange, render_delivery};
 use brigade_kitchen::{AuditContext, Command};
 use brigade_protocol::Id as IdText;
 use brigade_web::webhook::api::{
@@ -111,7 +111,8 @@ pub async fn list_deliveries(
         };
         let mut found: Vec<_> = DeliveryState::ALL.into_iter().flat_map(newest).collect();
         found.sort_by_key(|delivery| Reverse(delivery.number));
-        Ok(WebhookDeliveries { items: found.into_iter().take(limit).map(|d| WebhookDelivery::of(d, now)).collect() })
+        let items = found.into_iter().take(limit).map(|d| WebhookDelivery::of(&render_delivery(d), now)).collect();
+        Ok(WebhookDeliveries { items })
     });
     read.await?.transpose()
 }

@@ -100,7 +100,7 @@ macro_rules! view {
 
 impl EventView {
     pub fn of(event: &Event) -> Self {
-        match event {
+        match &event.render() {
             Event::InCharge { node, epoch } => Self { node: Some(*node), epoch: Some(epoch.0), ..view!("in_charge") },
             Event::RulesRaised { rules } => Self { count: Some(rules.0), ..view!("rules_raised") },
             Event::OrderAccepted { order, pizzas, source } => {

@@ -104,7 +104,7 @@ impl IncidentView {
             decides_itself_in_ms: incident.decides_itself_at.map(|at| until(at, now)),
             open: incident.answer.is_none(),
             answer: incident.answer.as_ref().map(|a| AnswerView {
-                decision: a.decision.clone(),
+                decision: brigade_kitchen::render_text(&a.decision),
                 actor: a.actor.clone(),
                 reason: a.reason.clone(),
             }),

@@ -163,7 +163,7 @@ impl OrderView {
             ready_at_p95: None,
             took_ms: None,
             late_ms: None,
-            reason: order.reason.clone(),
+            reason: order.reason.as_deref().map(brigade_kitchen::render_text),
             pizzas,
             discarded: order.discarded.iter().map(|d| DiscardedView::of(d, order)).collect(),
         }

@@ -57,7 +57,7 @@ pub fn lines_of(entry: &Observed) -> Vec<LogLine> {
 /// Converts an event to a log line with the event's name, order and device. The remaining fields are formatted as `name value` pairs.
 fn line(entry: &Observed, event: &Event) -> LogLine {
     let mut line = LogLine { index: entry.index, wall: entry.wall, ..LogLine::default() };
-    let Ok(Value::Object(fields)) = serde_json::to_value(event) else { return line };
+    let Ok(Value::Object(fields)) = serde_json::to_value(event.render()) else { return line };
     let mut rest = Vec::new();
     for (name, value) in fields {
         let text = value.as_str().map_or_else(|| value.to_string(), ToOwned::to_owned);

@@ -79,11 +79,12 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             order: id(order),
             assignment: *assignment,
             status: progress(*status),
-            reason: reason.clone(),
+            reason: reason.as_deref().map(brigade_kitchen::render_text),
             change: None,
         },
         KitchenNews::Items { order, assignment, status, items, answered, refusal } => {
-            let change = Some(ItemReport { items: items.clone(), answered: *answered, refusal: refusal.clone() });
+            let refusal = refusal.as_deref().map(brigade_kitchen::render_text);
+            let change = Some(ItemReport { items: items.clone(), answered: *answered, refusal });
             News::Order { order: id(order), assignment: *assignment, status: progress(*status), reason: None, change }
         }
         KitchenNews::Starting { order, assignment } => News::Order {

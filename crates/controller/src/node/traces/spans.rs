@@ -90,7 +90,9 @@ impl Trace {
             ("brigade.order.items", items.join(",")),
             ("brigade.order.priority", order.priority.to_string()),
         ];
-        attributes.extend(order.reason.clone().map(|reason| ("brigade.order.reason", reason)));
+        attributes.extend(
+            order.reason.as_deref().map(|reason| ("brigade.order.reason", brigade_kitchen::render_text(reason))),
+        );
         let end_ms = order.ended_at.map_or(order.placed_wall, |at| self.wall(at));
         Span {
             trace: self.id.clone(),

@@ -8,6 +8,7 @@ use super::text::{celsius, rfc3339, seconds};
 use super::{Chain, wall_of};
 use crate::ids::{Millis, PizzaId, RecipeId};
 use crate::incident::{Incident, Question};
+use crate::message::word_for_record;
 use crate::order::{ArchivedOrder, Order};
 use crate::pizza::{DiscardReason, Judgement, OVERTAKEN, PastAttempt, PizzaState};
 use crate::report::Job;
@@ -260,7 +261,7 @@ fn incident(incident: &Incident) -> String {
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };
     let why = if answer.reason.is_empty() { String::new() } else { format!(" ({})", answer.reason) };
-    format!("{} {question}: {}{by}{why}", incident.id, answer.decision)
+    format!("{} {question}: {}{by}{why}", incident.id, word_for_record(&answer.decision))
 }
 
 fn list(items: impl Iterator<Item = String>) -> String {

@@ -2,6 +2,7 @@
 //! the recordings. When you add a command or a rule, add it to a chapter; `tests/releases/coverage.rs` fails until you do.
 
 mod devices;
+pub mod mistakes;
 mod orders;
 mod people;
 
@@ -16,9 +17,10 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 18] = [
+const CHAPTERS: [fn(&mut Line); 19] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
+    mistakes::send_invalid_requests,
     orders::cook_dinner,
     orders::sell_out,
     orders::change_orders,
@@ -37,7 +39,7 @@ const CHAPTERS: [fn(&mut Line); 18] = [
     devices::meet_rival,
 ];
 
-fn play_script(rules: Rules) -> Line {
+pub fn play_script(rules: Rules) -> Line {
     let mut line = Line::under(rules);
     for (id, kind, lanes) in [
         ("b1", DeviceKind::BeforeOven, 1),
@@ -62,7 +64,7 @@ fn play_script(rules: Rules) -> Line {
 }
 
 impl Line {
-    fn call_as(&mut self, name: &str, role: Role) {
+    pub fn call_as(&mut self, name: &str, role: Role) {
         let (actor, reason) = (name.to_owned(), "as agreed".to_owned());
         self.caller = Some(AuditContext { actor, role: Some(role), reason, ..AuditContext::default() });
     }

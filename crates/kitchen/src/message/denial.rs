@@ -1,0 +1,110 @@
+//! Refusals as the state machine passes them on and stores them: without text.
+
+use brigade_types::Flaw;
+use serde::{Deserialize, Serialize};
+
+use super::Violation;
+use crate::{DeviceId, HoldTarget, OrderId, OrderStatus, PizzaId, Refusal};
+
+/// The reason why a command is refused. `Kitchen::apply` turns it into a `Refusal` for the reply.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Denial {
+    /// A refusal whose fields contain no sentence. The other variants stand for the refusals of the same name.
+    Plain(Refusal),
+    Invalid(Violation),
+    OrderState {
+        order: OrderId,
+        status: OrderStatus,
+        hint: Hint,
+    },
+    NothingToRemake {
+        pizza: PizzaId,
+        state: String,
+        hint: Hint,
+    },
+    DeviceState {
+        device: DeviceId,
+        state: String,
+        hint: Hint,
+    },
+    HeldByOther {
+        target: HoldTarget,
+        owners: Vec<String>,
+    },
+}
+
+/// Advice for a caller whose request does not suit the state of an order, a pizza or a device.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Hint {
+    #[error("its items differ from previous_items, so read the order again")]
+    StaleItems,
+    #[error("pizza {pizza} has been started, so keep its item or cancel that pizza")]
+    PizzaStarted { pizza: PizzaId },
+    #[error("it has been changed too often, so place a new order")]
+    ChangedTooOften,
+    #[error("only a hand-out in the last {minutes} minutes can be undone")]
+    UndoExpired { minutes: u64 },
+    #[error("it can no longer be changed, so place a new order")]
+    NoLongerChangeable,
+    #[error("work on it has not started")]
+    NotStarted,
+    #[error("work on it has not started: decide incident {incident}")]
+    Parked { incident: u64 },
+    #[error("the order has left the kitchen: place a new order for a replacement")]
+    OrderGone,
+    #[error("its order is already closed")]
+    OrderClosed,
+    #[error("it was removed from its order: order the item again")]
+    ItemRemoved,
+    #[error("only a pending device can be adopted; use resume")]
+    NotPending,
+    #[error("it is busy: drain it first")]
+    Busy,
+    #[error("draining would end its maintenance: resume it first")]
+    InMaintenance,
+    #[error("it is not in quarantine")]
+    NotInQuarantine,
+    #[error("heat-off applies only to ovens")]
+    NotAnOven,
+    #[error("it can't be reached: switch it off by hand")]
+    Unreachable,
+    #[error("it does not belong to the kitchen: adopt it first")]
+    NotAdopted,
+}
+
+impl From<Denial> for Refusal {
+    fn from(denial: Denial) -> Self {
+        match denial {
+            Denial::Plain(refusal) => refusal,
+            Denial::Invalid(violation) => Self::Invalid { what: violation.to_string() },
+            Denial::OrderState { order, status, hint } => {
+                Self::OrderState { order, status: status.as_str().to_owned(), hint: hint.to_string() }
+            }
+            Denial::NothingToRemake { pizza, state, hint } => {
+                Self::NothingToRemake { pizza, state, hint: hint.to_string() }
+            }
+            Denial::DeviceState { device, state, hint } => Self::DeviceState { device, state, hint: hint.to_string() },
+            Denial::HeldByOther { target, owners } => Self::HeldByOther { target: target.to_string(), owners },
+        }
+    }
+}
+
+impl From<Refusal> for Denial {
+    fn from(refusal: Refusal) -> Self {
+        Self::Plain(refusal)
+    }
+}
+
+impl From<Violation> for Denial {
+    fn from(violation: Violation) -> Self {
+        Self::Invalid(violation)
+    }
+}
+
+impl From<Flaw> for Denial {
+    fn from(flaw: Flaw) -> Self {
+        Self::Invalid(Violation::Order(flaw))
+    }
+}
