@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use brigade_kitchen::{Command, DeviceId, Millis, Rules};
+use brigade_kitchen::{Command, DeviceId, Millis};
 use brigade_net::clock::boottime_ms;
 
 use super::tenure::Shared;
@@ -35,7 +35,8 @@ fn find_unreported_devices(shared: &Shared) -> BTreeMap<DeviceId, Millis> {
     let is_asking =
         shared.links.presence.is_claiming() && shared.links.subscribed_at().is_some() && shared.quorum.holds();
     let kitchen = shared.node.kitchen();
-    let is_awaited = |id: &DeviceId| is_asking && kitchen.rules() >= Rules::CLUSTER_ID && kitchen.has_yet_to_report(id);
+    let is_awaited =
+        |id: &DeviceId| is_asking && kitchen.rules().detects_uncontrolled_devices() && kitchen.has_yet_to_report(id);
     let memory = shared.memory();
     memory.pulses.iter().filter(|(id, _)| is_awaited(id)).map(|(id, pulse)| (id.clone(), pulse.heard_ms)).collect()
 }

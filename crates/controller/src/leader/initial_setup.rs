@@ -31,7 +31,7 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<()> {
 async fn copy_configuration(shared: &Shared) -> Option<()> {
     let (rules, is_bare) = shared.node.with_kitchen(|k| (k.rules(), k.known_recipes().next().is_none()));
     // An order can arrive as soon as the first recipe is there. The note tells the next leader that the kitchen is still new.
-    if is_bare && rules >= Rules::RESUMABLE_SETUP {
+    if is_bare && rules.records_setup() {
         propose(shared, Command::NoteSetup { is_complete: false }).await?;
     }
     let is_setting_up = shared.node.with_kitchen(|k| k.meta().is_setting_up);
@@ -63,11 +63,11 @@ async fn add_missing_recipes(shared: &Shared, is_wanted: impl Fn(&Recipe) -> boo
 /// support, but the current one does. Called when a tenure begins and each time the rules version is raised.
 pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
     let meta = shared.node.with_kitchen(Kitchen::meta);
-    if meta.rules >= Rules::CLUSTER_ID && meta.cluster.id.is_none() {
+    if meta.rules.identifies_clusters() && meta.cluster.id.is_none() {
         propose(shared, Command::IdentifyCluster { id: ClusterId(rand::random()) }).await?;
     }
     let bake_ms_max = shared.options.bake_ms_max;
-    if meta.rules >= Rules::SAFE_FOOD && meta.bake_ms_max != Some(bake_ms_max) {
+    if meta.rules.limits_bakes() && meta.bake_ms_max != Some(bake_ms_max) {
         propose(shared, Command::LimitBakes { bake_ms_max }).await?;
     }
     add_missing_recipes(shared, |recipe| from < recipe.since() && recipe.since() <= meta.rules).await?;

@@ -5,9 +5,7 @@
 //! Retained messages from devices are ignored, because they can be arbitrarily old.
 
 use brigade_kitchen::recipe::SPAN_MS_MAX;
-use brigade_kitchen::{
-    self as kitchen, Action, Ages, Command, DeviceId, Kitchen, Life, Millis, Report, Rules, TaskState,
-};
+use brigade_kitchen::{self as kitchen, Action, Ages, Command, DeviceId, Kitchen, Life, Millis, Report, TaskState};
 use brigade_protocol::{self as protocol, ConnState, Heartbeat, Message, State, Topic};
 
 use super::memory::{Memory, Pulse};
@@ -76,11 +74,10 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
         return MessageAction::Nothing;
     }
     let mut report = state.to_report().report;
-    if kitchen.rules() < Rules::MENU {
+    if !kitchen.rules().has_menu() {
         report.hoppers.clear();
     }
-    if kitchen.rules() < Rules::BAKE_TEMPERATURES || !kitchen.device(device).is_some_and(|d| d.facts.can(Action::Bake))
-    {
+    if !kitchen.rules().checks_temperatures() || !kitchen.device(device).is_some_and(|d| d.facts.can(Action::Bake)) {
         report.chamber_c = None;
     }
     let recorded = memory.reports.get(device);
@@ -94,7 +91,7 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     let known_alive = kitchen.device(device).is_some_and(|d| d.life == Life::Live && d.boot == Some(report.boot));
     let foreign = state.fence.cluster.filter(|id| Some(*id) != kitchen.cluster().id);
     let known_uncontrolled = kitchen.device(device).is_some_and(|d| d.uncontrolled.is_some());
-    if older || (foreign.is_some() && kitchen.rules() < Rules::CLUSTER_ID) {
+    if older || (foreign.is_some() && !kitchen.rules().detects_uncontrolled_devices()) {
         return MessageAction::Nothing;
     }
     if same && (known_uncontrolled || (known_alive && foreign.is_none())) {
@@ -107,7 +104,7 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if let Some(cluster) = foreign {
         return MessageAction::Record(Command::RecordForeignReport { device: device.clone(), report, cluster });
     }
-    let report = if kitchen.rules() >= Rules::SAFE_FOOD {
+    let report = if kitchen.rules().uses_reported_times() {
         with_ages(report, state, memory.pulses.get(device), mono)
     } else {
         Report { overdue: Vec::new(), ..report }
@@ -147,7 +144,7 @@ fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: 
     }
     // Ignore a conveyor oven's facts until all replicas have been upgraded, because older replicas would drop the `conveyor` field.
     // `dispatch` keeps requesting the facts, so the oven will join after the upgrade.
-    if facts.conveyor.is_some() && kitchen.rules() < Rules::CONVEYORS {
+    if facts.conveyor.is_some() && !kitchen.rules().accepts_conveyors() {
         if !std::mem::replace(&mut memory.has_deferred_conveyor, true) {
             tracing::warn!("Conveyor oven {device} can't be used until all replicas support rules version 5");
         }

@@ -1,12 +1,12 @@
 //! Converts a camera's `obs` message into an observation for the log. Called by `intake`.
 
-use brigade_kitchen::{Action, DeviceId, Job, Kitchen, Observation, PizzaId, Rules, Verdict};
+use brigade_kitchen::{Action, DeviceId, Job, Kitchen, Observation, PizzaId, Verdict};
 use brigade_protocol as protocol;
 
 /// Returns the observation to record, or None if the message can't affect any pizza.
 pub(super) fn read(kitchen: &Kitchen, camera: &DeviceId, seen: &protocol::Observation) -> Option<Observation> {
     let can_inspect = kitchen.device(camera).is_some_and(|device| device.facts.can(Action::Inspect));
-    if !can_inspect || kitchen.rules() < Rules::OBSERVATIONS || seen.verdict == Verdict::Pass {
+    if !can_inspect || !kitchen.rules().accepts_observations() || seen.verdict == Verdict::Pass {
         return None;
     }
     let (pizza, verdict) = match seen.pizza.as_ref().and_then(|id| id.as_str().parse().ok()) {

@@ -50,7 +50,7 @@ pub fn due_at_start(
 /// data that an upgrade could lock them out of.
 fn is_founding(kitchen: &Kitchen) -> bool {
     let is_unused = initial_setup::is_new(kitchen) && kitchen.devices().next().is_none();
-    let is_restored = kitchen.rules() >= Rules::CLUSTER_ID && kitchen.cluster().id.is_none();
+    let is_restored = kitchen.rules().identifies_clusters() && kitchen.cluster().id.is_none();
     (is_unused && kitchen.rules() == Rules::FIRST) || is_restored
 }
 

@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use brigade_kitchen::access::NAME_LENGTH_MAX;
 use brigade_kitchen::holds::HOLDS_MAX;
-use brigade_kitchen::{AuditContext, Kitchen, Rules};
+use brigade_kitchen::{AuditContext, Kitchen};
 
 use crate::http::extract::check_text;
 use crate::http::problems::{Kind, Problem};
@@ -53,7 +53,7 @@ impl OverrideBody {
         }
         // Ignore overrides until all replicas have been upgraded. Until then, holds have no owners, and older replicas would omit
         // `overrides` from their audit records.
-        if api.node().with_kitchen(Kitchen::rules) < Rules::OWNED_HOLDS {
+        if !api.node().with_kitchen(Kitchen::rules).records_hold_owners() {
             return Ok(asked);
         }
         // The kitchen requires a reason for an override. Text that consists only of invisible characters must not count as a reason.

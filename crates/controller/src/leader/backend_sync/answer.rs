@@ -168,7 +168,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
                 // If some replicas have not been upgraded yet, accept the order but drop its ticket details.
                 ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
                 ready_wall: a.ready_wall,
-                late_ms: a.late_ms.filter(|_| kitchen.rules() >= brigade_kitchen::Rules::OVERDUE_ORDERS).unwrap_or(0),
+                late_ms: a.late_ms.filter(|_| kitchen.rules().asks_about_overdue_orders()).unwrap_or(0),
             })
         })
         .collect();
@@ -183,7 +183,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
 }
 
 fn supports_changes(kitchen: &Kitchen) -> bool {
-    kitchen.rules() >= brigade_kitchen::Rules::ORDER_CHANGES
+    kitchen.rules().changes_orders()
 }
 
 /// Returns the command that changes an order's items. Returns None if the order has not arrived yet, or if the change request has already

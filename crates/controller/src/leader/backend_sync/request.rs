@@ -6,7 +6,7 @@ use crate::forecasts::{Forecast, Forecasts, find_step};
 use crate::leader::tenure::Shared;
 use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::status::Capacity;
-use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus, Rules};
+use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
     Progress, QuoteMs, Report, UpOf,
@@ -133,7 +133,7 @@ pub fn report(kitchen: &Kitchen) -> Report {
         rate_milli_per_hour: Some(kitchen.current_rate(meta.now)),
         bottleneck: limit.map(|l| l.bottleneck.as_str().to_owned()),
         quotes: quotes(kitchen),
-        menu: if kitchen.rules() >= Rules::MENU { crate::offers::list_offers(kitchen) } else { BTreeMap::new() },
+        menu: if kitchen.rules().has_menu() { crate::offers::list_offers(kitchen) } else { BTreeMap::new() },
         forecasts: BTreeMap::new(),
         open_incidents: kitchen.incidents().filter(|i| i.answer.is_none()).count() as u64,
         feed_waiting: kitchen.feed().count() as u64,
@@ -172,7 +172,7 @@ fn list_bookings(kitchen: &Kitchen) -> Option<Vec<Booking>> {
     let local = kitchen.scheduled_orders().filter(|order| order.assignment.is_none());
     let bookings =
         local.filter_map(|order| Some(Booking { due_at: order.ready_wall?, pizzas: order.items.len() as u32 }));
-    (kitchen.rules() >= brigade_kitchen::Rules::ORDER_CHANGES).then(|| bookings.collect())
+    kitchen.rules().changes_orders().then(|| bookings.collect())
 }
 
 fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {
