@@ -182,7 +182,7 @@ async fn print_token(options: Options, role: TokenRole, name: String, life_ms: O
 
 async fn list_tokens(options: Options) -> Result<()> {
     let rows = open(options).await?.store().tokens().await?;
-    print!("{}", tokens::list(&serde_json::to_value(Tokens::of(rows))?));
+    print!("{}", tokens::list(&serde_json::from_value(serde_json::to_value(Tokens::of(rows))?)?));
     Ok(())
 }
 

@@ -1,19 +1,8 @@
 //! Dates and times in query parameters and request bodies.
 
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
+use crate::{Fault, parse_rfc3339};
 
-use crate::{Fault, parse_rfc3339, rfc3339};
-
-/// A date, or a timestamp with `Z` or a UTC offset. The year must be 1970 or later. Leap days (29 February) and leap seconds are accepted,
-/// even though this schema's `pattern` does not allow them.
-#[derive(ToSchema)]
-#[schema(
-    pattern = r"^(19[7-9]\d|[2-9]\d{3})-((0[13578]|1[02])-(0[1-9]|[12]\d|3[01])|(0[469]|11)-(0[1-9]|[12]\d|30)|02-(0[1-9]|1\d|2[0-8]))(T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d{1,9})?(Z|[+-]([01]\d|2[0-3]):[0-5]\d))?$",
-    example = "2026-07-01"
-)]
-#[expect(dead_code, reason = "only used in the OpenAPI description")]
-pub struct Moment(String);
+pub use brigade_api::{Moment, Timestamp};
 
 /// Parses a query parameter into milliseconds since 1970. `name` is the name of the parameter, for the error message.
 pub fn parse_timestamp(name: &str, text: Option<&str>) -> Result<Option<u64>, Fault> {
@@ -24,25 +13,4 @@ pub fn parse_timestamp(name: &str, text: Option<&str>) -> Result<Option<u64>, Fa
         )
     };
     parse_rfc3339(text).map(Some).ok_or_else(|| Fault::BadQuery(detail()))
-}
-
-/// An RFC 3339 timestamp with `Z` or a UTC offset.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(try_from = "String", into = "String")]
-#[schema(value_type = String, format = DateTime, examples("2027-03-14T19:00:00+01:00"))]
-pub struct Timestamp(pub u64);
-
-impl TryFrom<String> for Timestamp {
-    type Error = &'static str;
-
-    fn try_from(text: String) -> Result<Self, Self::Error> {
-        let wall = parse_rfc3339(&text).filter(|_| text.contains('T'));
-        wall.map(Self).ok_or("invalid time: give a date, a time and a zone, such as 2027-03-14T19:00:00+01:00")
-    }
-}
-
-impl From<Timestamp> for String {
-    fn from(time: Timestamp) -> Self {
-        rfc3339(time.0)
-    }
 }

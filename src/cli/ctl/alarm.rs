@@ -3,9 +3,9 @@
 use std::io::{IsTerminal, stderr};
 use std::time::Duration;
 
-use serde_json::Value;
-
-use brigade_web::Message;
+use brigade_api::Message;
+use brigade_api::fields::Extensible::Known;
+use brigade_api::kitchen::headline::{Headline, Level};
 
 use super::client::Client;
 use super::{Session, text};
@@ -18,28 +18,27 @@ pub async fn raise(session: &Session) {
     let mut headline = None;
     for url in session.client.urls() {
         // Unlike `/v1/headline`, this route tells callers with any token whether an election is in progress.
-        let readiness = session.client.read_readiness(url, TIMEOUT).await.unwrap_or_default();
-        if readiness["ready"] == true {
+        let Some(readiness) = session.client.read_readiness(url, TIMEOUT).await else { continue };
+        if readiness.ready {
             return;
         }
-        headline = headline.or_else(|| readiness["headline"].is_string().then(|| text(&readiness, "/headline")));
+        headline = headline.or(readiness.headline.map(text));
     }
     let has_colours = stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let (red, plain) = if has_colours { ("\x1b[1;31m", "\x1b[0m") } else { ("", "") };
     eprintln!("{red}{}{plain}", headline.unwrap_or_else(describe_outage));
 }
 
-/// Fetches one replica's headline (its status summary). Returns null if the replica does not respond, or if its release does not support
+/// Fetches one replica's headline (its status summary). Returns None if the replica does not respond, or if its release does not support
 /// headlines.
-pub async fn read_headline(client: &Client, url: &str) -> Value {
-    let text = client.read(url, "/v1/headline", TIMEOUT).await;
-    text.ok().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+pub async fn read_headline(client: &Client, url: &str) -> Option<Headline> {
+    serde_json::from_str(&client.read(url, "/v1/headline", TIMEOUT).await.ok()?).ok()
 }
 
 /// Returns the text for a replica that is not ready or reports an alarm. Only the replica can tell an outage from an election.
-pub fn describe(headline: &Value) -> String {
-    match headline["level"].as_str() {
-        Some("alarm") => text(headline, "/text"),
+pub fn describe(headline: Option<&Headline>) -> String {
+    match headline {
+        Some(headline) if headline.level == Known(Level::Alarm) => text(&headline.text),
         Some(_) => Message::new("headline.switching").to_english(),
         None => describe_outage(),
     }

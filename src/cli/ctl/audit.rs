@@ -5,9 +5,11 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use serde_json::Value;
 
+use brigade_api::kitchen::audit::{AuditPage, AuditView};
+
 use super::orders::escape;
 use super::table::table;
-use super::{Failure, Out, Session, items, text, time};
+use super::{Failure, Out, Session, parse, raw_items, text, time};
 
 /// Maximum number of records per request.
 const PAGE: u64 = 500;
@@ -79,13 +81,13 @@ pub async fn run(session: &Session, audit: Audit, out: Out<'_>) -> Result<(), Fa
     records.reverse();
     if !audit.follow {
         let answer = serde_json::json!({ "items": records });
-        return session.print(out, &answer, |_| list(&records));
+        return session.print(out, &answer, list);
     }
     let mut known = 0;
     loop {
         for record in &records {
             print(session, out, record)?;
-            known = record["number"].as_u64().unwrap_or(known);
+            known = parse::<AuditView>(record)?.number;
         }
         out.flush()?;
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -106,12 +108,12 @@ async fn latest(session: &Session, query: &str, limit: u64, known: u64) -> Resul
     loop {
         let left = limit.saturating_sub(records.len() as u64);
         let path = format!("/v1/audit?limit={}{cursor}{query}", left.clamp(1, PAGE));
-        let page = session.client.get(&path).await?;
-        let is_new = |record: &&Value| record["number"].as_u64() > Some(known);
-        let new: Vec<Value> = items(&page).iter().take_while(is_new).cloned().collect();
-        let reached = new.len() < items(&page).len();
-        records.extend(new);
-        match page["next"].as_u64() {
+        let answer = session.client.get(&path).await?;
+        let page: AuditPage = parse(&answer)?;
+        let new = page.items.iter().take_while(|record| record.number > known).count();
+        let reached = new < page.items.len();
+        records.extend(raw_items(&answer).iter().take(new).cloned());
+        match page.next {
             Some(next) if !reached && next > known + 1 && (records.len() as u64) < limit => {
                 cursor = format!("&cursor={next}");
             }
@@ -123,21 +125,20 @@ async fn latest(session: &Session, query: &str, limit: u64, known: u64) -> Resul
 /// Prints a record as one line.
 fn print(session: &Session, out: Out<'_>, record: &Value) -> Result<(), Failure> {
     if session.json {
-        return Ok(writeln!(out, "{}", text(record, ""))?);
+        return Ok(writeln!(out, "{}", text(record))?);
     }
-    Ok(writeln!(out, "{}", row(record).join("  ").trim_end())?)
+    Ok(writeln!(out, "{}", row(&parse(record)?).join("  ").trim_end())?)
 }
 
-fn list(records: &[Value]) -> String {
-    table(["TIME", "ACTOR", "ROLE", "ACTION", "OBJECT", "OUTCOME", "DETAILS"], records.iter().map(row))
+fn list(page: &AuditPage) -> String {
+    table(["TIME", "ACTOR", "ROLE", "ACTION", "OBJECT", "OUTCOME", "DETAILS"], page.items.iter().map(row))
 }
 
-fn row(record: &Value) -> [String; 7] {
-    let said = ["/detail", "/reason", "/refusal"].map(|part| text(record, part));
-    let mut said: Vec<String> = said.into_iter().filter(|part| part != "-" && !part.is_empty()).collect();
-    let owners = record["overrides"].as_array().into_iter().flatten();
-    said.extend(owners.map(|owner| format!("overrides \"{}\"", text(owner, ""))));
-    let role = record["role"].as_str().unwrap_or("none");
-    let of = |name: &str| text(record, name);
-    [time(record, "/at"), of("/actor"), role.to_owned(), of("/action"), of("/object"), of("/outcome"), said.join("; ")]
+fn row(record: &AuditView) -> [String; 7] {
+    let said = [text(&record.detail), text(&record.reason), text(&record.refusal)];
+    let mut said: Vec<String> = said.into_iter().filter(|part| part != "-").collect();
+    said.extend(record.overrides.iter().map(|owner| format!("overrides \"{}\"", text(owner))));
+    let role = record.role.as_deref().unwrap_or("none").to_owned();
+    let [actor, action, object, outcome] = [&record.actor, &record.action, &record.object, &record.outcome].map(text);
+    [time(&record.at), actor, role, action, object, outcome, said.join("; ")]
 }

@@ -95,12 +95,12 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
     let tokens: Vec<Value> = restored.tokens.iter().map(describe_token).collect();
     let said = json!({ "node": config.node, "data_dir": config.data_dir, "incarnation": restored.incarnation,
         "index": restored.index, "others": others, "copy": restored.copy, "tokens": tokens });
-    session.print(out, &said, |said| {
+    session.print(out, &said, |_: &Value| {
         let rest = match others.len() {
             0 => String::new(),
             _ => format!(
                 "On nodes {}, move the old data out of the data directories, leaving them empty. Then start those nodes too.\n",
-                text(said, "/others")
+                text(&others)
             ),
         };
         format!(
@@ -109,7 +109,7 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
             format_wall(restored.copy.wall),
             restored.incarnation,
             config.node,
-            warn_of_tokens(&tokens)
+            warn_of_tokens(&restored.tokens)
         )
     })
 }
@@ -119,11 +119,13 @@ fn describe_token(token: &Token) -> Value {
 }
 
 /// A backup can't know which tokens were revoked after it was taken, so the operator must check them all.
-fn warn_of_tokens(tokens: &[Value]) -> String {
+fn warn_of_tokens(tokens: &[Token]) -> String {
     if tokens.is_empty() {
         return String::new();
     }
-    let row = |token: &Value| [text(token, "/id"), text(token, "/name"), text(token, "/role"), time(token, "/ends_at")];
+    let row = |token: &Token| {
+        [text(&token.new.id), text(&token.new.name), text(token.new.role), time(&token.ends_wall().map(rfc3339))]
+    };
     format!(
         "\nThese tokens are valid again, even if they were revoked after the backup:\n{}\
          As soon as the kitchen runs, revoke the unwanted ones: brigade ctl tokens revoke TOKEN\n",
@@ -150,15 +152,15 @@ fn unless_missing(error: io::Error) -> io::Result<()> {
 fn show(said: &Value) -> String {
     let wall = said["wall"].as_u64().map_or("-".to_owned(), format_wall);
     pairs(&[
-        ("file", text(said, "/file")),
-        ("kitchen", text(said, "/kitchen")),
-        ("as of", format!("{wall}, entry {}", text(said, "/index"))),
-        ("incarnation", text(said, "/incarnation")),
-        ("rules", text(said, "/rules")),
-        ("open orders", text(said, "/open_orders")),
-        ("archived orders", text(said, "/archived_orders")),
-        ("food-safety records", text(said, "/food_safety_records")),
-        ("audit records", text(said, "/audit_records")),
-        ("bytes", text(said, "/bytes")),
+        ("file", text(&said["file"])),
+        ("kitchen", text(&said["kitchen"])),
+        ("as of", format!("{wall}, entry {}", text(&said["index"]))),
+        ("incarnation", text(&said["incarnation"])),
+        ("rules", text(&said["rules"])),
+        ("open orders", text(&said["open_orders"])),
+        ("archived orders", text(&said["archived_orders"])),
+        ("food-safety records", text(&said["food_safety_records"])),
+        ("audit records", text(&said["audit_records"])),
+        ("bytes", text(&said["bytes"])),
     ])
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::bundle::members;
 use super::table::table;
-use super::{Failure, Out, Session, items, text, time};
+use super::{Failure, Out, Session, raw_items, text, time};
 use crate::web::rfc3339;
 
 /// Timeout for each request.
@@ -17,7 +17,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const METRIC: &str = "brigade_certificate_expiry_timestamp_seconds{path=\"";
 
 pub async fn run(session: &Session, out: Out<'_>) -> Result<(), Failure> {
-    let cluster = session.client.get("/v1/cluster").await?;
+    let cluster = session.client.get_as("/v1/cluster").await?;
     let urls = members(session.client.urls(), &cluster);
     let now_s = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     let answers = join_all(urls.iter().map(|url| session.client.read(url, "/metrics", TIMEOUT))).await;
@@ -49,10 +49,10 @@ fn certificate(line: &str) -> Option<(&str, u64)> {
 
 fn list(answer: &Value) -> String {
     let row = |c: &Value| {
-        let until = if c["why"].is_string() { text(c, "/why") } else { time(c, "/until") };
-        [text(c, "/replica"), text(c, "/days_left"), until, text(c, "/path")]
+        let until = if c["why"].is_string() { text(&c["why"]) } else { time(&c["until"].as_str().map(str::to_owned)) };
+        [text(&c["replica"]), text(&c["days_left"]), until, text(&c["path"])]
     };
-    table(["REPLICA", "DAYS LEFT", "EXPIRES", "CERTIFICATE"], items(answer).iter().map(row))
+    table(["REPLICA", "DAYS LEFT", "EXPIRES", "CERTIFICATE"], raw_items(answer).iter().map(row))
 }
 
 #[cfg(test)]

@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use reqwest::header::HeaderMap;
 use reqwest::{Method, StatusCode};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
+
+use brigade_api::kitchen::cluster::ReadyView;
 
 use crate::kitchen::text::escape_controls;
 use crate::tls::Dialer;
@@ -49,6 +52,11 @@ impl Client {
         self.request(Method::GET, path, None, None).await
     }
 
+    /// Like [`Client::get`], for a response that is not printed as JSON.
+    pub async fn get_as<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
+        super::parse(&self.get(path).await?)
+    }
+
     /// Sends a request with a body. If the outcome is unknown, only GET and PUT requests are retried.
     pub async fn send(&self, method: Method, path: &str, body: Value) -> Result<Value, Failure> {
         self.request(method, path, Some(body), None).await
@@ -65,7 +73,7 @@ impl Client {
     }
 
     /// Fetches `/readyz` from one replica, whether it is ready or not. Returns None if the replica does not respond.
-    pub async fn read_readiness(&self, url: &str, limit: Duration) -> Option<Value> {
+    pub async fn read_readiness(&self, url: &str, limit: Duration) -> Option<ReadyView> {
         self.http.get(format!("{url}/readyz")).timeout(limit).send().await.ok()?.json().await.ok()
     }
 

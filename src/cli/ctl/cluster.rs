@@ -6,9 +6,11 @@ use clap::{Subcommand, ValueEnum};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use brigade_api::kitchen::cluster::{BrokerView, ClusterView, LogView, MemberView, TransferView};
+
 use super::confirm::Confirm;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, text};
+use super::{Failure, Out, Session, parse, text};
 
 /// How long to wait for a new replica to catch up. The command can be rerun after a timeout.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(300);
@@ -122,7 +124,7 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
         Cluster::Status { local } => {
             let mut answer = session.client.get("/v1/cluster").await?;
             if !local && !session.json {
-                answer = ask_leader(session, &answer).await.unwrap_or(answer);
+                answer = ask_leader(session, &parse(&answer)?).await.unwrap_or(answer);
             }
             session.print(out, &answer, show)
         }
@@ -155,23 +157,26 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
         Cluster::Transfer { to } => {
             let body = to.map_or(json!({}), |to| json!({ "to": to }));
             let answer = session.client.send(Method::POST, "/v1/cluster/transfer", body).await?;
-            session.print(out, &answer, |a| format!("node {} is now the leader\n", text(a, "/leader")))
+            session.print(out, &answer, |a: &TransferView| format!("node {} is now the leader\n", a.leader))
         }
     }
 }
 
 /// Fetches the leader's view, because followers have no information about replication lag or brokers. Returns None if `view` already comes
 /// from the leader, or if no leader responds.
-async fn ask_leader(session: &Session, view: &Value) -> Option<Value> {
-    let leader =
-        view["members"].as_array()?.iter().find(|m| m["node"] == view["leader"] && m["node"] != view["seen_by"])?;
+async fn ask_leader(session: &Session, view: &ClusterView) -> Option<Value> {
+    let leader = find_leader(view).filter(|leader| leader.node != view.seen_by)?;
     let scheme = if session.client.urls().iter().any(|url| url.starts_with("https:")) { "https" } else { "http" };
-    let url = format!("{scheme}://{}", leader["api"].as_str()?);
+    let url = format!("{scheme}://{}", leader.api.as_ref()?);
     let answer: Value =
         serde_json::from_str(&session.client.read(&url, "/v1/cluster", LEADER_TIMEOUT).await.ok()?).ok()?;
     // Check that the response comes from the same cluster. If `ctl` is connected through a tunnel, it runs on a different network from the
     // leader. On that network, the leader's address may belong to another kitchen.
-    (answer["cluster"] == view["cluster"]).then_some(answer)
+    (parse::<ClusterView>(&answer).ok()?.cluster == view.cluster).then_some(answer)
+}
+
+pub fn find_leader(cluster: &ClusterView) -> Option<&MemberView> {
+    cluster.members.iter().find(|member| Some(member.node) == cluster.leader)
 }
 
 /// Retries the request on transient errors and timeouts until the new replica has caught up. The request is idempotent.
@@ -202,10 +207,10 @@ const TEMPORARY: [&str; 4] = ["catching-up", "no-leader", "no-quorum", "outcome-
 
 /// Describes the new replica's replication progress.
 async fn progress(session: &Session, new_node: u64) -> Option<String> {
-    let cluster = session.client.get("/v1/cluster").await.ok()?;
-    let member = cluster["members"].as_array()?.iter().find(|m| m["node"] == new_node)?;
-    let (role, last) = (text(member, "/role"), text(&cluster, "/log/last"));
-    Some(match member["stored"].as_u64() {
+    let cluster: ClusterView = session.client.get_as("/v1/cluster").await.ok()?;
+    let member = cluster.members.iter().find(|m| m.node == new_node)?;
+    let (role, last) = (text(&member.role), text(cluster.log.last));
+    Some(match member.stored {
         Some(stored) => format!("node {new_node} is a {role}; it has stored entry {stored} of {last}"),
         None => format!("node {new_node} is a {role}; it has not stored any entries yet, or is receiving a snapshot"),
     })
@@ -213,43 +218,35 @@ async fn progress(session: &Session, new_node: u64) -> Option<String> {
 
 /// Describes how many more voter failures the cluster can tolerate. The number is shown only if it comes from the leader, because followers
 /// running earlier releases report a best-case figure, which may be too high.
-fn describe_tolerance(c: &Value) -> String {
-    let leader = c["members"].as_array().into_iter().flatten().find(|m| m["node"] == c["leader"]);
-    match (c["tolerates"].as_u64(), leader) {
-        (Some(count), _) if c["seen_by"] == c["leader"] => format!("the loss of {count} more voters"),
-        (_, Some(leader)) => format!("unknown: ask the leader, at {}", text(leader, "/api")),
+fn describe_tolerance(c: &ClusterView) -> String {
+    match (c.tolerates, find_leader(c)) {
+        (Some(count), _) if Some(c.seen_by) == c.leader => format!("the loss of {count} more voters"),
+        (_, Some(leader)) => format!("unknown: ask the leader, at {}", text(&leader.api)),
         (_, None) => "unknown: this replica does not know of a leader".to_owned(),
     }
 }
 
-fn show(c: &Value) -> String {
-    let quorum = c["quorum_age_ms"].as_u64().map_or("-".to_owned(), |ms| format!("{ms} ms ago"));
-    let log = ["last", "committed", "applied", "snapshot"].map(|n| format!("{n} {}", text(c, &format!("/log/{n}"))));
+fn show(c: &ClusterView) -> String {
+    let quorum = c.quorum_age_ms.map_or("-".to_owned(), |ms| format!("{ms} ms ago"));
+    let LogView { last, committed, applied, snapshot } = c.log;
+    let [last, committed, snapshot] = [last, committed, snapshot].map(text);
     let head = pairs(&[
-        (
-            "cluster",
-            format!("{} (kitchen {}, version {})", text(c, "/cluster"), text(c, "/kitchen"), text(c, "/version")),
-        ),
-        ("seen by", format!("node {}", text(c, "/seen_by"))),
-        ("leader", text(c, "/leader")),
-        ("term", text(c, "/term")),
-        ("rules", text(c, "/rules")),
-        ("log", log.join(", ")),
+        ("cluster", format!("{} (kitchen {}, version {})", text(&c.cluster), text(&c.kitchen), text(&c.version))),
+        ("seen by", format!("node {}", text(c.seen_by))),
+        ("leader", text(c.leader)),
+        ("term", text(c.term)),
+        ("rules", text(c.rules)),
+        ("log", format!("last {last}, committed {committed}, applied {applied}, snapshot {snapshot}")),
         ("last quorum", quorum),
-        ("in charge", text(c, "/tenure/in_charge")),
+        ("in charge", text(c.tenure.in_charge)),
         ("tolerates", describe_tolerance(c)),
     ]);
-    let members = c["members"].as_array().map_or(&[][..], Vec::as_slice);
-    let role = |m: &Value| match m["sideline"].as_str() {
-        Some(sideline) => format!("{} ({sideline})", text(m, "/role")),
-        None => text(m, "/role"),
+    let role = |m: &MemberView| match &m.sideline {
+        Some(sideline) => format!("{} ({sideline})", text(&m.role)),
+        None => text(&m.role),
     };
-    let row = |m: &Value| {
-        let [api, stored, lag, rules] = ["/api", "/stored", "/lag", "/rules"].map(|at| text(m, at));
-        [text(m, "/node"), role(m), api, stored, lag, rules]
-    };
-    let members = table(["NODE", "ROLE", "API", "STORED", "LAG", "RULES"], members.iter().map(row));
-    let brokers = c["tenure"]["brokers"].as_array().map_or(&[][..], Vec::as_slice);
-    let row = |b: &Value| [text(b, "/url"), text(b, "/connected")];
-    format!("{head}\n{members}\n{}", table(["BROKER", "CONNECTED"], brokers.iter().map(row)))
+    let row = |m: &MemberView| [text(m.node), role(m), text(&m.api), text(m.stored), text(m.lag), text(m.rules)];
+    let members = table(["NODE", "ROLE", "API", "STORED", "LAG", "RULES"], c.members.iter().map(row));
+    let row = |b: &BrokerView| [text(&b.url), text(b.connected)];
+    format!("{head}\n{members}\n{}", table(["BROKER", "CONNECTED"], c.tenure.brokers.iter().map(row)))
 }

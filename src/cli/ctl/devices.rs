@@ -2,13 +2,16 @@
 
 use clap::Subcommand;
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
+
+use brigade_api::Items;
+use brigade_api::kitchen::device::{DeviceView, LaneView, QuarantineView};
 
 use super::confirm::Confirm;
 use super::enrol;
 use super::orders::escape;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, holds, items, span, text};
+use super::{Failure, Out, Session, holds, span, text};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Devices {
@@ -108,57 +111,55 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
     session.print(out, &answer, describe)
 }
 
-fn list(answer: &Value) -> String {
-    let row = |d: &Value| {
-        let lanes = d["lanes"].as_array().map_or(&[][..], Vec::as_slice);
-        let holds: Vec<String> = lanes.iter().map(|l| text(l, "/content")).collect();
-        let done = format!("{}/{}", d["successes_total"], d["failures_total"]);
+fn list(devices: &Items<DeviceView>) -> String {
+    let row = |d: &DeviceView| {
+        let holds: Vec<String> = d.lanes.iter().map(|l| text(&l.content)).collect();
+        let done = format!("{}/{}", d.successes_total, d.failures_total);
         [
-            text(d, "/id"),
-            text(d, "/kind"),
-            text(d, "/state"),
-            text(d, "/zone"),
+            text(&d.id),
+            text(&d.kind),
+            text(&d.state),
+            text(&d.zone),
             holds.join(" "),
             done,
-            text(d, "/errors"),
-            holds::join(holds::list(d).map(|hold| text(hold, "/owner"))),
+            text(&d.errors),
+            holds::join(d.holds.iter().map(|hold| text(&hold.owner))),
         ]
     };
     table(
         ["DEVICE", "KIND", "STATE", "ZONE", "HOLDS", "DONE/FAILED", "ERRORS", "HELD BY"],
-        items(answer).iter().map(row),
+        devices.items.iter().map(row),
     )
 }
 
-fn describe(d: &Value) -> String {
+fn describe(d: &DeviceView) -> String {
     let head = pairs(&[
-        ("device", text(d, "/id")),
-        ("kind", format!("{} ({}, firmware {})", text(d, "/kind"), text(d, "/model"), text(d, "/firmware"))),
-        ("state", text(d, "/state")),
-        ("standing", text(d, "/standing")),
-        ("life", text(d, "/life")),
-        ("mode", format!("{}, {}", text(d, "/mode"), text(d, "/condition"))),
-        ("held", text(d, "/held")),
-        ("held by", holds::join(holds::list(d).map(holds::describe))),
-        ("zone", text(d, "/zone")),
-        ("actions", text(d, "/actions")),
-        ("errors", text(d, "/errors")),
-        ("failures", format!("{} recently, {} in total", d["failures_recent"], d["failures_total"])),
+        ("device", text(&d.id)),
+        ("kind", format!("{} ({}, firmware {})", text(&d.kind), text(&d.model), text(&d.firmware))),
+        ("state", text(&d.state)),
+        ("standing", text(&d.standing)),
+        ("life", text(&d.life)),
+        ("mode", format!("{}, {}", text(&d.mode), text(&d.condition))),
+        ("held", text(d.held)),
+        ("held by", holds::join(d.holds.iter().map(holds::describe))),
+        ("zone", text(&d.zone)),
+        ("actions", text(&d.actions)),
+        ("errors", text(&d.errors)),
+        ("failures", format!("{} recently, {} in total", d.failures_recent, d.failures_total)),
         ("quarantine", quarantine(d)),
     ]);
-    let lanes = d["lanes"].as_array().map_or(&[][..], Vec::as_slice);
-    let row = |l: &Value| [text(l, "/lane"), text(l, "/content"), text(l, "/attempts"), text(l, "/incident")];
+    let row = |l: &LaneView| [text(l.lane), text(&l.content), text(&l.attempts), text(l.incident)];
     format!(
         "{head}{}\n{}",
-        holds::warn_if_held(d),
-        table(["LANE", "HOLDS", "ATTEMPTS", "INCIDENT"], lanes.iter().map(row))
+        holds::warn_if_held(&d.holds),
+        table(["LANE", "HOLDS", "ATTEMPTS", "INCIDENT"], d.lanes.iter().map(row))
     )
 }
 
-fn quarantine(d: &Value) -> String {
-    match &d["quarantine"] {
-        Value::Null => "-".to_owned(),
-        q if q["ends_in_ms"].is_null() => "until it is released".to_owned(),
-        q => format!("ends in {}", span(q, "/ends_in_ms")),
+fn quarantine(d: &DeviceView) -> String {
+    match d.quarantine {
+        None => "-".to_owned(),
+        Some(QuarantineView { ends_in_ms: None, .. }) => "until it is released".to_owned(),
+        Some(QuarantineView { ends_in_ms: Some(ms), .. }) => format!("ends in {}", span(ms)),
     }
 }

@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use clap::Args;
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
+
+use brigade_api::kitchen::status::KitchenView;
 
 use super::table::pairs;
-use super::{Failure, Out, Session, text};
+use super::{Failure, Out, Session, parse, text};
 
 /// Polling interval for `--wait`.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -25,8 +27,8 @@ pub struct Drain {
 pub async fn drain(session: &Session, drain: Drain, out: Out<'_>) -> Result<(), Failure> {
     let mut kitchen = session.client.send(Method::POST, "/v1/kitchen/drain", json!({})).await?;
     let mut reported = String::new();
-    while drain.wait && !is_drained(&kitchen) {
-        let now = open(&kitchen);
+    while drain.wait && !is_drained(&parse(&kitchen)?) {
+        let now = open(&parse(&kitchen)?);
         if now != reported {
             eprintln!("brigade ctl: {now}");
             reported = now;
@@ -48,21 +50,20 @@ pub async fn undrain(session: &Session, out: Out<'_>) -> Result<(), Failure> {
 }
 
 /// Returns true if the kitchen is draining and has no open work.
-fn is_drained(kitchen: &Value) -> bool {
-    kitchen["draining"] == true && kitchen["open_orders"] == 0 && kitchen["instructions_open"] == 0
+fn is_drained(kitchen: &KitchenView) -> bool {
+    kitchen.draining && kitchen.open_orders == 0 && kitchen.instructions_open == 0
 }
 
-fn open(kitchen: &Value) -> String {
-    let count = |name: &str| text(kitchen, &format!("/{name}"));
-    let (orders, pizzas) = (count("open_orders"), count("open_pizzas"));
-    format!("{orders} orders, {pizzas} pizzas and {} questions are open", count("open_incidents"))
+fn open(kitchen: &KitchenView) -> String {
+    let KitchenView { open_orders, open_pizzas, open_incidents, .. } = kitchen;
+    format!("{open_orders} orders, {open_pizzas} pizzas and {open_incidents} questions are open")
 }
 
-fn show(kitchen: &Value) -> String {
-    let drained = match (kitchen["draining"] == true, is_drained(kitchen)) {
+fn show(kitchen: &KitchenView) -> String {
+    let drained = match (kitchen.draining, is_drained(kitchen)) {
         (true, true) => "nothing is open: the kitchen can be switched off".to_owned(),
         (true, false) => open(kitchen),
         (false, _) => "no: the kitchen accepts orders".to_owned(),
     };
-    pairs(&[("kitchen", text(kitchen, "/kitchen")), ("status", text(kitchen, "/status")), ("drained", drained)])
+    pairs(&[("kitchen", text(&kitchen.kitchen)), ("status", text(&kitchen.status)), ("drained", drained)])
 }

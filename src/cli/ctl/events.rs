@@ -6,7 +6,9 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::Value;
 
-use super::{Failure, Out, Session, items, text, time};
+use brigade_api::kitchen::event::{EntryView, EventPage, EventView};
+
+use super::{Failure, Out, Session, parse, raw_items, text, time};
 
 #[derive(Clone, Debug, Args)]
 pub struct Events {
@@ -34,7 +36,7 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
     loop {
         let wait = if events.follow { WAIT_S } else { 0 };
         let path = format!("/v1/events?after={after}&limit={PAGE}&wait={wait}");
-        let page = match session.client.get(&path).await {
+        let answer = match session.client.get(&path).await {
             Err(failure @ Failure::Unreachable { .. }) if events.follow => {
                 eprintln!("brigade ctl: {failure}");
                 tokio::time::sleep(RETRY_INTERVAL).await;
@@ -45,14 +47,15 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
                 after = refused.problem["floor"].as_u64().unwrap_or(after + 1);
                 continue;
             }
-            page => page?,
+            answer => answer?,
         };
-        for entry in items(&page) {
-            print(session, out, entry)?;
+        let page: EventPage = parse(&answer)?;
+        for (entry, json) in page.items.iter().zip(raw_items(&answer)) {
+            print(session, out, entry, json)?;
         }
         out.flush()?;
-        after = page["next"].as_u64().unwrap_or(after);
-        if !events.follow && items(&page).len() < PAGE {
+        after = page.next;
+        if !events.follow && page.items.len() < PAGE {
             return Ok(());
         }
     }
@@ -60,26 +63,24 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
 
 /// Returns the log index of the latest event.
 async fn latest_index(session: &Session) -> Result<u64, Failure> {
-    let page = session.client.get("/v1/events?wait=0").await?;
-    Ok(page["next"].as_u64().unwrap_or(0))
+    Ok(session.client.get_as::<EventPage>("/v1/events?wait=0").await?.next)
 }
 
 /// Prints one line for each event or, with `--json`, one line for each log entry.
-fn print(session: &Session, out: Out<'_>, entry: &Value) -> Result<(), Failure> {
+fn print(session: &Session, out: Out<'_>, entry: &EntryView, json: &Value) -> Result<(), Failure> {
     if session.json {
-        return Ok(writeln!(out, "{}", text(entry, ""))?);
+        return Ok(writeln!(out, "{}", text(json))?);
     }
-    let events = entry["events"].as_array().map_or(&[][..], Vec::as_slice);
-    for event in events {
-        writeln!(out, "{:>8}  {}  {}", text(entry, "/index"), time(entry, "/at"), sentence(event))?;
+    for (at, event) in entry.events.iter().enumerate() {
+        writeln!(out, "{:>8}  {}  {}", entry.index, time(&entry.at), sentence(event, &json["events"][at]))?;
     }
     Ok(())
 }
 
-/// Formats the event's name and fields. Free text comes last, because it contains spaces.
-fn sentence(event: &Value) -> String {
-    let fields = event.as_object().into_iter().flatten().filter(|(name, _)| !matches!(name.as_str(), "event" | "text"));
-    let fields = fields.map(|(name, value)| format!("{name}={}", text(value, "")));
-    let remark = event.get("text").map(|remark| format!("({})", text(remark, "")));
-    std::iter::once(text(event, "/event")).chain(fields).chain(remark).collect::<Vec<_>>().join(" ")
+/// Formats the event's name and all fields of its JSON, even unknown ones. Free text comes last, because it contains spaces.
+fn sentence(event: &EventView, json: &Value) -> String {
+    let fields = json.as_object().into_iter().flatten().filter(|(name, _)| !matches!(name.as_str(), "event" | "text"));
+    let fields = fields.map(|(name, value)| format!("{name}={}", text(value)));
+    let remark = event.text.as_ref().map(|remark| format!("({})", text(remark)));
+    std::iter::once(text(&event.event)).chain(fields).chain(remark).collect::<Vec<_>>().join(" ")
 }

@@ -46,6 +46,9 @@ pub enum Failure {
     /// The server at this URL is not a Brigade replica.
     #[error("{url} is not a replica's API (it returned {status}): check the URL")]
     Foreign { url: String, status: u16 },
+    /// The request succeeded, but its response does not have the expected fields.
+    #[error("the request succeeded, but its response can't be read ({why}). Check --api, or add --json")]
+    Unreadable { why: String },
     /// The CA certificate can't be used.
     #[error("{0}. Set the CA certificate with --ca FILE or BRIGADE_CA")]
     Authority(#[from] tls::Error),
@@ -121,6 +124,7 @@ impl Failure {
             | Self::Declined
             | Self::UnknownId { .. }
             | Self::Foreign { .. }
+            | Self::Unreadable { .. }
             | Self::Authority(_)
             | Self::TokenFile { .. }
             | Self::Chain { .. }

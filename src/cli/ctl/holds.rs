@@ -5,6 +5,9 @@ use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use brigade_api::kitchen::hold::HoldView;
+use brigade_api::kitchen::status::KitchenView;
+
 use super::table::pairs;
 use super::{Failure, Out, Session, text, time};
 
@@ -45,34 +48,30 @@ pub async fn resume(session: &Session, zone: Zone, owners: &Override, out: Out<'
 async fn send(session: &Session, path: &str, zone: Zone, mut body: Value, out: Out<'_>) -> Result<(), Failure> {
     body["zone"] = zone.zone.unwrap_or_default().into();
     let kitchen = session.client.send(Method::POST, path, body).await?;
-    session.print(out, &kitchen, |k| {
-        pairs(&[("kitchen", text(k, "/kitchen")), ("held", describe_zones(k))]) + warn_if_held(k)
+    session.print(out, &kitchen, |k: &KitchenView| {
+        pairs(&[("kitchen", text(&k.kitchen)), ("held", describe_zones(k))]) + warn_if_held(&k.holds)
     })
 }
 
 /// Returns a warning line if a person has put this device or kitchen on hold.
-pub fn warn_if_held(view: &Value) -> &'static str {
-    if list(view).next().is_some() { "This is not lock-out/tag-out. The emergency stop is hard-wired.\n" } else { "" }
-}
-
-/// Returns the holds on a device or kitchen.
-pub fn list(view: &Value) -> impl Iterator<Item = &Value> {
-    view["holds"].as_array().into_iter().flatten()
+pub fn warn_if_held(holds: &[HoldView]) -> &'static str {
+    if holds.is_empty() { "" } else { "This is not lock-out/tag-out. The emergency stop is hard-wired.\n" }
 }
 
 /// Formats a hold, for example `"tablet: ann" since 12:34:56 (cleaning)`.
-pub fn describe(hold: &Value) -> String {
-    format!("\"{}\" since {} ({})", text(hold, "/owner"), time(hold, "/since"), text(hold, "/reason"))
+pub fn describe(hold: &HoldView) -> String {
+    format!("\"{}\" since {} ({})", text(&hold.owner), time(&hold.since), text(&hold.reason))
 }
 
 /// Formats the zones that are on hold, each with its owners.
-pub fn describe_zones(kitchen: &Value) -> String {
-    let describe_zone = |zone: &Value| {
-        let name = if zone == "" { "the whole kitchen".to_owned() } else { text(zone, "") };
-        let owners: Vec<String> = list(kitchen).filter(|hold| hold["zone"] == *zone).map(describe).collect();
+pub fn describe_zones(kitchen: &KitchenView) -> String {
+    let describe_zone = |zone: &String| {
+        let name = if zone.is_empty() { "the whole kitchen".to_owned() } else { text(zone) };
+        let owners: Vec<String> =
+            kitchen.holds.iter().filter(|hold| hold.zone.as_ref() == Some(zone)).map(describe).collect();
         if owners.is_empty() { name } else { format!("{name} by {}", owners.join(" and ")) }
     };
-    join(kitchen["held_zones"].as_array().into_iter().flatten().map(describe_zone))
+    join(kitchen.held_zones.iter().map(describe_zone))
 }
 
 /// Joins strings with commas, or returns `-` if there are none.

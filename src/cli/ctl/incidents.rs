@@ -4,8 +4,11 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use brigade_api::Items;
+use brigade_api::kitchen::incident::IncidentView;
+
 use super::table::table;
-use super::{Failure, Out, Session, items, span, text};
+use super::{Failure, Out, Session, span, text};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum Incidents {
@@ -43,7 +46,7 @@ pub async fn run(session: &Session, incidents: Incidents, out: Out<'_>) -> Resul
     match incidents {
         Incidents::List { all } => {
             let answer = session.client.get(if all { "/v1/incidents" } else { "/v1/incidents?open=true" }).await?;
-            session.print(out, &answer, |answer| list(items(answer)))
+            session.print(out, &answer, |all: &Items<IncidentView>| list(&all.items))
         }
         Incidents::Decide { id, decision, place } => {
             let (actor, reason) = (session.said.actor(), &session.said.reason);
@@ -60,13 +63,13 @@ pub async fn run(session: &Session, incidents: Incidents, out: Out<'_>) -> Resul
     }
 }
 
-fn list(incidents: &[Value]) -> String {
-    let row = |i: &Value| {
-        let answer = match i["answer"].is_object() {
-            true => format!("{} ({})", text(i, "/answer/decision"), text(i, "/answer/actor")),
-            false => "open".to_owned(),
+fn list(incidents: &[IncidentView]) -> String {
+    let row = |i: &IncidentView| {
+        let answer = match &i.answer {
+            Some(answer) => format!("{} ({})", text(&answer.decision), text(&answer.actor)),
+            None => "open".to_owned(),
         };
-        [text(i, "/id"), span(i, "/raised_ago_ms"), answer, span(i, "/decides_itself_in_ms"), text(i, "/question")]
+        [text(i.id), span(i.raised_ago_ms), answer, span(i.decides_itself_in_ms), text(&i.question)]
     };
     table(["ID", "AGE", "DECISION", "AUTOMATIC IN", "QUESTION"], incidents.iter().map(row))
 }

@@ -2,12 +2,15 @@
 
 use clap::Subcommand;
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
+
+use brigade_api::Items;
+use brigade_api::kitchen::menu::IngredientView;
 
 use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::table;
-use super::{Failure, Out, Session, items, span, text};
+use super::{Failure, Out, Session, span, text};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Ingredients {
@@ -62,22 +65,18 @@ pub async fn run(session: &Session, action: Ingredients, out: Out<'_>) -> Result
     session.print(out, &answer, list)
 }
 
-fn list(answer: &Value) -> String {
-    let row = |i: &Value| {
-        let [id, level, reserved, low] = ["/id", "/level", "/reserved", "/low"].map(|field| text(i, field));
-        let hoppers = i["hoppers"].as_object().into_iter().flatten().map(|(device, level)| format!("{device}={level}"));
+fn list(stock: &Items<IngredientView>) -> String {
+    let row = |i: &IngredientView| {
+        let hoppers = i.hoppers.iter().map(|(device, level)| format!("{device}={level}"));
         [
-            id,
-            level,
-            reserved,
-            low,
-            span(i, "/runs_out_in_ms"),
-            text(&hoppers.collect(), ""),
-            span(i, "/hoppers_empty_in_ms"),
+            text(&i.id),
+            text(i.level),
+            text(i.reserved),
+            text(i.low),
+            span(i.runs_out_in_ms),
+            text(hoppers.collect::<Vec<_>>()),
+            span(i.hoppers_empty_in_ms),
         ]
     };
-    table(
-        ["INGREDIENT", "LEVEL", "RESERVED", "LOW", "RUNS OUT IN", "HOPPERS", "EMPTY IN"],
-        items(answer).iter().map(row),
-    )
+    table(["INGREDIENT", "LEVEL", "RESERVED", "LOW", "RUNS OUT IN", "HOPPERS", "EMPTY IN"], stock.items.iter().map(row))
 }

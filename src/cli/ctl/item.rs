@@ -2,7 +2,10 @@
 
 use serde_json::{Number, Value, json};
 
+use brigade_api::fields::Extensible;
+
 use super::text;
+use crate::kitchen::Item;
 
 /// The pizzas in an order, as given on the command line.
 #[derive(Clone, Debug, clap::Args)]
@@ -46,11 +49,11 @@ fn parse_option(field: &str) -> Result<Value, String> {
 }
 
 /// Formats the items of an order on one line.
-pub fn describe_items(order: &Value) -> String {
-    let describe = |item: &Value| match serde_json::from_value::<crate::kitchen::Item>(item.clone()) {
-        Ok(parsed) if parsed.note.is_empty() => parsed.to_string(),
-        Ok(parsed) => format!("{parsed} {:?}", parsed.note),
-        Err(_) => text(item, ""),
+pub fn describe_items(items: &[Extensible<Item>]) -> String {
+    let describe = |item: &Extensible<Item>| match item {
+        Extensible::Known(item) if item.note.is_empty() => item.to_string(),
+        Extensible::Known(item) => format!("{item} {:?}", item.note),
+        Extensible::Unknown(json) => text(json),
     };
-    super::items(order).iter().map(describe).collect::<Vec<_>>().join(" ")
+    items.iter().map(describe).collect::<Vec<_>>().join(" ")
 }

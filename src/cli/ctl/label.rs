@@ -4,6 +4,7 @@ use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 
 use clap::Args;
+use serde_json::{Value, json};
 
 use super::orders::escape;
 use super::{Failure, Out, Session};
@@ -28,6 +29,5 @@ pub(super) async fn run(session: &Session, label: Label, out: Out<'_>) -> Result
         return Ok(out.write_all(&file)?);
     };
     std::fs::write(&path, file)?;
-    session
-        .print(out, &serde_json::json!({ "file": path.to_string_lossy() }), |_| format!("Wrote {}\n", path.display()))
+    session.print(out, &json!({ "file": path.to_string_lossy() }), |_: &Value| format!("Wrote {}\n", path.display()))
 }

@@ -1,11 +1,17 @@
 //! `brigade ctl menu`: shows the menu, and marks recipes, options and ingredients as sold out.
 
+use std::collections::BTreeMap;
+
 use clap::{Args, Subcommand};
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
+
+use brigade_api::kitchen::menu::{MenuView, OfferView};
 
 use super::table::table;
-use super::{Failure, Out, Session, items, text, time};
+use super::{Failure, Out, Session, text, time};
+use crate::kitchen::ids::OptionId;
+use crate::protocol::offer::{Offer, OptionOffer};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Menu {
@@ -46,34 +52,27 @@ pub async fn run(session: &Session, menu: Menu, out: Out<'_>) -> Result<(), Fail
     session.print(out, &answer, describe)
 }
 
-pub fn describe(menu: &Value) -> String {
-    let row = |offer: &Value| {
-        let [sizes, options] = ["sizes", "options"].map(|field| list_choices(offer, field));
-        [
-            text(offer, "/recipe"),
-            describe_status(offer),
-            text(offer, "/left"),
-            text(offer, "/allergens"),
-            sizes,
-            options,
-        ]
+pub fn describe(menu: &MenuView) -> String {
+    let row = |OfferView { recipe, offer }: &OfferView| {
+        let [sizes, options] = [&offer.sizes, &offer.options].map(|choices| list_choices(offer, choices));
+        [text(recipe), describe_status(offer), text(offer.left), text(&offer.allergens), sizes, options]
     };
-    table(["RECIPE", "STATUS", "LEFT", "ALLERGENS", "SIZES", "OPTIONS"], items(menu).iter().map(row))
+    table(["RECIPE", "STATUS", "LEFT", "ALLERGENS", "SIZES", "OPTIONS"], menu.items.iter().map(row))
 }
 
-fn describe_status(offer: &Value) -> String {
-    let Some(reason) = offer.get("sold_out") else { return "available".to_owned() };
-    let until = reason.get("until").map(|until| format!(" until {}", time(until, ""))).unwrap_or_default();
-    format!("sold out{until} ({} {})", text(reason, "/kind"), text(reason, "/id"))
+fn describe_status(offer: &Offer) -> String {
+    let Some(reason) = &offer.sold_out else { return "available".to_owned() };
+    let until = reason.until.as_ref().map(|until| format!(" until {}", time(until))).unwrap_or_default();
+    format!("sold out{until} ({} {})", text(&reason.kind), text(&reason.id))
 }
 
-fn list_choices(offer: &Value, field: &str) -> String {
-    let describe = |(id, choice): (&String, &Value)| {
-        if choice["sold_out"].is_null() || choice["sold_out"] == offer["sold_out"] {
-            id.clone()
+fn list_choices(offer: &Offer, choices: &BTreeMap<OptionId, OptionOffer>) -> String {
+    let describe = |(id, choice): (&OptionId, &OptionOffer)| {
+        if choice.sold_out.is_none() || choice.sold_out == offer.sold_out {
+            id.to_string()
         } else {
             format!("{id} (sold out)")
         }
     };
-    text(&offer[field].as_object().into_iter().flatten().map(describe).collect(), "")
+    text(choices.iter().map(describe).collect::<Vec<_>>())
 }

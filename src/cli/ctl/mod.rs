@@ -20,6 +20,7 @@ mod events;
 mod explain;
 mod failure;
 mod food_safety;
+mod format;
 mod holds;
 mod incidents;
 mod ingredients;
@@ -47,6 +48,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::kitchen::text::escape_controls;
@@ -54,6 +56,7 @@ use crate::tls::Dialer;
 
 use client::Client;
 pub use failure::{Failure, Refused};
+use format::{span, text};
 use said::AuditArgs;
 use time::time;
 
@@ -237,9 +240,14 @@ struct Session {
 }
 
 impl Session {
-    /// Prints the response as JSON with `--json`, and otherwise formats it with `text`.
-    fn print(&self, out: Out<'_>, answer: &Value, text: impl FnOnce(&Value) -> String) -> Result<(), Failure> {
-        let text = if self.json { format!("{answer:#}\n") } else { text(answer) };
+    /// Prints the whole response with `--json`, including unknown fields. Otherwise, parses it and formats it with `text`.
+    fn print<T: DeserializeOwned>(
+        &self,
+        out: Out<'_>,
+        answer: &Value,
+        text: impl FnOnce(&T) -> String,
+    ) -> Result<(), Failure> {
+        let text = if self.json { format!("{answer:#}\n") } else { text(&parse(answer)?) };
         Ok(out.write_all(escape_lines(&text).as_bytes())?)
     }
 }
@@ -265,37 +273,19 @@ fn escape_lines(text: &str) -> String {
     text.split('\n').map(escape_controls).collect::<Vec<_>>().join("\n")
 }
 
-/// Formats the JSON field at `pointer` on one line, with control characters escaped. Returns `-` if it is missing or empty.
-fn text(value: &Value, pointer: &str) -> String {
-    match value.pointer(pointer) {
-        None | Some(Value::Null) => "-".to_owned(),
-        Some(Value::String(text)) if text.is_empty() => "-".to_owned(),
-        Some(Value::String(text)) => escape_controls(text),
-        Some(Value::Array(items)) if items.is_empty() => "-".to_owned(),
-        Some(Value::Array(items)) => items.iter().map(|i| text(i, "")).collect::<Vec<_>>().join(" "),
-        Some(other) => escape_controls(&other.to_string()),
-    }
+/// Converts a response to its type.
+fn parse<T: DeserializeOwned>(answer: &Value) -> Result<T, Failure> {
+    T::deserialize(answer).map_err(|why| Failure::Unreadable { why: why.to_string() })
 }
 
-/// Formats a duration given in milliseconds, for example as `4m 05s` or `-12s`.
-fn span(value: &Value, pointer: &str) -> String {
-    let Some(ms) = value.pointer(pointer).and_then(Value::as_i64) else { return "-".to_owned() };
-    let (sign, s) = (if ms < 0 { "-" } else { "" }, ms.unsigned_abs() / 1_000);
-    match s {
-        0..60 => format!("{sign}{s}s"),
-        60..3_600 => format!("{sign}{}m {:02}s", s / 60, s % 60),
-        _ => format!("{sign}{}h {:02}m", s / 3_600, s / 60 % 60),
-    }
-}
-
-fn items(answer: &Value) -> &[Value] {
+/// Returns the items of a list as the server sent them, for output with `--json` or to send them back.
+fn raw_items(answer: &Value) -> &[Value] {
     answer["items"].as_array().map_or(&[], Vec::as_slice)
 }
 
 #[cfg(test)]
 mod tests {
     use clap::Parser;
-    use serde_json::json;
 
     use super::*;
 
@@ -318,12 +308,5 @@ mod tests {
         assert_eq!(urls(&["a:1,http://b:2/".to_owned()], None), ["http://a:1", "http://b:2"]);
         assert_eq!(urls(&[], Some("x:1, y:2")), ["http://x:1", "http://y:2"]);
         assert_eq!(urls(&[], None), ["http://127.0.0.1:7400"]);
-    }
-
-    #[test]
-    fn span_formats_seconds_minutes_and_hours() {
-        let at = |ms: i64| span(&json!({ "ms": ms }), "/ms");
-        assert_eq!((at(12_345), at(245_000), at(-7_500_000)), ("12s".into(), "4m 05s".into(), "-2h 05m".into()));
-        assert_eq!(span(&json!({}), "/ms"), "-");
     }
 }

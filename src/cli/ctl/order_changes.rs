@@ -4,6 +4,8 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use brigade_api::kitchen::order::OrderView;
+
 use super::confirm::Confirm;
 use super::item::Pizzas;
 use super::orders::{escape, path};
@@ -42,9 +44,8 @@ pub struct Items {
 pub async fn send(session: &Session, change: Change) -> Result<Value, Failure> {
     let (method, path, body) = match change {
         Change::Add(Items { id, pizzas }) => {
-            let previous = session.client.get(&path(&id)).await?["items"].take();
-            let items: Vec<Value> =
-                previous.as_array().into_iter().flatten().cloned().chain(pizzas.into_items()).collect();
+            let previous = session.client.get_as::<OrderView>(&path(&id)).await?.items;
+            let items: Vec<Value> = previous.iter().map(|item| json!(item)).chain(pizzas.into_items()).collect();
             (Method::PUT, format!("{}/items", path(&id)), json!({ "items": items, "previous_items": previous }))
         }
         Change::Replace(Items { id, pizzas }) => {

@@ -4,10 +4,14 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use brigade_api::kitchen::history::HistoryView;
+use brigade_api::kitchen::order::{OrderPage, OrderView};
+use brigade_api::kitchen::pizza::PizzaView;
+
 use super::confirm::Confirm;
 use super::item::Pizzas;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, items, span, text, time};
+use super::{Failure, Out, Session, parse, span, text, time};
 
 /// Default number of orders to list.
 const LIMIT: u32 = 50;
@@ -165,111 +169,98 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
 }
 
 async fn show(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> {
-    let mut order = session.client.get(&path(id)).await?;
-    order["history"] = session.client.get(&format!("{}/history", path(id))).await?;
-    session.print(out, &order, |order| {
-        format!("{}\n{}\n{}", describe(order), pizzas(pizzas_of(order)), attempts(&order["history"]))
-    })
+    let mut answer = session.client.get(&path(id)).await?;
+    let history = session.client.get(&format!("{}/history", path(id))).await?;
+    // The main backend's history has another format, and contains no attempts.
+    let attempts = attempts(&parse(&history).unwrap_or_default());
+    answer["history"] = history;
+    session.print(out, &answer, |order| format!("{}\n{}\n{attempts}", describe(order), pizzas(&order.pizzas)))
 }
 
-fn list(page: &Value) -> String {
-    let row = |o: &Value| {
-        let count = o["items"].as_array().map_or(0, Vec::len);
-        let due = if o["promised_in_ms"].is_null() { time(o, "/ended_at") } else { span(o, "/promised_in_ms") };
+fn list(page: &OrderPage) -> String {
+    let row = |o: &OrderView| {
+        let due = if o.promised_in_ms.is_none() { time(&o.ended_at) } else { span(o.promised_in_ms) };
         [
-            text(o, "/id"),
-            text(o, "/number"),
+            text(&o.id),
+            text(o.number),
             describe_status(o),
-            count.to_string(),
-            time(o, "/placed_at"),
-            time(o, "/ready_at_p50"),
+            o.items.len().to_string(),
+            time(&o.placed_at),
+            time(&o.ready_at_p50),
             due,
             describe_guest(o),
         ]
     };
     let rows = table(
         ["ORDER", "NUMBER", "STATUS", "PIZZAS", "PLACED", "EXPECTED", "DUE/ENDED", "GUEST"],
-        items(page).iter().map(row),
+        page.items.iter().map(row),
     );
-    match page["next"].as_str() {
+    match &page.next {
         Some(next) => format!("{rows}Next page: --cursor {next}\n"),
         None => rows,
     }
 }
 
-fn describe(o: &Value) -> String {
-    let status = format!("{} ({})", describe_status(o), text(o, "/classic_status"));
+fn describe(o: &OrderView) -> String {
+    let status = format!("{} ({})", describe_status(o), text(&o.classic_status));
     pairs(&[
-        ("order", text(o, "/id")),
-        ("number", text(o, "/number")),
+        ("order", text(&o.id)),
+        ("number", text(o.number)),
         ("guest", describe_guest(o)),
-        ("reference", text(o, "/reference")),
+        ("reference", text(&o.reference)),
         ("status", status),
-        ("items", super::item::describe_items(o)),
-        ("note", text(o, "/note")),
-        ("placed", time(o, "/placed_at")),
-        ("expected", time(o, "/ready_at_p50")),
+        ("items", super::item::describe_items(&o.items)),
+        ("note", text(&o.note)),
+        ("placed", time(&o.placed_at)),
+        ("expected", time(&o.ready_at_p50)),
         ("promised", describe_promise(o)),
         ("ended", describe_end(o)),
-        ("reason", text(o, "/reason")),
+        ("reason", text(&o.reason)),
     ])
 }
 
-fn describe_promise(order: &Value) -> String {
-    time(order, "/promised_at") + &describe_offset(order, "/promised_in_ms", ["overdue", "from now"])
+fn describe_promise(order: &OrderView) -> String {
+    time(&order.promised_at) + &describe_offset(order.promised_in_ms, ["overdue", "from now"])
 }
 
-fn describe_end(order: &Value) -> String {
-    if order["ended_at"].is_null() {
+fn describe_end(order: &OrderView) -> String {
+    if order.ended_at.is_none() {
         return "-".to_owned();
     }
     // An order that was never ready is neither early nor late.
-    let was_ready = matches!(order["status"].as_str(), Some("READY" | "COLLECTED"));
-    let offset = if was_ready { describe_offset(order, "/late_ms", ["early", "late"]) } else { String::new() };
-    format!("{}, after {}{offset}", time(order, "/ended_at"), span(order, "/took_ms"))
+    let was_ready = matches!(order.status.as_str(), "READY" | "COLLECTED");
+    let offset = if was_ready { describe_offset(order.late_ms, ["early", "late"]) } else { String::new() };
+    format!("{}, after {}{offset}", time(&order.ended_at), span(order.took_ms))
 }
 
 /// Formats a signed duration, using a word in place of the sign. Example: ` (5m 55s early)`.
-fn describe_offset(order: &Value, pointer: &str, [negative, positive]: [&str; 2]) -> String {
-    let Some(ms) = order.pointer(pointer).and_then(Value::as_i64) else { return String::new() };
-    format!(" ({} {})", span(order, pointer).trim_start_matches('-'), if ms < 0 { negative } else { positive })
+fn describe_offset(offset_ms: Option<i64>, [negative, positive]: [&str; 2]) -> String {
+    let Some(ms) = offset_ms else { return String::new() };
+    format!(" ({} {})", span(ms).trim_start_matches('-'), if ms < 0 { negative } else { positive })
 }
 
-fn describe_status(order: &Value) -> String {
-    text(order, "/status") + if order["scheduled"] == true { " for later" } else { "" }
+fn describe_status(order: &OrderView) -> String {
+    text(&order.status) + if order.scheduled { " for later" } else { "" }
 }
 
-fn describe_guest(order: &Value) -> String {
-    text(&["display_number", "guest_name"].iter().filter_map(|name| order.get(name)).cloned().collect(), "")
+fn describe_guest(order: &OrderView) -> String {
+    text([&order.display_number, &order.guest_name].into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>())
 }
 
-pub fn pizzas_of(order: &Value) -> &[Value] {
-    order["pizzas"].as_array().map_or(&[][..], Vec::as_slice)
-}
-
-fn pizzas(all: &[Value]) -> String {
-    let row = |p: &Value| {
-        let place = if p["place"].is_null() { text(p, "/custody") } else { text(p, "/place") };
-        [
-            text(p, "/id"),
-            text(p, "/recipe"),
-            text(p, "/state"),
-            place,
-            span(p, "/since_ms"),
-            span(p, "/burns_in_ms"),
-            text(p, "/allergens"),
-        ]
+fn pizzas(all: &[PizzaView]) -> String {
+    let row = |p: &PizzaView| {
+        let place = if p.place.is_none() { text(&p.custody) } else { text(&p.place) };
+        [text(&p.id), text(&p.recipe), text(&p.state), place, span(p.since_ms), span(p.burns_in_ms), text(&p.allergens)]
     };
     table(["PIZZA", "RECIPE", "STATE", "WHERE", "SINCE", "BURNS IN", "ALLERGENS"], all.iter().map(row))
 }
 
-fn attempts(history: &Value) -> String {
-    let rows = pizzas_of(history).iter().flat_map(|p| {
-        let tried = p["attempts"].as_array().map_or(&[][..], Vec::as_slice);
-        tried.iter().map(|a| {
-            let job = format!("{}#{}", text(a, "/job"), text(a, "/number"));
-            let (opened, ended) = (span(a, "/opened_after_ms"), span(a, "/ended_after_ms"));
-            [text(p, "/pizza"), job, text(a, "/device"), opened, ended, text(a, "/outcome")]
+fn attempts(history: &HistoryView) -> String {
+    let rows = history.pizzas.iter().flat_map(|p| {
+        p.attempts.iter().map(|a| {
+            let job = format!("{}#{}", text(&a.job), text(a.number));
+            let (opened, ended) = (span(a.opened_after_ms), span(a.ended_after_ms));
+            [text(&p.pizza), job, text(&a.device), opened, ended, text(&a.outcome)]
         })
     });
     table(["PIZZA", "JOB", "DEVICE", "FROM", "TO", "OUTCOME"], rows)
@@ -297,7 +288,14 @@ mod tests {
     #[test]
     fn only_ready_orders_are_reported_as_early_or_late() {
         let end = |status: &str, late_ms: i64| {
-            describe_end(&json!({ "status": status, "ended_at": "noon", "took_ms": 5_000, "late_ms": late_ms }))
+            let (status, ended_at) = (status.to_owned(), Some("noon".to_owned()));
+            describe_end(&OrderView {
+                status,
+                ended_at,
+                took_ms: Some(5_000),
+                late_ms: Some(late_ms),
+                ..OrderView::default()
+            })
         };
         assert_eq!(end("READY", -355_000), "noon, after 5s (5m 55s early)");
         assert_eq!(end("COLLECTED", 2_000), "noon, after 5s (2s late)");

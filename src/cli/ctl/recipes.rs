@@ -7,10 +7,13 @@ use clap::Subcommand;
 use reqwest::Method;
 use serde_json::Value;
 
+use brigade_api::Items;
+use brigade_api::kitchen::recipe::RecipeView;
+
 use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, items, span, text};
+use super::{Failure, Out, Session, span, text};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Recipes {
@@ -94,17 +97,16 @@ fn read(path: &Path) -> Result<Value, Failure> {
     serde_json::from_str(&text).map_err(|why| Failure::File { path: path.to_owned(), why: why.into() })
 }
 
-fn list(answer: &Value) -> String {
-    let row = |r: &Value| {
-        let spans = ["/prep_ms", "/bake_ms", "/window_ms", "/finish_ms"].map(|name| span(r, name));
-        let [prep, bake, window, finish] = spans;
-        [text(r, "/id"), text(r, "/title"), prep, bake, window, finish, text(r, "/oven_program")]
+fn list(recipes: &Items<RecipeView>) -> String {
+    let row = |RecipeView { id, body, .. }: &RecipeView| {
+        let [prep, bake, window, finish] = [body.prep_ms, body.bake_ms, body.window_ms, body.finish_ms].map(span);
+        [text(id), text(&body.title), prep, bake, window, finish, text(&body.oven_program)]
     };
-    table(["RECIPE", "TITLE", "PREP", "BAKE", "WINDOW", "FINISH", "PROGRAM"], items(answer).iter().map(row))
+    table(["RECIPE", "TITLE", "PREP", "BAKE", "WINDOW", "FINISH", "PROGRAM"], recipes.items.iter().map(row))
 }
 
-/// Formats each setting or recipe field as a line with its name and value. See docs/reference/configuration.md.
+/// Formats each setting or recipe field, even an unknown one, as a line with its name and value. See docs/reference/configuration.md.
 fn describe(answer: &Value) -> String {
-    let lines = answer.as_object().into_iter().flatten().map(|(name, value)| (name.as_str(), text(value, "")));
+    let lines = answer.as_object().into_iter().flatten().map(|(name, value)| (name.as_str(), text(value)));
     pairs(&lines.collect::<Vec<_>>())
 }

@@ -3,15 +3,14 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use serde_json::Value;
 
 use crate::clock::wall_ms;
 use crate::web::parse_rfc3339;
 
-/// Formats the RFC 3339 timestamp at `pointer`. Falls back to `text` for any other value.
-pub fn time(value: &Value, pointer: &str) -> String {
-    let at_ms = value.pointer(pointer).and_then(Value::as_str).and_then(parse_rfc3339);
-    at_ms.map_or_else(|| super::text(value, pointer), format_wall)
+/// Formats an RFC 3339 timestamp. Falls back to `text` for any other value.
+pub fn time<'a>(at: impl Into<Option<&'a String>>) -> String {
+    let at = at.into();
+    at.and_then(|at| parse_rfc3339(at)).map_or_else(|| super::text(at), format_wall)
 }
 
 /// Formats milliseconds since 1970 as `19:04:31` for today, and as `2026-07-28T19:04` for other days.

@@ -2,12 +2,15 @@
 
 use clap::{Args, Subcommand, ValueEnum};
 use reqwest::Method;
-use serde_json::{Value, json};
+use serde_json::json;
+
+use brigade_api::Items;
+use brigade_api::kitchen::token::{AddedView, TokenView};
 
 use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, items, text, time};
+use super::{Failure, Out, Session, text, time};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Tokens {
@@ -90,29 +93,26 @@ pub(super) async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Resu
             confirm.ask(&format!("revoke token {id} permanently"))?;
             let path = format!("/v1/tokens/{}", escape(&id));
             let answer = session.client.send(Method::DELETE, &path, json!({})).await?;
-            session
-                .print(out, &answer, |a| format!("Revoked token {}, owned by {}\n", text(a, "/id"), text(a, "/name")))
+            session.print(out, &answer, |a: &TokenView| {
+                format!("Revoked token {}, owned by {}\n", text(&a.id), text(&a.name))
+            })
         }
     }
 }
 
-pub fn list(answer: &Value) -> String {
-    let row = |t: &Value| {
-        let ends = if t["ended"] == true { format!("{} (expired)", time(t, "/ends_at")) } else { time(t, "/ends_at") };
-        let role = if t["root"] == true { "admin (root)".to_owned() } else { text(t, "/role") };
-        [text(t, "/id"), text(t, "/name"), role, time(t, "/added_at"), ends, time(t, "/last_used")]
+pub fn list(tokens: &Items<TokenView>) -> String {
+    let row = |t: &TokenView| {
+        let ends = if t.ended { format!("{} (expired)", time(&t.ends_at)) } else { time(&t.ends_at) };
+        let role = if t.root { "admin (root)".to_owned() } else { text(&t.role) };
+        [text(&t.id), text(&t.name), role, time(&t.added_at), ends, time(&t.last_used)]
     };
-    table(["TOKEN", "NAME", "ROLE", "ADDED", "EXPIRES", "LAST USED (HOUR)"], items(answer).iter().map(row))
+    table(["TOKEN", "NAME", "ROLE", "ADDED", "EXPIRES", "LAST USED (HOUR)"], tokens.items.iter().map(row))
 }
 
-fn added(t: &Value) -> String {
-    let what = pairs(&[
-        ("id", text(t, "/id")),
-        ("name", text(t, "/name")),
-        ("role", text(t, "/role")),
-        ("expires", time(t, "/ends_at")),
-    ]);
-    match t["token"].as_str() {
+fn added(AddedView { token, kept: t }: &AddedView) -> String {
+    let what =
+        pairs(&[("id", text(&t.id)), ("name", text(&t.name)), ("role", text(&t.role)), ("expires", time(&t.ends_at))]);
+    match token {
         Some(token) => format!("{what}token  {token}\nStore it now: it can't be shown again.\n"),
         None => {
             format!(

@@ -4,10 +4,12 @@ use clap::{Args, Subcommand};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use brigade_api::webhook::{WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks as WebhookList};
+
 use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::table;
-use super::{Failure, Out, Session, items, span, text};
+use super::{Failure, Out, Session, span, text};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Webhooks {
@@ -63,7 +65,9 @@ pub struct Deliveries {
 pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Result<(), Failure> {
     let (client, path) = (&session.client, |id: &str| format!("/v1/webhooks/{}", escape(id)));
     match action {
-        Webhooks::List => session.print(out, &client.get("/v1/webhooks").await?, |a| format_webhooks(items(a))),
+        Webhooks::List => {
+            session.print(out, &client.get("/v1/webhooks").await?, |all: &WebhookList| format_webhooks(&all.items))
+        }
         Webhooks::Put { id, url, shop, rotate_secret } => {
             let body = json!({ "url": url, "shop": shop, "rotate_secret": rotate_secret });
             session.print(out, &client.send(Method::PUT, &path(&id), body).await?, format_stored)
@@ -71,7 +75,7 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
         Webhooks::Remove { id, confirm } => {
             confirm.ask(&format!("remove webhook {id} and its pending messages"))?;
             let answer = client.send(Method::DELETE, &path(&id), json!({})).await?;
-            session.print(out, &answer, |_| format!("Removed webhook {id}\n"))
+            session.print(out, &answer, |_: &Value| format!("Removed webhook {id}\n"))
         }
         Webhooks::Deliveries(Deliveries { id, state, order, before }) => {
             let filters = [("state", state), ("order", order), ("before", before.map(|n| n.to_string()))];
@@ -83,36 +87,30 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
         Webhooks::Redeliver { id, number } => {
             let answer =
                 client.send(Method::POST, &format!("{}/redelivery", path(&id)), json!({ "number": number })).await?;
-            session.print(out, &answer, |_| format!("Queued. See `brigade ctl webhooks deliveries {id}`\n"))
+            session.print(out, &answer, |_: &Value| format!("Queued. See `brigade ctl webhooks deliveries {id}`\n"))
         }
     }
 }
 
-fn format_webhooks(webhooks: &[Value]) -> String {
-    let row = |w| ["/id", "/url", "/shop", "/pending", "/delivered", "/failed"].map(|field| text(w, field));
+fn format_webhooks(webhooks: &[WebhookView]) -> String {
+    let row = |w: &WebhookView| {
+        [text(&w.id), text(&w.url), text(&w.shop), text(w.pending), text(w.delivered), text(w.failed)]
+    };
     table(["WEBHOOK", "URL", "SHOP", "PENDING", "DELIVERED", "FAILED"], webhooks.iter().map(row))
 }
 
-fn format_stored(webhook: &Value) -> String {
+fn format_stored(webhook: &WebhookView) -> String {
     let table = format_webhooks(std::slice::from_ref(webhook));
-    match webhook["secret"].as_str() {
+    match &webhook.secret {
         Some(secret) => format!("{table}secret  {secret}\nStore it now: it can't be shown again.\n"),
         None => format!("{table}The secret is unchanged. If it is lost, use --rotate-secret.\n"),
     }
 }
 
-fn format_deliveries(answer: &Value) -> String {
-    let row = |d| {
-        let (order, status) = (text(d, "/message/data/id"), text(d, "/message/data/status"));
-        [
-            text(d, "/number"),
-            order,
-            status,
-            text(d, "/state"),
-            text(d, "/attempts"),
-            span(d, "/due_in_ms"),
-            text(d, "/result"),
-        ]
+fn format_deliveries(log: &WebhookDeliveries) -> String {
+    let row = |d: &WebhookDelivery| {
+        let (order, status) = (text(&d.message.data.id), text(&d.message.data.status));
+        [text(d.number), order, status, text(&d.state), text(d.attempts), span(d.due_in_ms), text(&d.result)]
     };
-    table(["NUMBER", "ORDER", "STATUS", "STATE", "ATTEMPTS", "DUE IN", "LAST RESULT"], items(answer).iter().map(row))
+    table(["NUMBER", "ORDER", "STATUS", "STATE", "ATTEMPTS", "DUE IN", "LAST RESULT"], log.items.iter().map(row))
 }

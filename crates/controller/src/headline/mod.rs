@@ -24,6 +24,8 @@ use crate::site::SiteConfig;
 
 use question::{describe_question, find_most_urgent, join, name_order};
 
+pub use brigade_api::kitchen::headline::Level;
+
 pub use observer::{Observer, ReplicaFacts};
 
 /// Maximum total size of the headline messages that are sent to a tablet, in bytes. They are sent as part of a lease message, which is
@@ -36,29 +38,7 @@ const NEXT_ORDERS: usize = 4;
 /// The steps that every pizza needs. If several steps are stalled, the headline reports the one that comes first in this list.
 const STAGES: [Action; 3] = [Action::Finish, Action::Bake, Action::Prep];
 
-/// A human-readable summary of the kitchen's state.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Headline {
-    pub level: Level,
-    /// The headline in English. Times are in the site's time zone.
-    pub text: String,
-    /// The messages that make up `text`, for translation into other languages.
-    pub messages: Vec<Message>,
-    /// Time when the next order is expected to be ready (RFC 3339, UTC). Present only if the headline mentions this time.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub next_order_at: Option<String>,
-    /// Ovens that contain a pizza or are being loaded. They must be emptied by hand if control is lost.
-    pub ovens_in_use: Vec<String>,
-}
-
-/// Severity of a headline. `warning` means that the kitchen is cooking, but needs attention. `alarm` means that it has stopped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Level {
-    Ok,
-    Warning,
-    Alarm,
-}
+brigade_api::define_headline!();
 
 /// Everything that the headline depends on.
 #[derive(Clone, Debug, Default)]

@@ -1,9 +1,8 @@
 //! Status of a node, including whether it is in charge of the devices. Used only for the API, metrics and logs.
 
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-
 use brigade_kitchen::{Epoch, NodeId};
+
+pub use brigade_api::kitchen::status::BackendProblem;
 
 /// Whether a node is in charge of the devices, along with its connections and counters.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,16 +36,6 @@ pub struct BrokerStatus {
     pub url: String,
     /// Whether this node is connected and subscribed.
     pub connected: bool,
-}
-
-/// Why the main backend's orders are not being made. `rejected`: the backend refuses the kitchen's requests, for example because of its
-/// token. `silent`: the exchanges have stopped. `lease_expired`: orders are waiting, but the backend has not renewed their lease.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum BackendProblem {
-    Rejected,
-    Silent,
-    LeaseExpired,
 }
 
 /// State of this node's connection to the main backend.

@@ -10,21 +10,9 @@ use brigade_types::webhook::{Delivery, DeliveryState, Secret, Webhook};
 
 use super::message::{WebhookMessage, format_secret, identify_message};
 
-/// An endpoint that is notified of order status changes.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct WebhookBody {
-    /// URL that receives the POST requests. Internal addresses are allowed only if they are listed in the `webhooks.allow` setting.
-    #[schema(max_length = 1_000, example = "https://shop.example/brigade")]
-    pub url: String,
-    /// Report only orders that were placed using an API token with this name. Default: all orders.
-    #[serde(default)]
-    #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$")]
-    pub shop: Option<String>,
-    /// Replace the secret of an existing webhook. The receiver may reject messages until it has the new secret. Those messages are retried.
-    #[serde(default)]
-    pub rotate_secret: bool,
-}
+pub use brigade_api::webhook::RedeliveryBody;
+
+brigade_api::define_webhook_body!();
 
 impl WebhookBody {
     /// Builds the webhook with a newly generated secret. `url` is the result of `Options::check_target`.
@@ -44,25 +32,7 @@ impl WebhookBody {
     }
 }
 
-/// A webhook.
-#[derive(Serialize, ToSchema)]
-pub struct WebhookView {
-    /// Webhook ID.
-    id: String,
-    /// URL of the receiver.
-    url: String,
-    /// If set, only orders placed using an API token with this name are reported. Null means all orders.
-    shop: Option<String>,
-    /// Number of messages that are waiting to be sent or retried.
-    pending: u64,
-    /// Number of successfully delivered messages in the delivery log.
-    delivered: u64,
-    /// Number of abandoned messages in the delivery log.
-    failed: u64,
-    /// Key for verifying signatures. It is returned only once, when it is generated.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub secret: Option<String>,
-}
+brigade_api::define_webhook_views!();
 
 impl WebhookView {
     /// Creates the API view of a webhook. The `generated` parameter is the secret that the current request created, if any. The view
@@ -72,22 +42,6 @@ impl WebhookView {
         let secret = generated.filter(|generated| **generated == secret).map(format_secret);
         Self { id, url, shop, pending, delivered, failed, secret }
     }
-}
-
-/// All webhooks.
-#[derive(Serialize, ToSchema)]
-pub struct Webhooks {
-    /// Webhooks, sorted by ID.
-    pub items: Vec<WebhookView>,
-}
-
-/// A request to resend messages. The messages keep their original IDs.
-#[derive(Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RedeliveryBody {
-    /// Number of the delivery to resend. Default: all pending and failed deliveries.
-    #[serde(default)]
-    pub number: Option<u64>,
 }
 
 /// Selects a page of the delivery log.
@@ -118,35 +72,6 @@ impl DeliveryQuery {
             && self.order.as_ref().is_none_or(|order| order.as_str() == delivery.notice.order)
             && self.before.is_none_or(|before| delivery.number < before)
     }
-}
-
-/// A page of the delivery log.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct WebhookDeliveries {
-    /// Deliveries, newest first.
-    pub items: Vec<WebhookDelivery>,
-}
-
-/// The delivery of one message to one webhook.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct WebhookDelivery {
-    /// Number of the delivery.
-    number: u64,
-    /// Value of the `webhook-id` header.
-    message_id: String,
-    /// `pending`, `delivered` or `failed`.
-    state: String,
-    /// Number of attempts so far.
-    attempts: u32,
-    /// Time of the last attempt.
-    attempted_at: Option<String>,
-    /// HTTP status or error of the last attempt.
-    result: Option<String>,
-    /// Time until a pending delivery is due, in milliseconds. Even when it is due, it is not sent while earlier messages about the same
-    /// order are pending.
-    due_in_ms: Option<u64>,
-    /// The message sent to the receiver.
-    message: WebhookMessage,
 }
 
 impl WebhookDelivery {

@@ -6,38 +6,10 @@ use serde::Serialize;
 use sha2::Sha256;
 use utoipa::ToSchema;
 
+use brigade_api::webhook::WebhookOrder;
 use brigade_types::webhook::{Delivery, Notice, Secret};
 
-/// The body of a webhook request.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct WebhookMessage {
-    /// `order.` followed by the lower-case status, such as `order.ready`.
-    r#type: String,
-    /// Time of the status change.
-    timestamp: String,
-    /// The order as it was at the time of the change.
-    data: WebhookOrder,
-}
-
-/// An order in a webhook message.
-#[derive(Debug, Serialize, ToSchema)]
-struct WebhookOrder {
-    /// Order ID.
-    id: String,
-    /// New status.
-    status: String,
-    /// Sequence number, which increases with each status change of the order. Use it to detect that a redelivered message carries an
-    /// outdated status.
-    sequence: u64,
-    /// Reason for the cancellation, return or failure.
-    reason: Option<String>,
-    /// Kitchen that the order is assigned to. Set only by the main backend.
-    kitchen: Option<String>,
-    /// Short number for the guest; empty if there is none.
-    display_number: String,
-    /// The client's reference; empty if there is none.
-    reference: String,
-}
+brigade_api::define_webhook_message!();
 
 impl WebhookMessage {
     pub fn of(delivery: &Delivery) -> Self {

@@ -18,9 +18,11 @@ use flate2::write::GzEncoder;
 use futures::future::join_all;
 use serde_json::{Value, json};
 
+use brigade_api::kitchen::cluster::ClusterView;
+
 use super::client::Client;
 use super::table::pairs;
-use super::{Failure, Out, Session, text};
+use super::{Failure, Out, Session, parse, text};
 use crate::web::rfc3339;
 
 /// Timeout for each request.
@@ -76,7 +78,7 @@ struct Replica {
 /// Collects the diagnostics, writes the archive and prints its path.
 pub async fn run(session: &Session, bundle: &DebugBundle, out: Out<'_>) -> Result<(), Failure> {
     let (urls, unreachable) = match session.client.get("/v1/cluster").await {
-        Ok(cluster) => (members(session.client.urls(), &cluster), None),
+        Ok(cluster) => (members(session.client.urls(), &parse(&cluster).unwrap_or_default()), None),
         // An archive is useful even if no replica is reachable: it records the connection errors.
         Err(failure @ Failure::Unreachable { .. }) => (session.client.urls().to_vec(), Some(failure)),
         Err(failure) => return Err(failure),
@@ -104,9 +106,9 @@ pub async fn run(session: &Session, bundle: &DebugBundle, out: Out<'_>) -> Resul
 }
 
 /// Returns the URLs in `named`, followed by the URLs of the remaining cluster members.
-pub fn members(named: &[String], cluster: &Value) -> Vec<String> {
+pub fn members(named: &[String], cluster: &ClusterView) -> Vec<String> {
     let scheme = named[0].split_once("://").map_or("http", |(scheme, _)| scheme);
-    let addresses = cluster["members"].as_array().into_iter().flatten().filter_map(|member| member["api"].as_str());
+    let addresses = cluster.members.iter().filter_map(|member| member.api.as_ref());
     let members: Vec<String> = addresses.map(|address| format!("{scheme}://{address}")).collect();
     let others = members.into_iter().filter(|url| !named.contains(url));
     named.iter().cloned().chain(others).collect()
@@ -115,15 +117,15 @@ pub fn members(named: &[String], cluster: &Value) -> Vec<String> {
 /// Removes duplicate responses from replicas that were reached at more than one address.
 fn remove_duplicates(replicas: Vec<Replica>) -> Vec<Replica> {
     let mut nodes = BTreeSet::new();
-    let is_new = |replica: &Replica| replica.cluster()["seen_by"].as_u64().is_none_or(|node| nodes.insert(node));
+    let is_new = |replica: &Replica| replica.cluster().is_none_or(|cluster| nodes.insert(cluster.seen_by));
     replicas.into_iter().filter(is_new).collect()
 }
 
 impl Replica {
-    /// Returns the replica's view of the cluster, or null if it is missing.
-    fn cluster(&self) -> Value {
+    /// Returns the replica's view of the cluster, or None if it is missing.
+    fn cluster(&self) -> Option<ClusterView> {
         let file = self.files.iter().find(|(name, _)| name == CLUSTER);
-        file.and_then(|(_, text)| serde_json::from_str(text).ok()).unwrap_or_default()
+        file.and_then(|(_, text)| serde_json::from_str(text).ok())
     }
 }
 
@@ -136,7 +138,7 @@ async fn ask(client: &Client, url: &str) -> Replica {
                 let text = if name.starts_with("orders-") { blank::redact_guests(&text) } else { text };
                 replica.files.push((name.to_owned(), text));
                 if name == CLUSTER {
-                    after = replica.cluster()["log"]["applied"].as_u64().unwrap_or(0).saturating_sub(RECENT_ENTRIES);
+                    after = replica.cluster().map_or(0, |cluster| cluster.log.applied.saturating_sub(RECENT_ENTRIES));
                 }
             }
             Err(why) => {
@@ -178,7 +180,7 @@ fn folder(url: &str) -> String {
 }
 
 fn default_name(replicas: &[Replica], wall: &str) -> String {
-    let kitchen = replicas.iter().map(Replica::cluster).find_map(|cluster| Some(folder(cluster["kitchen"].as_str()?)));
+    let kitchen = replicas.iter().find_map(Replica::cluster).map(|cluster| folder(&cluster.kitchen));
     let kitchen = kitchen.unwrap_or_else(|| "unreachable".to_owned());
     let time: String = wall.chars().take_while(|c| *c != '.').filter(|c| !":-Z".contains(*c)).collect();
     format!("brigade-{kitchen}-{time}Z.tar.gz")
@@ -211,13 +213,13 @@ fn now_ms() -> u64 {
 
 fn shown(answer: &Value) -> String {
     let size = answer["bytes"].as_u64().unwrap_or(0).div_ceil(1_024);
-    let mut lines = vec![("bundle", format!("{} ({size} KiB, {} files)", text(answer, "/file"), answer["files"]))];
+    let mut lines = vec![("bundle", format!("{} ({size} KiB, {} files)", text(&answer["file"]), answer["files"]))];
     for replica in answer["replicas"].as_array().into_iter().flatten() {
         let missing = replica["missing"].as_array().map_or(&[][..], Vec::as_slice);
         let why = missing
             .first()
-            .map_or(String::new(), |first| format!("; {} missing: {}", missing.len(), text(first, "/why")));
-        lines.push(("replica", format!("{}: {} files{why}", text(replica, "/url"), replica["files"])));
+            .map_or(String::new(), |first| format!("; {} missing: {}", missing.len(), text(&first["why"])));
+        lines.push(("replica", format!("{}: {} files{why}", text(&replica["url"]), replica["files"])));
     }
     lines.push(("note", "tokens, passwords and keys were removed; order IDs and people's names remain".to_owned()));
     pairs(&lines)

@@ -269,12 +269,12 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> Failure + use<> {
 }
 
 fn enrolled(a: &Value) -> String {
-    let (user, dir) = (text(a, "/user"), text(a, "/dir"));
+    let (user, dir) = (text(&a["user"]), text(&a["dir"]));
     let key = if a["key"] == "new" { "is new" } else { "was kept" };
     let password = if a["shared_user"].is_string() { nodes::SHARED_PASSWORD } else { "nodes/password-N" };
-    let signing_key = format!("{dir}/{} ({})", nodes::SIGNING_KEY, text(a, "/signing_key"));
+    let signing_key = format!("{dir}/{} ({})", nodes::SIGNING_KEY, text(&a["signing_key"]));
     let mut lines = vec![
-        ("enrolled", format!("{user} in kitchen {}; its key {key}", text(a, "/kitchen"))),
+        ("enrolled", format!("{user} in kitchen {}; its key {key}", text(&a["kitchen"]))),
         ("nodes", format!("copy {dir}/{password} to each node N, and set broker_user.password_file to its path")),
         (
             "signing",
@@ -285,7 +285,7 @@ fn enrolled(a: &Value) -> String {
             "brokers",
             format!(
                 "copy {PASSWORDS}, {RULES} and {CONFIGURATION} from {dir} to {} on each broker's machine",
-                text(a, "/broker_dir")
+                text(&a["broker_dir"])
             ),
         ),
     ];
@@ -294,7 +294,7 @@ fn enrolled(a: &Value) -> String {
             1,
             (
                 "device",
-                format!("copy {} to the device: it contains the configuration and the key", text(a, "/device_dir")),
+                format!("copy {} to the device: it contains the configuration and the key", text(&a["device_dir"])),
             ),
         );
     }
@@ -325,11 +325,11 @@ fn reload(a: &Value) -> String {
 }
 
 fn unenrolled(a: &Value) -> String {
-    let user = text(a, "/user");
+    let user = text(&a["user"]);
     pairs(&[
         (
             "unenrolled",
-            format!("{user}: deleted its key and removed its password from {}/{PASSWORDS}", text(a, "/dir")),
+            format!("{user}: deleted its key and removed its password from {}/{PASSWORDS}", text(&a["dir"])),
         ),
         ("mosquitto", reload(a)),
         ("kitchen", format!("still lists the device: run brigade ctl devices retire {user}")),

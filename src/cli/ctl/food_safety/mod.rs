@@ -10,10 +10,12 @@ use std::io::{BufReader, BufWriter, IsTerminal};
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
+
+use brigade_api::kitchen::food_safety::FoodPage;
 
 use super::orders::escape;
-use super::{Failure, Out, Session, items, text};
+use super::{Failure, Out, Session, text};
 use crate::clock::wall_ms;
 use crate::files;
 use crate::web::rfc3339;
@@ -62,7 +64,7 @@ pub async fn run(session: &Session, what: FoodSafety, out: Out<'_>) -> Result<()
         FoodSafety::Export { from, to, out: Some(path) } => {
             let records = export_to(session, from, to, &path).await?;
             let said = json!({ "records": records, "file": path.to_string_lossy() });
-            session.print(out, &said, |_| format!("Exported {records} records to {}\n", path.display()))
+            session.print(out, &said, |_: &Value| format!("Exported {records} records to {}\n", path.display()))
         }
         FoodSafety::Verify { file, live } => verify(session, &file, live, out).await,
     }
@@ -93,18 +95,19 @@ async fn export(
     let span = named("from", from) + &named("to", to);
     let (mut cursor, mut records) = ("0".to_owned(), 0);
     loop {
-        let page = session.client.get(&format!("/v1/food-safety?limit={PAGE}&cursor={cursor}{span}")).await?;
+        let page: FoodPage =
+            session.client.get_as(&format!("/v1/food-safety?limit={PAGE}&cursor={cursor}{span}")).await?;
         if records == 0 {
-            write!(out, "{}\r\n", text(&page, "/header"))?;
+            write!(out, "{}\r\n", text(&page.header))?;
         }
-        for item in items(&page) {
+        for line in page.items.iter().map(|item| item.get("line")) {
             // When not writing to a terminal, output each line verbatim, so that its hash remains valid.
-            let exact = item["line"].as_str().filter(|_| !is_terminal).map(str::to_owned);
-            write!(out, "{}\r\n", exact.unwrap_or_else(|| text(item, "/line")))?;
+            let exact = line.and_then(Value::as_str).filter(|_| !is_terminal).map(str::to_owned);
+            write!(out, "{}\r\n", exact.unwrap_or_else(|| text(line)))?;
         }
-        records += items(&page).len();
-        match page["next"].as_str() {
-            Some(next) => next.clone_into(&mut cursor),
+        records += page.items.len();
+        match page.next {
+            Some(next) => cursor = next,
             None => return Ok(records),
         }
     }
@@ -121,16 +124,19 @@ async fn verify(session: &Session, path: &Path, live: bool, out: Out<'_>) -> Res
     if live {
         said["behind"] = compare(session, &checked).await?.map_err(broken)?.into();
     }
-    session.print(out, &said, |said| sentence(&checked, said["behind"].as_u64()))
+    session.print(out, &said, |said: &Value| sentence(&checked, said["behind"].as_u64()))
 }
 
 /// Compares a verified file with the kitchen's records. If they match, returns how many newer records the kitchen has. Otherwise, the inner
 /// error describes the mismatch.
 async fn compare(session: &Session, checked: &Checked) -> Result<Result<u64, String>, Failure> {
     let cursor = checked.last.saturating_sub(1);
-    let page = session.client.get(&format!("/v1/food-safety?limit=1&cursor={cursor}")).await?;
-    let records = page["chain"]["records"].as_u64().unwrap_or(0);
-    let same = items(&page).first().is_some_and(|item| is(item, "seq", checked.last) && item["hash"] == *checked.hash);
+    let page: FoodPage = session.client.get_as(&format!("/v1/food-safety?limit=1&cursor={cursor}")).await?;
+    let records = page.chain.records;
+    let same = page
+        .items
+        .first()
+        .is_some_and(|item| has(item, "seq", &checked.last.to_string()) && has(item, "hash", &checked.hash));
     let Some(behind) = records.checked_sub(checked.last) else {
         return Ok(Err(format!(
             "the kitchen has only {records} records, but the file ends with record {}",
@@ -140,12 +146,12 @@ async fn compare(session: &Session, checked: &Checked) -> Result<Result<u64, Str
     if checked.records > 0 && !same {
         return Ok(Err(format!("the kitchen's record {} is different or missing", checked.last)));
     }
-    let ends_alike = behind > 0 || page["chain"]["head"] == *checked.hash;
+    let ends_alike = behind > 0 || page.chain.head == checked.hash;
     Ok(if ends_alike { Ok(behind) } else { Err("the kitchen's last hash is different".to_owned()) })
 }
 
-fn is(item: &Value, name: &str, number: u64) -> bool {
-    item[name].as_str().is_some_and(|text| text == number.to_string())
+fn has(record: &Map<String, Value>, column: &str, text: &str) -> bool {
+    record.get(column).is_some_and(|value| value == text)
 }
 
 fn sentence(checked: &Checked, behind: Option<u64>) -> String {

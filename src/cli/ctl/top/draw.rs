@@ -43,10 +43,11 @@ pub fn draw(frame: &mut Frame, screen: &Screen) {
 
 /// Draws the devices in the upper part, and orders, cluster and incidents in the lower part.
 fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
+    let capacity = screen.seen.kitchen.capacity;
     let columns = [
-        (head::stage(screen, "before the ovens", "prep"), line::robots(screen, "robot.before_oven")),
-        (head::stage(screen, "ovens", "bake"), line::ovens(screen)),
-        (head::stage(screen, "after the ovens", "finish"), line::robots(screen, "robot.after_oven")),
+        (head::stage("before the ovens", capacity.prep), line::robots(screen, "robot.before_oven")),
+        (head::stage("ovens", capacity.bake), line::ovens(screen)),
+        (head::stage("after the ovens", capacity.finish), line::robots(screen, "robot.after_oven")),
     ];
     let rows = columns.iter().map(|(_, cells)| cells.len()).max().unwrap_or(0).max(1) + 2;
     let rows = u16::try_from(rows).unwrap_or(u16::MAX).min(area.height / 2);
@@ -58,11 +59,7 @@ fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
         column(frame, area, screen, title, cells);
     }
     frame.render_widget(
-        Paragraph::new(in_one_line(
-            screen,
-            &head::stage(screen, "cameras", "inspect"),
-            &line::robots(screen, "camera"),
-        )),
+        Paragraph::new(in_one_line(screen, &head::stage("cameras", capacity.inspect), &line::robots(screen, "camera"))),
         cameras,
     );
     let [left, right] = Layout::horizontal([Constraint::Fill(3), Constraint::Fill(2)]).areas(lower);
@@ -83,7 +80,7 @@ fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
 /// Draws the incidents. Long lines are wrapped, not truncated.
 fn questions(frame: &mut Frame, area: Rect, screen: &Screen, with_details: bool) {
     let lines = rows::questions(screen, with_details);
-    let title = match super::super::items(&screen.seen.incidents).len() {
+    let title = match screen.seen.incidents.len() {
         0 => " questions: none ".to_owned(),
         count => format!(" questions: {count} "),
     };

@@ -3,9 +3,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use serde_json::Value;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use brigade_api::Items;
+use brigade_api::kitchen::cluster::{ClusterView, MemberView};
+use brigade_api::kitchen::device::DeviceView;
+use brigade_api::kitchen::headline::Headline;
+use brigade_api::kitchen::incident::IncidentView;
+use brigade_api::kitchen::order::{OrderPage, OrderView};
+use brigade_api::kitchen::status::{KitchenView, StatisticsView};
 
 use super::super::client::Client;
+use super::super::cluster::find_leader;
 
 /// Request timeout. Kept short so that the view fails over quickly if a replica hangs.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -13,25 +23,46 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// State of the kitchen, as returned by one replica's API.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
-    /// URL of the replica.
-    pub url: String,
+    /// The replica's URL and its whole responses, for `--json`.
+    pub json: Value,
     /// `/v1/cluster`
-    pub cluster: Value,
+    pub cluster: ClusterView,
     /// `/v1/kitchen`
-    pub kitchen: Value,
-    /// `/v1/headline`, or null if the replica does not provide it
-    pub headline: Value,
+    pub kitchen: KitchenView,
+    /// `/v1/headline`, or None if the replica does not provide it
+    pub headline: Option<Headline>,
     /// `/v1/devices`
-    pub devices: Value,
+    pub devices: Vec<DeviceView>,
     /// `/v1/orders`: the oldest open orders
-    pub orders: Value,
+    pub orders: Vec<OrderView>,
     /// `/v1/incidents`: the open incidents
-    pub incidents: Value,
+    pub incidents: Vec<IncidentView>,
     /// `/v1/statistics`
-    pub statistics: Value,
+    pub statistics: StatisticsView,
     /// True if the replica's `/readyz` check fails. Either the replica is partitioned from the others, or no replica is in charge of the
     /// kitchen.
     pub is_cut_off: bool,
+}
+
+impl Seen {
+    /// Parses the responses in `json`. They don't include the headline and the readiness.
+    pub fn parse(json: Value) -> Result<Self, String> {
+        Ok(Self {
+            cluster: parse(&json["cluster"])?,
+            kitchen: parse(&json["kitchen"])?,
+            headline: None,
+            devices: parse::<Items<_>>(&json["devices"])?.items,
+            orders: parse::<OrderPage>(&json["orders"])?.items,
+            incidents: parse::<Items<_>>(&json["incidents"])?.items,
+            statistics: parse(&json["statistics"])?,
+            is_cut_off: false,
+            json,
+        })
+    }
+}
+
+fn parse<T: DeserializeOwned>(json: &Value) -> Result<T, String> {
+    T::deserialize(json).map_err(|error| error.to_string())
 }
 
 /// Tracks the known replicas and which one to read from next.
@@ -60,7 +91,7 @@ impl<'a> Link<'a> {
                 Ok(seen) => {
                     self.learn(&seen.cluster);
                     self.select_leader(&seen.cluster);
-                    if seen.cluster["leader"].is_u64() && !seen.is_cut_off {
+                    if seen.cluster.leader.is_some() && !seen.is_cut_off {
                         return Ok(seen);
                     }
                     // This replica may be cut off, so try the others too.
@@ -79,20 +110,20 @@ impl<'a> Link<'a> {
     async fn read_from(&self, url: &str) -> Result<Seen, String> {
         let kitchen = self.ask(url, "/v1/kitchen?consistency=stale").await?;
         // Earlier releases support neither scheduled orders nor the `active` filter.
-        let status = if kitchen["scheduled_orders"].is_null() { "open" } else { "active" };
-        Ok(Seen {
-            url: url.to_owned(),
-            cluster: self.ask(url, "/v1/cluster").await?,
-            kitchen,
-            headline: super::super::alarm::read_headline(self.client, url).await,
-            devices: self.ask(url, "/v1/devices?consistency=stale").await?,
-            orders: self
-                .ask(url, &format!("/v1/orders?status={status}&order=oldest&limit=100&consistency=stale"))
-                .await?,
-            incidents: self.ask(url, "/v1/incidents?open=true&consistency=stale").await?,
-            statistics: self.ask(url, "/v1/statistics?consistency=stale").await?,
-            is_cut_off: self.client.read(url, "/readyz", TIMEOUT).await.is_err(),
-        })
+        let status = if parse::<KitchenView>(&kitchen)?.scheduled_orders.is_none() { "open" } else { "active" };
+        let cluster = self.ask(url, "/v1/cluster").await?;
+        let headline = super::super::alarm::read_headline(self.client, url).await;
+        let devices = self.ask(url, "/v1/devices?consistency=stale").await?;
+        let orders =
+            self.ask(url, &format!("/v1/orders?status={status}&order=oldest&limit=100&consistency=stale")).await?;
+        let incidents = self.ask(url, "/v1/incidents?open=true&consistency=stale").await?;
+        let statistics = self.ask(url, "/v1/statistics?consistency=stale").await?;
+        let is_cut_off = self.client.read(url, "/readyz", TIMEOUT).await.is_err();
+        let json = json!({
+            "replica": url, "cluster": cluster, "kitchen": kitchen, "devices": devices,
+            "orders": orders, "incidents": incidents, "statistics": statistics,
+        });
+        Ok(Seen { headline, is_cut_off, ..Seen::parse(json)? })
     }
 
     async fn ask(&self, url: &str, path: &str) -> Result<Value, String> {
@@ -102,27 +133,25 @@ impl<'a> Link<'a> {
 
     /// Directs the next read to the leader, because only the leader reports replication lag and broker status. If an earlier request to the
     /// leader failed, keeps using the current replica, since the leader's advertised address may be unreachable from this machine.
-    fn select_leader(&mut self, cluster: &Value) {
-        let leader = cluster["leader"].as_u64();
+    fn select_leader(&mut self, cluster: &ClusterView) {
+        let leader = cluster.leader;
         if leader != self.leader {
             self.failed.clear();
             self.leader = leader;
         }
-        let members = cluster["members"].as_array().into_iter().flatten();
-        let member = members.into_iter().find(|member| leader.is_some() && member["node"].as_u64() == leader);
-        let url = member.map(|member| self.url(member));
+        let url = find_leader(cluster).map(|member| self.url(member));
         let at = url.and_then(|url| self.urls.iter().position(|known| *known == url && !self.failed.contains(known)));
         self.at = at.unwrap_or(self.at);
     }
 
-    fn url(&self, member: &Value) -> String {
+    fn url(&self, member: &MemberView) -> String {
         let scheme = self.urls[0].split_once("://").map_or("http", |(scheme, _)| scheme);
-        format!("{scheme}://{}", member["api"].as_str().unwrap_or_default())
+        format!("{scheme}://{}", member.api.as_deref().unwrap_or_default())
     }
 
     /// Learns the other replicas' addresses, so that the view keeps working if the replica given by `--api` fails.
-    fn learn(&mut self, cluster: &Value) {
-        for member in cluster["members"].as_array().into_iter().flatten() {
+    fn learn(&mut self, cluster: &ClusterView) {
+        for member in &cluster.members {
             let url = self.url(member);
             if !self.urls.contains(&url) {
                 self.urls.push(url);

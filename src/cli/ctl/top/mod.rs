@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::watch;
 
 use super::{Failure, Out, Session};
@@ -63,7 +63,7 @@ pub async fn run(session: &Session, top: &Top, out: Out<'_>) -> Result<(), Failu
     let has_colours = std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let screen = Screen { seen, has_colours, ..Screen::default() };
     if top.once {
-        return session.print(out, &as_json(&screen.seen), |_| print(&screen, PRINT_SIZE));
+        return session.print(out, &screen.seen.json, |_: &Value| print(&screen, PRINT_SIZE));
     }
     if session.json || !io::stdout().is_terminal() || !io::stdin().is_terminal() {
         return Err(Failure::NoTerminal);
@@ -114,13 +114,6 @@ fn handle_input(screen: &mut Screen, input: Option<Input>) -> bool {
         Some(Input::Size) => true,
         None => false,
     }
-}
-
-fn as_json(seen: &Seen) -> Value {
-    json!({
-        "replica": seen.url, "cluster": seen.cluster, "kitchen": seen.kitchen, "devices": seen.devices,
-        "orders": seen.orders, "incidents": seen.incidents, "statistics": seen.statistics,
-    })
 }
 
 /// Returns the screen as lines of text.

@@ -1,8 +1,12 @@
 //! Builds the tables for the panes as rows of text.
 
-use serde_json::{Value, json};
+use brigade_api::kitchen::cluster::{BrokerView, MemberView};
+use brigade_api::kitchen::device::DeviceView;
+use brigade_api::kitchen::incident::IncidentView;
+use brigade_api::kitchen::order::OrderView;
+use brigade_api::kitchen::pizza::PizzaView;
 
-use super::super::{items, span, text};
+use super::super::{span, text};
 use super::line;
 use super::paint::Tone;
 use super::screen::Screen;
@@ -21,32 +25,27 @@ pub struct Table {
 }
 
 /// Formats a countdown, subtracting the time that has passed since the data was fetched.
-pub fn remaining(screen: &Screen, value: &Value, pointer: &str) -> String {
-    shifted(value, pointer, -screen.age_ms)
+pub fn remaining(screen: &Screen, ms: Option<i64>) -> String {
+    span(ms.map(|ms| ms.saturating_sub(screen.age_ms)))
 }
 
 /// Formats an elapsed time, adding the time that has passed since the data was fetched.
-fn elapsed(screen: &Screen, value: &Value, pointer: &str) -> String {
-    shifted(value, pointer, screen.age_ms)
-}
-
-fn shifted(value: &Value, pointer: &str, by_ms: i64) -> String {
-    let ms = value.pointer(pointer).and_then(Value::as_i64).map(|ms| ms.saturating_add(by_ms));
-    ms.map_or_else(|| "-".to_owned(), |ms| span(&json!({ "ms": ms }), "/ms"))
+fn elapsed(screen: &Screen, ms: Option<i64>) -> String {
+    span(ms.map(|ms| ms.saturating_add(screen.age_ms)))
 }
 
 /// Returns the open orders, oldest first.
 pub fn orders(screen: &Screen) -> Table {
-    let row = |order: &Value| {
-        let pizzas = order["pizzas"].as_array().map_or(&[][..], Vec::as_slice);
-        let packed = pizzas.iter().filter(|pizza| pizza["state"] == "PACKED").count();
-        let is_late = order["promised_in_ms"].as_i64().is_some_and(|ms| ms < screen.age_ms);
+    let row = |order: &OrderView| {
+        let pizzas = &order.pizzas;
+        let packed = pizzas.iter().filter(|pizza| pizza.state == "PACKED").count();
+        let is_late = order.promised_in_ms.is_some_and(|ms| ms < screen.age_ms);
         let cells = [
-            text(order, "/id"),
-            text(order, "/status"),
+            text(&order.id),
+            text(&order.status),
             format!("{packed}/{}", pizzas.len()),
-            elapsed(screen, &json!({ "ms": age_ms(order) }), "/ms"),
-            remaining(screen, order, "/promised_in_ms"),
+            elapsed(screen, age_ms(order)),
+            remaining(screen, order.promised_in_ms),
             states(pizzas),
         ];
         (cells.to_vec(), if is_late { Tone::Bad } else { Tone::Plain })
@@ -54,21 +53,21 @@ pub fn orders(screen: &Screen) -> Table {
     Table {
         head: vec!["ORDER", "STATUS", "DONE", "AGE", "DUE IN", "PIZZAS"],
         widths: vec![14, 11, 4, 8, 8, 0],
-        rows: items(&screen.seen.orders).iter().map(row).collect(),
+        rows: screen.seen.orders.iter().map(row).collect(),
     }
 }
 
 /// Returns an order's age without using the local clock. The current time is computed as `promised_at - promised_in_ms`, and `placed_at` is
 /// subtracted from it. This way, both times come from the clock of the replica that accepted the order.
-fn age_ms(order: &Value) -> Option<i64> {
-    let at = |name: &str| i64::try_from(parse_rfc3339(order[name].as_str()?)?).ok();
-    Some(at("promised_at")? - order["promised_in_ms"].as_i64()? - at("placed_at")?)
+fn age_ms(order: &OrderView) -> Option<i64> {
+    let at = |time: &str| i64::try_from(parse_rfc3339(time)?).ok();
+    Some(at(&order.promised_at)? - order.promised_in_ms? - at(&order.placed_at)?)
 }
 
 /// Counts pizzas by state, for example `2 QUEUED 1 BAKING`.
-fn states(pizzas: &[Value]) -> String {
+fn states(pizzas: &[PizzaView]) -> String {
     let mut counts: Vec<(String, usize)> = Vec::new();
-    for state in pizzas.iter().map(|pizza| text(pizza, "/state")) {
+    for state in pizzas.iter().map(|pizza| text(&pizza.state)) {
         match counts.iter_mut().find(|(known, _)| *known == state) {
             Some((_, count)) => *count += 1,
             None => counts.push((state, 1)),
@@ -79,47 +78,46 @@ fn states(pizzas: &[Value]) -> String {
 
 /// Returns all devices.
 pub fn devices(screen: &Screen) -> Table {
-    let row = |device: &Value| {
-        let lanes = device["lanes"].as_array().map_or(&[][..], Vec::as_slice);
-        let work = lanes.iter().map(line::work).filter(|work| !work.is_empty()).collect::<Vec<_>>().join(", ");
-        let done = format!("{}/{}", device["successes_total"], device["failures_total"]);
+    let row = |device: &DeviceView| {
+        let work = device.lanes.iter().map(line::work).filter(|work| !work.is_empty()).collect::<Vec<_>>().join(", ");
+        let done = format!("{}/{}", device.successes_total, device.failures_total);
         let cells = [
-            text(device, "/id"),
-            text(device, "/kind").replace("robot.", ""),
-            text(device, "/state"),
+            text(&device.id),
+            text(&device.kind).replace("robot.", ""),
+            text(&device.state),
             work,
             done,
-            text(device, "/errors"),
+            text(&device.errors),
         ];
         (cells.to_vec(), line::tone(device))
     };
     Table {
         head: vec!["DEVICE", "KIND", "STATE", "WORK", "DONE/BAD", "ERRORS"],
         widths: vec![10, 11, 11, 0, 8, 10],
-        rows: items(&screen.seen.devices).iter().map(row).collect(),
+        rows: screen.seen.devices.iter().map(row).collect(),
     }
 }
 
 /// Returns the replicas and brokers, as seen by the replica that served the request.
 pub fn cluster(screen: &Screen) -> Table {
     let cluster = &screen.seen.cluster;
-    let member = |member: &Value| {
-        let lag = member["lag"].as_u64();
-        let tone = match (member["role"].as_str(), lag) {
-            (Some("leader"), _) => Tone::Good,
+    let member = |member: &MemberView| {
+        let lag = member.lag;
+        let tone = match (member.role.as_str(), lag) {
+            ("leader", _) => Tone::Good,
             (_, Some(lag)) if lag > 1_000 => Tone::Warning,
             _ => Tone::Plain,
         };
-        let name = format!("node {}", member["node"]);
-        (vec![name, text(member, "/role"), text(member, "/lag"), text(member, "/api")], tone)
+        let name = format!("node {}", member.node);
+        (vec![name, text(&member.role), text(member.lag), text(&member.api)], tone)
     };
-    let broker = |(n, broker): (usize, &Value)| {
-        let is_up = broker["connected"] == true;
+    let broker = |(n, broker): (usize, &BrokerView)| {
+        let is_up = broker.connected;
         let (word, tone) = if is_up { ("connected", Tone::Plain) } else { ("no connection", Tone::Bad) };
-        (vec![format!("broker {}", n + 1), word.to_owned(), "-".to_owned(), text(broker, "/url")], tone)
+        (vec![format!("broker {}", n + 1), word.to_owned(), "-".to_owned(), text(&broker.url)], tone)
     };
-    let members = cluster["members"].as_array().into_iter().flatten().map(member);
-    let brokers = cluster["tenure"]["brokers"].as_array().into_iter().flatten().enumerate().map(broker);
+    let members = cluster.members.iter().map(member);
+    let brokers = cluster.tenure.brokers.iter().enumerate().map(broker);
     Table {
         head: vec!["NAME", "ROLE", "LAG", "ADDRESS"],
         widths: vec![9, 13, 6, 0],
@@ -130,15 +128,15 @@ pub fn cluster(screen: &Screen) -> Table {
 /// Returns the open incidents. If `with_details` is true, each incident gets a second line of text. That line shows its age, the possible
 /// decisions, and the time until the kitchen decides automatically.
 pub fn questions(screen: &Screen, with_details: bool) -> Vec<String> {
-    let one = |incident: &Value| {
-        let question = format!("{:>3} {}", text(incident, "/id"), text(incident, "/question"));
+    let one = |incident: &IncidentView| {
+        let question = format!("{:>3} {}", incident.id, text(&incident.question));
         let more = format!(
             "    open for {}; automatic answer in {}; options: {}",
-            elapsed(screen, incident, "/raised_ago_ms"),
-            remaining(screen, incident, "/decides_itself_in_ms"),
-            text(incident, "/decisions")
+            elapsed(screen, Some(incident.raised_ago_ms)),
+            remaining(screen, incident.decides_itself_in_ms),
+            text(&incident.decisions)
         );
         if with_details { vec![question, more] } else { vec![question] }
     };
-    items(&screen.seen.incidents).iter().flat_map(one).collect()
+    screen.seen.incidents.iter().flat_map(one).collect()
 }

@@ -2,7 +2,9 @@
 
 use std::path::PathBuf;
 
-use serde_json::Value;
+use brigade_api::fields::Extensible::Known;
+use brigade_api::kitchen::device::ConveyorView;
+use brigade_api::kitchen::headline::{Headline, Level};
 
 use super::link::Seen;
 use super::print;
@@ -12,22 +14,18 @@ fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden/top")
 }
 
-/// A kitchen at dinner time, with a late order, a lost camera, an open incident and a disconnected broker.
+/// A kitchen at dinner time, with a late order, a lost camera, an open incident and a disconnected broker. Its responses have
+/// only the fields of the first release.
 fn dinner() -> Screen {
     let text = std::fs::read_to_string(folder().join("kitchen.json")).expect("the golden kitchen can be read");
-    let all: Value = serde_json::from_str(&text).expect("the golden kitchen is JSON");
-    let seen = Seen {
-        url: "http://10.0.0.12:7400".to_owned(),
-        cluster: all["cluster"].clone(),
-        kitchen: all["kitchen"].clone(),
-        headline: serde_json::json!({ "level": "warning", "text": "Something was left in robot2. Remove it." }),
-        devices: all["devices"].clone(),
-        orders: all["orders"].clone(),
-        incidents: all["incidents"].clone(),
-        statistics: all["statistics"].clone(),
-        is_cut_off: false,
-    };
+    let mut seen = Seen::parse(serde_json::from_str(&text).expect("the golden kitchen is JSON")).unwrap();
+    seen.headline = headline(Level::Warning, "Something was left in robot2. Remove it.");
     Screen { seen, has_colours: true, ..Screen::default() }
+}
+
+fn headline(level: Level, text: &str) -> Option<Headline> {
+    let (level, text) = (Known(level), text.to_owned());
+    Some(Headline { level, text, messages: Vec::new(), next_order_at: None, ovens_in_use: Vec::new() })
 }
 
 fn assert_matches_golden_file(name: &str, screen: &Screen, size: (u16, u16)) {
@@ -63,10 +61,10 @@ fn alarm_is_shown_if_no_replica_controls_kitchen() {
     screen.seen.is_cut_off = true;
     let election = print(&screen, (80, 24));
     assert!(election.contains("Switching to another") && !election.contains("by hand"), "{election}");
-    screen.seen.headline = serde_json::Value::Null;
+    screen.seen.headline = None;
     assert!(print(&screen, (80, 24)).contains("Nobody controls the kitchen. Stop the robots"));
     let text = "Nobody controls the kitchen. Stop the robots with their own buttons. Take the pizzas out of oven1, oven2 by hand.";
-    screen.seen.headline = serde_json::json!({ "level": "alarm", "text": text });
+    screen.seen.headline = headline(Level::Alarm, text);
     assert_matches_golden_file("nobody", &screen, (80, 24));
 }
 
@@ -102,8 +100,8 @@ fn faults_use_reverse_video_when_colours_are_disabled() {
 #[test]
 fn conveyor_countdown_warns_that_pizza_will_fall_rather_than_burn() {
     let mut screen = dinner();
-    for device in screen.seen.devices["items"].as_array_mut().unwrap() {
-        device["conveyor"] = serde_json::json!({ "travel_ms": 150_000, "spacing_ms": 45_000, "exit_ms": 45_000 });
+    for device in &mut screen.seen.devices {
+        device.conveyor = Some(ConveyorView { travel_ms: 150_000, spacing_ms: 45_000, exit_ms: 45_000 });
     }
     assert!(print(&screen, (80, 24)).contains("40.1.0 FALLS 16s"));
 }

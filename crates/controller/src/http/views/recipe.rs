@@ -16,112 +16,13 @@ use brigade_protocol::Id;
 
 use super::words::NMinusOneWord;
 
-/// A recipe on the menu.
-#[derive(Clone, Debug, Serialize)]
-pub struct RecipeView {
-    /// Recipe ID, as used in orders.
-    pub id: String,
-    /// Version of the recipe. It increases with each change.
-    pub version: u32,
-    /// The writable fields.
-    #[serde(flatten)]
-    pub body: RecipeBody,
-}
+brigade_api::define_recipe_view!();
 
-/// A recipe to create or replace. Its ID is in the path.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RecipeBody {
-    /// Display name.
-    #[schema(max_length = 200)]
-    pub title: String,
-    /// Time that a before-oven robot needs to prepare the pizza, including dough and toppings, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    pub prep_ms: Millis,
-    /// Time needed to put the pizza into the oven or take it out, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    pub transfer_ms: Millis,
-    /// Baking time, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    pub bake_ms: Millis,
-    /// How long a baked pizza may stay in the oven before it burns, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    pub window_ms: Millis,
-    /// How long a prepared pizza may wait before its dough is stale, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    pub stale_ms: Millis,
-    /// Time to slice and pack the pizza, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    pub finish_ms: Millis,
-    /// Name of the oven program.
-    #[schema(max_length = 100)]
-    pub oven_program: String,
-    /// Steps after which a camera inspects the pizza. Default: none.
-    #[serde(default)]
-    pub gates: GatesBody,
-    /// Allergens in the base pizza, excluding options. Each is a tag such as `gluten`.
-    #[serde(default)]
-    #[schema(value_type = Vec<AllergenId>, max_items = 48)]
-    pub allergens: Allergens,
-    /// Amount of each ingredient for one pizza, from 1 to 1,000,000,000. Choose one unit for each ingredient, such as grams.
-    #[serde(default)]
-    #[schema(value_type = BTreeMap<IngredientId, u64>)]
-    pub uses: Amounts,
-    /// Available sizes, keyed by ID (at most 48). The recipe's durations apply to all sizes.
-    #[serde(default)]
-    pub sizes: BTreeMap<OptionId, RecipeSize>,
-    /// Available options, keyed by ID (at most 48). List only options that all of the kitchen's robots support.
-    #[serde(default)]
-    pub options: BTreeMap<OptionId, RecipeOption>,
-    /// An arbitrary JSON object, up to 1,024 bytes and 8 levels deep. Devices receive it as `recipe_params`.
-    #[serde(default)]
-    #[schema(value_type = Object)]
-    pub params: FreeParams,
-    /// Price shown on the menu.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub price: Option<Price>,
-    /// Oven temperatures at which the pizza may be baked. A bake outside this range has failed. Default: 120 °C or more. Requires rules
-    /// version 8.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bake_temp_c: Option<TemperatureRange>,
-}
+brigade_api::define_recipe_bodies!();
 
-/// Camera inspection settings for each step.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, default)]
-pub struct GatesBody {
-    /// Inspection after preparation.
-    pub prep: GateBody,
-    /// Inspection after baking.
-    pub bake: GateBody,
-    /// Inspection after packing.
-    pub finish: GateBody,
-}
-
-/// Whether a camera inspects the pizza after a step.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum GateBody {
-    /// No inspection.
-    #[default]
-    None,
-    /// Optional inspection. If there is no result, work on the pizza continues, and the pizza is marked as unverified.
-    Wanted,
-    /// Required inspection. If the camera gives no result, a person must decide whether the pizza is good.
-    Required,
-}
-
-/// The schema is written by hand. `RecipeBody` rejects unknown fields, so a derived schema would not allow `id` and `version`.
 impl PartialSchema for RecipeView {
     fn schema() -> RefOr<Schema> {
-        let RefOr::T(Schema::Object(body)) = RecipeBody::schema() else { unreachable!("a struct with named fields") };
-        let body = ObjectBuilder::from(body).additional_properties(None::<RefOr<Schema>>);
-        let body = body.property("id", Id::schema()).required("id");
-        let version = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0));
-        let body = body
-            .property("version", version.description(Some("Version of the recipe. It increases with each change.")))
-            .required("version");
-        body.description(Some("A recipe on the menu.")).into()
+        brigade_api::kitchen::recipe::RecipeView::schema()
     }
 }
 

@@ -10,7 +10,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
 
@@ -22,6 +22,8 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 use brigade_web::timestamp::Moment;
 use reader::{Reader, Record};
+
+use brigade_api::kitchen::food_safety::{ChainView, FoodPage};
 
 /// Maximum number of records per page.
 const PAGE_MAX: usize = 500;
@@ -64,30 +66,6 @@ enum Format {
     Json,
     /// A CSV file.
     Csv,
-}
-
-/// A page of food-safety records.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct FoodPage {
-    /// The records on this page. Each record has a field for every non-empty column, plus a `line` field that contains the exact text that
-    /// was hashed.
-    #[schema(value_type = Vec<std::collections::BTreeMap<String, String>>)]
-    items: Vec<Map<String, Value>>,
-    /// Value of `cursor` for the next page. Null on the last page.
-    next: Option<String>,
-    /// Column names, as in the first line of the CSV file.
-    header: String,
-    /// Head of the hash chain.
-    chain: ChainView,
-}
-
-/// Head of the hash chain that links all records.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct ChainView {
-    /// Number of records written so far, including those that have since been deleted.
-    records: u64,
-    /// Hash of the last record.
-    head: String,
 }
 
 /// Requested range of record numbers, from `after` (exclusive) to `last` (inclusive).

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 static ENGLISH: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
@@ -11,7 +11,7 @@ static ENGLISH: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
 });
 
 /// A language-independent message. Its translations are in `/text/en.json` and `/text/de.json`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Message {
     /// Translation key. Keys can change between releases.
     pub key: String,

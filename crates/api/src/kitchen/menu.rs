@@ -1,0 +1,63 @@
+//! The menu and the stock.
+
+use std::collections::BTreeMap;
+
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::Map;
+use utoipa::ToSchema;
+
+use brigade_protocol::offer::{Offer, SoldOut};
+use brigade_types::dish::Price;
+
+declare! {
+    define_menu_views, derive(Deserialize);
+
+    /// The menu as shops see it.
+    #[derive(Clone, Debug, Serialize, ToSchema)]
+    pub struct MenuView {
+        /// All recipes, including those that are sold out.
+        pub items: Vec<OfferView>,
+        /// Recipes, options and ingredients that have been manually marked as sold out.
+        #[serde(default)]
+        #[schema(required = true)]
+        pub marks: Vec<SoldOut>,
+    }
+
+    /// The stock of an ingredient. All amounts are in the unit that the recipes use for it.
+    #[derive(Clone, Debug, Serialize, ToSchema)]
+    pub struct IngredientView {
+        /// Ingredient ID.
+        pub id: String,
+        /// Amount in the kitchen: the counted stock or the total in the hoppers, whichever is higher. If neither is known, this field is null
+        /// and the stock is treated as unlimited.
+        pub level: Option<u64>,
+        /// Amount that each device reports in its hopper.
+        pub hoppers: BTreeMap<String, u64>,
+        /// Amount reserved for the pizzas of accepted orders. A pizza is counted only if it is due within a day and has not been prepared yet.
+        pub reserved: u64,
+        /// A `refill` incident is raised when the unreserved amount falls below this level.
+        pub low: u64,
+        /// Estimated time until less than one portion is left, in milliseconds. Null if the accepted orders will not use up the stock, or if
+        /// the line has stopped.
+        pub runs_out_in_ms: Option<u64>,
+        /// Like `runs_out_in_ms`, but for the total amount in the hoppers.
+        pub hoppers_empty_in_ms: Option<u64>,
+    }
+}
+
+/// A recipe with its sizes, options and availability.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OfferView {
+    /// Recipe ID.
+    pub recipe: String,
+    #[serde(flatten, deserialize_with = "read_offer")]
+    pub offer: Offer,
+}
+
+/// Reads an offer. A price with unknown fields is dropped, because `Price` rejects them, and a newer release may add one.
+pub(crate) fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D::Error> {
+    let mut fields = Map::deserialize(deserializer)?;
+    let price = fields.remove("price").and_then(|price| Price::deserialize(price).ok());
+    Ok(Offer { price, ..Offer::deserialize(fields).map_err(D::Error::custom)? })
+}

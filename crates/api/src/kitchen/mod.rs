@@ -1,0 +1,20 @@
+//! The types of a kitchen's API. Durations are in milliseconds, and their field names end in `_ms`.
+
+pub mod audit;
+pub mod cluster;
+pub mod device;
+pub mod event;
+pub mod food_safety;
+pub mod headline;
+pub mod history;
+pub mod hold;
+pub mod incident;
+pub mod log;
+pub mod menu;
+pub mod order;
+pub mod pizza;
+pub mod quote;
+pub mod recipe;
+pub mod status;
+pub mod token;
+pub mod words;

@@ -1,0 +1,126 @@
+//! Orders.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use brigade_types::Item;
+
+use super::pizza::PizzaView;
+use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
+use crate::fields::{Extensible, Keyword, MaybeAbsent};
+
+declare! {
+    define_order_views, derive(Deserialize);
+
+    /// An order with its pizzas.
+    #[derive(Clone, Debug, Default, Serialize, ToSchema)]
+    pub struct OrderView {
+        /// Client-supplied order ID.
+        pub id: String,
+        /// Order number: the log index of the entry that accepted the order. Later orders have higher numbers.
+        #[schema(value_type = u64)]
+        pub number: MaybeAbsent<u64>,
+        /// Short number that staff call out, such as `7`. It need not be unique.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 16)]
+        pub display_number: String,
+        /// Name of the guest.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 100)]
+        pub guest_name: String,
+        /// The shop's own reference for the order, in any format, such as `Shop/0042`.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 255)]
+        pub reference: String,
+        /// Status of the order. See `classic_status` for a simplified version with four values.
+        #[schema(value_type = OrderStatusWord)]
+        pub status: Keyword,
+        /// Simplified status: `completed` means READY or COLLECTED, and `failed` means CANCELLED, FAILED or RETURNED.
+        #[schema(value_type = ClassicStatusWord)]
+        pub classic_status: Keyword,
+        /// Origin of the order: `local` if it was placed at this kitchen, `backend` if the main backend assigned it.
+        #[schema(value_type = SourceWord)]
+        pub source: MaybeAbsent<String>,
+        /// Priority of the order. Orders with a higher number are made first.
+        pub priority: i8,
+        /// Items, one for each pizza.
+        #[schema(value_type = Vec<Item>)]
+        pub items: Vec<Extensible<Item>>,
+        /// The guest's note for the whole order. Treat it as untrusted input.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub note: Option<String>,
+        /// Time when the order was placed (RFC 3339, UTC).
+        pub placed_at: String,
+        /// Promised completion time (RFC 3339, UTC).
+        pub promised_at: String,
+        /// Requested completion time of a scheduled order (RFC 3339, UTC).
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub ready_at: Option<String>,
+        /// True if this is a scheduled order that is not yet due to start. Its status is ACCEPTED, but it is not in the queue.
+        #[serde(default)]
+        #[schema(required = true)]
+        pub scheduled: bool,
+        /// Deadline for changing a COLLECTED order back to READY (RFC 3339, UTC). Present only if the order is COLLECTED.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub undo_until: Option<String>,
+        /// Milliseconds until the promised time. Negative if the order is late. Present only while the order is open.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub promised_in_ms: Option<i64>,
+        /// Median estimate of the completion time (RFC 3339, UTC). Present while the kitchen is able to work on the order. When you list orders
+        /// or place a new order, the estimate may be up to 30 s old. In those responses, it may also be missing if the kitchen is under heavy
+        /// load.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub ready_at_p50: Option<String>,
+        /// 95th-percentile estimate of the completion time (RFC 3339, UTC). Present whenever `ready_at_p50` is.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub ready_at_p95: Option<String>,
+        /// Time when the order was closed (RFC 3339, UTC). Missing while the order is open.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub ended_at: Option<String>,
+        /// Time from placing the order to closing it, in milliseconds. Missing while the order is open.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub took_ms: Option<i64>,
+        /// How late the order was when it was closed, in milliseconds. Negative if it was early. Missing while the order is open.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub late_ms: Option<i64>,
+        /// Why the order failed, or was cancelled or returned.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub reason: Option<String>,
+        /// The current pizza for each item. If an item was remade, this is the replacement pizza.
+        #[serde(default)]
+        #[schema(required = true)]
+        pub pizzas: Vec<PizzaView>,
+        /// Pizzas that were discarded and will not be delivered.
+        #[serde(default)]
+        #[schema(required = true)]
+        pub discarded: Vec<DiscardedView>,
+    }
+
+    /// A discarded pizza, which will not be delivered.
+    #[derive(Clone, Debug, Serialize, ToSchema)]
+    pub struct DiscardedView {
+        /// Pizza ID.
+        pub id: String,
+        /// Why the pizza was discarded.
+        #[schema(value_type = SpoiledWord)]
+        pub reason: String,
+        /// True if the pizza had to be discarded because its device was on hold for too long.
+        #[serde(default)]
+        #[schema(required = true)]
+        pub held_too_long: bool,
+        /// State of the pizza before it was discarded.
+        #[schema(value_type = PizzaStateWord)]
+        pub state: String,
+        /// When the pizza was discarded, in milliseconds since the order was placed.
+        pub after_ms: i64,
+    }
+
+    /// A page of orders.
+    #[derive(Clone, Debug, Serialize, ToSchema)]
+    pub struct OrderPage {
+        /// Orders on this page.
+        pub items: Vec<OrderView>,
+        /// Value of `cursor` for the next page. Null on the last page.
+        pub next: Option<String>,
+    }
+}

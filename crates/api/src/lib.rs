@@ -1,0 +1,21 @@
+//! The request and response types of the HTTP APIs, with their OpenAPI schemas. The controller, the main backend and `brigade ctl` use
+//! them. This crate must not depend on a server, the state machine or a database.
+//!
+//! A client can read responses from any release with these types. Unknown fields are ignored, and enumerated values are plain strings.
+//! A field that is added to a response must therefore be an `Option`, a [`fields::MaybeAbsent`], or have `#[serde(default)]`.
+
+#[macro_use]
+mod declare;
+
+pub mod fields;
+mod items;
+pub mod kitchen;
+mod message;
+mod timestamp;
+mod wall;
+pub mod webhook;
+
+pub use items::Items;
+pub use message::Message;
+pub use timestamp::{Moment, Timestamp};
+pub use wall::{parse_rfc3339, rfc3339};
