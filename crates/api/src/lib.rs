@@ -7,6 +7,7 @@
 #[macro_use]
 mod declare;
 
+pub mod backend;
 pub mod fields;
 mod items;
 pub mod kitchen;

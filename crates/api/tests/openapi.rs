@@ -5,7 +5,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
 use brigade_api::kitchen::*;
-use brigade_api::{Items, webhook};
+use brigade_api::{Items, backend, webhook};
 
 const KITCHEN: &str = "openapi.json";
 const BACKEND: &str = "backend_openapi.json";
@@ -106,10 +106,25 @@ const KITCHEN_ONLY: &[Response] = &[
     ("Items_WhyView", convert::<Items<quote::WhyView>>),
     ("KitchenView", convert::<status::KitchenView>),
     ("LogPage", convert::<log::LogPage>),
+    ("Production", convert::<production::Production>),
     ("ReadyView", convert::<cluster::ReadyView>),
     ("RecipeView", convert::<recipe::RecipeView>),
     ("StatisticsView", convert::<status::StatisticsView>),
     ("TransferView", convert::<cluster::TransferView>),
+];
+
+const BACKEND_ONLY: &[Response] = &[
+    ("AddedView", convert::<backend::token::AddedView>),
+    ("AuditPage", convert::<backend::audit::AuditPage>),
+    ("HistoryView", convert::<backend::order::HistoryView>),
+    ("Items_EscalationView", convert::<Items<backend::operation::EscalationView>>),
+    ("Items_KitchenView", convert::<Items<backend::kitchen::KitchenView>>),
+    ("KitchenTokenView", convert::<backend::kitchen::KitchenTokenView>),
+    ("LogPage", convert::<backend::operation::LogPage>),
+    ("MenuView", convert::<backend::menu::MenuView>),
+    ("OrderPage", convert::<backend::order::OrderPage>),
+    ("QuoteView", convert::<backend::order::QuoteView>),
+    ("StatisticsView", convert::<backend::operation::StatisticsView>),
 ];
 
 /// Reads a sample of each response. Returns each sample, and the JSON that its type has kept.
@@ -123,21 +138,26 @@ fn read_samples(file: &str, responses: &[Response], content: Content) -> Vec<(Va
     responses.iter().map(read).collect()
 }
 
+fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
+    let kitchen = read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY].concat(), content);
+    [kitchen, read_samples(BACKEND, BACKEND_ONLY, content)].concat()
+}
+
 #[test]
 fn complete_response_keeps_every_field() {
-    for (sample, kept) in read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY].concat(), Content::Complete) {
+    for (sample, kept) in read_all_samples(Content::Complete) {
         assert_eq!(kept, sample);
     }
 }
 
 #[test]
 fn response_without_optional_fields_is_accepted() {
-    read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY].concat(), Content::Required);
+    read_all_samples(Content::Required);
 }
 
 #[test]
 fn response_with_unknown_fields_and_keywords_is_accepted() {
-    read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY].concat(), Content::Extended);
+    read_all_samples(Content::Extended);
 }
 
 #[test]

@@ -7,6 +7,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use brigade_api::kitchen::cluster::{BrokerView, ClusterView, LogView, MemberView, TransferView};
+use brigade_api::kitchen::membership::{AddressBody, JoinBody, LeaveBody, MaintenanceBody, ReplaceBody, TransferBody};
 
 use super::confirm::Confirm;
 use super::table::{pairs, table};
@@ -129,33 +130,33 @@ pub async fn run(session: &Session, cluster: Cluster, out: Out<'_>) -> Result<()
             session.print(out, &answer, show)
         }
         Cluster::Join { node, peer, node_api } => {
-            let body = json!({ "node": node, "peer": peer, "api": node_api });
+            let body = json!(JoinBody { node, peer, api: node_api });
             let answer = repeat_until_caught_up(session, "/v1/cluster/join", body, node).await?;
             session.print(out, &answer, show)
         }
         Cluster::Replace { node, with, peer, node_api, confirm } => {
             confirm.ask(&format!("replace node {node} with node {with} permanently"))?;
-            let body = json!({ "node": node, "with": with, "peer": peer, "api": node_api });
+            let body = json!(ReplaceBody { node, with, peer, api: node_api });
             let answer = repeat_until_caught_up(session, "/v1/cluster/replace", body, with).await?;
             session.print(out, &answer, show)
         }
         Cluster::Address { node, peer, node_api } => {
-            let body = json!({ "node": node, "peer": peer, "api": node_api });
+            let body = json!(AddressBody { node, peer, api: node_api });
             let answer = session.client.send(Method::POST, "/v1/cluster/address", body).await?;
             session.print(out, &answer, show)
         }
         Cluster::Leave { node, confirm } => {
             confirm.ask(&format!("remove node {node} permanently"))?;
-            let answer = session.client.send(Method::POST, "/v1/cluster/leave", json!({ "node": node })).await?;
+            let answer = session.client.send(Method::POST, "/v1/cluster/leave", json!(LeaveBody { node })).await?;
             session.print(out, &answer, show)
         }
         Cluster::Maintenance { node, switch } => {
-            let body = json!({ "node": node, "on": switch == Switch::On });
+            let body = json!(MaintenanceBody { node, on: switch == Switch::On, actor: None, reason: None });
             let answer = session.client.send(Method::POST, "/v1/cluster/maintenance", body).await?;
             session.print(out, &answer, show)
         }
         Cluster::Transfer { to } => {
-            let body = to.map_or(json!({}), |to| json!({ "to": to }));
+            let body = json!(TransferBody { to, ..TransferBody::default() });
             let answer = session.client.send(Method::POST, "/v1/cluster/transfer", body).await?;
             session.print(out, &answer, |a: &TransferView| format!("node {} is now the leader\n", a.leader))
         }

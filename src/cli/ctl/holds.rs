@@ -5,7 +5,7 @@ use clap::Args;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use brigade_api::kitchen::hold::HoldView;
+use brigade_api::kitchen::hold::{HoldView, OverrideBody, ZoneBody};
 use brigade_api::kitchen::status::KitchenView;
 
 use super::table::pairs;
@@ -33,20 +33,20 @@ pub struct Override {
 impl Override {
     /// Returns the request body. The list of overridden owners is omitted if it is empty, because earlier releases reject that field.
     pub fn to_body(&self) -> Value {
-        if self.owners.is_empty() { json!({}) } else { json!({ "override": self.owners }) }
+        json!(OverrideBody { overrides: self.owners.clone(), ..OverrideBody::default() })
     }
 }
 
 pub async fn hold(session: &Session, zone: Zone, out: Out<'_>) -> Result<(), Failure> {
-    send(session, "/v1/kitchen/hold", zone, json!({}), out).await
+    send(session, "/v1/kitchen/hold", zone, Vec::new(), out).await
 }
 
 pub async fn resume(session: &Session, zone: Zone, owners: &Override, out: Out<'_>) -> Result<(), Failure> {
-    send(session, "/v1/kitchen/resume", zone, owners.to_body(), out).await
+    send(session, "/v1/kitchen/resume", zone, owners.owners.clone(), out).await
 }
 
-async fn send(session: &Session, path: &str, zone: Zone, mut body: Value, out: Out<'_>) -> Result<(), Failure> {
-    body["zone"] = zone.zone.unwrap_or_default().into();
+async fn send(session: &Session, path: &str, zone: Zone, overrides: Vec<String>, out: Out<'_>) -> Result<(), Failure> {
+    let body = json!(ZoneBody { zone: zone.zone.unwrap_or_default(), overrides, ..ZoneBody::default() });
     let kitchen = session.client.send(Method::POST, path, body).await?;
     session.print(out, &kitchen, |k: &KitchenView| {
         pairs(&[("kitchen", text(&k.kitchen)), ("held", describe_zones(k))]) + warn_if_held(&k.holds)

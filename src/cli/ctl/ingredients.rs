@@ -6,6 +6,7 @@ use serde_json::json;
 
 use brigade_api::Items;
 use brigade_api::kitchen::menu::IngredientView;
+use brigade_api::kitchen::stock::CountBody;
 
 use super::confirm::Confirm;
 use super::orders::escape;
@@ -54,7 +55,7 @@ pub async fn run(session: &Session, action: Ingredients, out: Out<'_>) -> Result
             (Method::POST, ingredient, "deliveries", json!({ "id": id, "amount": amount }))
         }
         Ingredients::Count { ingredient, level, low } => {
-            (Method::POST, ingredient, "count", json!({ "level": level, "low": low }))
+            (Method::POST, ingredient, "count", json!(CountBody { level, low, actor: None, reason: None }))
         }
         Ingredients::Forget { ingredient, confirm } => {
             confirm.ask(&format!("delete the stock count for {ingredient}"))?;

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use brigade_api::kitchen::history::HistoryView;
 use brigade_api::kitchen::order::{OrderPage, OrderView};
 use brigade_api::kitchen::pizza::PizzaView;
+use brigade_api::kitchen::placing::RemakeBody;
 
 use super::confirm::Confirm;
 use super::item::Pizzas;
@@ -161,7 +162,7 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             }
             confirm.ask(&format!("throw away pizza {pizza}, and make it again"))?;
             let path = format!("/v1/pizzas/{}/remake", escape(&pizza));
-            let body = json!({ "reason": reason, "actor": actor });
+            let body = json!(RemakeBody { actor, reason: reason.clone() });
             let remade = session.client.send(Method::POST, &path, body).await?;
             session.print(out, &remade, |pizza| pizzas(std::slice::from_ref(pizza)))
         }

@@ -5,7 +5,7 @@ use reqwest::Method;
 use serde_json::json;
 
 use brigade_api::Items;
-use brigade_api::kitchen::token::{AddedView, TokenView};
+use brigade_api::kitchen::token::{AddedView, NewTokenBody, TokenView};
 
 use super::confirm::Confirm;
 use super::orders::escape;
@@ -82,10 +82,8 @@ pub(super) async fn run(session: &Session, tokens: Tokens, out: Out<'_>) -> Resu
         }
         Tokens::Add(add) => {
             let id = add.id.unwrap_or_else(|| format!("ctl-{:016x}", rand::random::<u64>()));
-            let mut body = json!({ "name": add.name, "role": add.role.word() });
-            if let Some(life_ms) = add.expires_in {
-                body["life_ms"] = life_ms.into();
-            }
+            let body =
+                json!(NewTokenBody { name: add.name, role: add.role.word().to_owned(), life_ms: add.expires_in });
             let answer = session.client.send_with_key(Method::POST, "/v1/tokens", body, &id).await?;
             session.print(out, &answer, added)
         }

@@ -4,7 +4,9 @@ use clap::{Args, Subcommand};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use brigade_api::webhook::{WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks as WebhookList};
+use brigade_api::webhook::{
+    RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks as WebhookList,
+};
 
 use super::confirm::Confirm;
 use super::orders::escape;
@@ -69,7 +71,7 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
             session.print(out, &client.get("/v1/webhooks").await?, |all: &WebhookList| format_webhooks(&all.items))
         }
         Webhooks::Put { id, url, shop, rotate_secret } => {
-            let body = json!({ "url": url, "shop": shop, "rotate_secret": rotate_secret });
+            let body = json!(WebhookBody { url, shop, rotate_secret });
             session.print(out, &client.send(Method::PUT, &path(&id), body).await?, format_stored)
         }
         Webhooks::Remove { id, confirm } => {
@@ -85,8 +87,9 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
             session.print(out, &answer, format_deliveries)
         }
         Webhooks::Redeliver { id, number } => {
-            let answer =
-                client.send(Method::POST, &format!("{}/redelivery", path(&id)), json!({ "number": number })).await?;
+            let answer = client
+                .send(Method::POST, &format!("{}/redelivery", path(&id)), json!(RedeliveryBody { number }))
+                .await?;
             session.print(out, &answer, |_: &Value| format!("Queued. See `brigade ctl webhooks deliveries {id}`\n"))
         }
     }

@@ -53,3 +53,18 @@ declare! {
         pub refusal: Option<String>,
     }
 }
+
+/// The requester's name and the reason for the request. Both are recorded in the audit log.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "actor": "ann", "reason": "cleaning" })))]
+pub struct Word {
+    /// Your name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 100)]
+    pub actor: Option<String>,
+    /// Reason for the request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 200)]
+    pub reason: Option<String>,
+}

@@ -19,3 +19,50 @@ declare! {
         pub zone: Option<String>,
     }
 }
+
+/// A zone to hold or resume.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "zone": "line-2", "actor": "ann", "reason": "cleaning" })))]
+pub struct ZoneBody {
+    /// Name of the zone, at most 48 bytes in UTF-8. Empty or missing for the whole kitchen.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 48)]
+    pub zone: String,
+    /// Your name, for the audit log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 100)]
+    pub actor: Option<String>,
+    /// Reason for the request, for the audit log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 200)]
+    pub reason: Option<String>,
+    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason, and applies only when
+    /// resuming.
+    #[serde(default, rename = "override", skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 8)]
+    pub overrides: Vec<String>,
+}
+
+declare! {
+    define_override_body, derive(Serialize);
+
+    /// A request to release a hold or to end maintenance.
+    #[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    #[schema(examples(json!({ "actor": "bob", "reason": "Ann has gone home", "override": ["tablet: ann"] })))]
+    pub struct OverrideBody {
+        /// Your name.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(max_length = 100)]
+        pub actor: Option<String>,
+        /// Reason for the request.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(max_length = 200)]
+        pub reason: Option<String>,
+        /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason.
+        #[serde(default, rename = "override", skip_serializing_if = "Vec::is_empty")]
+        #[schema(max_items = 8)]
+        pub overrides: Vec<String>,
+    }
+}

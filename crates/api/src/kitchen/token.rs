@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_types::Millis;
+
 use super::words::TokenRoleWord;
 use crate::fields::Keyword;
 
@@ -59,5 +61,28 @@ declare! {
         pub ends_at: Option<String>,
         /// Methods and paths that the caller may use, such as `POST /v1/devices/{id}/hold`.
         pub may: Vec<String>,
+    }
+}
+
+/// One of the values of [`TokenRoleWord`]. The controller uses its own enum.
+pub type Role = Keyword;
+
+declare! {
+    define_new_token_body, derive(Serialize);
+
+    /// A request to add an API token. The token's ID is taken from the `Idempotency-Key` header.
+    #[derive(Clone, Debug, Deserialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct NewTokenBody {
+        /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. The audit log uses this name.
+        #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "ann")]
+        pub name: String,
+        /// Role of the token. It determines which requests are allowed.
+        #[schema(value_type = TokenRoleWord)]
+        pub role: Role,
+        /// Lifetime of the token, in milliseconds. Default: the token never expires.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<u64>, minimum = 1_000, maximum = 315_360_000_000_u64)]
+        pub life_ms: Option<Millis>,
     }
 }

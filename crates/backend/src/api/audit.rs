@@ -5,6 +5,7 @@ use axum::extract::State;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
+use brigade_api::backend::audit::AuditOutcomeWord;
 use brigade_web::timestamp::{Moment, parse_timestamp};
 use brigade_web::{page_limit, rfc3339};
 
@@ -44,47 +45,7 @@ pub struct AuditQuery {
     cursor: Option<u64>,
 }
 
-/// Outcome of a request.
-#[derive(Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-enum AuditOutcomeWord {
-    Done,
-    Refused,
-}
-
-/// A page of the audit log, newest record first.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct AuditPage {
-    /// The records on this page.
-    items: Vec<AuditView>,
-    /// Value of `cursor` for the next page. Null on the last page.
-    next: Option<u64>,
-}
-
-/// An audit record of a successful or attempted change.
-#[derive(Debug, Serialize, ToSchema)]
-struct AuditView {
-    /// Sequence number of the record. The numbering may have gaps.
-    number: u64,
-    /// Time of the request.
-    at: String,
-    /// Name of the token. If the caller supplied a different name, that name is appended after a colon, as in `shop: ann`.
-    actor: String,
-    /// Role of the token. Null for a `brigade backend` command.
-    role: Option<Role>,
-    /// Requested operation, identified by its `operationId` in this OpenAPI document.
-    action: String,
-    /// Target of the request, such as `orders/o1`.
-    object: String,
-    /// Human-readable details, such as the owner of a new token.
-    detail: String,
-    /// Reason supplied by the caller, or an empty string.
-    reason: String,
-    /// Outcome of the request.
-    outcome: AuditOutcomeWord,
-    /// Problem type of the refusal. Null if the request was not refused.
-    refusal: Option<String>,
-}
+brigade_api::define_backend_audit_views!();
 
 impl AuditView {
     fn of(row: AuditRow) -> Self {

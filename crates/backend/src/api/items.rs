@@ -3,31 +3,17 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json as JsonBody};
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use crate::Backend;
 use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
-use brigade_protocol::{self as protocol, Item};
+use brigade_api::backend::order::ItemsBody;
+use brigade_protocol as protocol;
 
 use super::extract::{Client, Id, Json};
 use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::OrderView;
-
-/// The new items of an order.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ItemsBody {
-    /// The complete list of items, including unchanged ones, in any order.
-    #[schema(min_items = 1, max_items = 100)]
-    items: Vec<Item>,
-    /// The list of items that the caller last saw or requested. If the order's items have changed since then, the request is refused.
-    #[serde(default)]
-    #[schema(min_items = 1, max_items = 100)]
-    previous_items: Option<Vec<Item>>,
-}
 
 /// `PUT /v1/orders/{id}/items`: asks the kitchen to add items, or to change or remove items that have not been started.
 #[utoipa::path(

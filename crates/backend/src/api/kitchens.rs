@@ -6,13 +6,13 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
-use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
 
-use crate::orders::new_order::Place;
 use crate::orders::routing::KitchenState;
 use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Role};
 use crate::{Backend, check_new_id};
+use brigade_api::backend::kitchen::{KitchenTokenView, NewKitchen};
+use brigade_api::backend::menu::{MenuView, OfferView};
+use brigade_api::backend::operation::StatisticsView;
 use brigade_protocol as protocol;
 
 use brigade_web::Items;
@@ -21,45 +21,6 @@ use super::extract::{Client, Id, Json, Operator, require_root};
 use super::problems::{Kind, Problem};
 use super::tokens::NO_STORE;
 use super::views::KitchenView;
-
-/// Registration of a kitchen.
-#[derive(Clone, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewKitchen {
-    /// Display name. Default: the kitchen's ID.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    name: Option<String>,
-    /// Location of the kitchen.
-    #[serde(default)]
-    place: Option<Place>,
-    /// `pull`: the kitchen calls the backend. `poll`: the backend calls the kitchen.
-    #[serde(default)]
-    mode: Mode,
-    /// Addresses of the kitchen's replicas, as `http://host:port`. Required in `poll` mode.
-    #[serde(default)]
-    #[schema(value_type = Vec<Url>)]
-    urls: Vec<String>,
-    /// Token that the backend uses to call the kitchen in `poll` mode. Create it in the kitchen, with the `backend` role
-    /// (docs/operate/access.md).
-    #[serde(default)]
-    api_token: Option<String>,
-}
-
-/// A URL: `http://host:port` or `https://host:port`.
-#[derive(ToSchema)]
-#[schema(value_type = String, pattern = "^https?://")]
-#[expect(dead_code, reason = "only used in the OpenAPI description")]
-struct Url(String);
-
-/// A kitchen's new token.
-#[derive(Serialize, ToSchema)]
-pub struct KitchenTokenView {
-    /// ID of the kitchen.
-    kitchen: String,
-    /// The token. It is shown only once, and replaces the kitchen's previous tokens.
-    token: String,
-}
 
 /// `PUT /v1/kitchens/{id}`: registers a kitchen and returns 201 with its token. If the kitchen already exists, updates its registration and
 /// leaves its token unchanged.
@@ -213,28 +174,6 @@ pub async fn show(
     Ok(JsonBody(backend.kitchen_view(&find(&backend, &id).await?).await?))
 }
 
-/// Recipes that can currently be ordered.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct MenuView {
-    /// Recipes, ordered by name.
-    items: Vec<OfferView>,
-    /// Recipes that are sold out in all open kitchens.
-    sold_out: Vec<OfferView>,
-}
-
-/// A recipe, with its options and allergens merged across all open kitchens.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct OfferView {
-    /// Name of the recipe.
-    recipe: String,
-    /// Number of kitchens in which the recipe is on the menu and not sold out.
-    kitchens: u64,
-    /// Time until this pizza would be ready in the fastest kitchen, in milliseconds (95th percentile). Null if the recipe is sold out.
-    ready_in_ms: Option<u64>,
-    #[serde(flatten)]
-    offer: protocol::offer::Offer,
-}
-
 /// `GET /v1/menu`: lists the recipes that can currently be ordered.
 #[utoipa::path(
     get,
@@ -263,17 +202,6 @@ pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody
     }
     let (items, sold_out) = items.into_values().partition(|item| item.kitchens > 0);
     JsonBody(MenuView { items, sold_out })
-}
-
-/// Backend and kitchen counters.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct StatisticsView {
-    /// Number of orders in each status.
-    orders: BTreeMap<String, u64>,
-    /// Totals across all kitchens, including local orders.
-    sum: BTreeMap<String, u64>,
-    /// Per-kitchen counters, cumulative since each kitchen was created.
-    kitchens: BTreeMap<String, BTreeMap<String, u64>>,
 }
 
 /// `GET /v1/statistics`: shows the backend and kitchen counters.

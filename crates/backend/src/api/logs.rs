@@ -12,14 +12,7 @@ use super::extract::{Operator, Query};
 use super::problems::{Kind, Problem};
 use super::views::LogLineView;
 
-/// A page of log lines from kitchens.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct LogPage {
-    /// The log lines, oldest first.
-    items: Vec<LogLineView>,
-    /// Pass this as `after` to get the lines that follow.
-    next: u64,
-}
+brigade_api::define_backend_log_page!();
 
 /// `GET /v1/logs`: lists log lines from kitchens, oldest first.
 #[utoipa::path(

@@ -13,6 +13,7 @@ use crate::access::Caller;
 use crate::orders::new_order::NewOrder;
 use crate::orders::order::{Verdict, Why};
 use crate::store::{AuditEntry, OrderRow};
+use brigade_api::backend::order::{DecisionBody, DecisionWord, QuoteView};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
@@ -173,12 +174,7 @@ pub async fn withdraw(
     cancel(state, client, entry, id, MaybeJson(Word::default())).await
 }
 
-/// History of an order.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct HistoryView {
-    /// Changes, oldest first.
-    items: Vec<RevisionView>,
-}
+brigade_api::define_backend_history_view!();
 
 /// `GET /v1/orders/{id}/history`: shows the history of an order, including why each kitchen was chosen.
 #[utoipa::path(
@@ -198,30 +194,6 @@ pub async fn history(
     let row = find(&backend, &client, &id).await?;
     let lines = backend.store().history(&id).await?;
     Ok(JsonBody(HistoryView { items: lines.iter().map(|line| RevisionView::of(line, row.placed_wall)).collect() }))
-}
-
-/// An operator's decision about an order whose kitchen became unreachable after starting it.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DecisionBody {
-    /// The decision.
-    decision: DecisionWord,
-    /// Name of the operator. It is appended to the token's name in the audit log.
-    #[serde(default)]
-    actor: Option<String>,
-    /// Reason, at most 200 characters.
-    #[serde(default)]
-    reason: Option<String>,
-}
-
-/// The possible decisions.
-#[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum DecisionWord {
-    /// Abandon the order. The client sees it as failed.
-    Fail,
-    /// Keep waiting, because the kitchen may reconnect.
-    Wait,
 }
 
 /// `POST /v1/orders/{id}/decision`: records a decision about an order whose kitchen became unreachable after starting it.
@@ -272,30 +244,6 @@ fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
             Err(Problem::new(Kind::OrderState, detail).with("order_status", state))
         }
     }
-}
-
-/// Estimate of when and where an order would be ready.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct QuoteView {
-    /// Kitchen that would get the order.
-    kitchen: String,
-    /// Time until the order is ready in the kitchen (median), in milliseconds.
-    ready_in_p50_ms: u64,
-    /// Time until the order is ready in the kitchen (95th percentile), in milliseconds.
-    ready_in_p95_ms: u64,
-    /// `ready_in_p50_ms` as a wall-clock time.
-    ready_at_p50: String,
-    /// `ready_in_p95_ms` as a wall-clock time.
-    ready_at_p95: String,
-    /// Deprecated alias for `ready_in_p95_ms`.
-    #[schema(deprecated)]
-    ready_in_ms: u64,
-    /// Time until the order is delivered to the customer, in milliseconds.
-    there_in_ms: u64,
-    /// True if the order would arrive on time.
-    in_time: bool,
-    /// Number of kitchens that could take the order.
-    able: u64,
 }
 
 /// `POST /v1/quotes`: estimates when and where an order would be ready, without placing it.

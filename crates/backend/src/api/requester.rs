@@ -18,17 +18,7 @@ use brigade_types::text::{is_control, join_lines};
 use super::extract::key_of;
 use super::problems::{Kind, Problem};
 
-/// Name and reason to record with a request. Line breaks in the reason become spaces. Other control characters are refused.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Word {
-    /// Name of the person making the request, at most 100 characters. It is appended to the token's name, as in `shop: ann`.
-    #[serde(default)]
-    pub actor: Option<String>,
-    /// Reason, at most 200 characters.
-    #[serde(default)]
-    pub reason: Option<String>,
-}
+brigade_api::define_backend_word!();
 
 impl Word {
     pub fn of_headers(headers: &HeaderMap) -> Self {

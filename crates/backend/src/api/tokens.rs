@@ -4,9 +4,10 @@ use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use utoipa::ToSchema;
 
+use brigade_api::backend::token::{NewTokenBody, TokenRoleWord};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 use brigade_web::rfc3339;
@@ -21,49 +22,7 @@ use super::problems::{Kind, Problem};
 /// Proxies and browsers must not store a response that contains a secret.
 pub const NO_STORE: [(&str, &str); 1] = [("cache-control", "no-store")];
 
-/// A request to add a token. The token's ID is taken from the `Idempotency-Key` header.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewTokenBody {
-    /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. Client tokens with the same name have access to the same orders.
-    #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "shop")]
-    name: String,
-    /// Role of the token. Kitchens get their tokens when they are registered.
-    role: TokenRoleWord,
-    /// Lifetime of the token, in milliseconds. Default: the token never expires.
-    #[serde(default)]
-    #[schema(minimum = 1_000, maximum = 315_360_000_000_u64)]
-    life_ms: Option<u64>,
-}
-
-/// Role of a new token.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(rename_all = "lowercase")]
-enum TokenRoleWord {
-    Client,
-    Operator,
-}
-
-/// A token, without its secret.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct TokenView {
-    /// Token ID. It is not secret.
-    id: String,
-    /// Name of the token's owner.
-    name: String,
-    /// Role of the token.
-    role: Role,
-    /// Time when the token was added.
-    added_at: String,
-    /// Name of the person or program that added the token; empty if unknown.
-    added_by: String,
-    /// Time when the token expires. Null if it never expires.
-    ends_at: Option<String>,
-    /// Whether the token has expired.
-    ended: bool,
-    /// Time of the last use, rounded down to the hour. Null if no use has been recorded.
-    last_used: Option<String>,
-}
+brigade_api::define_backend_token_views!();
 
 impl TokenView {
     fn of(row: TokenRow) -> Self {
@@ -80,28 +39,10 @@ impl TokenView {
     }
 }
 
-/// All stored tokens. The token from the configuration is not listed.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Items_TokenView)]
-pub struct Tokens {
-    /// Tokens, oldest first.
-    items: Vec<TokenView>,
-}
-
 impl Tokens {
     pub fn of(rows: Vec<TokenRow>) -> Self {
         Self { items: rows.into_iter().map(TokenView::of).collect() }
     }
-}
-
-/// A new token. Its secret is shown only in this response.
-#[derive(Serialize, ToSchema)]
-pub struct AddedView {
-    /// The secret. Null if the token had already been added by an earlier request.
-    token: Option<String>,
-    /// Stored details of the token.
-    #[serde(flatten)]
-    stored: TokenView,
 }
 
 /// `GET /v1/tokens`: lists the tokens, without their secrets.

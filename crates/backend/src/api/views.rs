@@ -12,81 +12,11 @@ use crate::orders::order::State;
 use crate::orders::routing::KitchenState;
 use crate::store::{Escalation, HistoryRow, KitchenRow, Mode, OrderRow, StoredLine};
 use brigade_net::clock::wall_ms;
+use brigade_protocol::Item;
 use brigade_protocol::exchange::Report;
 use brigade_web::rfc3339;
 
-/// An order.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct OrderView {
-    /// ID chosen by the client.
-    pub id: String,
-    /// Short number that staff call out, such as `7`. It need not be unique.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    #[schema(max_length = 16)]
-    pub display_number: String,
-    /// Name of the guest.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    #[schema(max_length = 100)]
-    pub guest_name: String,
-    /// The shop's own identifier for the order, in any format, such as `Shop/0042`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    #[schema(max_length = 255)]
-    pub reference: String,
-    /// Status of the order.
-    pub status: State,
-    /// Simplified status: new, in_progress, completed or failed.
-    pub classic_status: &'static str,
-    /// Kitchen that is handling the order, or that completed it.
-    pub kitchen: Option<String>,
-    /// Number of times that the order has been assigned to a kitchen.
-    pub assignment: u64,
-    /// True if the client has asked to cancel the order. The order is not necessarily cancelled, because the kitchen may already have
-    /// started it.
-    pub cancel_requested: bool,
-    /// Reason for the order's cancellation or failure, or the reason why a kitchen returned it.
-    pub reason: Option<String>,
-    /// One item for each pizza.
-    pub items: Vec<brigade_protocol::Item>,
-    /// The guest's note for the whole order. It is untrusted text.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub note: Option<String>,
-    /// Priority: higher values go first.
-    pub priority: i8,
-    /// Promised time from order placement to delivery, in milliseconds.
-    pub promise_ms: u64,
-    /// Deprecated alias for `promised_in_ms`.
-    #[schema(deprecated)]
-    pub promise_in_ms: i64,
-    /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
-    pub promised_in_ms: i64,
-    /// Promised delivery time.
-    pub promised_at: String,
-    /// Requested completion time, if this is a scheduled order.
-    pub ready_at: Option<String>,
-    /// Expected completion time in the kitchen (median). Present only while the kitchen is reachable and able to work on the order.
-    /// Forecast updates do not change `revision`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ready_at_p50: Option<String>,
-    /// 95th percentile of the completion time. Present whenever `ready_at_p50` is.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ready_at_p95: Option<String>,
-    /// True if the order is scheduled for later and is not yet due to start.
-    pub scheduled: bool,
-    /// Replacement items that the client has requested. Present only until the kitchen answers.
-    pub requested_items: Option<Vec<brigade_protocol::Item>>,
-    /// Reason why the last request to change the items was refused.
-    pub change_refused: Option<String>,
-    /// Location of the customer.
-    pub place: Option<Place>,
-    /// Name of the client that placed the order, or `operator:NAME` for an operator.
-    pub client: String,
-    /// Increases with every change. Use `?after_revision=` to wait for the next one.
-    pub revision: u64,
-    /// Time when the order was placed.
-    pub placed_at: String,
-    /// Time of the last change.
-    pub changed_at: String,
-}
+brigade_api::define_backend_order_views!();
 
 impl OrderView {
     pub fn of(row: &OrderRow, backend: &Backend) -> Self {
@@ -124,38 +54,6 @@ impl OrderView {
     }
 }
 
-/// A page of orders, newest first.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct OrderPage {
-    /// Orders on this page.
-    pub items: Vec<OrderView>,
-    /// Cursor of the next page, if there is one.
-    pub next: Option<String>,
-}
-
-/// One change in the history of an order.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct RevisionView {
-    /// Revision of the order after the change.
-    pub revision: u64,
-    /// Time of the change, according to the backend's wall clock.
-    pub at: String,
-    /// Time elapsed between order placement and this change, in milliseconds.
-    pub after_ms: u64,
-    /// Status after the change.
-    pub status: State,
-    /// Kitchen that was responsible for the order after this change.
-    pub kitchen: Option<String>,
-    /// Assignment number after the change.
-    pub assignment: u64,
-    /// Description of the change.
-    pub what: String,
-    /// Why the kitchen was chosen. Includes the estimates for that kitchen. Also lists up to five other kitchens, and why each was not
-    /// chosen.
-    #[schema(value_type = Option<Object>)]
-    pub why_this_kitchen: Option<Value>,
-}
-
 impl RevisionView {
     pub fn of(row: &HistoryRow, placed_wall: u64) -> Self {
         Self {
@@ -190,37 +88,7 @@ impl ToSchema for HistoryMessage {
     }
 }
 
-/// A kitchen.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct KitchenView {
-    /// ID of the kitchen.
-    pub id: String,
-    /// Display name.
-    pub name: String,
-    /// Location of the kitchen.
-    pub place: Option<Place>,
-    /// Which side opens the connection.
-    pub mode: Mode,
-    /// Addresses of the kitchen's replicas, for mode `poll`.
-    pub urls: Vec<String>,
-    /// Status of the kitchen, as seen by the backend.
-    pub status: KitchenState,
-    /// Time of the last contact, according to the backend's wall clock; null before the first contact.
-    pub last_contact_at: Option<String>,
-    /// The kitchen's latest report: capacity, queue, throughput, quotes and statistics.
-    #[schema(value_type = Option<Object>)]
-    pub report: Option<Value>,
-    /// Current throughput, as a percentage of the kitchen's maximum.
-    pub efficiency_pct: Option<u64>,
-    /// Number of escalations that have not been acknowledged.
-    pub open_escalations: u64,
-    /// Configuration version that the kitchen is using.
-    pub configuration: u64,
-    /// Configuration version that the kitchen should use.
-    pub configuration_wanted: u64,
-    /// Why the kitchen rejected part of the configuration.
-    pub configuration_refused: Option<String>,
-}
+brigade_api::define_backend_kitchen_view!();
 
 impl KitchenView {
     pub fn of(row: &KitchenRow, status: KitchenState, wanted: u64, open_escalations: u64) -> Self {
@@ -247,26 +115,7 @@ impl KitchenView {
     }
 }
 
-/// A line from a kitchen's log.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct LogLineView {
-    /// Sequence number assigned by the backend. Pass it as `?after=` to get later lines.
-    pub seq: u64,
-    /// ID of the kitchen.
-    pub kitchen: String,
-    /// Index in the kitchen's Raft log.
-    pub index: u64,
-    /// Time of the event, according to the kitchen's wall clock.
-    pub at: String,
-    /// Event name.
-    pub event: String,
-    /// Order ID, if the line is about an order.
-    pub order: Option<String>,
-    /// Device ID, if the line is about a device.
-    pub device: Option<String>,
-    /// Description of the event.
-    pub text: String,
-}
+brigade_api::define_backend_report_views!();
 
 impl LogLineView {
     pub fn of(stored: StoredLine) -> Self {
@@ -282,25 +131,6 @@ impl LogLineView {
             text: line.text,
         }
     }
-}
-
-/// A report of repeated device failures.
-#[derive(Debug, Serialize, ToSchema)]
-pub struct EscalationView {
-    /// Escalation ID.
-    pub id: u64,
-    /// ID of the kitchen.
-    pub kitchen: String,
-    /// ID of the device.
-    pub device: String,
-    /// Number of failures.
-    pub failures: u64,
-    /// Time window in which the failures occurred, in milliseconds.
-    pub within_ms: u64,
-    /// Time when the backend received the escalation, according to the backend's wall clock.
-    pub at: String,
-    /// Name of the person who acknowledged the escalation.
-    pub acknowledged_by: Option<String>,
 }
 
 impl EscalationView {

@@ -6,14 +6,12 @@
 //! Invariant: only the kitchen returned by `Standing::owner` may work on an order. Once an order is STARTING, it can move to another
 //! kitchen only if its current kitchen returns it.
 
-mod state;
-
 use std::cmp::Ordering;
 
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Progress;
 
-pub use state::State;
+pub use brigade_api::backend::state::State;
 
 /// The fields of an order that the state machine reads and writes.
 #[derive(Clone, Debug, PartialEq, Eq)]

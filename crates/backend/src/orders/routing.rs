@@ -5,12 +5,12 @@
 //! as the best one, the order goes to the one with the lowest recent load relative to its throughput. Ties are broken by ID. The caller
 //! provides the travel times (`Directory::candidates`).
 
-use serde::{Deserialize, Serialize};
-
 use brigade_protocol::exchange::{QuoteMs, Report};
 use brigade_protocol::{Id, Item, Millis};
 
 use super::explain::{Exclusion, Explanation, Numbers, Other};
+
+pub use brigade_api::backend::kitchen::KitchenState;
 
 /// Cost tolerance, in milliseconds. A kitchen is treated as tied with the best kitchen if their costs differ by no more than this.
 const NEAR_MS: Millis = 30_000;
@@ -37,46 +37,6 @@ pub struct Wanted<'a> {
     pub late_ms_max: Option<Millis>,
     /// Kitchen to exclude because it has just returned the order.
     pub returned_by: Option<&'a Id>,
-}
-
-/// Status of a kitchen, as seen by the backend.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
-#[schema(as = KitchenStateWord)]
-pub enum KitchenState {
-    /// Accepts orders.
-    Normal,
-    /// Accepts orders, but some devices in a stage are not working.
-    Degraded,
-    /// Finishes its open orders and accepts no new ones.
-    Draining,
-    /// A stage has no working device.
-    OutOfOrder,
-    /// Has not made contact for a while.
-    Unreachable,
-    /// Has not sent a report yet.
-    #[default]
-    Unknown,
-}
-
-impl KitchenState {
-    /// Returns the name used on the wire.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Normal => "NORMAL",
-            Self::Degraded => "DEGRADED",
-            Self::Draining => "DRAINING",
-            Self::OutOfOrder => "OUT_OF_ORDER",
-            Self::Unreachable => "UNREACHABLE",
-            Self::Unknown => "UNKNOWN",
-        }
-    }
-
-    /// Parses the state in a kitchen's report; Unknown if it is not recognized.
-    pub fn reported(word: &str) -> Self {
-        let all = [Self::Normal, Self::Degraded, Self::Draining, Self::OutOfOrder];
-        all.into_iter().find(|state| state.as_str() == word).unwrap_or_default()
-    }
 }
 
 /// A kitchen that may get the order.

@@ -1,6 +1,5 @@
 //! Stores each kitchen's registration, latest report and exchange counter (`beat`).
 
-use serde::{Deserialize, Serialize};
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
 
@@ -9,6 +8,8 @@ use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
 
 use super::{Error, Store, flag, id, int, json, number, text, to_json};
+
+pub use brigade_api::backend::kitchen::Mode;
 
 /// Sentinel value for an unknown location. No valid coordinate is this large.
 const UNKNOWN_COORDINATE_E6: i64 = 200_000_000;
@@ -32,26 +33,6 @@ pub struct Registration {
 impl std::fmt::Debug for Registration {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Registration({} {:?} {:?} {:?} {:?})", self.id, self.name, self.place, self.mode, self.urls)
-    }
-}
-
-/// Which side opens the connection.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Mode {
-    /// The kitchen calls the backend.
-    #[default]
-    Pull,
-    /// The backend calls the kitchen.
-    Poll,
-}
-
-impl Mode {
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::Pull => "pull",
-            Self::Poll => "poll",
-        }
     }
 }
 

@@ -1,6 +1,5 @@
 //! Stores the hashes of bearer tokens, with their holders and lifetimes.
 
-use serde::{Deserialize, Serialize};
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
 
@@ -9,35 +8,10 @@ use brigade_net::clock::wall_ms;
 use super::changes::{REVOCATION, add_change};
 use super::{Error, Store, int, number, text};
 
+pub use brigade_api::backend::token::Role;
+
 /// The `added_by` of the operator tokens in a database that was upgraded from release 0.1.0. No token's name contains a space.
 pub(super) const FIRST_RELEASE: &str = "release 0.1.0";
-
-/// Access rights of a token.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Role {
-    /// May access only its own orders.
-    Client,
-    /// May call the exchange endpoint for one kitchen.
-    Kitchen,
-    /// May access everything except the exchange endpoint.
-    Operator,
-}
-
-impl Role {
-    /// Returns the name used in the database and in error responses.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Client => "client",
-            Self::Kitchen => "kitchen",
-            Self::Operator => "operator",
-        }
-    }
-
-    pub(super) fn from_word(word: &str) -> Option<Self> {
-        [Self::Client, Self::Kitchen, Self::Operator].into_iter().find(|role| role.as_str() == word)
-    }
-}
 
 /// The holder of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]

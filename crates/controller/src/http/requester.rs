@@ -6,8 +6,6 @@
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use serde::Deserialize;
-use utoipa::ToSchema;
 
 use brigade_kitchen::AuditContext;
 use brigade_kitchen::text::join_lines;
@@ -15,6 +13,8 @@ use brigade_kitchen::text::join_lines;
 use super::access::Caller;
 use super::extract::check_text;
 use super::problems::Problem;
+
+pub use brigade_api::kitchen::audit::Word;
 
 /// Header with the name of the person making the request. The name is not verified.
 pub const ACTOR_HEADER: HeaderName = HeaderName::from_static("brigade-actor");
@@ -25,21 +25,6 @@ pub const REASON_HEADER: HeaderName = HeaderName::from_static("brigade-reason");
 pub const ACTOR_LENGTH_MAX: usize = 100;
 /// Maximum length of the reason, in characters.
 pub const REASON_LENGTH_MAX: usize = 200;
-
-/// The requester's name and the reason for the request. Both are recorded in the audit log.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "actor": "ann", "reason": "cleaning" })))]
-pub struct Word {
-    /// Your name.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    pub actor: Option<String>,
-    /// Reason for the request.
-    #[serde(default)]
-    #[schema(max_length = 200)]
-    pub reason: Option<String>,
-}
 
 /// The caller that sent a write request, together with the name and reason given in the request headers.
 #[derive(Clone, Debug)]

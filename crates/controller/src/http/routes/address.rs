@@ -1,10 +1,9 @@
 //! Changes a member's addresses. This is the only write that works without a leader, because wrong addresses may prevent an election.
 
 use axum::extract::State;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
-use brigade_kitchen::{Act, AuditContext, NodeId};
+use brigade_api::kitchen::membership::AddressBody;
+use brigade_kitchen::{Act, AuditContext};
 use brigade_replica::Peer;
 
 use super::cluster;
@@ -18,20 +17,6 @@ use crate::http::views::cluster::ClusterView;
 
 /// Maximum length of `host:port`, in characters. DNS limits a host name to 253.
 const ADDRESS_LENGTH_MAX: usize = 259;
-
-/// New addresses of a member.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "node": 2, "peer": "10.0.1.12:7300", "api": "10.0.1.12:7400" })))]
-pub struct AddressBody {
-    /// Node ID of the replica.
-    #[schema(value_type = u64)]
-    node: NodeId,
-    /// Address that peers use to connect to the replica: `host:port`.
-    peer: String,
-    /// Address at which API clients reach the replica: `host:port`.
-    api: String,
-}
 
 /// `POST /v1/cluster/address`: changes the addresses of a running replica.
 ///

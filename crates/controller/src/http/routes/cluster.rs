@@ -4,12 +4,11 @@ use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use serde::Deserialize;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
-use utoipa::ToSchema;
 
 use crate::leader::HandOverRequest;
+use brigade_api::kitchen::membership::{JoinBody, LeaveBody, MaintenanceBody, ReplaceBody, TransferBody};
 use brigade_kitchen::{Act, AuditContext, Command, Kitchen, NodeId};
 use brigade_replica::{MemberError, Peer, Role, Status, TransferError};
 
@@ -101,25 +100,6 @@ fn tenure(api: &Api) -> TenureView {
     }
 }
 
-/// A request to transfer leadership.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "to": 2, "actor": "ann", "reason": "an update" })))]
-pub struct TransferBody {
-    /// Node ID of the new leader, which must be a voter. Default: the voter with the most complete log.
-    #[serde(default)]
-    #[schema(value_type = Option<u64>)]
-    to: Option<NodeId>,
-    /// Your name, for the audit log.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the transfer, for the audit log.
-    #[serde(default)]
-    #[schema(max_length = 200)]
-    reason: Option<String>,
-}
-
 /// `POST /v1/cluster/transfer`: transfers leadership to another replica.
 #[utoipa::path(
     post,
@@ -158,20 +138,6 @@ const REFUSAL_LENGTH_MAX: usize = 500;
 /// Maximum time that one request waits for a new replica to catch up. After that, the client must retry. This time must be shorter than the
 /// timeout that a follower applies to forwarded requests.
 const JOIN_WAIT: Duration = Duration::from_secs(5);
-
-/// A replica to add to the cluster.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "node": 4, "peer": "10.0.0.14:7300", "api": "10.0.0.14:7400" })))]
-pub struct JoinBody {
-    /// Node ID of the new replica. It must never have been used before.
-    #[schema(value_type = u64)]
-    node: NodeId,
-    /// Address at which other replicas reach the new replica: `host:port`.
-    peer: String,
-    /// Address at which API clients reach the new replica: `host:port`.
-    api: String,
-}
 
 /// `POST /v1/cluster/join`: adds a new replica.
 ///
@@ -216,16 +182,6 @@ pub(in crate::http) async fn changed(
     }
 }
 
-/// A replica to remove from the cluster.
-#[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "node": 2 })))]
-pub struct LeaveBody {
-    /// Node ID of the replica.
-    #[schema(value_type = u64)]
-    node: NodeId,
-}
-
 /// `POST /v1/cluster/leave`: removes a replica from the cluster.
 ///
 /// The request is idempotent.
@@ -247,23 +203,6 @@ pub async fn leave(
     api.note(&asked, act.clone(), None).await?;
     let left = api.node().leave(body.node).await;
     changed(api, &asked, act, left).await
-}
-
-/// A request to replace one replica with another.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "node": 2, "with": 4, "peer": "10.0.0.12:7300", "api": "10.0.0.12:7400" })))]
-pub struct ReplaceBody {
-    /// Node ID of the replica to remove.
-    #[schema(value_type = u64)]
-    node: NodeId,
-    /// Node ID of the new replica. It must never have been used before.
-    #[schema(value_type = u64)]
-    with: NodeId,
-    /// Address at which other replicas reach the new replica: `host:port`.
-    peer: String,
-    /// Address at which API clients reach the new replica: `host:port`.
-    api: String,
 }
 
 /// `POST /v1/cluster/replace`: replaces a replica with a new one.
@@ -294,26 +233,6 @@ pub async fn replace(
     let replacing = api.node().replace(node, with, Peer { peer: peer.clone(), api: address });
     let Ok(replaced) = timeout(JOIN_WAIT, replacing).await else { return Err(catching_up(with, &peer)) };
     changed(api, &asked, act, replaced).await
-}
-
-/// A request to start or end maintenance of a replica.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "node": 2, "on": true, "actor": "ann", "reason": "a new disk" })))]
-pub struct MaintenanceBody {
-    /// Node ID of the replica.
-    #[schema(value_type = u64)]
-    node: NodeId,
-    /// True to start maintenance, false to end it.
-    on: bool,
-    /// Your name, for the audit log.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the maintenance, for the audit log.
-    #[serde(default)]
-    #[schema(max_length = 200)]
-    reason: Option<String>,
 }
 
 /// `POST /v1/cluster/maintenance`: puts a replica into maintenance mode, or takes it out again.

@@ -8,16 +8,16 @@ use proptest::test_runner::TestCaseResult;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use brigade_api::kitchen::hold::ZoneBody;
+use brigade_api::kitchen::membership::TransferBody;
 use brigade_kitchen::Settings;
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_web::Fault;
 use brigade_web::extract::{parse_json as parse, parse_json_or_default as parse_or_default, query as parse_query};
 
-use super::cluster::TransferBody;
 use super::devices;
 use super::events;
 use super::incidents;
-use super::kitchen::ZoneBody;
 use super::list;
 use super::orders::NewOrderBody;
 use super::tokens::NewTokenBody;

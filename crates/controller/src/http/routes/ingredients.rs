@@ -1,10 +1,9 @@
 //! Handlers for the stock of ingredients.
 
 use axum::extract::State;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
-use brigade_kitchen::ids::{DeliveryId, IngredientId};
+use brigade_api::kitchen::stock::{CountBody, DeliveryBody};
+use brigade_kitchen::ids::IngredientId;
 use brigade_kitchen::{AuditContext, Command, Kitchen, MenuChange};
 use brigade_protocol::Id as IdText;
 
@@ -17,42 +16,6 @@ use crate::http::views::Items;
 use crate::http::views::menu::IngredientView;
 
 type StockAnswer = Result<Answer<Items<IngredientView>>, Problem>;
-
-/// A request to set an ingredient's stock level after a stock count.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CountBody {
-    /// Total amount in the kitchen, including the contents of the hoppers.
-    #[schema(maximum = 1_000_000_000)]
-    level: u64,
-    /// Low-stock warning threshold. Default: the previous threshold, or five portions if none was set.
-    #[schema(maximum = 1_000_000_000)]
-    low: Option<u64>,
-    /// Your name.
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the request.
-    #[schema(max_length = 200)]
-    reason: Option<String>,
-}
-
-/// A delivery of an ingredient.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct DeliveryBody {
-    /// A delivery ID of your choice, such as the number on the delivery note. The request is ignored if one of the ingredient's last 32
-    /// deliveries has the same ID.
-    id: DeliveryId,
-    /// Amount to add.
-    #[schema(minimum = 1, maximum = 1_000_000_000)]
-    amount: u64,
-    /// Your name.
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the request.
-    #[schema(max_length = 200)]
-    reason: Option<String>,
-}
 
 /// `GET /v1/ingredients`: lists the ingredients with their levels and forecasts.
 #[utoipa::path(

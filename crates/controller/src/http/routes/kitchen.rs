@@ -1,9 +1,8 @@
 //! Handlers for kitchen status and statistics, and for draining, holding and resuming the kitchen.
 
 use axum::extract::State;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
+use brigade_api::kitchen::hold::ZoneBody;
 use brigade_kitchen::{Command, Kitchen, Millis, Role};
 
 use super::overrides::OverrideBody;
@@ -102,30 +101,6 @@ async fn set_draining(
 ) -> Result<Answer<KitchenView>, Problem> {
     api.write(requester.audit_context(said)?, Command::Drain { draining }).await?;
     Ok(local_kitchen_view(api))
-}
-
-/// A zone to hold or resume.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "zone": "line-2", "actor": "ann", "reason": "cleaning" })))]
-pub struct ZoneBody {
-    /// Name of the zone, at most 48 bytes in UTF-8. Empty or missing for the whole kitchen.
-    #[serde(default)]
-    #[schema(max_length = 48)]
-    zone: String,
-    /// Your name, for the audit log.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the request, for the audit log.
-    #[serde(default)]
-    #[schema(max_length = 200)]
-    reason: Option<String>,
-    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason, and applies only when
-    /// resuming.
-    #[serde(default, rename = "override")]
-    #[schema(max_items = 8)]
-    overrides: Vec<String>,
 }
 
 /// `POST /v1/kitchen/hold`: stops all devices in a zone, or in the whole kitchen.

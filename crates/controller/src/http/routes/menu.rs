@@ -1,13 +1,11 @@
 //! Handlers that serve the menu to shops, mark recipes, options and ingredients as sold out, and remove recipes.
 
 use axum::extract::State;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
+use brigade_api::kitchen::stock::{ArticleKind, AvailableBody, SoldOutBody};
 use brigade_kitchen::menu::{Article, Mark};
 use brigade_kitchen::{AuditContext, Command, MenuChange, RecipeId};
 use brigade_protocol::Id as IdText;
-use brigade_web::timestamp::Moment;
 use brigade_web::{parse_rfc3339, rfc3339};
 
 use crate::http::answer::Answer;
@@ -16,52 +14,6 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::menu::MenuView;
-
-/// Whether an ID refers to a recipe, an option or an ingredient. Sizes are treated as options.
-#[derive(Clone, Copy, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum ArticleKind {
-    Recipe,
-    Option,
-    Ingredient,
-}
-
-/// A request to mark a recipe, option or ingredient as sold out.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "kind": "recipe", "id": "funghi" })))]
-pub struct SoldOutBody {
-    /// Whether `id` refers to a recipe, an option (including sizes) or an ingredient.
-    kind: ArticleKind,
-    /// ID of the recipe, option, size or ingredient.
-    id: IdText,
-    /// Time when the recipe, option or ingredient becomes available again, at most a year ahead. By default, it stays sold out until it is
-    /// marked as available.
-    #[schema(value_type = Option<Moment>)]
-    until: Option<String>,
-    /// Your name.
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the request.
-    #[schema(max_length = 200)]
-    reason: Option<String>,
-}
-
-/// A request to mark a recipe, option or ingredient as available again.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct AvailableBody {
-    /// Whether `id` refers to a recipe, an option (including sizes) or an ingredient.
-    kind: ArticleKind,
-    /// ID of the recipe, option, size or ingredient.
-    id: IdText,
-    /// Your name.
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the request.
-    #[schema(max_length = 200)]
-    reason: Option<String>,
-}
 
 /// `GET /v1/menu`: lists the recipes with their options, allergens and availability.
 #[utoipa::path(

@@ -1,10 +1,9 @@
 //! Handlers for changing an order's items, cancelling one pizza, and undoing a collection.
 
 use axum::extract::State;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
-use brigade_kitchen::{AuditContext, Command, Item, OrderChange, OrderId, PizzaId};
+use brigade_api::kitchen::placing::ItemsBody;
+use brigade_kitchen::{AuditContext, Command, OrderChange, OrderId, PizzaId};
 use brigade_protocol::Id as IdText;
 
 use super::orders::check_items;
@@ -16,28 +15,6 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::order::OrderView;
-
-/// The new items of an order.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "items": ["margherita", "diavola"] })))]
-pub struct ItemsBody {
-    /// The complete list of items, including unchanged ones, in any order.
-    #[schema(min_items = 1, max_items = 1_000)]
-    items: Vec<Item>,
-    /// The items that the caller last saw. The request is refused if the order's items have changed since then.
-    #[serde(default)]
-    #[schema(min_items = 1, max_items = 1_000)]
-    previous_items: Option<Vec<Item>>,
-    /// Your name.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    actor: Option<String>,
-    /// Reason for the change.
-    #[serde(default)]
-    #[schema(max_length = 200)]
-    reason: Option<String>,
-}
 
 /// `PUT /v1/orders/{id}/items`: adds, changes or removes items in an open order.
 ///

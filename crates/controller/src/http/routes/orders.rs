@@ -6,6 +6,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
+use brigade_api::Timestamp;
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
 use brigade_kitchen::{
@@ -22,42 +23,7 @@ use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::order::OrderView;
 
-/// A new order. Its ID is in the path or in the `Idempotency-Key` header.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
-pub struct NewOrderBody {
-    /// Items, one for each pizza. The setting `pizzas_per_order_max` limits their number.
-    #[schema(min_items = 1, max_items = 1_000)]
-    pub(in crate::http) items: Vec<Item>,
-    /// The guest's note for the whole order: one line of at most 500 bytes.
-    #[serde(default)]
-    #[schema(max_length = 500)]
-    pub(in crate::http) note: String,
-    /// Priority of the order. Orders with a higher number are made first.
-    #[serde(default)]
-    #[schema(minimum = -128, maximum = 127)]
-    pub(in crate::http) priority: i8,
-    /// Promised lead time for the order, in milliseconds. Default: the setting `promise_ms`.
-    #[serde(default)]
-    #[schema(value_type = Option<u64>, maximum = 86_400_000)]
-    pub(in crate::http) promise_ms: Option<Millis>,
-    /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
-    #[serde(default)]
-    pub(in crate::http) ready_at: Option<brigade_web::Timestamp>,
-    /// Short number that staff call out, such as `7`. It need not be unique.
-    #[serde(default)]
-    #[schema(max_length = 16)]
-    display_number: String,
-    /// Name of the guest.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    guest_name: String,
-    /// The shop's own reference for the order, in any format, such as `Shop/0042`.
-    #[serde(default)]
-    #[schema(max_length = 255)]
-    reference: String,
-}
+brigade_api::define_new_order_body!();
 
 impl NewOrderBody {
     /// Rejects an order that is too large or has conflicting fields, so that it never reaches the log.

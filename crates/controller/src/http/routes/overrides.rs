@@ -15,24 +15,7 @@ use crate::http::state::Api;
 /// Maximum length of a hold owner's name, in characters. The name consists of the token name, a colon, a space and the person's name.
 const OWNER_LENGTH_MAX: usize = NAME_LENGTH_MAX + 2 + ACTOR_LENGTH_MAX;
 
-/// A request to release a hold or to end maintenance.
-#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "actor": "bob", "reason": "Ann has gone home", "override": ["tablet: ann"] })))]
-pub struct OverrideBody {
-    /// Your name.
-    #[serde(default)]
-    #[schema(max_length = 100)]
-    pub(in crate::http) actor: Option<String>,
-    /// Reason for the request.
-    #[serde(default)]
-    #[schema(max_length = 200)]
-    pub(in crate::http) reason: Option<String>,
-    /// Names of other people whose holds should be released, exactly as listed in `holds`. Requires a reason.
-    #[serde(default, rename = "override")]
-    #[schema(max_items = 8)]
-    pub(in crate::http) overrides: Vec<String>,
-}
+brigade_api::define_override_body!();
 
 impl From<Word> for OverrideBody {
     fn from(Word { actor, reason }: Word) -> Self {

@@ -1,9 +1,8 @@
 //! Handlers for looking up a pizza (open, packed or discarded) and for requesting a manual remake.
 
 use axum::extract::State;
-use serde::Deserialize;
-use utoipa::ToSchema;
 
+use brigade_api::kitchen::placing::RemakeBody;
 use brigade_kitchen::order::archive_number_key;
 use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, Order, OrderId, PizzaId};
 
@@ -38,19 +37,6 @@ pub async fn show(
     api.wait_until_written(seen.index).await?;
     let archived = find_archived(&api, &caller, id)?;
     seen.map(|_| archived).or(|| unknown(id))
-}
-
-/// A request to remake a bad pizza. The person's name and reason are recorded with the pizza.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "actor": "ann", "reason": "wrong topping" })))]
-pub struct RemakeBody {
-    /// Name of the person rejecting the pizza.
-    #[schema(min_length = 1, max_length = 100)]
-    actor: String,
-    /// Reason for the rejection.
-    #[schema(min_length = 1, max_length = 200)]
-    reason: String,
 }
 
 /// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and remakes it.

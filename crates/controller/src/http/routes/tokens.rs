@@ -22,21 +22,7 @@ use crate::http::views::token::{AccessView, AddedView, TokenView};
 use crate::http::views::words::TokenRoleWord;
 use brigade_protocol::Id as IdText;
 
-/// A request to add an API token. The token's ID is taken from the `Idempotency-Key` header.
-#[derive(Clone, Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewTokenBody {
-    /// Name of the owner: 1 to 48 letters, digits and `_ . @ -`. The audit log uses this name.
-    #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$", example = "ann")]
-    pub(in crate::http) name: String,
-    /// Role of the token. It determines which requests are allowed.
-    #[schema(value_type = TokenRoleWord)]
-    pub(in crate::http) role: Role,
-    /// Lifetime of the token, in milliseconds. Default: the token never expires.
-    #[serde(default)]
-    #[schema(value_type = Option<u64>, minimum = 1_000, maximum = 315_360_000_000_u64)]
-    pub(in crate::http) life_ms: Option<Millis>,
-}
+brigade_api::define_new_token_body!();
 
 /// `GET /v1/access`: returns the caller's name, role and permissions.
 #[utoipa::path(

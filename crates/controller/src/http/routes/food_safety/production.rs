@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
+use brigade_api::kitchen::production::{Production, ProductionRow};
 use brigade_kitchen::food_safety::{COLUMNS, text};
 use brigade_net::clock::wall_ms;
 use brigade_web::timestamp::Moment;
@@ -61,28 +62,6 @@ enum Grouping {
     QuarterHour,
     Recipe,
     Device,
-}
-
-/// Pizzas made in a period.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Production {
-    /// Start of the current business day (RFC 3339, UTC).
-    today_starts_at: String,
-    /// One row for each group that has pizzas, sorted by day and group.
-    items: Vec<ProductionRow>,
-}
-
-/// Pizza counts for one group on one business day.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
-pub struct ProductionRow {
-    /// Date of the business day.
-    day: String,
-    /// The group: a recipe ID, a device ID, or the start of a quarter hour (RFC 3339, UTC). Empty if pizzas are grouped by day.
-    group: String,
-    packed: u64,
-    /// Pizzas that were started and thrown away, including burnt ones.
-    discarded: u64,
-    burnt: u64,
 }
 
 /// Rows by day and group.

@@ -1,0 +1,30 @@
+//! The combined menu of all kitchens.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use brigade_protocol::offer::Offer;
+
+use crate::kitchen::menu::read_offer;
+
+/// Recipes that can currently be ordered.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct MenuView {
+    /// Recipes, ordered by name.
+    pub items: Vec<OfferView>,
+    /// Recipes that are sold out in all open kitchens.
+    pub sold_out: Vec<OfferView>,
+}
+
+/// A recipe, with its options and allergens merged across all open kitchens.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct OfferView {
+    /// Name of the recipe.
+    pub recipe: String,
+    /// Number of kitchens in which the recipe is on the menu and not sold out.
+    pub kitchens: u64,
+    /// Time until this pizza would be ready in the fastest kitchen, in milliseconds (95th percentile). Null if the recipe is sold out.
+    pub ready_in_ms: Option<u64>,
+    #[serde(flatten, deserialize_with = "read_offer")]
+    pub offer: Offer,
+}

@@ -1,0 +1,13 @@
+//! The types of the main backend's API. Wall-clock times are in UTC, in RFC 3339 format.
+//!
+//! Several types have the same name as one of a kitchen, but other fields or limits. Types that are the same in both APIs are elsewhere in
+//! this crate, or in `brigade_protocol`.
+
+pub mod audit;
+pub mod kitchen;
+pub mod menu;
+pub mod operation;
+pub mod order;
+pub mod place;
+pub mod state;
+pub mod token;

@@ -1,0 +1,198 @@
+//! Orders and quotes.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use brigade_types::Item;
+
+use super::place::Place;
+use super::state::State;
+use crate::fields::{Extensible, Keyword};
+
+declare! {
+    define_backend_order_views, derive(Deserialize);
+
+    /// An order.
+    #[derive(Debug, Serialize, ToSchema)]
+    pub struct OrderView {
+        /// ID chosen by the client.
+        pub id: String,
+        /// Short number that staff call out, such as `7`. It need not be unique.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 16)]
+        pub display_number: String,
+        /// Name of the guest.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 100)]
+        pub guest_name: String,
+        /// The shop's own identifier for the order, in any format, such as `Shop/0042`.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 255)]
+        pub reference: String,
+        /// Status of the order.
+        #[schema(value_type = State)]
+        pub status: Extensible<State>,
+        /// Simplified status: new, in_progress, completed or failed.
+        #[schema(value_type = String)]
+        pub classic_status: Keyword,
+        /// Kitchen that is handling the order, or that completed it.
+        pub kitchen: Option<String>,
+        /// Number of times that the order has been assigned to a kitchen.
+        pub assignment: u64,
+        /// True if the client has asked to cancel the order. The order is not necessarily cancelled, because the kitchen may already have
+        /// started it.
+        pub cancel_requested: bool,
+        /// Reason for the order's cancellation or failure, or the reason why a kitchen returned it.
+        pub reason: Option<String>,
+        /// One item for each pizza.
+        #[schema(value_type = Vec<Item>)]
+        pub items: Vec<Extensible<Item>>,
+        /// The guest's note for the whole order. It is untrusted text.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub note: Option<String>,
+        /// Priority: higher values go first.
+        pub priority: i8,
+        /// Promised time from order placement to delivery, in milliseconds.
+        pub promise_ms: u64,
+        /// Deprecated alias for `promised_in_ms`.
+        #[schema(deprecated)]
+        pub promise_in_ms: i64,
+        /// Time remaining until the promised delivery time, in milliseconds; negative if overdue.
+        pub promised_in_ms: i64,
+        /// Promised delivery time.
+        pub promised_at: String,
+        /// Requested completion time, if this is a scheduled order.
+        pub ready_at: Option<String>,
+        /// Expected completion time in the kitchen (median). Present only while the kitchen is reachable and able to work on the order.
+        /// Forecast updates do not change `revision`.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub ready_at_p50: Option<String>,
+        /// 95th percentile of the completion time. Present whenever `ready_at_p50` is.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub ready_at_p95: Option<String>,
+        /// True if the order is scheduled for later and is not yet due to start.
+        pub scheduled: bool,
+        /// Replacement items that the client has requested. Present only until the kitchen answers.
+        #[schema(value_type = Option<Vec<Item>>)]
+        pub requested_items: Option<Vec<Extensible<Item>>>,
+        /// Reason why the last request to change the items was refused.
+        pub change_refused: Option<String>,
+        /// Location of the customer.
+        #[schema(value_type = Option<Place>)]
+        pub place: Option<Extensible<Place>>,
+        /// Name of the client that placed the order, or `operator:NAME` for an operator.
+        pub client: String,
+        /// Increases with every change. Use `?after_revision=` to wait for the next one.
+        pub revision: u64,
+        /// Time when the order was placed.
+        pub placed_at: String,
+        /// Time of the last change.
+        pub changed_at: String,
+    }
+
+    /// A page of orders, newest first.
+    #[derive(Debug, Serialize, ToSchema)]
+    pub struct OrderPage {
+        /// Orders on this page.
+        pub items: Vec<OrderView>,
+        /// Cursor of the next page, if there is one.
+        pub next: Option<String>,
+    }
+
+    /// One change in the history of an order.
+    #[derive(Debug, Serialize, ToSchema)]
+    pub struct RevisionView {
+        /// Revision of the order after the change.
+        pub revision: u64,
+        /// Time of the change, according to the backend's wall clock.
+        pub at: String,
+        /// Time elapsed between order placement and this change, in milliseconds.
+        pub after_ms: u64,
+        /// Status after the change.
+        #[schema(value_type = State)]
+        pub status: Extensible<State>,
+        /// Kitchen that was responsible for the order after this change.
+        pub kitchen: Option<String>,
+        /// Assignment number after the change.
+        pub assignment: u64,
+        /// Description of the change.
+        pub what: String,
+        /// Why the kitchen was chosen. Includes the estimates for that kitchen. Also lists up to five other kitchens, and why each was not
+        /// chosen.
+        #[schema(value_type = Option<Object>)]
+        pub why_this_kitchen: Option<Value>,
+    }
+}
+
+declare! {
+    define_backend_history_view, derive(Deserialize);
+
+    /// History of an order.
+    #[derive(Debug, Serialize, ToSchema)]
+    pub struct HistoryView {
+        /// Changes, oldest first.
+        pub items: Vec<RevisionView>,
+    }
+}
+
+/// Estimate of when and where an order would be ready.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct QuoteView {
+    /// Kitchen that would get the order.
+    pub kitchen: String,
+    /// Time until the order is ready in the kitchen (median), in milliseconds.
+    pub ready_in_p50_ms: u64,
+    /// Time until the order is ready in the kitchen (95th percentile), in milliseconds.
+    pub ready_in_p95_ms: u64,
+    /// `ready_in_p50_ms` as a wall-clock time.
+    pub ready_at_p50: String,
+    /// `ready_in_p95_ms` as a wall-clock time.
+    pub ready_at_p95: String,
+    /// Deprecated alias for `ready_in_p95_ms`.
+    #[schema(deprecated)]
+    pub ready_in_ms: u64,
+    /// Time until the order is delivered to the customer, in milliseconds.
+    pub there_in_ms: u64,
+    /// True if the order would arrive on time.
+    pub in_time: bool,
+    /// Number of kitchens that could take the order.
+    pub able: u64,
+}
+
+/// The new items of an order.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ItemsBody {
+    /// The complete list of items, including unchanged ones, in any order.
+    #[schema(min_items = 1, max_items = 100)]
+    pub items: Vec<Item>,
+    /// The list of items that the caller last saw or requested. If the order's items have changed since then, the request is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 100)]
+    pub previous_items: Option<Vec<Item>>,
+}
+
+/// An operator's decision about an order whose kitchen became unreachable after starting it.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DecisionBody {
+    /// The decision.
+    pub decision: DecisionWord,
+    /// Name of the operator. It is appended to the token's name in the audit log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub actor: Option<String>,
+    /// Reason, at most 200 characters.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+}
+
+/// The possible decisions.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum DecisionWord {
+    /// Abandon the order. The client sees it as failed.
+    Fail,
+    /// Keep waiting, because the kitchen may reconnect.
+    Wait,
+}

@@ -1,0 +1,84 @@
+//! Requests that place or change an order.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use brigade_types::{Item, Millis};
+
+use crate::Timestamp;
+
+declare! {
+    define_new_order_body, derive(Serialize);
+
+    /// A new order. Its ID is in the path or in the `Idempotency-Key` header.
+    #[derive(Clone, Debug, Deserialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    #[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
+    pub struct NewOrderBody {
+        /// Items, one for each pizza. The setting `pizzas_per_order_max` limits their number.
+        #[schema(min_items = 1, max_items = 1_000)]
+        pub items: Vec<Item>,
+        /// The guest's note for the whole order: one line of at most 500 bytes.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 500)]
+        pub note: String,
+        /// Priority of the order. Orders with a higher number are made first.
+        #[serde(default)]
+        #[schema(minimum = -128, maximum = 127)]
+        pub priority: i8,
+        /// Promised lead time for the order, in milliseconds. Default: the setting `promise_ms`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<u64>, maximum = 86_400_000)]
+        pub promise_ms: Option<Millis>,
+        /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub ready_at: Option<Timestamp>,
+        /// Short number that staff call out, such as `7`. It need not be unique.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 16)]
+        pub display_number: String,
+        /// Name of the guest.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 100)]
+        pub guest_name: String,
+        /// The shop's own reference for the order, in any format, such as `Shop/0042`.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 255)]
+        pub reference: String,
+    }
+}
+
+/// The new items of an order.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "items": ["margherita", "diavola"] })))]
+pub struct ItemsBody {
+    /// The complete list of items, including unchanged ones, in any order.
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub items: Vec<Item>,
+    /// The items that the caller last saw. The request is refused if the order's items have changed since then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_items = 1, max_items = 1_000)]
+    pub previous_items: Option<Vec<Item>>,
+    /// Your name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 100)]
+    pub actor: Option<String>,
+    /// Reason for the change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 200)]
+    pub reason: Option<String>,
+}
+
+/// A request to remake a bad pizza. The person's name and reason are recorded with the pizza.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "actor": "ann", "reason": "wrong topping" })))]
+pub struct RemakeBody {
+    /// Name of the person rejecting the pizza.
+    #[schema(min_length = 1, max_length = 100)]
+    pub actor: String,
+    /// Reason for the rejection.
+    #[schema(min_length = 1, max_length = 200)]
+    pub reason: String,
+}
