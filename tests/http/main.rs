@@ -17,6 +17,7 @@ mod holds;
 mod kitchen;
 mod labels;
 mod menu;
+mod old_tokens;
 mod order_changes;
 mod orders;
 mod origins;

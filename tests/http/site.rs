@@ -1,7 +1,7 @@
 //! A kitchen that requires tokens, with one recipe and three idle devices, for tests with several callers.
 
 use brigade::kitchen::recipe::built_in_menu;
-use brigade::kitchen::{self, Command};
+use brigade::kitchen::{self, Command, Rules};
 use brigade::raft::RaftNode;
 use reqwest::StatusCode;
 use serde_json::Value;
@@ -23,7 +23,11 @@ pub struct User {
 
 impl Site {
     pub async fn open() -> Self {
-        let kitchen = Kitchen::with_access(1, closed()).await;
+        Self::under(Rules::NEWEST).await
+    }
+
+    pub async fn under(rules: Rules) -> Self {
+        let kitchen = Kitchen::under(rules, 1, closed()).await;
         let site = Self { root: User { api: kitchen.url(1, ""), token: ADMIN.to_owned() }, kitchen };
         announce_devices(site.node()).await;
         site.apply(Command::PutRecipe { recipe: built_in_menu().remove(0) }).await;

@@ -92,10 +92,12 @@ macro_rules! predicates {
     };
 }
 
-// A number stands for a released change that belongs to none of the features above.
+// A number stands for a change that belongs to none of the features above.
 predicates! {
     /// Old orders and food-safety records are deleted from the archive.
     limits_archive: Self::RETENTION,
+    /// Orders are placed with the `shop` role instead of the `backend` role.
+    has_shop_role: Self::SAFE_FOOD,
     /// An attempt begins and ends at the times that its device reports.
     uses_reported_times: Self::SAFE_FOOD,
     /// A pizza's window begins at the earliest possible end of its bake.
@@ -224,6 +226,8 @@ predicates! {
     times_holds: Self::TIMED_HOLDS,
     /// Rows and events contain a code and its values instead of a sentence.
     stores_codes: Self::MESSAGE_CODES,
+    /// A `backend` token that could place orders keeps that right when the kitchen switches to this version.
+    keeps_order_rights: Self(8),
 }
 
 impl Default for Rules {

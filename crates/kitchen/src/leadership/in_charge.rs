@@ -78,6 +78,9 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
     }
     let from = std::mem::replace(&mut kitchen.leadership.rules, to);
     kitchen.event(Event::RulesRaised { rules: to });
+    if !from.has_shop_role() && to.keeps_order_rights() {
+        kitchen.tokens.keep_order_rights();
+    }
     if !from.uses_exact_portions() && to.uses_exact_portions() {
         for recipe in kitchen.recipes.keys().cloned().collect::<Vec<_>>() {
             orders::update_contents(kitchen, &recipe);

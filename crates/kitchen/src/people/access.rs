@@ -114,6 +114,9 @@ pub struct Token {
     /// Time of last use, in hours since 1970. None if the token has never been used.
     #[serde(default)]
     pub used_hour: Option<u64>,
+    /// True for a `backend` token that may also place orders, because it is older than the `shop` role.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub places_orders: bool,
 }
 
 impl Token {
@@ -180,7 +183,13 @@ impl Tokens {
             Some(_) => return Err(Refusal::TokenKeyReused { token: new.id.clone() }.into()),
             None => self.check_room_for(new)?,
         }
-        let token = Token { new: new.clone(), added_wall: wall, added_by: actor.to_owned(), used_hour: None };
+        let token = Token {
+            new: new.clone(),
+            added_wall: wall,
+            added_by: actor.to_owned(),
+            used_hour: None,
+            places_orders: false,
+        };
         self.rows.insert(new.id.clone(), token);
         let (token, name, role) = (new.id.clone(), new.name.clone(), new.role);
         Ok(Some(Event::TokenAdded { token, name, role, actor: actor.to_owned() }))
@@ -206,6 +215,14 @@ impl Tokens {
         let name = token.new.name.clone();
         self.rows.remove(id);
         Ok(Event::TokenRevoked { token: id.clone(), name, actor: actor.to_owned() })
+    }
+
+    /// Lets the existing `backend` tokens go on placing orders. Called when the kitchen leaves the rules that have no `shop` role.
+    pub(crate) fn keep_order_rights(&mut self) {
+        let tokens: Vec<Token> = self.rows.values().filter(|token| token.new.role == Role::Backend).cloned().collect();
+        for token in tokens {
+            self.rows.insert(token.new.id.clone(), Token { places_orders: true, ..token });
+        }
     }
 
     /// Records the last hour in which a token was used. Stale updates are ignored.

@@ -50,6 +50,8 @@ pub enum Caller {
         role: Role,
         /// True for the kitchen's first token.
         is_root: bool,
+        /// True for a `backend` token that may also use the routes of the `shop` role, because it is older than that role.
+        places_orders: bool,
         /// Wall-clock time when the token expires, in milliseconds. None if it never expires.
         ends_wall: Option<u64>,
         /// Hour of the token's last recorded use.
@@ -89,7 +91,8 @@ impl Caller {
 
     /// Returns true if `who`, a route's access rule, permits this caller.
     pub fn is_permitted_by(&self, who: Who) -> bool {
-        self.is_root() || self.role().is_some_and(|role| who.has(role))
+        let acts_as_shop = matches!(self, Self::Holder { places_orders: true, .. }) && who.has(Role::Shop);
+        self.is_root() || acts_as_shop || self.role().is_some_and(|role| who.has(role))
     }
 
     /// Returns false if the caller is a shop that does not own the order.
@@ -144,6 +147,8 @@ impl Api {
                 name: known.new.name.clone(),
                 role: known.new.role,
                 is_root: is_first_token(known),
+                places_orders: known.places_orders
+                    || (known.new.role == Role::Backend && !kitchen.rules().has_shop_role()),
                 ends_wall: known.ends_wall(),
                 used_hour: known.used_hour,
             })
@@ -214,6 +219,7 @@ mod tests {
             name: name.to_owned(),
             role: Role::Operator,
             is_root: false,
+            places_orders: false,
             ends_wall,
             used_hour: None,
         }

@@ -1,0 +1,35 @@
+//! Tests the tokens of release 0.1.0, in which shops placed their orders with the `backend` role.
+
+use brigade::kitchen::recipe::built_in_menu;
+use brigade::kitchen::{Command, Rules};
+use reqwest::StatusCode;
+use serde_json::{Value, json};
+
+use crate::site::{Site, User};
+
+async fn order(user: &User, id: &str) -> StatusCode {
+    let items = json!({ "items": [built_in_menu()[0].id] });
+    user.ask("PUT", &format!("/v1/orders/{id}"), items).await.status
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backend_token_from_before_shop_role_keeps_placing_orders() {
+    let site = Site::under(Rules::RETENTION).await;
+    let (old, viewer) = (site.add_user("old", "backend").await, site.add_user("wall", "viewer").await);
+    assert_eq!(order(&old, "during-upgrade").await, StatusCode::CREATED);
+
+    site.apply(Command::RaiseRules { to: Rules::NEWEST }).await;
+    assert_eq!(order(&old, "after-upgrade").await, StatusCode::CREATED);
+    old.post("/v1/orders/during-upgrade/cancellation", json!({})).await.expect(StatusCode::OK);
+    old.ask("GET", "/v1/devices", Value::Null).await.problem(403, "forbidden");
+    assert_eq!(order(&viewer, "viewer").await, StatusCode::FORBIDDEN);
+    assert_eq!(order(&site.add_user("new", "backend").await, "new").await, StatusCode::FORBIDDEN);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backend_token_from_after_shop_role_gains_no_rights() {
+    let site = Site::under(Rules::TIMED_ORDERS).await;
+    let backend = site.add_user("head-office", "backend").await;
+    site.apply(Command::RaiseRules { to: Rules::NEWEST }).await;
+    assert_eq!(order(&backend, "a").await, StatusCode::FORBIDDEN);
+}
