@@ -49,6 +49,7 @@ function countWork(k) {
 const kitchen = k => h("article.card", { key: k.id, "data-tone": tone(k.status) },
   h("div.row", {}, h("b", { title: k.id }, k.name), h("b.end", { class: tone(k.status) }, translate("kitchen", k.status))),
   k.report && h("p", {}, t("orders.summary", countWork(k))),
+  k.report && h("p.soft", {}, k.report.rules ? t("backend.version", k.report) : t("backend.old_version")),
   Object.entries(k.report?.capacity ?? {}).filter(([, c]) => c.up < c.of).map(([stage, c]) => h("p.bad", {}, `${translate("stage", stage)}: ${t("line.capacity", c)}`)),
   k.configuration_refused && h("p.warn", {}, t("cluster.refused", { reason: k.configuration_refused })),
   h("p.soft", {}, k.last_contact_at ? t("backend.contact", { time: formatTime(k.last_contact_at) }) : t("backend.no_contact")));

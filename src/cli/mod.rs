@@ -1,9 +1,11 @@
 //! Subcommands of `brigade`. This is the top layer: it may use every other module, but no other module may use it.
 
 use std::process::ExitCode;
+use std::sync::LazyLock;
 
 use clap::{Parser, Subcommand};
 
+use brigade_kitchen::Rules;
 use brigade_net::exit::{exit_code, format_error};
 
 pub mod backend;
@@ -23,9 +25,13 @@ mod tools;
 
 pub use brigade_adapter::command as robot;
 
+/// The text of `--version`: the release, and the newest rules version that it supports.
+static VERSION: LazyLock<String> =
+    LazyLock::new(|| format!("{} (rules version {})", env!("CARGO_PKG_VERSION"), Rules::NEWEST));
+
 /// Control kitchens of pizza-cooking robots.
 #[derive(Parser)]
-#[command(name = "brigade", version, about, max_term_width = 100)]
+#[command(name = "brigade", version = VERSION.as_str(), about, max_term_width = 100)]
 pub struct Cli {
     #[command(subcommand)]
     command: Command,

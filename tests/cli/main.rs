@@ -354,3 +354,10 @@ fn food_safety_verification_detects_changed_records() {
     assert!(verify(&["--live"]).stdout.contains("the same records, and 1 more"), "{}", verify(&["--live"]).stderr);
     kitchen.assert_well();
 }
+
+#[test]
+fn version_names_release_and_rules_version() {
+    let expected =
+        format!("brigade {} (rules version {})\n", env!("CARGO_PKG_VERSION"), brigade::kitchen::Rules::NEWEST);
+    assert_eq!(run(brigade(&["--version"])).stdout, expected);
+}

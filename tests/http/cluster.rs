@@ -104,6 +104,7 @@ async fn leadership_is_transferred_on_request() {
     assert_eq!(cluster["leader"], leader);
     let members = cluster["members"].as_array().unwrap();
     assert!(members.iter().all(|m| m["lag"].is_u64() && m["api"].is_string()), "{cluster}");
+    assert!(members.iter().all(|m| m["version"] == env!("CARGO_PKG_VERSION")), "{cluster}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

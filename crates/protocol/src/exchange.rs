@@ -199,6 +199,9 @@ pub struct Report {
     pub in_charge: Option<u64>,
     /// Version of the kitchen's software.
     pub version: String,
+    /// Rules version that the kitchen uses. Omitted by releases before 0.3.0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rules: Option<u32>,
 }
 
 /// Progress of an open order. Times are on the kitchen's wall clock, in milliseconds since 1970.

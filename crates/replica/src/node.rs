@@ -271,6 +271,11 @@ impl RaftNode {
         &self.0.rules
     }
 
+    /// Returns the release that a replica runs. None if the replica has not been heard, or runs a release before 0.3.0.
+    pub fn find_release(&self, node: NodeId) -> Option<String> {
+        self.0.rules.find_release(node)
+    }
+
     /// Returns a receiver that tracks the newest rules version supported by each replica.
     pub fn watch_rules(&self) -> watch::Receiver<BTreeMap<NodeId, Rules>> {
         self.0.rules.watch()

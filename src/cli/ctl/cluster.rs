@@ -246,8 +246,10 @@ fn show(c: &ClusterView) -> String {
         Some(sideline) => format!("{} ({sideline})", text(&m.role)),
         None => text(&m.role),
     };
-    let row = |m: &MemberView| [text(m.node), role(m), text(&m.api), text(m.stored), text(m.lag), text(m.rules)];
-    let members = table(["NODE", "ROLE", "API", "STORED", "LAG", "RULES"], c.members.iter().map(row));
+    let row = |m: &MemberView| {
+        [text(m.node), role(m), text(&m.api), text(m.stored), text(m.lag), text(m.rules), text(&m.version)]
+    };
+    let members = table(["NODE", "ROLE", "API", "STORED", "LAG", "RULES", "VERSION"], c.members.iter().map(row));
     let row = |b: &BrokerView| [text(&b.url), text(b.connected)];
     format!("{head}\n{members}\n{}", table(["BROKER", "CONNECTED"], c.tenure.brokers.iter().map(row)))
 }

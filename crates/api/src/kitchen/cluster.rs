@@ -69,6 +69,8 @@ pub struct MemberView {
     pub peer: String,
     /// Newest rules version that the node supports. Null if unknown.
     pub rules: Option<u32>,
+    /// Release that the node runs. Null if unknown, or older than 0.3.0.
+    pub version: Option<String>,
     /// Log index of the last entry that the member has stored. Only known to the leader.
     pub stored: Option<u64>,
     /// Number of log entries that the member has not stored yet. Only known to the leader.

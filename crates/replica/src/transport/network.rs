@@ -29,7 +29,7 @@ use super::wire::{self, Refused};
 use crate::codec;
 use crate::contact::{Contacts, Greeting};
 use crate::membership::disks::Disks;
-use crate::membership::peer_rules::PeerRules;
+use crate::membership::peer_rules::{PeerRules, RELEASE};
 use crate::membership::sideline::Sidelines;
 use crate::options::Options;
 use crate::replica::Replica;
@@ -227,7 +227,8 @@ impl PeerClient {
         let (edition, seen) = (self.disks.own_edition(), self.disks.edition_of(self.target));
         let request = request.header(wire::EDITION_HEADER, edition).header(wire::SEEN_HEADER, seen);
         let request = request.header(wire::LINEAGE_HEADER, self.disks.lineage());
-        let request = request.header(wire::RULES_HEADER, self.rules.own_rules().0);
+        let request =
+            request.header(wire::RULES_HEADER, self.rules.own_rules().0).header(wire::RELEASE_HEADER, RELEASE);
         request.header(wire::SIDELINE_HEADER, self.sidelines.full_header_value())
     }
 
@@ -282,8 +283,8 @@ impl PeerClient {
         self.disks
             .check_seen_edition(says(wire::SEEN_HEADER).parse().unwrap_or(0))
             .map_err(PeerRequestError::Refused)?;
-        let rules = response.headers().get(wire::RULES_HEADER).and_then(|value| value.to_str().ok());
-        let rules = rules.map(str::to_owned);
+        let [rules, release] = [wire::RULES_HEADER, wire::RELEASE_HEADER]
+            .map(|name| Some(response.headers().get(name)?.to_str().ok()?.to_owned()));
         let sideline = says(wire::SIDELINE_HEADER).to_owned();
         let body = response.bytes().await.map_err(failed)?;
         if !status.is_success() {
@@ -292,6 +293,7 @@ impl PeerClient {
         }
         self.disks.check_response(self.target, &disk, edition).map_err(PeerRequestError::Refused)?;
         self.rules.record_rules(self.target, rules.as_deref());
+        self.rules.record_release(self.target, release.as_deref());
         self.sidelines.record_status(self.target, &sideline);
         codec::decode(&body).map_err(|e| PeerRequestError::Failed(e.to_string()))
     }

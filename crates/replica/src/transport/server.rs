@@ -22,6 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::wire::{self, Refused};
 use crate::codec;
+use crate::membership::peer_rules::RELEASE;
 use crate::node::RaftNode;
 use crate::snapshot::SnapshotFile;
 use crate::types::{Types, Vote};
@@ -79,6 +80,7 @@ async fn admit(State(node): State<RaftNode>, request: Request, next: Next) -> Re
         response.headers_mut().insert(wire::DISK_HEADER, disk);
     }
     response.headers_mut().insert(wire::RULES_HEADER, HeaderValue::from(node.peer_rules().own_rules().0));
+    response.headers_mut().insert(wire::RELEASE_HEADER, HeaderValue::from_static(RELEASE));
     // Read the version number of the identity file only after the request has been handled, because the handler may have updated the file.
     response.headers_mut().insert(wire::EDITION_HEADER, HeaderValue::from(node.disks().own_edition()));
     // Tell the sender the highest version of its identity file that we have seen, but only if the sender is in our cluster. Otherwise, a
@@ -115,6 +117,7 @@ fn admitted(node: &RaftNode, path: &str, headers: &HeaderMap) -> Result<(), Refu
     node.disks().check_seen_edition(number(headers, wire::SEEN_HEADER))?;
     node.disks().check_request(from, disk, number(headers, wire::EDITION_HEADER))?;
     node.peer_rules().record_rules(from, says(wire::RULES_HEADER));
+    node.peer_rules().record_release(from, says(wire::RELEASE_HEADER));
     Ok(())
 }
 

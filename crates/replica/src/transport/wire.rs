@@ -32,6 +32,8 @@ pub(crate) const SEEN_HEADER: &str = "x-brigade-seen";
 pub(crate) const LINEAGE_HEADER: &str = "x-brigade-lineage";
 /// The newest rules version that the sender supports, in requests and responses.
 pub(crate) const RULES_HEADER: &str = "x-brigade-rules";
+/// The sender's release, in requests and responses. Releases before 0.3.0 don't send it.
+pub(crate) const RELEASE_HEADER: &str = "x-brigade-release";
 /// The sidelined nodes. In a response, the header gives only the sender's own status. In a request, it lists every sidelined node that the
 /// sender knows of. Servers read this header only in append requests, which always come from a leader.
 pub(crate) const SIDELINE_HEADER: &str = "x-brigade-sideline";

@@ -68,6 +68,7 @@ fn member(api: &Api, status: &Status, node: NodeId) -> MemberView {
         role: role_word(role).to_owned(),
         api: api.node().peers().remove(&node).map(|p| p.api),
         rules: api.node().watch_rules().borrow().get(&node).map(|rules| rules.0),
+        version: api.node().find_release(node),
         peer: status.voters.get(&node).or(status.learners.get(&node)).cloned().unwrap_or_default(),
         stored,
         sideline: api.node().sideline_of(node).map(|sideline| sideline.as_str().to_owned()),

@@ -140,6 +140,7 @@ pub fn report(kitchen: &Kitchen) -> Report {
         statistics: statistics(kitchen),
         in_charge: kitchen.in_charge().map(|c| c.node),
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        rules: Some(kitchen.rules().0),
     }
 }
 
