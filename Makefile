@@ -25,9 +25,10 @@ demo: build ## Run a kitchen on this machine until Ctrl-C: DEMO="--kitchens 2"
 test: deps ## Run the tests that every change must pass
 	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 scripts/test
 
-verify: deps ## Check formatting, lints, types, prose, advisories and the list of deliberate defects
+verify: deps ## Check formatting, lints, types, API docs, prose, advisories and the list of deliberate defects
 	$(CARGO) fmt --check
 	$(CARGO) clippy --workspace --all-targets -- --deny warnings
+	RUSTDOCFLAGS="--deny warnings" $(CARGO) doc --workspace --no-deps
 	scripts/lint
 	scripts/mutants --check
 	scripts/prose

@@ -69,6 +69,7 @@ pub struct Args {
     ///
     /// A list has one order per line: "[date] time recipe[,recipe] [promise_seconds] [priority]". The time is a time of day, such as
     /// 19:00, or a number of seconds.
+    #[allow(rustdoc::broken_intra_doc_links, reason = "in this help text, brackets mark optional parts")]
     #[arg(long, value_name = "FILE", groups = ["source", "recorded"])]
     pub orders: Option<PathBuf>,
     #[command(flatten)]
