@@ -1,4 +1,5 @@
-//! Keeps the SQLite files private, and copies them before a migration. They contain the customers' locations, and the tokens for the kitchens that the backend polls.
+//! Keeps the SQLite files private, and copies them before a migration. The files contain the customers' locations, and the
+//! tokens for the kitchens that the backend polls.
 
 use std::fs::{self, OpenOptions, Permissions};
 use std::io::{self, ErrorKind};
