@@ -101,15 +101,13 @@ impl Backend {
         }))
     }
 
-    /// Ensures that `operator_token` is valid only while it is configured.
+    /// Deletes the copy of `operator_token` that release 0.1.0 stored, so that the token is valid only while it is configured.
     pub(crate) async fn forget_configured_token(&self) -> Result<(), Error> {
         let Some(hash) = self.options().operator_token.as_deref().map(token::hash) else { return Ok(()) };
         if !self.store().token(&hash).await?.is_some_and(|row| row.is_founding_operator()) {
             return Ok(());
         }
-        self.store()
-            .write(move |c| Box::pin(async move { store::remove_copy_of_configured_token(c, &hash).await }))
-            .await
+        self.store().write(move |c| Box::pin(async move { store::remove_token(c, &hash).await })).await
     }
 
     /// Returns false if the caller's token has expired or been revoked.

@@ -130,14 +130,6 @@ pub async fn remove_token(connection: &mut AnyConnection, hash: &str) -> Result<
     add_change(connection, REVOCATION, "", wall_ms()).await
 }
 
-/// Deletes the copy of the configured `operator_token` that release 0.1.0 stored. The copy would keep the token valid after its removal
-/// from the configuration.
-pub async fn remove_copy_of_configured_token(connection: &mut AnyConnection, hash: &str) -> Result<(), Error> {
-    let query = sqlx::query("DELETE FROM tokens WHERE hash = $1 AND added_by = $2");
-    query.bind(hash).bind(FIRST_RELEASE).execute(connection).await?;
-    Ok(())
-}
-
 /// Deletes all tokens of a holder.
 pub async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<(), Error> {
     let query = sqlx::query("DELETE FROM tokens WHERE role = $1 AND name = $2");
