@@ -22,7 +22,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("hyper", &["crates/web", "tools/bench"]),
     ("plotters", &["tools/bench"]),
     ("ratatui", &["."]),
-    ("flate2", &[".", "crates/kitchen", "crates/web", "tools/simulation"]),
+    ("flate2", &[".", "crates/backend", "crates/kitchen", "crates/web", "tools/simulation"]),
 ];
 
 fn root() -> &'static Path {

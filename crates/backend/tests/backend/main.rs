@@ -14,6 +14,7 @@ mod orders;
 mod polling;
 mod postgres;
 mod routes;
+mod schemas;
 mod states;
 mod support;
 mod tokens;
