@@ -6,6 +6,7 @@
 
 mod coverage;
 mod directory;
+mod frozen;
 mod log;
 
 use brigade_testkit::process;

@@ -29,8 +29,12 @@ struct Sampler {
 
 impl Sampler {
     fn new(file: &str, content: Content) -> Self {
-        let text = std::fs::read_to_string(format!("{}/../../tests/golden/{file}", env!("CARGO_MANIFEST_DIR")));
-        Self { document: serde_json::from_str(&text.unwrap()).unwrap(), content }
+        let bytes = std::fs::read(format!("{}/../../tests/golden/{file}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        let document = match file.ends_with(".gz") {
+            true => serde_json::from_reader(flate2::read::GzDecoder::new(bytes.as_slice())),
+            false => serde_json::from_slice(&bytes),
+        };
+        Self { document: document.unwrap(), content }
     }
 
     fn build_named(&self, name: &str) -> Value {
@@ -164,5 +168,14 @@ fn response_with_unknown_fields_and_keywords_is_accepted() {
 fn kitchen_types_accept_backend_responses_of_shared_routes() {
     for content in [Content::Required, Content::Complete, Content::Extended] {
         read_samples(BACKEND, SHARED, content);
+    }
+}
+
+/// During an upgrade, the new `ctl` talks to old servers.
+#[test]
+fn responses_of_last_release_are_accepted() {
+    for content in [Content::Required, Content::Complete] {
+        read_samples("surface/0.2.0/kitchen.json.gz", &[SHARED, KITCHEN_ONLY].concat(), content);
+        read_samples("surface/0.2.0/backend.json.gz", BACKEND_ONLY, content);
     }
 }
