@@ -6,6 +6,8 @@
 CARGO  ?= cargo
 DEMO   ?=
 SEEDS  ?= 10000
+# The commit of release 0.2.0.
+LAST_RELEASE ?= 6a7ebbb5
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
 TEST   := $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
@@ -13,7 +15,7 @@ ARTIFACTS := $(TARGET)/release-artifacts
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-chaos long-fleet long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
+	long long-ci long-simulate long-chaos long-fleet long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
 	bench bench-schedule bench-system bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test \
 	examples example-opcua example-ros film
@@ -56,12 +58,13 @@ help-all:
 	@awk -F ':.*## ' $(FORMAT_HELP) $(firstword $(MAKEFILE_LIST))
 
 ## Long tests
-long-ci: deps ## Run the long tests that CI runs, with fixed seeds; they reuse the build of `make test`
+long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 	$(TEST) --no-run --quiet
 	scripts/test-examples $(TARGET)/debug/brigade light
 	$(MAKE) long-power ROUNDS=20 SEED=4200
 	$(MAKE) long-chaos KILLS=20 SEED=2000
 	$(MAKE) long-fleet ORDERS=200 SEED=7
+	if git cat-file -e $(LAST_RELEASE) 2>/dev/null; then $(MAKE) long-upgrade; else echo "Skipped long-upgrade: this checkout has no history"; fi
 	$(MAKE) long-later
 	$(MAKE) long-monitoring
 
@@ -82,7 +85,10 @@ long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KI
 		$(TEST) --test chaos random -- --ignored --nocapture
 
 long-fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
-	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet -- --ignored --nocapture
+	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet random_kills -- --ignored --nocapture
+
+long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
+	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test fleet upgrade -- --ignored --nocapture
 
 long-day: deps ## Cook the busiest day of an export in the demo, and kill its leader ten times: FILE=orders.csv SPEED=30
 	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) $(TEST) --test demo whole_day -- --ignored --nocapture

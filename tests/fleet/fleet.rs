@@ -45,7 +45,7 @@ pub struct Kitchen {
     pub name: String,
     pub site: Site,
     pub client: Client,
-    processes: Processes,
+    pub processes: Processes,
 }
 
 /// A backend with its kitchens.

@@ -9,6 +9,7 @@ mod changes;
 mod fleet;
 mod killed;
 mod link;
+mod upgrade;
 mod verdict;
 
 use std::time::Duration;
