@@ -22,7 +22,8 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("hyper", &["crates/web", "tools/bench"]),
     ("plotters", &["tools/bench"]),
     ("ratatui", &["."]),
-    ("flate2", &[".", "crates/backend", "crates/kitchen", "crates/web", "tools/simulation"]),
+    ("if-addrs", &["."]),
+    ("flate2", &[".", "crates/api", "crates/backend", "crates/kitchen", "crates/web", "tools/simulation"]),
 ];
 
 fn root() -> &'static Path {
