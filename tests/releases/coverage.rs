@@ -88,6 +88,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
                 if outcome == "FAILED WATCHDOG" && step.before.attempt(*attempt).is_some_and(|known| known.was_held))
             }) && after.rules() >= Rules::BLAMELESS_HOLDS
         }
+        "ENROLMENT" => after.enrolment().members().any(|member| member.node == 2 && !member.is_pending),
         "MESSAGE_CODES" => step.emits(|event| event.render() != *event),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }

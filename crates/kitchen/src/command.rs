@@ -133,6 +133,8 @@ pub enum Command {
     },
     /// Changes a webhook or its deliveries. Since rules version 6.
     ChangeWebhook(crate::webhooks::WebhookChange),
+    /// Changes the invitations, or the access that they have granted. Since rules version 8.
+    ChangeEnrolment(crate::enrolment::EnrolmentChange),
     /// Records how much of the audit log the syslog server has received. Since rules version 4.
     NoteAuditSent {
         /// Number of the last record that was delivered.

@@ -10,6 +10,7 @@
 pub mod backend;
 pub mod command;
 pub mod devices;
+pub mod enrolment;
 pub mod event;
 pub mod leadership;
 mod legacy;
@@ -134,6 +135,7 @@ pub struct Kitchen {
     audit: people::AuditLog,
     feed: backend::feed::Feed,
     webhooks: webhooks::Webhooks,
+    enrolment: enrolment::Enrolment,
     scratch: Scratch,
 }
 
@@ -185,6 +187,9 @@ impl Kitchen {
             Command::NoteTokenUse { token, hour } => self.tokens.note_use(token, *hour),
             Command::NoteAuditSent { upto } => Ok(self.audit.note_sent(*upto)),
             Command::ChangeWebhook(change) => self.webhooks.change(change, &self.clock, self.rules()),
+            Command::ChangeEnrolment(change) => {
+                enrolment::change_enrolment(self, change, &entry.caller_or("enrolment").actor, entry.wall)
+            }
             Command::NoteAct { .. } => Ok(Reply::Done),
             Command::TakeCharge { node, incarnation, gap_measured, kitchen } => {
                 self.orders.name_kitchen(kitchen);

@@ -123,6 +123,9 @@ pub enum Refusal {
     /// No token has this ID.
     #[error("there is no token {token}: see /v1/tokens")]
     UnknownToken { token: TokenId },
+    /// An invitation can't be added or used.
+    #[error("{why}")]
+    Enrolment { why: crate::enrolment::EnrolmentRefusal },
     /// No webhook has this ID.
     #[error("there is no webhook {webhook}: see /v1/webhooks")]
     UnknownWebhook { webhook: String },

@@ -77,6 +77,8 @@ impl Rules {
     pub const TIMED_HOLDS: Self = Self(8);
     /// Rows and events contain codes instead of sentences (`message`).
     pub const MESSAGE_CODES: Self = Self(8);
+    /// Nodes, devices and people join by invitation (`enrolment`).
+    pub const ENROLMENT: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -247,6 +249,7 @@ impl Command {
     /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
+            Self::ChangeEnrolment(_) => Rules::ENROLMENT,
             Self::NoteSetup { .. } => Rules::RESUMABLE_SETUP,
             Self::RecordObservation { .. } => Rules::OBSERVATIONS,
             Self::RecordReport { report, .. } if report.chamber_c.is_some() => Rules::BAKE_TEMPERATURES,

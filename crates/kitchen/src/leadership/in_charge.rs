@@ -55,6 +55,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::NoteTokenUse { .. }
         | Command::NoteAuditSent { .. }
         | Command::ChangeWebhook(_)
+        | Command::ChangeEnrolment(_)
         | Command::NoteAct { .. }
         | Command::TakeCharge { .. } => false,
     };

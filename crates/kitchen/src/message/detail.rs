@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::enrolment::Purpose;
 use crate::ids::DeliveryId;
 use crate::{DeviceId, Lane, NodeId, RecipeId, Role};
 
@@ -43,6 +44,14 @@ pub(crate) enum Detail {
     WebhookDelivery { number: u64 },
     #[error("the queue was full")]
     QueueFull,
+    #[error("for {purpose}, {uses_max} at most")]
+    Invitation { purpose: Purpose, uses_max: u32 },
+    #[error("a node at {peer}")]
+    NewNode { peer: String },
+    #[error("{}", .devices.iter().map(DeviceId::as_str).collect::<Vec<_>>().join(", "))]
+    Devices { devices: Vec<DeviceId> },
+    #[error("{}", .urls.join(", "))]
+    Backend { urls: Vec<String> },
 }
 
 fn list_recipes(recipes: &[RecipeId]) -> String {

@@ -117,6 +117,9 @@ pub struct Token {
     /// True for a `backend` token that may also place orders, because it is older than the `shop` role.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub places_orders: bool,
+    /// True for a root token that an invitation has granted. Since rules version 8.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_root: bool,
 }
 
 impl Token {
@@ -142,6 +145,12 @@ pub fn hour_of(wall_ms: u64) -> u64 {
 pub fn is_name(name: &str) -> bool {
     let allowed = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '@' | '-');
     (1..=NAME_LENGTH_MAX).contains(&name.chars().count()) && name.chars().all(allowed)
+}
+
+/// Returns true if `name` can be given to a person or a screen in an invitation. Unlike `is_name`, it allows spaces and punctuation.
+pub fn is_display_name(name: &str) -> bool {
+    let is_plain = name == name.trim() && !name.contains(|c| c == ':' || crate::text::is_control(c));
+    is_plain && (1..=NAME_LENGTH_MAX).contains(&name.chars().count())
 }
 
 impl NewToken {
@@ -183,16 +192,23 @@ impl Tokens {
             Some(_) => return Err(Refusal::TokenKeyReused { token: new.id.clone() }.into()),
             None => self.check_room_for(new)?,
         }
-        let token = Token {
-            new: new.clone(),
-            added_wall: wall,
-            added_by: actor.to_owned(),
-            used_hour: None,
-            places_orders: false,
-        };
-        self.rows.insert(new.id.clone(), token);
-        let (token, name, role) = (new.id.clone(), new.name.clone(), new.role);
-        Ok(Some(Event::TokenAdded { token, name, role, actor: actor.to_owned() }))
+        Ok(Some(self.insert(new.clone(), false, actor, wall)))
+    }
+
+    /// Adds a token for a node or a person that an invitation has admitted.
+    pub(crate) fn grant(&mut self, new: NewToken, is_root: bool, actor: &str, wall: u64) -> Result<Event, Denial> {
+        if self.rows.contains(&new.id) {
+            return Err(Refusal::TokenKeyReused { token: new.id }.into());
+        }
+        self.check_room_for(&new)?;
+        Ok(self.insert(new, is_root, actor, wall))
+    }
+
+    fn insert(&mut self, new: NewToken, is_root: bool, actor: &str, added_wall: u64) -> Event {
+        let (token, name, role, added_by) = (new.id.clone(), new.name.clone(), new.role, actor.to_owned());
+        let row = Token { new, added_wall, added_by, used_hour: None, places_orders: false, is_root };
+        self.rows.insert(token.clone(), row);
+        Event::TokenAdded { token, name, role, actor: actor.to_owned() }
     }
 
     fn check_room_for(&self, new: &NewToken) -> Result<(), Denial> {

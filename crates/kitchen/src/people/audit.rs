@@ -201,6 +201,7 @@ fn describe(command: &Command) -> Option<Description> {
         }
         Command::RevokeToken { token, .. } => plain("revoke_token", format!("tokens/{token}")),
         Command::ChangeWebhook(change) => change.describe(),
+        Command::ChangeEnrolment(change) => change.describe(),
         Command::NoteAct { act, .. } => Some(describe_act(act)),
         Command::NoteTokenUse { .. }
         | Command::NoteAuditSent { .. }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::access::{TOKENS_MAX, is_name};
+use crate::access::{TOKENS_MAX, is_display_name};
 use crate::attempt::AttemptState;
 use crate::pizza::{Custody, PizzaState, Place};
 use crate::report::{Job, TaskId};
@@ -267,7 +267,7 @@ fn orders_are_open(k: &Kitchen) -> Result<(), String> {
 fn tokens_differ(k: &Kitchen) -> Result<(), String> {
     let mut hashes: BTreeSet<&str> = BTreeSet::new();
     for (id, token) in k.tokens.iter() {
-        if token.new.id != *id || !is_name(&token.new.name) || !hashes.insert(token.new.hash.as_str()) {
+        if token.new.id != *id || !is_display_name(&token.new.name) || !hashes.insert(token.new.hash.as_str()) {
             return Err(format!("token {id} is {token:?}"));
         }
     }

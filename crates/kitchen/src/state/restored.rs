@@ -6,7 +6,7 @@
 //! made from the beginning. The pizzas left in grippers and ovens no longer belong to an order, and are thrown away (`clearing`).
 
 use crate::rows::BadRow;
-use crate::{Epoch, Kitchen, menu, orders};
+use crate::{Epoch, Kitchen, enrolment, menu, orders};
 
 impl Kitchen {
     /// Returns the initial state of a new incarnation whose log continues after `index`. The open orders are renumbered consecutively, and
@@ -17,6 +17,7 @@ impl Kitchen {
         self.leadership.restart(Epoch::new(incarnation, index), self.now());
         self.webhooks.restart();
         self.forget_work();
+        enrolment::forget_machines(&mut self);
         orders::restart_orders(&mut self);
         menu::review_stock(&mut self);
         // Round-trip the state through its rows to rebuild all derived data.

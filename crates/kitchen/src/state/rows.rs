@@ -94,10 +94,14 @@ enum RowKey {
     Delivery,
     Token,
     Hold,
+    Invitation,
+    Member,
+    Pairing,
+    Common,
 }
 
 impl RowKey {
-    const ALL: [Self; 21] = [
+    const ALL: [Self; 25] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -119,6 +123,10 @@ impl RowKey {
         Self::Delivery,
         Self::Token,
         Self::Hold,
+        Self::Invitation,
+        Self::Member,
+        Self::Pairing,
+        Self::Common,
     ];
 
     fn byte(self) -> u8 {
@@ -144,6 +152,10 @@ impl RowKey {
             Self::Delivery => b'y',
             Self::Token => b't',
             Self::Hold => b'h',
+            Self::Invitation => b'I',
+            Self::Member => b'M',
+            Self::Pairing => b'P',
+            Self::Common => b'C',
         }
     }
 }
@@ -216,6 +228,10 @@ macro_rules! each_table {
         $do!(Delivery, webhooks.deliveries);
         $do!(Token, tokens);
         $do!(Hold, holds);
+        $do!(Invitation, enrolment.invitations);
+        $do!(Member, enrolment.members);
+        $do!(Pairing, enrolment.pairings);
+        $do!(Common, enrolment.common);
     };
 }
 

@@ -168,6 +168,11 @@ impl Kitchen {
         self.tokens.has_lasting_admin()
     }
 
+    /// Returns the invitations, and the nodes and devices that they have admitted.
+    pub fn enrolment(&self) -> &crate::enrolment::Enrolment {
+        &self.enrolment
+    }
+
     /// Returns the webhooks and their deliveries.
     pub fn webhooks(&self) -> &Webhooks {
         &self.webhooks

@@ -85,7 +85,9 @@ pub(crate) fn proof_ms(kitchen: &Kitchen, device: &DeviceId, watchdog_ms: Millis
     let its_own = kitchen.devices.get(device).map_or(0, |d| d.facts.orphan_ms);
     let orphan_ms = if has_after { settings.orphan_ms.max(its_own) } else { 0 };
     let span = lease_ms + watchdog_ms + orphan_ms;
-    span + settings.election_max_ms + span / 100
+    // The nodes adopt longer timers one after another, so the margin must cover the longest.
+    let election_max_ms = kitchen.enrolment().timers().map_or(0, |timers| timers.election_max_ms);
+    span + settings.election_max_ms.max(election_max_ms) + span / 100
 }
 
 /// Ends an attempt whose `proof_at` deadline has passed.

@@ -12,6 +12,7 @@ mod clusters;
 mod conveyors;
 mod devices;
 mod drive;
+mod enrolment;
 mod food_safety;
 mod golden;
 mod holds;

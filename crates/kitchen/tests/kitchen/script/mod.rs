@@ -17,9 +17,10 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 19] = [
+const CHAPTERS: [fn(&mut Line); 20] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
+    people::enrol,
     mistakes::send_invalid_requests,
     orders::cook_dinner,
     orders::sell_out,

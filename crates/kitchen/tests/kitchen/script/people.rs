@@ -32,6 +32,37 @@ pub fn manage_tokens_and_webhooks(line: &mut Line) {
     }
 }
 
+pub fn enrol(line: &mut Line) {
+    line.call_as("root", Role::Admin);
+    let hash = |n: u64| format!("{:064x}", 100 + n);
+    let timers = json!({ "heartbeat_ms": 100, "election_min_ms": 300, "election_max_ms": 450 });
+    let node = |n: u64| {
+        json!({ "node_min": 1, "peer": format!("box{n}:7300"), "api": format!("box{n}:7400"), "broker": format!("mqtts://box{n}"),
+            "password": "$7$", "token": hash(n), "replaces": null, "timers": timers })
+    };
+    let invite = |id, purpose| json!({ "invite": { "id": id, "hash": hash(0), "purpose": purpose, "uses_max": 1, "life_ms": 60_000 } });
+    let redeem = |id, n, newcomer| json!({ "redeem": { "invitation": id, "claim": hash(n), "newcomer": newcomer } });
+    let devices = json!({ "devices": { "machine": hash(3), "passwords": { "arm": "$7$" } } });
+    let changes = [
+        json!({ "register_founder": { "claim": hash(1), "node": node(1) } }),
+        invite("node", json!("node")),
+        redeem("node", 2, json!({ "node": node(2) })),
+        redeem("node", 5, json!({ "node": node(5) })),
+        json!({ "confirm_node": { "node": 2 } }),
+        json!({ "forget_node": { "node": 1 } }),
+        invite("arm", json!("devices")),
+        redeem("arm", 3, devices),
+        json!({ "unpair": { "device": "arm" } }),
+        invite("anna", json!({ "person": { "name": "Anna Rossi", "role": "operator", "is_root": false } })),
+        redeem("anna", 4, json!({ "person": { "token": hash(4) } })),
+        json!({ "revoke_invitation": { "invitation": "anna" } }),
+        json!({ "link_backend": { "urls": ["https://office"], "token": "t", "ca": null } }),
+    ];
+    for change in changes {
+        line.send(json!({ "change_enrolment": change }));
+    }
+}
+
 fn deliver_webhooks(line: &mut Line) {
     let change = |line: &mut Line, change| line.request(Command::ChangeWebhook(change));
     for id in ["kept", "removed"] {
