@@ -3,10 +3,7 @@
 //! A client requests a link with its API token, and the hash of that token is the signing key. All replicas store the hash, so no
 //! additional secret is needed. A link stops working when the token expires or is revoked.
 
-use std::fmt::Write as _;
-
 use hmac::{Hmac, Mac};
-use qrcodegen::{QrCode, QrCodeEcc};
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 use utoipa::{IntoParams, ToSchema};
@@ -52,18 +49,9 @@ impl Signer {
         let key = self.sign(order);
         // Put the key in the URL fragment, which browsers do not send to other sites.
         let url = format!("{}/guest.html#{}/{key}", base.ok_or_else(too_long)?, order.id);
-        let code = QrCode::encode_text(&url, QrCodeEcc::Low).map_err(|_| too_long())?;
-        Ok(GuestLink { qr_size: code.size(), qr_path: draw_path(&code), url, key })
+        let (qr_size, qr_path) = crate::qr::draw_code(&url).ok_or_else(too_long)?;
+        Ok(GuestLink { qr_size, qr_path, url, key })
     }
-}
-
-fn draw_path(code: &QrCode) -> String {
-    let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
-    modules.filter(|(x, y)| code.get_module(*x, *y)).fold(String::new(), |mut path, (x, y)| {
-        // Writing to a String can't fail.
-        let _ = write!(path, "M{x} {y}h1v1h-1z");
-        path
-    })
 }
 
 /// Query parameters of a request for a link.

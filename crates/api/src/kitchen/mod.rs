@@ -3,6 +3,7 @@
 pub mod audit;
 pub mod cluster;
 pub mod device;
+pub mod enrolment;
 pub mod event;
 pub mod food_safety;
 pub mod headline;

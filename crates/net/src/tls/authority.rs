@@ -1,6 +1,6 @@
 //! Creates a kitchen's own certificate authorities (CAs), and issues and reads certificates.
 //!
-//! Keep the CAs' private keys away from the nodes, because anyone who has one can impersonate a replica. Private keys are readable only by
+//! Anyone who has a CA's private key can impersonate a replica. Private keys are readable only by
 //! their owner (0600). Each file is written under a temporary name and then renamed, so that no process reads an incomplete file.
 
 use std::collections::BTreeSet;
@@ -8,7 +8,8 @@ use std::path::Path;
 
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevocationReason, RevokedCertParams, SerialNumber,
+    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, PublicKeyData, RevocationReason, RevokedCertParams, SerialNumber,
+    SubjectPublicKeyInfo,
 };
 use rustls::pki_types::CertificateDer;
 use time::{Duration, OffsetDateTime};
@@ -29,6 +30,12 @@ const BACKDATED_BY: Duration = Duration::hours(1);
 pub struct Authority {
     certificate: String,
     issuer: Issuer<'static, KeyPair>,
+}
+
+/// A certificate and its private key, in PEM format.
+pub struct Issued {
+    pub certificate: String,
+    pub key: String,
 }
 
 impl Authority {
@@ -71,18 +78,44 @@ impl Authority {
     /// Creates a private key and a certificate, and writes both files. The certificate is valid for the host names and IP addresses in
     /// `names`.
     pub fn issue(&self, owner: &str, names: &[String], certificate: &Path, key: &Path) -> Result<(), Error> {
+        let issued = self.issue_pem(owner, names, CERTIFICATE_DAYS)?;
+        // Write the key first. If a process reloads the files before the certificate has been written, it sees that they don't match, and
+        // keeps using its old certificate.
+        write_secret(key, &issued.key)?;
+        write(certificate, &issued.certificate)
+    }
+
+    /// Like `issue`, but returns the certificate and its key instead of writing them.
+    pub fn issue_pem(&self, owner: &str, names: &[String], days: i64) -> Result<Issued, Error> {
         let pair = KeyPair::generate().map_err(make)?;
+        Ok(Issued { certificate: self.sign(owner, names, &pair, days)?, key: pair.serialize_pem() })
+    }
+
+    /// Returns a new certificate for the same owner, names and key. Fails unless this CA has signed the old one, which may have expired.
+    pub fn renew(&self, old: &str) -> Result<String, Error> {
+        let parse = |text: &str| super::parse_certificates(text.as_bytes(), Path::new("the certificate"));
+        let (old, own) = (parse(old)?.remove(0), parse(&self.certificate)?.remove(0));
+        let decode =
+            |der| X509Certificate::from_der(der).map(|(_, found)| found).map_err(|e| Error::Make(e.to_string()));
+        let (parsed, own) = (decode(&old)?, decode(&own)?);
+        if parsed.is_ca() || parsed.verify_signature(Some(own.public_key())).is_err() {
+            return Err(Error::Make("the old certificate was not issued by this CA".to_owned()));
+        }
+        let (summary, key) = (Summary::of(&old).map_err(Error::Make)?, parsed.public_key().raw);
+        let key = SubjectPublicKeyInfo::from_der(key).map_err(make)?;
+        self.sign(summary.subject.trim_start_matches("CN="), &summary.names, &key, CERTIFICATE_DAYS)
+    }
+
+    fn sign(&self, owner: &str, names: &[String], key: &impl PublicKeyData, days: i64) -> Result<String, Error> {
         let mut params = CertificateParams::new(names).map_err(make)?;
         params.distinguished_name.push(DnType::CommonName, owner);
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        valid_for(&mut params, CERTIFICATE_DAYS);
-        let signed = params.signed_by(&pair, &self.issuer).map_err(make)?;
-        // Write the key first. If a process reloads the files before the certificate has been written, it sees that they don't match, and
-        // keeps using its old certificate.
-        write_secret(key, &pair.serialize_pem())?;
-        write(certificate, &signed.pem())
+        // The default is derived from the key, but browsers refuse two certificates with the same serial number.
+        params.serial_number = Some(SerialNumber::from_slice(&(rand::random::<u128>() >> 2 | 1 << 126).to_be_bytes()));
+        valid_for(&mut params, days);
+        Ok(params.signed_by(key, &self.issuer).map_err(make)?.pem())
     }
 
     /// Returns a revocation list in PEM format. `serials` must also include the serial numbers of all previously revoked certificates.

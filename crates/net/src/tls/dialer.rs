@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustls::{ClientConfig, RootCertStore};
 
-use super::{Error, provider, roots};
+use super::{CA, Error, parse_roots, provider, roots};
 #[cfg(feature = "server")]
 use super::{Identity, Stream, peer_checks::PeerChecks};
 
@@ -32,7 +32,7 @@ impl Default for Dialer {
 }
 
 impl Dialer {
-    fn new(config: Arc<ClientConfig>, scheme: &'static str) -> Self {
+    pub(super) fn new(config: Arc<ClientConfig>, scheme: &'static str) -> Self {
         Self {
             config,
             scheme,
@@ -51,6 +51,11 @@ impl Dialer {
     /// Creates a dialer that trusts the CAs in the file `authority`.
     pub fn trusting(authority: &Path) -> Result<Self, Error> {
         Ok(Self::new(client(roots(authority)?), "https"))
+    }
+
+    /// Creates a dialer that trusts the CAs in a text in PEM format.
+    pub fn trusting_pem(authority: &str) -> Result<Self, Error> {
+        Ok(Self::new(client(parse_roots(authority.as_bytes(), Path::new(CA))?), "https"))
     }
 
     /// Creates a dialer that trusts the CAs in the system's trust store.

@@ -23,6 +23,10 @@ mod peer_checks;
 #[cfg(feature = "server")]
 mod peer_http;
 #[cfg(feature = "server")]
+pub mod pinning;
+#[cfg(feature = "server")]
+pub mod renewal;
+#[cfg(feature = "server")]
 mod revocation;
 #[cfg(feature = "server")]
 mod stream;
@@ -48,6 +52,10 @@ pub use {cluster_secret::ClusterSecret, peer_http::PeerHttp, revocation::Revocat
 
 /// File name of the CA certificate for the API and the broker. Each node's directory contains this file and the ones listed below.
 pub const CA: &str = "ca.pem";
+/// Private key for `ca.pem`. Only a machine that issues certificates has it.
+pub const CA_KEY: &str = "ca.key";
+/// Private key for `peers-ca.pem`. Only a machine that issues certificates has it.
+pub const PEERS_CA_KEY: &str = "peers-ca.key";
 /// Certificate for the node's API and broker.
 pub const NODE: &str = "node.pem";
 /// Private key for `node.pem`.
@@ -106,17 +114,25 @@ fn read(path: &Path) -> Result<Vec<u8>, Error> {
 
 /// Reads all certificates in a file. Fails if there are none.
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
+    parse_certificates(&read(path)?, path)
+}
+
+/// Parses certificates in PEM format. `path` names their source in errors.
+fn parse_certificates(text: &[u8], path: &Path) -> Result<Vec<CertificateDer<'static>>, Error> {
     let form = |why: String| Error::Form { path: path.to_owned(), what: "certificate", why };
-    let text = read(path)?;
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
+    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text).collect();
     let found = found.map_err(|why| form(why.to_string()))?;
     if found.is_empty() { Err(form("the file contains no certificates".to_owned())) } else { Ok(found) }
 }
 
 /// Reads a file of CA certificates into a trust store.
 fn roots(path: &Path) -> Result<Arc<rustls::RootCertStore>, Error> {
+    parse_roots(&read(path)?, path)
+}
+
+fn parse_roots(text: &[u8], path: &Path) -> Result<Arc<rustls::RootCertStore>, Error> {
     let mut roots = rustls::RootCertStore::empty();
-    for certificate in certificates(path)? {
+    for certificate in parse_certificates(text, path)? {
         let form =
             |why: rustls::Error| Error::Form { path: path.to_owned(), what: "CA certificate", why: why.to_string() };
         roots.add(certificate).map_err(form)?;

@@ -1,7 +1,9 @@
 //! The HTTP/1.1 client for requests to other replicas. reqwest's client can't be used here, because it hides the TLS session that
 //! `peer_checks` needs.
 
+use std::collections::BTreeSet;
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::Uri;
@@ -9,6 +11,7 @@ use http::request::Builder;
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use parking_lot::Mutex;
 use reqwest::{Body, Response};
 use tokio::time::timeout;
 use tower::ServiceExt;
@@ -17,7 +20,7 @@ use tower::util::BoxCloneSyncService;
 use super::{Dialer, Stream};
 
 /// Timeout for establishing a connection, including all handshakes.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Time after which an unused connection is closed. Must be shorter than the server's idle timeout.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -28,7 +31,11 @@ const KEEPALIVE: Duration = Duration::from_secs(15);
 
 /// A client with a pool of connections. Clones share the pool.
 #[derive(Clone)]
-pub struct PeerHttp(Client<BoxCloneSyncService<Uri, TokioIo<Stream>, io::Error>, Body>);
+pub struct PeerHttp {
+    client: Client<BoxCloneSyncService<Uri, TokioIo<Stream>, io::Error>, Body>,
+    /// The servers to which `prepare_connection` is connecting.
+    connecting: Arc<Mutex<BTreeSet<String>>>,
+}
 
 impl PeerHttp {
     pub fn new(dialer: &Dialer) -> Self {
@@ -39,14 +46,28 @@ impl PeerHttp {
         });
         let mut builder = Client::builder(TokioExecutor::new());
         builder.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_TIMEOUT);
-        Self(builder.build(BoxCloneSyncService::new(connector)))
+        Self { client: builder.build(BoxCloneSyncService::new(connector)), connecting: Arc::default() }
     }
 
     /// Sends a request. The caller is responsible for the timeout.
     pub async fn send(&self, request: Builder, body: Body) -> io::Result<Response> {
         let request = request.body(body).map_err(io::Error::other)?;
-        let response = self.0.request(request).await.map_err(io::Error::other)?;
+        let response = self.client.request(request).await.map_err(io::Error::other)?;
         Ok(response.map(Body::wrap).into())
+    }
+
+    /// Puts a connection to a server into the pool, in the background. A connection takes three round trips to open, so a distant server
+    /// can never be reached by requests with a short timeout alone.
+    pub fn prepare_connection(&self, url: String) {
+        if !self.connecting.lock().insert(url.clone()) {
+            return;
+        }
+        let http = self.clone();
+        tokio::spawn(async move {
+            // The response does not matter, but the connection is reused only once it has been read.
+            let _ = timeout(2 * CONNECT_TIMEOUT, async { http.get(&url).await.ok()?.bytes().await.ok() }).await;
+            http.connecting.lock().remove(&url);
+        });
     }
 
     /// Sends a GET request. The caller is responsible for the timeout.

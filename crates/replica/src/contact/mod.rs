@@ -138,6 +138,12 @@ impl RaftNode {
         response.map_err(|why| format!("{}: {why}", at.peer))
     }
 
+    /// Returns true if a replica with this ID responds at the address. The replica need not be a member, and its ID does not count as used.
+    pub async fn is_responding(&self, node: NodeId, at: &Peer) -> bool {
+        let limit = crate::membership::quorum::response_limit(self.options());
+        node == self.node_id() || self.network().probe(node, at, &self.write_greeting(), limit).await
+    }
+
     fn contacts(&self) -> &Contacts {
         self.network().contacts()
     }

@@ -135,9 +135,14 @@ impl RaftNode {
         }
     }
 
-    fn refuse_id(&self, why: String) -> MemberError {
+    /// Returns a node ID that is higher than that of every present and former member.
+    pub fn find_free_id(&self) -> NodeId {
         let highest = self.disks().list_used_ids().into_iter().chain(self.peers().into_keys()).max();
-        let free = highest.unwrap_or(0).saturating_add(1);
+        highest.unwrap_or(0).saturating_add(1)
+    }
+
+    fn refuse_id(&self, why: String) -> MemberError {
+        let free = self.find_free_id();
         MemberError::Refused(format!(
             "{why}: give the new replica an empty data directory and its own ID, such as {free}"
         ))

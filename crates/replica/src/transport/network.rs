@@ -121,6 +121,14 @@ impl Network {
         }
     }
 
+    /// Returns true if a replica accepts a greeting. Unlike `greet`, this records nothing about the replica, not even its disk ID.
+    pub async fn probe(&self, target: NodeId, peer: &Peer, greeting: &Greeting, limit: Duration) -> bool {
+        let client = self.to(target, peer, &self.heartbeats);
+        let sent = client.client.send(client.request_at(&peer.peer, wire::GREET), codec::encode(greeting).into());
+        let answered = async { sent.await.ok()?.error_for_status().ok()?.bytes().await.ok() };
+        tokio::time::timeout(limit, answered).await.is_ok_and(|body| body.is_some())
+    }
+
     /// Asks the leader for the read index. This node must apply the log up to that index before serving a read.
     pub async fn read_index(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<u64, PeerRequestError> {
         self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
@@ -216,8 +224,11 @@ impl PeerClient {
     }
 
     fn request(&self, path: &str) -> RequestBuilder {
-        let route = self.contacts.find_route(self.target);
-        self.request_at(route.as_ref().map_or(&self.address, |route| &route.peer), path)
+        self.request_at(&self.find_address(), path)
+    }
+
+    fn find_address(&self) -> String {
+        self.contacts.find_route(self.target).map_or_else(|| self.address.clone(), |route| route.peer)
     }
 
     fn request_at(&self, address: &str, path: &str) -> RequestBuilder {
@@ -251,7 +262,11 @@ impl PeerClient {
         let request = self.request(path).header(wire::CLOCK_HEADER, self.clock());
         let response = self.send(request, codec::encode(body).into(), limit).await;
         response.map_err(|why| match why {
-            PeerRequestError::Late(timeout) => self.late(action, timeout).into(),
+            PeerRequestError::Late(timeout) => {
+                // The timeout has closed the request's connection.
+                self.client.prepare_connection(format!("{}://{}/", self.scheme, self.find_address()));
+                self.late(action, timeout).into()
+            }
             PeerRequestError::Refused(_) | PeerRequestError::Status(_) | PeerRequestError::Failed(_) => {
                 Unreachable::new(&why).into()
             }
