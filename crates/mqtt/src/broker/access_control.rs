@@ -16,6 +16,7 @@ use mqtt5::broker::router::MessageRouter;
 use mqtt5::packet::connect::ConnectPacket;
 use mqtt5::protocol::v5::reason_codes::ReasonCode;
 use parking_lot::{Mutex, MutexGuard, RwLock, RwLockReadGuard};
+use tokio::sync::Notify;
 
 use super::access::{Access, AccessFiles};
 use super::password;
@@ -51,12 +52,15 @@ impl AccessControl {
         Ok(Self { access, known, clients: Mutex::default() })
     }
 
-    /// Reloads the files periodically while the broker is running.
-    pub(super) async fn follow(self: Arc<Self>, router: Arc<MessageRouter>) {
+    /// Reloads the files periodically, and whenever `reload` is notified.
+    pub(super) async fn follow(self: Arc<Self>, router: Arc<MessageRouter>, reload: Arc<Notify>) {
         loop {
-            tokio::time::sleep(RELOAD_INTERVAL).await;
+            let is_requested = tokio::time::timeout(RELOAD_INTERVAL, reload.notified()).await.is_ok();
             for client_id in self.reload() {
                 router.disconnect_client(&client_id).await;
+            }
+            if is_requested {
+                continue;
             }
             let clients: Vec<String> = self.admitted_clients().keys().map(|(client_id, _)| client_id.clone()).collect();
             let mut connected = Vec::new();
@@ -70,7 +74,7 @@ impl AccessControl {
     }
 
     /// Reloads the files if they have changed, and returns the IDs of the clients to disconnect. A client is disconnected if its key has
-    /// changed. If the rules have changed, all clients are disconnected, because their existing subscriptions may no longer be allowed.
+    /// changed. It is also disconnected if its rules have changed, because its existing subscriptions may no longer be allowed.
     fn reload(&self) -> Vec<String> {
         let new = match AccessFiles::read(&self.access) {
             Ok(new) if new == *self.known() => return Vec::new(),
@@ -83,9 +87,9 @@ impl AccessControl {
         // Acquire the locks in the same order as `admit`, to avoid a deadlock.
         let mut known = self.known.write();
         let clients = self.admitted_clients();
-        let has_new_rules = new.rules != known.rules;
-        let must_disconnect =
-            |user: &String, client: &AdmittedClient| has_new_rules || new.hashes.get(user) != Some(&client.hash);
+        let must_disconnect = |user: &String, client: &AdmittedClient| {
+            new.rules.differ_for(user, &known.rules) || new.hashes.get(user) != Some(&client.hash)
+        };
         let gone = clients.iter().filter(|((_, user), client)| must_disconnect(user, client));
         let gone: Vec<String> = gone.map(|((client_id, _), _)| client_id.clone()).collect();
         let users = new.hashes.len();
@@ -272,6 +276,14 @@ mod tests {
         fixture.write("acl", "pattern read k/%u/cmd\n");
         assert_eq!(fixture.access_control.reload(), ["robot1"]);
         assert!(!fixture.may_publish(Some("robot1"), "k/robot1/facts"));
+    }
+
+    #[test]
+    fn rules_for_another_user_disconnect_nobody() {
+        let fixture = Fixture::new(&line("robot1", "one"));
+        assert!(fixture.admits("robot1", Some("robot1"), Some("one")));
+        fixture.write("acl", &format!("{RULES}user controller@4\ntopic read k/+/facts\n"));
+        assert!(fixture.access_control.reload().is_empty());
     }
 
     #[test]

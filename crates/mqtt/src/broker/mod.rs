@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use mqtt5::broker::config::{BrokerConfig, RateLimitConfig, StorageBackend, StorageConfig};
 use mqtt5::broker::{BrokerShutdownHandle, MqttBroker};
+use tokio::sync::Notify;
 
 use brigade_net::tls::{Acceptor, Identity};
 
@@ -74,6 +75,7 @@ pub struct Broker {
     scheme: &'static str,
     shutdown: Option<BrokerShutdownHandle>,
     stopped: Receiver<()>,
+    reload: Arc<Notify>,
 }
 
 impl Broker {
@@ -85,10 +87,12 @@ impl Broker {
         let scheme = if options.identity.is_some() { "mqtts" } else { "mqtt" };
         let failed = move |why: String| Error::Start { address, why };
         let thread = std::thread::Builder::new().name("mqtt-broker".to_owned());
-        let spawned = thread.spawn(move || serve(&options, &started_sender, stopped_sender));
+        let reload = Arc::new(Notify::new());
+        let reloads = reload.clone();
+        let spawned = thread.spawn(move || serve(&options, reloads, &started_sender, stopped_sender));
         spawned.map_err(|error| failed(error.to_string()))?;
         match started.recv_timeout(START_STOP_TIMEOUT) {
-            Ok(Ok((address, shutdown))) => Ok(Self { address, scheme, shutdown: Some(shutdown), stopped }),
+            Ok(Ok((address, shutdown))) => Ok(Self { address, scheme, shutdown: Some(shutdown), stopped, reload }),
             Ok(Err(why)) => Err(failed(why)),
             Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
                 Err(failed("its thread did not respond".to_owned()))
@@ -104,6 +108,12 @@ impl Broker {
     /// Returns the URL for clients: `mqtt://host:port` or `mqtts://host:port`.
     pub fn url(&self) -> String {
         format!("{}://{}", self.scheme, self.address)
+    }
+
+    /// Returns a function that makes the broker read its password and ACL files now, instead of within a few seconds.
+    pub fn reloader(&self) -> impl Fn() + Send + Sync + use<> {
+        let reload = self.reload.clone();
+        move || reload.notify_one()
     }
 
     /// Stops the broker, closes its connections and frees the port. Blocks until this is done, for up to 5 s.
@@ -134,14 +144,14 @@ impl Drop for Broker {
 type Started = Result<(SocketAddr, BrokerShutdownHandle), String>;
 
 /// Main function of the broker's thread. `stopped` is dropped last, which signals that the port is free.
-fn serve(options: &Options, started: &Sender<Started>, stopped: Sender<()>) {
+fn serve(options: &Options, reload: Arc<Notify>, started: &Sender<Started>, stopped: Sender<()>) {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = match runtime {
         Ok(runtime) => runtime,
         Err(error) => return drop(started.send(Err(error.to_string()))),
     };
     runtime.block_on(async {
-        if let Err(why) = run(options, started).await {
+        if let Err(why) = run(options, reload, started).await {
             let _ = started.send(Err(why));
         }
     });
@@ -150,9 +160,9 @@ fn serve(options: &Options, started: &Sender<Started>, stopped: Sender<()>) {
 }
 
 /// Runs the broker until it is shut down. Returns an error if it could not start.
-async fn run(options: &Options, started: &Sender<Started>) -> Result<(), String> {
+async fn run(options: &Options, reload: Arc<Notify>, started: &Sender<Started>) -> Result<(), String> {
     let broker = MqttBroker::with_config(config(options)).await.map_err(|error| error.to_string())?;
-    let mut broker = guarded(broker, options)?;
+    let mut broker = guarded(broker, options, reload)?;
     let inside = broker.local_addr().unwrap_or(options.address);
     let address = if has_front(options) { spawn_front(options, inside)? } else { inside };
     let shutdown = broker.shutdown_handle();
@@ -171,10 +181,10 @@ async fn run(options: &Options, started: &Sender<Started>) -> Result<(), String>
 }
 
 /// Adds authentication and access control to the broker if `options.access` is set.
-fn guarded(broker: MqttBroker, options: &Options) -> Result<MqttBroker, String> {
+fn guarded(broker: MqttBroker, options: &Options, reload: Arc<Notify>) -> Result<MqttBroker, String> {
     let Some(access) = &options.access else { return Ok(broker) };
     let access_control = Arc::new(AccessControl::new(access.clone())?);
-    tokio::spawn(access_control.clone().follow(broker.router()));
+    tokio::spawn(access_control.clone().follow(broker.router(), reload));
     Ok(broker.with_auth_provider(access_control))
 }
 

@@ -59,6 +59,11 @@ impl Rules {
         self.of(user).any(|rule| rule.reads && covers(&rule.topic_of(user), filter))
     }
 
+    /// Returns true if `other` has different rules for this user.
+    pub fn differ_for(&self, user: &str, other: &Self) -> bool {
+        self.of(user).ne(other.of(user))
+    }
+
     fn of(&self, user: &str) -> impl Iterator<Item = &Rule> {
         self.rules.iter().filter(move |rule| rule.user.as_deref().is_none_or(|name| name == user))
     }
