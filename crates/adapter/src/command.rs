@@ -7,10 +7,12 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::ValueEnum;
 use serde_json::json;
 
+use crate::pairing::{self, Pairing};
 use crate::{Cell, Machine, discover_kitchen, run_cell, send_last_stop};
 use brigade_net::exit::{exit_code, format_error};
 use brigade_net::shutdown;
 use brigade_protocol::{DeviceId, DeviceKind, Id, Lane};
+use brigade_web::invitation::{self, Code};
 use brigade_web::telemetry;
 
 const DEMO: &str = "demo";
@@ -23,6 +25,11 @@ pub struct Args {
     /// Device ID [default: the value of --kind]
     #[arg(long, conflicts_with = "file")]
     name: Option<DeviceId>,
+    /// Pair with a kitchen, using the code from `brigade ctl invite device`
+    ///
+    /// Keep this option at every start: the code selects the stored keys, even after it has expired.
+    #[arg(long, value_name = "CODE", conflicts_with_all = ["broker", "kitchen", "simulated"])]
+    join: Option<String>,
     /// File from `brigade ctl devices enrol`, or a multi-device cell file
     #[arg(long, alias = "line")]
     file: Option<PathBuf>,
@@ -53,7 +60,7 @@ pub struct Args {
     /// Exchange pizzas with simulated devices; always on in the `demo` kitchen
     #[arg(long)]
     simulated: bool,
-    /// Directory where lane occupancy is saved [default: ~/.local/state/brigade]
+    /// Directory where lane occupancy and keys are saved [default: ~/.local/state/brigade]
     #[arg(long, value_name = "DIR")]
     state_dir: Option<PathBuf>,
     /// Stop an HTTP-controlled machine after its adapter has been killed
@@ -101,7 +108,10 @@ impl Args {
     async fn connect_cell(&self, mut cell: Cell) -> Result<()> {
         telemetry::start(&telemetry::Options::default());
         let (stop, state_dir) = (shutdown::on_signals()?, self.find_state_dir()?);
-        if self.kitchen.is_none() && self.file.is_none() {
+        if let Some(code) = self.parse_code()? {
+            let joining = stop.run_until_cancelled(Pairing::join_line(&code, &mut cell.line, &state_dir));
+            let Some(()) = joining.await.transpose()? else { return Ok(()) };
+        } else if self.kitchen.is_none() && self.file.is_none() {
             let Some(found) = stop.run_until_cancelled(discover_kitchen(&cell.line.brokers)).await else {
                 return Ok(());
             };
@@ -111,8 +121,14 @@ impl Args {
         Ok(run_cell(&cell, &state_dir, &stop).await?)
     }
 
+    fn parse_code(&self) -> Result<Option<Code>> {
+        Ok(self.join.as_deref().map(|code| Code::parse_as(code, invitation::Kind::Device)).transpose()?)
+    }
+
     fn build_cell(&self) -> Result<Cell> {
+        self.parse_code()?;
         let mut cell = match &self.file {
+            Some(path) if self.join.is_some() => Cell::read_with_defaults(path, describe_demo())?,
             Some(path) => Cell::read_file(path)?,
             None => self.describe_device()?,
         };
@@ -132,7 +148,8 @@ impl Args {
         let (kind, name) = self.kind.context("specify --kind or --file")?.describe();
         let device =
             json!({ "id": self.name.as_ref().map_or(name, DeviceId::as_str), "kind": kind, "lanes": self.lanes });
-        let file = json!({ "kitchen": DEMO, "brokers": ["mqtt://127.0.0.1:1883"], "device": [device] });
+        let mut file = describe_demo();
+        file.insert("device".to_owned(), toml::Value::try_from([device])?);
         Ok(Cell::parse(&toml::to_string(&file)?)?)
     }
 
@@ -155,9 +172,15 @@ impl Args {
     }
 
     fn find_state_dir(&self) -> Result<PathBuf> {
-        let base = std::env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|dir| dir.is_absolute());
-        let base = base.or_else(|| Some(std::env::home_dir()?.join(".local/state")));
-        self.state_dir.clone().or(base.map(|dir| dir.join("brigade"))).context("no home directory: specify --state-dir")
+        self.state_dir.clone().or_else(pairing::find_state_dir).context("no home directory: specify --state-dir")
+    }
+}
+
+/// Returns the kitchen and the broker that apply unless a file, an option or a code names others.
+fn describe_demo() -> toml::Table {
+    toml::toml! {
+        kitchen = DEMO
+        brokers = ["mqtt://127.0.0.1:1883"]
     }
 }
 

@@ -43,8 +43,13 @@ const MACHINE_KEYS: [&str; 9] =
 
 impl Cell {
     pub fn read_file(path: &Path) -> Result<Self, Error> {
+        Self::read_with_defaults(path, Table::new())
+    }
+
+    /// Like `read_file`, but takes the top-level keys that the file lacks from `defaults`.
+    pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<Self, Error> {
         let unreadable = |error: std::io::Error| line::Error::Read { path: path.to_owned(), why: error.to_string() };
-        let mut cell = Self::parse(&std::fs::read_to_string(path).map_err(unreadable)?)?;
+        let mut cell = Self::parse_with_defaults(&std::fs::read_to_string(path).map_err(unreadable)?, defaults)?;
         if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
             cell.line.ca = cell.line.ca.map(|ca| dir.join(ca));
             cell.machines.iter_mut().for_each(|machine| machine.dir = Some(dir.to_owned()));
@@ -53,9 +58,13 @@ impl Cell {
     }
 
     pub fn parse(text: &str) -> Result<Self, Error> {
+        Self::parse_with_defaults(text, Table::new())
+    }
+
+    fn parse_with_defaults(text: &str, mut table: Table) -> Result<Self, Error> {
         // Let `Line::parse` describe any syntax error, because its messages do not reveal secrets.
         let describe = |_| Line::parse(text).expect_err("a line file must be valid TOML");
-        let mut table: Table = toml::from_str(text).map_err(describe)?;
+        table.extend(toml::from_str::<Table>(text).map_err(describe)?);
         let devices = table.get_mut("device").and_then(Value::as_array_mut).into_iter().flatten();
         let machines = devices.map(extract_machine).collect::<Result<_, _>>()?;
         Ok(Self { line: Line::parse(&table.to_string()).map_err(list_machine_keys)?, machines, is_simulated: false })

@@ -13,6 +13,7 @@ use super::lanes::{Content, Source};
 use super::panel::{Panel, Problem};
 use super::worker::Work;
 use brigade_device::{Device, DeviceEvent, End, Session, Status};
+use brigade_net::files;
 use brigade_protocol::{Action, Attempt, Facts, Hold, Id, Lane, Millis, TaskStart};
 
 /// Capacity of a lane's queue. A lane has at most one task; the extra room is for repeated `heat.off` instructions, which can safely be
@@ -96,6 +97,12 @@ impl Adapter {
 impl Device for Adapter {
     fn facts(&self) -> Facts {
         self.panel.facts.clone()
+    }
+
+    fn on_brokers(&mut self, brokers: &[String]) {
+        let (path, text) = (self.panel.dir.join(super::pairing::BROKERS_FILE), brokers.join("\n"));
+        // If this fails, the next start uses the brokers that it already knows.
+        tokio::task::spawn_blocking(move || drop(files::replace(&path, text, files::PUBLIC)));
     }
 
     fn has_watchdog(&self) -> bool {

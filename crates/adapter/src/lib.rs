@@ -18,6 +18,7 @@ mod facts;
 mod handover;
 mod lanes;
 mod message;
+pub mod pairing;
 mod panel;
 mod reading;
 mod worker;

@@ -69,6 +69,11 @@ pub trait Device: Send {
         let _ = (now, notice);
     }
 
+    /// Called when the controller announces a new list of brokers. Store it if the configured brokers may be replaced over time.
+    fn on_brokers(&mut self, brokers: &[String]) {
+        let _ = brokers;
+    }
+
     /// Called after each session step, so that a user interface, such as the tablet page, can be refreshed.
     fn on_step(&mut self, now: Millis, session: &Session) {
         let _ = (now, session);

@@ -5,6 +5,7 @@
 //!
 //! See `examples/camera.rs` and `examples/oven.rs` for complete firmware examples.
 
+mod brokers;
 mod firmware;
 pub mod runtime;
 pub mod session;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
+use super::brokers::Brokers;
 use super::firmware::Device;
 use super::session::{Output, Session};
 use super::verifier::Verifier;
@@ -20,10 +21,6 @@ use brigade_protocol::{Conn, DeviceId, Facts, Id, Leaf, Message, Millis, Topic, 
 
 /// Maximum interval between two polls of the device.
 const POLL_MS: Millis = 20;
-/// Maximum reconnect backoff. The delay is randomized, so that a kitchen's devices don't all reconnect at once.
-const BACK_OFF_MS_MAX: Millis = 1_000;
-/// Maximum number of known brokers, whether configured or announced by the controller in charge.
-const BROKERS_MAX: usize = 16;
 /// Timeout for publishing the offline message and closing the connection.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 /// Minimum interval between warnings about rejected messages, so that an attacker can't flood the log.
@@ -100,8 +97,7 @@ pub struct Runtime<D> {
     session: Session,
     options: Options,
     link: Link,
-    /// Index of the broker in use.
-    broker: usize,
+    brokers: Brokers,
     requires_tls: bool,
     /// Topics that the device subscribes to.
     topics: Vec<String>,
@@ -125,7 +121,8 @@ impl<D: Device> Runtime<D> {
         let verifier = (!controller_keys.is_empty()).then(|| Verifier::new(controller_keys.clone()));
         let session = Session::new(now, options.boot, Facts { controller_keys, ..device.facts() }, device.status(now));
         let (link, topics) = (Link::Down { retry_at: now }, device_filters(&options.kitchen, &options.device));
-        Self { device, session, options, link, broker: 0, requires_tls, topics, verifier, next_warning_at: 0 }
+        let brokers = Brokers::new(options.brokers.clone());
+        Self { device, session, options, link, brokers, requires_tls, topics, verifier, next_warning_at: 0 }
     }
 
     /// Runs until `stop` is cancelled, then publishes the offline message and closes the connection. Returns the device.
@@ -161,9 +158,9 @@ impl<D: Device> Runtime<D> {
     }
 
     fn client_options(&self, will: &Conn) -> mqtt::Options {
-        let Options { kitchen, device, brokers, password, dialer, .. } = &self.options;
-        let broker = brokers.get(self.broker).cloned().unwrap_or_default();
-        let mut options = mqtt::Options::new(broker, format!("{kitchen}.{device}"));
+        let Options { kitchen, device, password, dialer, .. } = &self.options;
+        let mut options = mqtt::Options::new(self.brokers.current(), format!("{kitchen}.{device}"));
+        options.connect_timeout = self.brokers.connect_timeout();
         options.credentials = password.as_ref().map(|password| (device.to_string(), password.clone()));
         options.dialer = dialer.clone();
         options.will = Some(self.publication(&will.clone().into()));
@@ -181,6 +178,7 @@ impl<D: Device> Runtime<D> {
             Some(Event::Connected { .. }) => {}
             Some(Event::Subscribed) => {
                 debug!(device.id = %self.options.device, "Device {} is connected", self.options.device);
+                self.brokers.note_connection(now);
                 let outputs = self.session.connected(now);
                 self.apply(now, outputs);
             }
@@ -270,18 +268,13 @@ impl<D: Device> Runtime<D> {
     /// Closes the connection, and connects to the next broker after a random delay.
     fn switch_broker(&mut self, now: Millis) {
         self.session.disconnected();
-        self.broker = (self.broker + 1) % self.options.brokers.len().max(1);
-        self.link = Link::Down { retry_at: now + draw_random() % (BACK_OFF_MS_MAX + 1) };
+        self.link = Link::Down { retry_at: now + draw_random() % (self.brokers.switch(now) + 1) };
     }
 
-    fn update_brokers(&mut self, brokers: Vec<String>) {
-        for broker in brokers {
-            if self.requires_tls && !uses_tls(&broker) {
-                continue;
-            }
-            if !self.options.brokers.contains(&broker) && self.options.brokers.len() < BROKERS_MAX {
-                self.options.brokers.push(broker);
-            }
+    fn update_brokers(&mut self, mut announced: Vec<String>) {
+        announced.retain(|url| uses_tls(url) || !self.requires_tls);
+        if self.brokers.learn(&announced) {
+            self.device.on_brokers(&announced);
         }
     }
 

@@ -1,0 +1,97 @@
+//! Pairs a machine's devices with a kitchen, for `--join CODE`. The result is stored, so the same command works after every restart, even
+//! when the code has expired.
+
+use std::fs::{self, File};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+
+use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest};
+use brigade_device_sim::line::Line;
+use brigade_net::{files, secret};
+use brigade_protocol::{DeviceId, HEARTBEAT_MS};
+use brigade_web::invitation::Code;
+
+/// How long to wait for a kitchen that has no leader.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// Name of the file in a device's state directory that lists the brokers that the kitchen last announced.
+pub(crate) const BROKERS_FILE: &str = "brokers";
+
+/// Returns the directory in which this user's programs keep their state.
+pub fn find_state_dir() -> Option<PathBuf> {
+    let base = std::env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|dir| dir.is_absolute());
+    base.or_else(|| Some(std::env::home_dir()?.join(".local/state"))).map(|dir| dir.join("brigade"))
+}
+
+/// The access of a machine's devices to a kitchen.
+pub struct Pairing {
+    pub grant: DevicesGrant,
+    /// The kitchen's CA certificate.
+    pub ca: PathBuf,
+}
+
+impl Pairing {
+    /// Loads the pairing that this code has made for these devices, or pairs them now.
+    pub async fn establish(code: &Code, devices: &[DeviceId], state_dir: &Path) -> Result<Self> {
+        let mut devices: Vec<String> = devices.iter().map(ToString::to_string).collect();
+        devices.sort();
+        // No kitchen's name contains `@`, so this can't be the directory of a kitchen.
+        let dir = state_dir.join("@pairings");
+        let name = &secret::digest(&format!("{} {devices:?}", code.secret))[..16];
+        let (path, ca) = (dir.join(format!("{name}.json")), dir.join(format!("{name}.pem")));
+        let unusable = || format!("can't use {}. Choose another directory with --state-dir", dir.display());
+        if !path.try_exists().with_context(unusable)? {
+            let key = read_machine_key(&dir).with_context(unusable)?;
+            // Each kitchen gets its own key, so that none can derive the passwords for another.
+            let request = DevicesRequest { key: secret::digest(&format!("{key} {:?}", code.fingerprint)), devices };
+            let server = code.find_server().await?;
+            let grant: DevicesGrant = server.send("/v1/enrolment/devices", &request, PATIENCE).await?;
+            files::replace(&ca, server.authority.unwrap_or_default(), files::PUBLIC).with_context(unusable)?;
+            files::replace(&path, serde_json::to_vec(&grant)?, files::PRIVATE).with_context(unusable)?;
+            tracing::info!("Paired {} with kitchen {}", request.devices.join(", "), grant.kitchen);
+        }
+        let damaged = || format!("{} is damaged: delete it, and pair again", path.display());
+        let mut grant: DevicesGrant = serde_json::from_slice(&fs::read(&path)?).with_context(damaged)?;
+        grant.brokers = recall_brokers(&grant, state_dir).unwrap_or(grant.brokers);
+        Ok(Self { grant, ca })
+    }
+
+    /// Pairs the devices of a line, and gives the line its kitchen, brokers and keys.
+    pub async fn join_line(code: &Code, line: &mut Line, state_dir: &Path) -> Result<()> {
+        let devices: Vec<DeviceId> = line.devices.iter().map(|device| device.id.clone()).collect();
+        let Self { mut grant, ca } = Self::establish(code, &devices, state_dir).await?;
+        line.controller_keys = grant.controller_keys.iter().map(|key| key.parse()).collect::<Result<_, _>>()?;
+        (line.kitchen, line.brokers, line.ca) = (grant.kitchen.parse()?, grant.brokers, Some(ca));
+        if line.hb_ms == HEARTBEAT_MS {
+            line.hb_ms = grant.hb_ms;
+        }
+        line.devices.iter_mut().for_each(|device| device.key = grant.passwords.remove(device.id.as_str()));
+        Ok(())
+    }
+}
+
+/// Returns the secret that identifies this machine. The first call creates it.
+fn read_machine_key(dir: &Path) -> std::io::Result<String> {
+    files::create_private_directory(dir)?;
+    let (lock, path) = (File::open(dir)?, dir.join("key"));
+    lock.lock()?;
+    match fs::read_to_string(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            let key = secret::draw("");
+            files::replace(&path, &key, files::PRIVATE).map(|()| key)
+        }
+        read => read,
+    }
+}
+
+/// Returns the brokers that the kitchen last announced. Those from the time of pairing may all have been replaced.
+fn recall_brokers(grant: &DevicesGrant, state_dir: &Path) -> Option<Vec<String>> {
+    let path = state_dir.join(&grant.kitchen).join(grant.passwords.keys().next()?).join(BROKERS_FILE);
+    let announced: Vec<String> = fs::read_to_string(path).ok()?.lines().map(str::to_owned).collect();
+    // The file may be older than the pairing, so keep the other brokers as a fallback.
+    let others = grant.brokers.iter().filter(|url| !announced.contains(url));
+    Some(announced.iter().chain(others).cloned().collect())
+}
