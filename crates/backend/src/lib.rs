@@ -18,6 +18,7 @@ pub mod configuration;
 mod exchange;
 pub mod import;
 mod input;
+mod invitations;
 mod keeper;
 mod options;
 mod orders;

@@ -25,6 +25,12 @@ pub struct Options {
     pub tls_cert: Option<PathBuf>,
     /// Private key of the certificate (PEM).
     pub tls_key: Option<PathBuf>,
+    /// Directory with the CA that has issued `tls_cert`: `ca.pem`, which codes identify, and optionally `ca.key`, which renews `tls_cert`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tls_authority: Option<PathBuf>,
+    /// URLs at which kitchens reach the backend. Codes contain them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub urls: Vec<String>,
     /// CA certificate (PEM) for connections to polled kitchens. If None, the system trust store is used.
     pub ca: Option<PathBuf>,
     /// Database URL: `sqlite://file` or `postgres://user:password@host/name`.
@@ -84,6 +90,8 @@ impl Default for Options {
             listen: SocketAddr::from(([127, 0, 0, 1], 8080)),
             tls_cert: None,
             tls_key: None,
+            tls_authority: None,
+            urls: Vec::new(),
             ca: None,
             database: "sqlite://brigade.db".to_owned(),
             operator_token: None,
@@ -132,6 +140,9 @@ impl Options {
         if self.tls_cert.is_some() != self.tls_key.is_some() {
             faults.push("only one of tls_cert and tls_key is set: set both, or neither".to_owned());
         }
+        let is_url = |url: &&String| url.starts_with("http") && !url.contains(' ') && reqwest::Url::parse(url).is_ok();
+        let wrong = self.urls.iter().filter(|url| !is_url(url));
+        faults.extend(wrong.map(|url| format!("urls contains {url:?}: use https://host:port")));
         if !self.database.starts_with("sqlite:") && !self.is_postgres() {
             faults.push("database must begin with sqlite:// or postgres://".to_owned());
         }

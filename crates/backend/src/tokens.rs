@@ -42,7 +42,7 @@ impl NewToken {
         Self { id, holder, life_ms }
     }
 
-    fn to_row(&self, secret: &str, entry: &AuditEntry) -> TokenRow {
+    pub(crate) fn to_row(&self, secret: &str, entry: &AuditEntry) -> TokenRow {
         let (id, hash, holder) = (self.id.to_string(), token::hash(secret), self.holder.clone());
         let (added_wall, added_by) = (wall_ms(), entry.actor.clone());
         TokenRow { id, hash, holder, added_wall, added_by, life_ms: self.life_ms, used_hour: None }
@@ -107,7 +107,7 @@ impl Backend {
 }
 
 /// Adds a token, unless one with the same ID already exists. Returns the stored token.
-async fn add_once(connection: &mut Connection, row: TokenRow, entry: AuditEntry) -> Result<TokenRow, Error> {
+pub(crate) async fn add_once(connection: &mut Connection, row: TokenRow, entry: AuditEntry) -> Result<TokenRow, Error> {
     if store::token_in(connection, &row.id).await?.is_none() && store::add_token(connection, &row).await? {
         store::add_audit(connection, &entry.with_detail(&row.holder)).await?;
     }

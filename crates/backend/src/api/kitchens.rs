@@ -7,6 +7,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
 
+use crate::access::Caller;
+use crate::invitations::ConnectError;
 use crate::orders::routing::KitchenState;
 use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Role};
 use crate::{Backend, check_new_id};
@@ -100,6 +102,30 @@ pub async fn renew_token(
     require_root(&operator)?;
     let token = backend.renew_token(&id, entry).await?;
     Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response())
+}
+
+/// `POST /v1/kitchens/{id}/connection`: registers a kitchen that has a code from `brigade backend invite`, and returns its token.
+///
+/// The code's secret is the bearer token. It works once.
+#[utoipa::path(
+    post,
+    path = "/v1/kitchens/{id}/connection",
+    operation_id = "connect_kitchen",
+    tag = "kitchens",
+    params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
+    responses((status = 200, body = KitchenTokenView)),
+)]
+pub async fn connect(
+    State(backend): State<Backend>,
+    caller: Caller,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<protocol::Id>,
+) -> Result<Response, Problem> {
+    match backend.connect_kitchen((&caller.key(), &caller.holder), &id, entry).await {
+        Ok(token) => Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response()),
+        Err(ConnectError::Token(error)) => Err(error.into()),
+        Err(refusal) => Err(Problem::new(Kind::Forbidden, refusal)),
+    }
 }
 
 /// `DELETE /v1/kitchens/{id}`: retires a kitchen and revokes its tokens. Once the kitchen's lease expires, its unstarted orders are

@@ -101,6 +101,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(kitchens::list))
         .routes(routes!(kitchens::put, kitchens::show, kitchens::retire))
         .routes(routes!(kitchens::renew_token))
+        .routes(routes!(kitchens::connect))
         .routes(routes!(exchange::exchange))
         .routes(routes!(settings::show, settings::put))
         .routes(routes!(settings::show_for, settings::put_for))

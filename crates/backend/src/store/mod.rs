@@ -42,7 +42,7 @@ pub use orders::{
     Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order,
     order_in,
 };
-pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, token_in};
+pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in};
 pub use webhooks::{put_webhook, remove_webhook};
 
 /// A connection inside a transaction.

@@ -130,6 +130,11 @@ pub async fn remove_token(connection: &mut AnyConnection, hash: &str) -> Result<
     add_change(connection, REVOCATION, "", wall_ms()).await
 }
 
+/// Deletes the token with this ID. Of several concurrent calls, only one returns true.
+pub async fn take_token(connection: &mut AnyConnection, id: &str) -> Result<bool, Error> {
+    Ok(sqlx::query("DELETE FROM tokens WHERE id = $1").bind(id).execute(connection).await?.rows_affected() == 1)
+}
+
 /// Deletes all tokens of a holder.
 pub async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<(), Error> {
     let query = sqlx::query("DELETE FROM tokens WHERE role = $1 AND name = $2");
