@@ -1,8 +1,9 @@
 // The permissions of the user's token. The page uses them only to hide or disable buttons: the kitchen itself checks every request.
 
 import { h } from "./dom.js";
+import { session } from "./session.js";
 import { t } from "./text.js";
-import { askForToken, closeTokenDialog, describeRefusal, request, signOutButton } from "./token.js";
+import { askForToken, closeTokenDialog, describeRefusal, keptToken, request, signOutButton } from "./token.js";
 
 export const access = { in: false, open: false, name: null, role: null, rules: [] };
 
@@ -10,10 +11,13 @@ export const access = { in: false, open: false, name: null, role: null, rules: [
 export const may = (path, method = "POST") => access.rules.some(rule => rule.test(`${method} ${path.split("?")[0]}`));
 
 /** Waits until the kitchen grants access, and asks the user for a token if one is needed. Throws an Error if the replica does not respond. */
-export async function enter(at) {
+export async function enter(at, isReady) {
   for (let fault; (fault = await findFault(at)) !== null; ) {
+    // A replica that is not ready may not know the token yet. A screen must then show the alarm, and not a form.
+    if (!isReady && keptToken()) throw new Error("this replica can't confirm the token");
     access.in = false;
-    await askForToken(t("token.hint"), fault);
+    await askForToken(t("token.hint"), session.fault || fault);
+    session.fault = "";
   }
   closeTokenDialog();
 }

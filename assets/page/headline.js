@@ -4,9 +4,10 @@
 
 import { access } from "./access.js";
 import { h } from "./dom.js";
-import { isReady, link } from "./link.js";
+import { isReady, link, listReplicas } from "./link.js";
 import { store } from "./store.js";
 import { askForHands, sayHeadline, t } from "./text.js";
+import { keptToken } from "./token.js";
 import { formatTime } from "./words.js";
 
 /** Time without a response from any replica after which the page shows the alarm. During an election, the replicas still respond. */
@@ -25,7 +26,7 @@ const isUnreachable = () => unreachableAt !== null && Date.now() - unreachableAt
 const isMisinformed = () => (store.ready.get(store.headlineFrom) === false || isOld()) && [...store.ready.values()].some(Boolean);
 
 /** Returns true if nobody controls the kitchen. Returns false during an election. */
-export const isLost = () => access.in && (isUnreachable() || (reportsNobody() && !isMisinformed()));
+export const isLost = () => (access.in ? isUnreachable() || (reportsNobody() && !isMisinformed()) : Boolean(keptToken()) && isUnreachable());
 
 /** Returns true if the alarm is on because no replica is ready, and not because the devices are silent. */
 export const isLeaderless = () => isLost() && !hasLeader;
@@ -44,11 +45,11 @@ export const isOld = () => !access.in || performance.now() - Math.min(store.read
 export async function watch() {
   for (;;) {
     const members = (store.cluster?.members ?? []).filter(m => m.api).map(m => [m.node, `${location.protocol}//${m.api}`]);
-    const known = members.length ? members : [[0, link.at]];
+    const known = members.length ? members : listReplicas().map(at => [0, at]);
     const ready = await Promise.all(known.map(async ([node, at]) => [node, await isReady(node === store.cluster?.seen_by ? link.at : at)]));
     if (members.length) store.ready = new Map(ready);
     // A busy browser can miss the short timeout of all probes. A recent headline also proves that a replica responds.
-    const responds = ready.some(([, answer]) => answer !== null) || performance.now() - store.headlineAt < 2 * ASK_MS;
+    const responds = ready.some(([, answer]) => (access.in ? answer !== null : answer)) || performance.now() - store.headlineAt < 2 * ASK_MS;
     hasLeader = ready.some(([, answer]) => answer);
     unreachableAt = responds ? null : unreachableAt ?? Date.now();
     troubleAt = responds && !reportsNobody() && !says("headline.switching", "headline.waiting") ? null : troubleAt ?? Date.now();
@@ -60,7 +61,7 @@ export async function watch() {
 /** Returns the level, followed by the sentences. They have no countdown, because screen readers read every change aloud. */
 export function headline() {
   const known = store.headline;
-  if (!access.in || (!known && !isLost())) return ["", t("page.loading")];
+  if ((!access.in || !known) && !isLost()) return ["", t("page.loading")];
   if (isLost()) {
     const since = t(hasLeader ? "headline.since" : "headline.down_since", { time: formatTime(troubleAt ?? Date.now()) });
     return ["alarm", ...(reportsNobody() ? sayHeadline(known) : [t("headline.nobody"), ...askForHands(known?.ovens_in_use)]), since];

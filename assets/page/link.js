@@ -4,7 +4,8 @@
 // because its origin is the address of a member (crates/controller/src/http/middleware/origin.rs).
 
 import { access, enter } from "./access.js";
-import { headers, request } from "./token.js";
+import { moveTo, recallMembers, rememberMembers } from "./session.js";
+import { headers, keptToken, request } from "./token.js";
 
 /** The address from which the page was loaded, including the path prefix of a proxy. */
 const home = location.origin + location.pathname.replace(/\/[^/]*$/, "");
@@ -17,8 +18,10 @@ const READ_MS = 5_000;
 /** Time without any data after which the stream is considered dead. A replica sends something at least every ten seconds. */
 const SILENCE_MS = 15_000;
 
-let others = [];
-let known = [];
+let known = recallMembers();
+let others = known.includes(location.origin) ? known : [];
+/** The addresses to which the page has restricted itself. */
+let permitted = null;
 let stream = null;
 
 /** Stores the addresses of the replicas, from the list of the cluster's members. `demoUrl` is set only in a demo. */
@@ -26,14 +29,22 @@ export function learn(members, demoUrl = "") {
   known = members.filter(m => m.api).map(m => (m.api.includes("://") ? m.api : `${location.protocol}//${m.api}`).replace(/\/$/, ""));
   others = isMember() ? known : [home];
   if (known.length) restrictConnections([...known, demoUrl]);
+  if (!keptToken()) return;
+  rememberMembers(known);
+  // A screen runs for months, so it must be able to reach the replicas that join later.
+  if (permitted?.includes(location.origin) && known.some(at => !permitted.includes(at))) moveTo(link.at);
 }
 
 /** Lets the page connect only to the members until it is reloaded. The server's policy is public, so it does not name them. */
 function restrictConnections(allowed) {
-  if (document.getElementById("member-policy")) return;
+  if (permitted) return;
+  permitted = allowed;
   const policy = { id: "member-policy", httpEquiv: "content-security-policy", content: `connect-src 'self' ${allowed.join(" ")}` };
   document.head.append(Object.assign(document.createElement("meta"), policy));
 }
+
+/** Returns the addresses of the replicas that the page may ask, even before it has read the list of members. */
+export const listReplicas = () => [...new Set([link.at, ...others])];
 
 /** Returns false if the address of the page is not the address of a member. The other replicas then reject the page's requests. */
 export const isMember = () => known.length === 0 || known.includes(location.origin);
@@ -91,6 +102,14 @@ async function choose() {
   return { at: answering, how: "&consistency=stale" };
 }
 
+/** Once the page's own replica has been replaced, the others refuse its requests. The page then moves to one of them. */
+async function leaveFormerMember() {
+  for (const at of others.filter(other => other !== home)) {
+    const responds = await fetch(`${at}/livez`, { mode: "no-cors", signal: AbortSignal.timeout(PROBE_MS), cache: "no-store" }).catch(() => null);
+    if (responds && (await isReady(at)) === null) return moveTo(at);
+  }
+}
+
 function setState(state) {
   if (link.state !== state) link.since = performance.now();
   link.state = state;
@@ -106,12 +125,13 @@ export const leave = () => stream?.abort();
 export async function follow({ startIndex, handleEntry }) {
   for (;;) {
     const { at, how } = await choose();
+    if (!at && keptToken()) await leaveFormerMember();
     if (at) {
       if (at !== link.at) link.moves += 1;
       link.at = at;
       try {
         if (!access.in) setState("signing in");
-        await enter(at);
+        await enter(at, how === "");
         await read(`${at}/v1/events?after=${await startIndex()}${how}`, handleEntry);
       } catch {
         // Whatever the reason is, choose a replica again.

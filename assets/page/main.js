@@ -1,6 +1,6 @@
 // Starts the page and redraws it: at most ten times a second, and at least four times a second, to update the countdowns.
 
-import { may, who } from "./access.js";
+import { access, may, who } from "./access.js";
 import { aboutKitchen, aboutZones, holdAll } from "./actions.js";
 import { cluster, linked } from "./cluster.js";
 import { createCounter } from "./counter.js";
@@ -12,6 +12,8 @@ import { line } from "./line.js";
 import { ask, follow, link } from "./link.js";
 import { menu } from "./menu.js";
 import { ended, later, orders } from "./orders.js";
+import { people } from "./people.js";
+import { beginSession } from "./session.js";
 import { handleEntry, listeners, pump, startIndex, store } from "./store.js";
 import { t } from "./text.js";
 import { checklist, count, questions, tickets, undoable } from "./todo.js";
@@ -29,7 +31,7 @@ const summary = () => (store.kitchen ? [t("orders.summary", store.kitchen)] : []
 const TABLET = { checklist, incidents: questions, ready: tickets, undo: undoable, menu };
 
 /** For each view, the IDs of its elements, and the functions that return their content. */
-const VIEWS = { whole: { ...TABLET, count, line, summary, orders, later, history, cluster, ended }, counter: { counter: () => counter(store.menu) }, tablet: TABLET, wall: { wall } };
+const VIEWS = { whole: { ...TABLET, count, line, summary, orders, later, history, cluster, ended }, counter: { counter: () => counter(store.menu) }, tablet: TABLET, wall: { wall }, people: { people } };
 
 /** Returns the current view. `?view=wall` is for screens that can't open an address with a #. */
 const view = () => [location.hash.slice(1), new URLSearchParams(location.search).get("view")].find(name => Object.hasOwn(VIEWS, name)) ?? "whole";
@@ -55,7 +57,7 @@ function draw() {
 }
 
 function drawTop() {
-  const views = Object.keys(VIEWS).filter(name => name !== "counter" || may("/v1/orders"));
+  const views = Object.keys(VIEWS).filter(name => ({ counter: may("/v1/orders"), people: !access.open && may("/v1/tokens", "GET") })[name] ?? true);
   patch(at("head"), header(store.kitchen?.title ?? "Brigade", views, view(), [linked(), who(), alertButton()]));
   drawHeadline(headline());
   patch(at("controls"), store.kitchen && may("/v1/kitchen/hold") && !isLost() ? controls(store.kitchen) : []);
@@ -74,6 +76,7 @@ function controls(k) {
     h("button.danger", { key: "hold", onclick: holdAll }, t("hold.all"))].filter(Boolean);
 }
 
+await beginSession();
 listeners.changed = changed;
 addEventListener("hashchange", () => { changed(); if (location.hash !== "#line-title") scrollTo(0, 0); });
 changed();

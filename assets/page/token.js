@@ -1,4 +1,4 @@
-// The user's token, and the dialog that asks for it. The token is stored only for this browser tab.
+// The user's token, and the dialog that asks for it. A token that is typed in lasts for this browser tab; one from a sign-in link is kept.
 
 import { h, patch } from "./dom.js";
 import { t } from "./text.js";
@@ -13,20 +13,31 @@ if (location.hash.startsWith("#token=")) {
   history.replaceState(null, "", location.pathname + location.search);
 }
 
+/** Returns the token that this browser keeps, or null. */
+export const keptToken = () => localStorage.getItem(KEY);
+
+export function keepToken(token) {
+  sessionStorage.removeItem(KEY);
+  localStorage.setItem(KEY, token);
+}
+
+const findToken = () => sessionStorage.getItem(KEY) ?? keptToken();
+
 /** Returns the headers for a request, with the token if there is one. */
 export function headers(more = {}) {
-  const token = sessionStorage.getItem(KEY);
+  const token = findToken();
   return token ? { ...more, authorization: `Bearer ${token}` } : more;
 }
 
 /** Returns the message for a token that was refused. It is empty if the user has not entered one yet. */
-export const describeRefusal = () => (sessionStorage.getItem(KEY) ? t("token.invalid") : "");
+export const describeRefusal = () => (findToken() ? t("token.invalid") : "");
 
 /** Shows the dialog, and waits until the user has entered a token. */
 export function askForToken(hint, fault) {
   return new Promise(resolve => {
     const take = event => {
       event.preventDefault();
+      localStorage.removeItem(KEY);
       sessionStorage.setItem(KEY, new FormData(event.target).get("token").trim());
       resolve();
     };
@@ -45,12 +56,12 @@ export const closeTokenDialog = () => dialog.close();
 // Escape must not close the dialog, because the page shows nothing without a token.
 dialog.addEventListener("cancel", event => event.preventDefault());
 
-export const signOutButton = () => h("button.quiet", { key: "out", onclick() { sessionStorage.removeItem(KEY); location.reload(); } }, t("token.sign_out"));
+export const signOutButton = () => h("button.quiet", { key: "out", onclick() { sessionStorage.removeItem(KEY); localStorage.removeItem(KEY); location.reload(); } }, t("token.sign_out"));
 
 /** Sends a request with the token. Throws an Error with the `status` and the `problem` document if the request is refused. */
-export async function request(url, { body, method = "POST", limitMs = 5_000 } = {}) {
+export async function request(url, { body, method = "POST", limitMs = 5_000, more = {} } = {}) {
   const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
-  if (body) Object.assign(options, { method, headers: headers({ "content-type": "application/json" }), body: JSON.stringify(body) });
+  if (body) Object.assign(options, { method, headers: headers({ ...more, "content-type": "application/json" }), body: JSON.stringify(body) });
   const answer = await fetch(url, options);
   if (answer.ok) return answer;
   const problem = await answer.json().catch(() => ({}));

@@ -35,6 +35,7 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
         "/v1/pizzas/{id}/remake" => json!({ "actor": "ann", "reason": "seen" }),
         "/v1/incidents/{id}/decision" => json!({ "decision": "good", "actor": "ann", "reason": "seen" }),
         "/v1/tokens" => json!({ "name": "ann", "role": "viewer" }),
+        "/v1/invitations" => json!({ "kind": "person", "name": "Ann Lee", "role": "viewer" }),
         // This URL is never contacted, because the replicas in this test don't deliver webhooks.
         "/v1/webhooks/{id}" if method == "PUT" => json!({ "url": "https://192.0.43.8/" }),
         // The request is refused immediately, because node 1 is already a member with a different address.
@@ -94,13 +95,16 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         let body = (method != "GET").then(|| body(method, path, &settings));
         let answer = call(&router, method, path, body).await;
         secrets.extend(answer["token"].as_str().map(str::to_owned));
+        secrets.extend(answer["code"].as_str().and_then(|link| Some(link.split_once("#code=")?.1.to_owned())));
         let page = call(&router, "GET", "/v1/audit", None).await;
         let new: Vec<&Value> =
             page["items"].as_array().unwrap().iter().take_while(|r| r["number"].as_u64() > Some(known)).collect();
         // Two of the write requests leave no audit record in this test. A backend exchange is audited only if it assigns orders, and this
         // one assigns none. Cancelling a pizza is audited as an action on its order, and the pizza used here does not belong to any order.
+        // A connection needs a real backend, so tests/install checks its record.
+        let unrecorded = ["/v1/quotes", "/v1/backend/exchange", "/v1/pizzas/{id}/cancellation"];
         let is_read =
-            method == "GET" || ["/v1/quotes", "/v1/backend/exchange", "/v1/pizzas/{id}/cancellation"].contains(&path);
+            method == "GET" || unrecorded.contains(&path) || (method, path) == ("POST", "/v1/backend/connection");
         assert_eq!(new.is_empty(), is_read, "{method} {path}: {new:?} for {answer}");
         let Some(first) = new.last() else { continue };
         let operation = match &*operations[&(method.to_owned(), path.to_owned())] {
@@ -129,7 +133,7 @@ async fn write_attempts_are_audited_but_reads_are_not() {
     }
     assert!(changes >= 24, "only {changes} requests were recorded");
     let all = call(&router, "GET", "/v1/audit?limit=500", None).await.to_string();
-    assert_eq!(secrets.len(), 2);
+    assert_eq!(secrets.len(), 3);
     assert!(!secrets.iter().any(|secret| all.contains(secret)));
 }
 

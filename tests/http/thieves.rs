@@ -87,7 +87,7 @@ async fn stolen_token_cannot_exceed_bake_limit() {
 async fn stolen_token_cannot_add_token_or_replica() {
     for role in Role::ALL {
         let (site, thief) = steal(role).await;
-        for path in ["/v1/tokens", "/v1/cluster/join", "/v1/cluster/replace", "/v1/cluster/leave"] {
+        for path in ["/v1/tokens", "/v1/invitations", "/v1/cluster/join", "/v1/cluster/replace", "/v1/cluster/leave"] {
             thief.post(path, body("POST", path, &Value::Null)).await.problem(403, "forbidden");
         }
         let count_tokens = || site.node().with_kitchen(|k| k.tokens().count());

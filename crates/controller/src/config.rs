@@ -42,10 +42,11 @@ pub use embedded_access::EmbeddedAccess;
 pub use error::Error;
 
 /// `BRIGADE_*` environment variables that are used by `brigade ctl` and the tests, and are not configuration keys.
-const NON_CONFIG_KEYS: [&str; 10] = [
+const NON_CONFIG_KEYS: [&str; 11] = [
     "actor",
     "api",
     "ca",
+    "dir",
     "golden",
     "needs_mosquitto",
     "needs_postgres",
@@ -126,6 +127,9 @@ pub struct Config {
     /// TLS certificates. If None, TLS is disabled, which is safe only on loopback and on networks that are protected by other means.
     #[serde(default)]
     pub tls: Option<TlsConfig>,
+    /// Lets nodes and devices join with a code. `brigade init` and `brigade join` write this section.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enrolment: Option<crate::enrolment::Options>,
     /// Maximum baking time while this node is in charge, in milliseconds. API requests can't raise it.
     #[serde(default = "bake_ms_max")]
     pub bake_ms_max: Millis,
@@ -235,11 +239,14 @@ pub struct MenuConfig {
     pub speed: u64,
     /// Recipes. If empty, the built-in menu is used.
     pub recipes: Vec<Recipe>,
+    /// Whether a new kitchen starts without the built-in menu.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub start_empty: bool,
 }
 
 impl Default for MenuConfig {
     fn default() -> Self {
-        Self { speed: 1, recipes: Vec::new() }
+        Self { speed: 1, recipes: Vec::new(), start_empty: false }
     }
 }
 
@@ -338,7 +345,8 @@ impl Config {
     }
 
     pub fn leader_options(&self) -> leader::Options {
-        let menu = if self.menu.recipes.is_empty() { built_in_menu() } else { self.menu.recipes.clone() };
+        let is_built_in = self.menu.recipes.is_empty() && !self.menu.start_empty;
+        let menu = if is_built_in { built_in_menu() } else { self.menu.recipes.clone() };
         leader::Options {
             kitchen: self.kitchen.clone(),
             node: self.node,

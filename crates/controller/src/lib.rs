@@ -4,6 +4,7 @@
 mod address;
 mod audit_log;
 pub mod config;
+pub mod enrolment;
 mod forecasts;
 mod headline;
 pub mod http;

@@ -5,6 +5,7 @@
 
 pub mod backups;
 mod chronicle;
+mod enrolled;
 mod supervisor;
 pub mod syslog;
 pub mod traces;
@@ -24,6 +25,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
 
 use crate::config::{BackendConfig, Config, Mode};
+use crate::enrolment::renewal;
+use crate::enrolment::roster::Roster;
 use crate::http;
 use crate::leader::backend_sync::contact;
 use crate::leader::{self, HeartbeatRecorder};
@@ -37,8 +40,17 @@ use brigade_web::{Limits, serve_with};
 use chronicle::HistoryRecorder;
 use supervisor::Supervisor;
 
-/// Runs one controller until `stop` is cancelled, or until its storage can no longer be trusted.
+pub use enrolled::Restart;
+
+/// Runs one controller until `stop` is cancelled, or until its storage can no longer be trusted. Fails with `Restart` if the node must be
+/// started again.
 pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
+    let (config, ending) = (Arc::new(Config { raft: config.read_raft(), ..config }), stop.child_token());
+    serve(config, &ending).await?;
+    if stop.is_cancelled() { Ok(()) } else { Err(Restart.into()) }
+}
+
+async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     let (_, api_address) = config.listen_addresses()?;
     let access = config.access_options()?;
     let signing_key = config.read_signing_key()?;
@@ -49,20 +61,25 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
     let (peers_dialer, dialer) = dialers(tls.as_ref());
     let (acceptor, peers_acceptor) = tls.as_ref().map(|tls| (tls.acceptor.clone(), tls.peers_acceptor.clone())).unzip();
 
+    let reload_broker = broker.as_ref().map(Broker::reloader);
     let mut supervisor = Supervisor::new(node.clone(), broker);
     let recorder = Arc::new(HeartbeatRecorder::default());
     let status = Arc::new(watch::Sender::new(leader::Status { node: config.node, ..leader::Status::default() }));
     if let Some(chronicle) = chronicle {
         supervisor.spawn_observer(chronicle.follow(status.subscribe()));
     }
-    supervisor
-        .spawn(|stop| serve_peers(peers, node.clone(), recorder.clone(), status.subscribe(), peers_acceptor, stop));
+    let routes = route_peers(node.clone(), recorder.clone(), status.subscribe(), &config);
+    supervisor.spawn(|stop| serve_peers(peers, node.clone(), routes, peers_acceptor, stop));
     if let Some(tls) = tls {
         supervisor.spawn(|stop| tls.revocations.follow(stop));
         supervisor.spawn(|stop| tls::follow(vec![tls.public, tls.peer], stop));
     }
-    node.bootstrap().await?;
+    if enrolled::may_create_cluster(&config) {
+        node.bootstrap().await?;
+    }
     let (handovers, requests) = mpsc::channel(4);
+    let roster = Roster { node: node.clone(), config: config.clone(), handovers: handovers.clone() };
+    enrolled::spawn_duties(&mut supervisor, roster, reload_broker, &peers_dialer, stop);
     let sources = |stop| http::Sources {
         node: node.clone(),
         handovers,
@@ -75,18 +92,19 @@ pub async fn run(config: Config, stop: CancellationToken) -> Result<()> {
         more_metrics: Some(Arc::new(telemetry::record())),
         stop,
     };
-    supervisor.spawn(|stop| serve_api(api, sources(stop), status.clone(), acceptor));
-    if let Some(backend) = &config.backend {
-        supervisor.spawn_observer(contact::follow(node.clone(), peers_dialer.clone(), status.clone(), backend.wait_ms));
+    supervisor.spawn(|stop| serve_api(api, sources(stop), status.clone(), config.clone(), acceptor));
+    let backend = config.backend.clone();
+    supervisor.spawn_observer(contact::follow(node.clone(), peers_dialer.clone(), status.clone(), backend));
+    if config.enrolment.is_none() {
+        supervisor.spawn(|stop| http::access::ensure_admin_token(node.clone(), access, stop));
     }
-    supervisor.spawn(|stop| http::access::ensure_admin_token(node.clone(), access, stop));
     supervisor.spawn(|stop| webhooks::run(node.clone(), webhook_sender, stop));
     spawn_optional_services(&mut supervisor, &config, &node);
     let options =
         leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
     let leading = tokio::spawn(leader::run(Arc::new(options), node, recorder, status, requests, stop.clone()));
     info!("Node {} of kitchen {} is listening on {api_address}", config.node, config.kitchen);
-    supervisor.supervise(leading, &stop).await.map_or(Ok(()), |why| Err(Stopped(why).into()))
+    supervisor.supervise(leading, stop).await.map_or(Ok(()), |why| Err(Stopped(why).into()))
 }
 
 fn describe_cluster(config: &Config) -> http::ClusterInfo {
@@ -197,18 +215,26 @@ fn unbound(address: SocketAddr, clients: &str, key: &str, error: &std::io::Error
     anyhow!("can't listen for {clients} on {address}: {error}; {hint}")
 }
 
-async fn serve_peers(
-    listener: TcpListener,
+/// Returns the controller's own routes on the peer port.
+fn route_peers(
     node: RaftNode,
     recorder: Arc<HeartbeatRecorder>,
     status: watch::Receiver<leader::Status>,
+    config: &Config,
+) -> Router {
+    let report = get(move || std::future::ready(Json(recorder.report().with_node_state(&node))));
+    let backend_problem = get(move || std::future::ready(Json(status.borrow().backend_problem)));
+    let renewal = config.enrolment.as_ref().map(|options| renewal::route(options.dir.clone())).unwrap_or_default();
+    Router::new().route("/witness", report).route(contact::PATH, backend_problem).merge(renewal)
+}
+
+async fn serve_peers(
+    listener: TcpListener,
+    node: RaftNode,
+    own_routes: Router,
     acceptor: Option<Acceptor>,
     stop: CancellationToken,
 ) {
-    let replica = node.clone();
-    let report = get(move || std::future::ready(Json(recorder.report().with_node_state(&replica))));
-    let backend_problem = get(move || std::future::ready(Json(status.borrow().backend_problem)));
-    let own_routes = Router::new().route("/witness", report).route(contact::PATH, backend_problem);
     let router = raft::server::router(node, stop.clone()).merge(own_routes);
     if let Err(error) = serve_with(listener, router, Limits::for_peers(), acceptor, stop).await {
         error!(%error, "The server for other replicas failed");
@@ -219,11 +245,12 @@ async fn serve_api(
     listener: TcpListener,
     sources: http::Sources,
     status: Arc<watch::Sender<leader::Status>>,
+    config: Arc<Config>,
     acceptor: Option<Acceptor>,
 ) {
     let limits = http::Limits { connections_max: http::CONNECTIONS_MAX, ..http::Limits::default() };
     let stop = sources.stop.clone();
-    let router = http::Api::router_with_status(sources, status);
+    let router = http::Api::router_with_status(sources, status, Some(config));
     if let Err(error) = http::serve_with(listener, router, limits, acceptor, stop).await {
         error!(%error, "The API server failed");
     }

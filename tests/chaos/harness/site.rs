@@ -120,6 +120,7 @@ impl Site {
             webhooks: Default::default(),
             access: AccessConfig::closed(self.admin_token()),
             backend: None,
+            enrolment: None,
             incarnation: 1,
             site: Default::default(),
             rules_max: plan.rules_max,
@@ -131,7 +132,7 @@ impl Site {
                 ..RaftConfig::default()
             },
             storage: StorageConfig::default(),
-            menu: MenuConfig { speed: 40, recipes: Vec::new() },
+            menu: MenuConfig { speed: 40, ..MenuConfig::default() },
             settings: Settings::default().under(plan.rules_max.map_or(Rules::NEWEST, Rules)),
             log: telemetry::Options::default(),
         }

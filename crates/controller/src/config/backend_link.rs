@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::leader::backend_sync::{self, ChangeLimits};
 use brigade_kitchen::Millis;
+use brigade_kitchen::enrolment::BackendLink;
 use brigade_net::tls::{self, Dialer};
 
 /// The side that opens the connection.
@@ -71,6 +72,14 @@ impl BackendConfig {
     /// Returns pull-mode settings for the backend at `urls`, with default timing.
     pub fn pull(urls: Vec<String>, token: String) -> Self {
         Self { mode: Mode::Pull, urls, token: Some(token), ..Self::poll() }
+    }
+
+    /// Returns the worker's options for a connection that was made with a code.
+    pub(crate) fn options_for(link: &BackendLink) -> backend_sync::Options {
+        let options = Self::pull(link.urls.clone(), link.token.clone()).options();
+        // The certificate was checked when the connection was made. A dialer that trusts nobody is the safe fallback.
+        let dialer = link.ca.as_deref().map(|ca| Dialer::trusting_pem(ca).unwrap_or_default());
+        backend_sync::Options { dialer: dialer.unwrap_or(options.dialer), ..options }
     }
 
     /// Returns poll-mode settings with default timing.

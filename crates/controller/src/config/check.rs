@@ -107,6 +107,9 @@ fn brokers(config: &Config, faults: &mut Vec<Error>) {
     let embedded = super::embedded_access::fault(config.embedded_broker, config.embedded_broker_access.as_ref());
     faults.extend(user.into_iter().chain(embedded).map(Error::Value));
     faults.extend(config.read_signing_key().err());
+    if config.enrolment.is_some() && config.tls.is_none() {
+        faults.push(Error::Value("enrolment needs TLS: set tls.dir to the same directory".to_owned()));
+    }
 }
 
 fn timing(config: &Config, faults: &mut Vec<Error>) {
@@ -229,6 +232,8 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
 pub(super) fn notes(config: &Config) -> Vec<String> {
     let (nodes, speed) = (config.nodes.len(), config.menu.speed);
     let mut notes = Vec::from_iter(match nodes {
+        // The file lists only the nodes that existed when this one joined.
+        _ if config.enrolment.is_some() => None,
         1 => Some("1 node: if it fails, the kitchen stops. Three nodes survive the loss of one".to_owned()),
         2 => Some(
             "2 nodes: if either fails, the kitchen stops until it is back. Everything that was accepted is on both disks. Add a third node, \
@@ -238,7 +243,7 @@ pub(super) fn notes(config: &Config) -> Vec<String> {
         4.. if nodes.is_multiple_of(2) => Some(format!("{nodes} nodes tolerate no more failures than {} nodes do", nodes - 1)),
         _ => None,
     });
-    if nodes > 1 && config.nodes.iter().filter(|n| !n.witness).count() == 1 {
+    if nodes > 1 && config.enrolment.is_none() && config.nodes.iter().filter(|n| !n.witness).count() == 1 {
         notes.push("only one node is not a witness: if it fails, no other node can take charge".to_owned());
     }
     notes.extend(unsafe_notes(config));

@@ -128,7 +128,8 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
 }
 
 fn is_secret(key: &str) -> bool {
-    ["password", "token", "secret", "key", "database"].iter().any(|word| key.trim_end_matches("_file").ends_with(word))
+    let words = ["password", "token", "secret", "key", "database"];
+    !key.ends_with("_per_token") && words.iter().any(|word| key.trim_end_matches("_file").ends_with(word))
 }
 
 /// Returns the name of a key's environment variable, for error messages.

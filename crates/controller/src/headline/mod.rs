@@ -59,6 +59,10 @@ struct Facts {
     question: Option<Message>,
     /// Devices that belong to the kitchen, but are not being assigned work.
     devices_out: Vec<String>,
+    /// True if the kitchen was made by `brigade init`, and has too few nodes to survive a failure.
+    lacks_spare: bool,
+    /// True if such a kitchen has no dishes.
+    is_menu_empty: bool,
     is_draining: bool,
     backend_problem: Option<BackendProblem>,
     /// Names of the orders that are late.
@@ -157,7 +161,12 @@ impl Facts {
         let belongs = |device: &Device| !matches!(device.standing, Standing::Pending | Standing::Retired);
         let open = kitchen.incidents().filter(|incident| incident.answer.is_none());
         let question = find_most_urgent(open.map(|incident| &incident.question));
+        let nodes = kitchen.enrolment().members().filter(|member| !member.is_pending);
+        let (nodes, boxes) =
+            nodes.fold((0, 0), |(nodes, boxes), member| (nodes + 1, boxes + usize::from(!member.is_witness())));
         Self {
+            lacks_spare: nodes > 0 && (nodes < 3 || boxes < 2),
+            is_menu_empty: nodes > 0 && kitchen.recipes().next().is_none(),
             has_controller: has_controller(kitchen) && !replica.is_cut_off,
             are_devices_silent: kitchen.are_devices_silent(),
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
@@ -181,7 +190,11 @@ impl Facts {
         let alarm = || self.find_alarm().map(|messages| (Level::Alarm, messages));
         let warning = || self.find_warning().map(|messages| (Level::Warning, messages));
         let found = interruption.or_else(alarm).or_else(warning);
-        let (level, messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
+        let (level, mut messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
+        // A new kitchen has no devices, so its headline is an alarm.
+        if level == Level::Alarm && !self.is_uncontrolled() {
+            messages.extend(self.describe_missing_spare());
+        }
         let text = messages.iter().map(Message::to_english).collect::<Vec<_>>().join(" ");
         Headline { level, text, messages, next_order_at: None, ovens_in_use: self.ovens_in_use }
     }
@@ -245,6 +258,7 @@ impl Facts {
             when(self.replica.is_disk_low, "headline.disk"),
             self.question.clone(),
             slower,
+            when(self.is_menu_empty, "headline.no_menu"),
             when(self.is_draining, "headline.draining"),
             late.or(delayed),
         ];
@@ -253,10 +267,15 @@ impl Facts {
         let invisible = [
             self.backend_problem.map(describe_backend_problem),
             when(self.replica.is_member_missing, "headline.replica"),
+            self.describe_missing_spare(),
             count("headline.old_rules", outdated.len()).map(|m| m.with("nodes", join(outdated))),
         ];
         let messages = warnings.into_iter().flatten().take(2).chain(invisible.into_iter().flatten());
         Some(messages.collect::<Vec<_>>()).filter(|messages| !messages.is_empty())
+    }
+
+    fn describe_missing_spare(&self) -> Option<Message> {
+        self.lacks_spare.then(|| Message::new("headline.no_spare"))
     }
 
     fn describe_ok(&self) -> Message {

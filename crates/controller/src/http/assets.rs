@@ -6,6 +6,7 @@ pub const INDEX: File = File { path: "/", text: include_str!("../../../../assets
 
 const KITCHEN: &[File] = brigade_web::assets![
     "kitchen.css",
+    "offline.js",
     "page/access.js",
     "page/actions.js",
     "page/belt.js",
@@ -20,6 +21,8 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/main.js",
     "page/menu.js",
     "page/orders.js",
+    "page/people.js",
+    "page/session.js",
     "page/store.js",
     "page/todo.js",
     "page/wall.js",

@@ -25,6 +25,7 @@ use axum::Router;
 use axum::middleware::from_fn_with_state;
 use tokio::sync::watch;
 
+use crate::config::Config;
 use crate::leader;
 
 pub use brigade_web::{Limits, serve, serve_with};
@@ -33,12 +34,17 @@ pub use state::{Api, CONNECTIONS_MAX, ClusterInfo, MoreMetrics, Sources};
 impl Api {
     /// Builds the router with all routes.
     pub fn router(sources: Sources) -> Router {
-        Self::router_with_status(sources, Arc::default())
+        Self::router_with_status(sources, Arc::default(), None)
     }
 
-    /// Like `router`, but records the backend's polls in `status`, which is the sender for `Sources::leader`.
-    pub(crate) fn router_with_status(sources: Sources, status: Arc<watch::Sender<leader::Status>>) -> Router {
-        let api = Self::start(sources, status);
+    /// Like `router`, but records the backend's polls in `status`, which is the sender for `Sources::leader`. Without `config`, the
+    /// API admits no machines.
+    pub(crate) fn router_with_status(
+        sources: Sources,
+        status: Arc<watch::Sender<leader::Status>>,
+        config: Option<Arc<Config>>,
+    ) -> Router {
+        let api = Self::start(sources, status, config);
         routes::build_router().layer(from_fn_with_state(api.clone(), middleware::edge::edge)).with_state(api)
     }
 }

@@ -11,3 +11,6 @@ pub const QUOTES: &str = "/v1/quotes";
 
 /// A member's addresses. This is the only write that works without a leader.
 pub const ADDRESS: &str = "/v1/cluster/address";
+
+/// The start of the routes that take an invitation's secret instead of a token.
+pub const ENROLMENT: &str = "/v1/enrolment/";

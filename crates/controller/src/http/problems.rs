@@ -8,6 +8,7 @@ use std::fmt;
 use axum::http::{HeaderName, HeaderValue};
 
 use brigade_kitchen::Refusal;
+use brigade_kitchen::enrolment::EnrolmentRefusal;
 use brigade_replica::{EventsError, MemberError, ProposeError, ReadError, TransferError};
 use brigade_web::problems;
 
@@ -33,6 +34,8 @@ problems! {
     NotPolled = 403 "not-polled" "Kitchen not in poll mode",
     /// The write request comes from a web page that this kitchen did not serve.
     ForeignOrigin = 403 "foreign-origin" "Foreign origin",
+    /// The code has expired, has been revoked or used up, or is meant for something else.
+    CodeRefused = 403 "code-refused" "Code not valid",
     /// The path does not exist.
     UnknownRoute = 404 "unknown-route" "Unknown route",
     /// The path exists, but does not support this method.
@@ -47,6 +50,10 @@ problems! {
     UnknownIncident = 404 "unknown-incident" "Unknown or closed incident",
     /// No token has this ID.
     UnknownToken = 404 "unknown-token" "Unknown token",
+    /// No invitation has this ID.
+    UnknownInvitation = 404 "unknown-invitation" "Unknown invitation",
+    /// The kitchen does not use TLS, so it has no CA certificate.
+    NoCertificate = 404 "no-certificate" "No CA certificate",
     /// No webhook has this ID.
     UnknownWebhook = 404 "unknown-webhook" "Unknown webhook",
     /// The webhook's log has no delivery with this number.
@@ -79,6 +86,12 @@ problems! {
     LastAdmin = 409 "last-admin" "Last admin token",
     /// The membership change is not possible, for example because the node is the leader or its ID is in use.
     MembersUnchanged = 409 "members-unchanged" "Membership change refused",
+    /// The kitchen's configuration files decide this, so it can't be changed with a code.
+    ConfiguredByHand = 409 "configured-by-hand" "Set in the configuration",
+    /// Another machine has paired a device with this ID.
+    DeviceTaken = 409 "device-taken" "Device already paired",
+    /// The backend can't be reached or verified, or has refused the code.
+    BackendRefused = 409 "backend-refused" "Backend not connected",
     /// An upgrade is in progress, and some replicas do not support this request yet.
     RulesTooOld = 409 "rules-too-old" "Upgrade in progress",
     /// All other replicas are witnesses, in maintenance or unreachable, so none can take over.
@@ -157,7 +170,7 @@ impl Problem {
 
     /// Returns the problem for a request that is reserved for root tokens.
     pub fn needs_root() -> Self {
-        let detail = "this request needs a root token: use the kitchen's first admin token, or the one in access.admin_token_file";
+        let detail = "this request needs a root token: run ctl on a node that `brigade init` or `join` has set up, or use the kitchen's first admin token, or the one in access.admin_token_file";
         Self::new(Kind::Forbidden, detail)
     }
 
@@ -234,8 +247,22 @@ impl From<Refusal> for Problem {
             Refusal::UnknownDelivery { .. } => of(Kind::UnknownDelivery),
             Refusal::TokenKeyReused { token } => of(Kind::IdempotencyKeyReused).with("token", token.as_str()),
             Refusal::LastAdmin { token } => of(Kind::LastAdmin).with("token", token.as_str()),
+            Refusal::Enrolment { why } => of(classify_enrolment(&why)),
             Refusal::Invalid { .. } => of(Kind::Invalid),
         }
+    }
+}
+
+fn classify_enrolment(refusal: &EnrolmentRefusal) -> Kind {
+    use EnrolmentRefusal as Why;
+    match refusal {
+        Why::UnknownInvitation { .. } => Kind::UnknownInvitation,
+        Why::KeyReused { .. } => Kind::IdempotencyKeyReused,
+        Why::Expired | Why::Revoked | Why::UsedUp | Why::WrongPurpose { .. } => Kind::CodeRefused,
+        Why::DeviceTaken { .. } => Kind::DeviceTaken,
+        Why::NotPaired { .. } => Kind::UnknownDevice,
+        Why::Limits { .. } | Why::Name { .. } | Why::RootRole | Why::DeviceName { .. } => Kind::Invalid,
+        Why::TooManyInvitations { .. } | Why::TooManyDevices { .. } => Kind::Invalid,
     }
 }
 

@@ -29,7 +29,10 @@ pub(super) async fn set_up_kitchen(shared: &Shared) -> Option<()> {
 
 /// Applies the configured settings and menu to a new kitchen.
 async fn copy_configuration(shared: &Shared) -> Option<()> {
-    let (rules, is_bare) = shared.node.with_kitchen(|k| (k.rules(), k.known_recipes().next().is_none()));
+    // A kitchen that is meant to start without a menu is set up once it has its settings.
+    let is_complete =
+        |k: &Kitchen| k.known_recipes().next().is_some() || (shared.options.menu.is_empty() && k.is_configured());
+    let (rules, is_bare) = shared.node.with_kitchen(|k| (k.rules(), !is_complete(k)));
     // An order can arrive as soon as the first recipe is there. The note tells the next leader that the kitchen is still new.
     if is_bare && rules.records_setup() {
         propose(shared, Command::NoteSetup { is_complete: false }).await?;

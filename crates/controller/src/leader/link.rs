@@ -22,6 +22,7 @@ use brigade_replica::RaftNode;
 
 use super::Options;
 use super::backoff::Backoff;
+use super::endpoints::Endpoints;
 use super::presence::Presence;
 use super::signing::Signing;
 
@@ -108,6 +109,11 @@ impl Links {
             options,
             announcement: Mutex::new(None),
         }
+    }
+
+    /// Returns the options with which these connections were opened.
+    pub(super) fn options(&self) -> Arc<Options> {
+        self.options.clone()
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Link> {
@@ -202,6 +208,7 @@ pub struct Connections {
     pub links: Arc<Links>,
     /// Received messages.
     pub inbox: mpsc::Receiver<Inbound>,
+    pub(super) endpoints: Endpoints,
     /// Tasks that keep the links connected.
     _tasks: JoinSet<()>,
 }
@@ -209,13 +216,15 @@ pub struct Connections {
 impl Connections {
     /// Connects to every broker, and reconnects whenever a connection is lost.
     pub fn open(options: &Arc<Options>, node: &RaftNode) -> Self {
+        let endpoints = node.with_kitchen(Endpoints::of);
+        let options = Arc::new(endpoints.extend(options));
         let links = Arc::new(Links::new(options.clone()));
         let (sender, inbox) = mpsc::channel(INBOX);
         let mut tasks = JoinSet::new();
         for number in 0..options.brokers.len() {
             tasks.spawn(run(links.clone(), node.clone(), number, sender.clone()));
         }
-        Self { links, inbox, _tasks: tasks }
+        Self { links, inbox, endpoints, _tasks: tasks }
     }
 }
 

@@ -10,6 +10,7 @@ mod backoff;
 pub mod deadlines;
 mod deaf_devices;
 pub mod dispatch;
+mod endpoints;
 pub mod heartbeats;
 mod initial_setup;
 pub mod intake;
@@ -114,7 +115,12 @@ pub async fn run(
     let mut connections = Connections::open(&options, &node);
     while !stop.is_cancelled() {
         recorder.use_links(connections.links.clone());
+        let endpoints = connections.endpoints.clone();
         tokio::select! {
+            () = endpoints.wait_for_change(&node) => {
+                connections = Connections::open(&options, &node);
+                continue;
+            }
             () = stop.cancelled() => break,
             () = recorder.listen(&mut connections) => break,
             Some(request) = requests.recv(), if !node.is_leading() || node.sideline().is_some() => {
@@ -126,7 +132,9 @@ pub async fn run(
         }
         let (replica, heartbeats, tenure_status) = (node.clone(), recorder.clone(), status.clone());
         let mut tenure =
-            match Tenure::take_charge(options.clone(), replica, heartbeats, tenure_status, connections).await {
+            match Tenure::take_charge(connections.links.options(), replica, heartbeats, tenure_status, connections)
+                .await
+            {
                 Ok(tenure) => tenure,
                 Err((error, kept)) => {
                     warn!(%error, "This node is the leader but could not take charge. It will try again");

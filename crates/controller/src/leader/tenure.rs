@@ -47,6 +47,8 @@ pub enum EndOfTenure {
     Maintenance,
     /// This cluster is reclaiming the devices, which requires a new epoch.
     Renewed,
+    /// A node with a broker has joined or left, or the connection to the backend has changed.
+    Reconfigured,
     /// One of the tenure's tasks exited because its proposals are no longer being committed.
     Broken,
 }
@@ -62,6 +64,7 @@ impl fmt::Display for EndOfTenure {
             Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
             Self::Maintenance => "it is in maintenance",
             Self::Renewed => "it is reclaiming the devices with a new epoch",
+            Self::Reconfigured => "its brokers or its backend have changed",
             Self::Broken => "its entries are no longer being committed",
         })
     }
@@ -192,6 +195,7 @@ impl Tenure {
             () = stop.cancelled() => EndOfTenure::Stopped,
             Some(request) = requests.recv() => EndOfTenure::Requested(request),
             () = wait_until_replaced(shared) => EndOfTenure::Replaced,
+            () = connections.endpoints.clone().wait_for_change(&shared.node) => EndOfTenure::Reconfigured,
             () = rivals.run() => EndOfTenure::Renewed,
             end = &mut monitor => end.unwrap_or(EndOfTenure::Broken),
             _ = tasks.join_next() => EndOfTenure::Broken,
@@ -218,9 +222,9 @@ impl Tenure {
             EndOfTenure::Requested(request) => (request.to, Some(request.answer)),
             EndOfTenure::Stopped | EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Maintenance => (None, None),
             EndOfTenure::StorageLow(to) => (Some(to), None),
-            EndOfTenure::Replaced | EndOfTenure::Renewed | EndOfTenure::Broken => return,
+            EndOfTenure::Replaced | EndOfTenure::Renewed | EndOfTenure::Reconfigured | EndOfTenure::Broken => return,
         };
-        let alone = shared.node.options().peers.len() < 2;
+        let alone = shared.node.peers().len() < 2;
         if answer.is_none() && (alone || !shared.node.is_leading()) {
             return;
         }

@@ -5,6 +5,7 @@
 //! hashes of tokens are stored, and they are compared in constant time. Tokens are never logged.
 
 mod first;
+mod invited;
 mod options;
 mod routes;
 mod token;
@@ -25,6 +26,7 @@ use super::state::Api;
 
 pub use brigade_web::access::{Bucket, FAILURES_PER_MIN, Gate, Limiter, REQUESTS_PER_S};
 pub use first::{ensure_admin_token, is_first_token};
+pub(super) use invited::Invited;
 pub use options::{Mode, Options};
 pub use routes::{OPEN, RULES, Rule, Who, who};
 pub use token::{draw, hash};
@@ -48,7 +50,7 @@ pub enum Caller {
         /// Name of the token's owner.
         name: String,
         role: Role,
-        /// True for the kitchen's first token.
+        /// True for the kitchen's first token, and for the root tokens that invitations have granted.
         is_root: bool,
         /// True for a `backend` token that may also use the routes of the `shop` role, because it is older than that role.
         places_orders: bool,
@@ -146,7 +148,7 @@ impl Api {
                 token: known.new.id.clone(),
                 name: known.new.name.clone(),
                 role: known.new.role,
-                is_root: is_first_token(known),
+                is_root: known.is_root || is_first_token(known),
                 places_orders: known.places_orders
                     || (known.new.role == Role::Backend && !kitchen.rules().has_shop_role()),
                 ends_wall: known.ends_wall(),

@@ -64,16 +64,21 @@ const ADMIN_ONLY: Who = Who::Roles(&[]);
 pub type Rule = (&'static str, &'static str, Who);
 
 /// Routes that need no token. The web page and its files need none either (`assets::is_file`).
-pub const OPEN: [Rule; 4] = [
+pub const OPEN: [Rule; 8] = [
     ("GET", "/livez", Who::Anyone),
     ("GET", "/readyz", Who::Anyone),
     ("GET", "/openapi.json", Who::Anyone),
     // The handler checks the key in the guest link.
     ("GET", "/guest/{id}", Who::Anyone),
+    ("GET", "/ca.pem", Who::Anyone),
+    // These need an invitation's secret.
+    ("POST", "/v1/enrolment/node", Who::Anyone),
+    ("POST", "/v1/enrolment/devices", Who::Anyone),
+    ("POST", "/v1/enrolment/person", Who::Anyone),
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 76] = [
+pub const RULES: [Rule; 83] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -104,6 +109,7 @@ pub const RULES: [Rule; 76] = [
     ("POST", "/v1/devices/{id}/release", OPERATE),
     ("POST", "/v1/devices/{id}/retire", OPERATE),
     ("POST", "/v1/devices/{id}/heat-off", OPERATE),
+    ("DELETE", "/v1/devices/{id}/pairing", ADMIN_ONLY),
     ("GET", "/v1/kitchen", READ_ORDERS),
     ("GET", "/v1/headline", READ_KITCHEN),
     ("POST", "/v1/kitchen/drain", OPERATE),
@@ -133,6 +139,9 @@ pub const RULES: [Rule; 76] = [
     ("GET", "/v1/logs", READ_KITCHEN),
     ("GET", "/v1/backend/exchange", EXCHANGE),
     ("PUT", "/v1/backend/exchange", EXCHANGE),
+    ("GET", "/v1/backend/connection", READ_KITCHEN),
+    ("POST", "/v1/backend/connection", Who::Root),
+    ("DELETE", "/v1/backend/connection", Who::Root),
     ("GET", "/v1/cluster", READ_KITCHEN),
     ("POST", "/v1/cluster/transfer", ADMIN_ONLY),
     ("POST", "/v1/cluster/join", Who::Root),
@@ -145,6 +154,9 @@ pub const RULES: [Rule; 76] = [
     ("GET", "/v1/tokens", ADMIN_ONLY),
     ("POST", "/v1/tokens", Who::Root),
     ("DELETE", "/v1/tokens/{id}", ADMIN_ONLY),
+    ("GET", "/v1/invitations", ADMIN_ONLY),
+    ("POST", "/v1/invitations", Who::Root),
+    ("DELETE", "/v1/invitations/{id}", ADMIN_ONLY),
     ("GET", "/v1/webhooks", ADMIN_ONLY),
     ("PUT", "/v1/webhooks/{id}", Who::Root),
     ("DELETE", "/v1/webhooks/{id}", ADMIN_ONLY),

@@ -64,6 +64,11 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
     if path == Some("/readyz") && bearer(request.headers()).is_some() {
         return Ok(authenticate().unwrap_or(Caller::Unknown));
     }
+    // Check the secret before the body is read and forwarded, and count a wrong one as a failed login.
+    if path.is_some_and(|path| path.starts_with(paths::ENROLMENT)) {
+        api.0.gate.admit(api.find_invitation(request.headers()), peer(request), boottime_ms(), wall_ms())?;
+        return Ok(Caller::Unknown);
+    }
     if path.is_some_and(|path| assets::is_file(path) || who(request.method(), path) == Who::Anyone) {
         return Ok(Caller::Unknown);
     }

@@ -9,6 +9,7 @@ use tokio::time::timeout;
 
 use crate::leader::HandOverRequest;
 use brigade_api::kitchen::membership::{JoinBody, LeaveBody, MaintenanceBody, ReplaceBody, TransferBody};
+use brigade_kitchen::enrolment::EnrolmentChange;
 use brigade_kitchen::{Act, AuditContext, Command, Kitchen, NodeId};
 use brigade_replica::{MemberError, Peer, Role, Status, TransferError};
 
@@ -203,6 +204,10 @@ pub async fn leave(
     let (asked, act) = (requester.context_from_headers()?, Act::Leave { node: body.node });
     api.note(&asked, act.clone(), None).await?;
     let left = api.node().leave(body.node).await;
+    // A node that was admitted with a code has a token and a broker password, even if it never became a member.
+    if left.is_ok() && api.node().with_kitchen(|kitchen| kitchen.enrolment().members().any(|m| m.node == body.node)) {
+        api.write(asked.clone(), Command::ChangeEnrolment(EnrolmentChange::ForgetNode { node: body.node })).await?;
+    }
     changed(api, &asked, act, left).await
 }
 

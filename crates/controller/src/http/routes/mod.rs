@@ -10,6 +10,7 @@ mod cluster;
 mod decoders;
 mod describe;
 mod devices;
+mod enrolment;
 mod event_filter;
 mod events;
 mod food_safety;
@@ -56,6 +57,7 @@ fn routes() -> OpenApiRouter<Api> {
         .merge(device_routes())
         .merge(kitchen_routes())
         .merge(operator_routes())
+        .merge(enrolment::routes())
         .routes(routes!(page::index))
         .routes(routes!(health::livez))
         .routes(routes!(health::readyz))

@@ -15,6 +15,7 @@ use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
 use super::access;
+use crate::config::Config;
 use crate::leader::{self, backend_sync::ChangeLimits};
 
 /// Kitchen name, site and software version, as reported by the API.
@@ -58,6 +59,8 @@ pub struct Api(pub(super) Arc<Inner>);
 
 pub(super) struct Inner {
     pub sources: Sources,
+    /// The node's configuration, if the API is part of a whole node.
+    pub config: Option<Arc<Config>>,
     /// Receives the time of the backend's last poll.
     pub status: Arc<watch::Sender<leader::Status>>,
     /// Tracks how long the conditions in the headline have lasted.
@@ -99,11 +102,16 @@ const LARGE_BODIES_MAX: usize = 32;
 
 impl Api {
     /// Creates the state, and starts to observe the replica.
-    pub(super) fn start(sources: Sources, status: Arc<watch::Sender<leader::Status>>) -> Self {
+    pub(super) fn start(
+        sources: Sources,
+        status: Arc<watch::Sender<leader::Status>>,
+        config: Option<Arc<Config>>,
+    ) -> Self {
         let api = Self(Arc::new(Inner {
             client: peers::client(&sources.dialer),
             gate: access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min),
             sources,
+            config,
             status,
             observer: parking_lot::Mutex::default(),
             description: OnceLock::new(),

@@ -18,7 +18,7 @@ impl TokenView {
             id: token.new.id.to_string(),
             name: token.new.name.clone(),
             role: token.new.role.as_str(),
-            root: is_first_token(token),
+            root: token.is_root || is_first_token(token),
             added_at: rfc3339(token.added_wall),
             added_by: token.added_by.clone(),
             ends_at: token.ends_wall().map(rfc3339),

@@ -1,0 +1,22 @@
+//! The duties of a node that `brigade init` or `brigade join` has set up. Such a node follows the replicated state for its broker's users
+//! and its timers, and renews its certificates. While it leads, it also adds and removes the nodes that invitations have admitted.
+//!
+//! `node.rs` starts these tasks. The routes in `http::routes::enrolment` admit newcomers.
+
+pub mod keys;
+pub(crate) mod logins;
+pub(crate) mod renewal;
+pub(crate) mod roster;
+pub mod timers;
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+/// The `[enrolment]` section.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Options {
+    /// Directory with the node's keys (see `keys`).
+    pub dir: PathBuf,
+}

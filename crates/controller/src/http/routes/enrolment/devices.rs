@@ -1,0 +1,99 @@
+//! Pairs devices that have a code, and ends their access.
+
+use std::collections::BTreeMap;
+
+use axum::extract::State;
+use axum::response::Response;
+
+use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest, RemovedView};
+use brigade_kitchen::enrolment::{EnrolmentChange, Newcomer};
+use brigade_kitchen::{Command, DeviceId, Standing};
+use brigade_protocol::{HEARTBEAT_MS, Id as IdText};
+
+use super::{conceal, derive_claim};
+use crate::enrolment::keys::derive_secret;
+use crate::enrolment::logins::{SPREAD_TIME, hash_password};
+use crate::http::access::Invited;
+use crate::http::answer::Answer;
+use crate::http::extract::{Id, Json};
+use crate::http::problems::{Kind, Problem};
+use crate::http::requester::Requester;
+use crate::http::state::Api;
+
+/// Maximum number of devices in one request. It limits the size of the log entry.
+const DEVICES_MAX: usize = 64;
+
+/// `POST /v1/enrolment/devices`: pairs the devices of one machine, and returns their broker passwords.
+///
+/// Send the secret in the code as the bearer token. `brigade robot --join` does this.
+#[utoipa::path(
+    post,
+    path = "/v1/enrolment/devices",
+    operation_id = "pair_devices",
+    tag = "access",
+    request_body = DevicesRequest,
+    responses((status = 200, body = DevicesGrant)),
+    extensions(("x-problems" = json!([Kind::CodeRefused, Kind::DeviceTaken, Kind::ConfiguredByHand]))),
+)]
+pub async fn pair(
+    State(api): State<Api>,
+    invited: Invited,
+    Json(DevicesRequest { key, devices }): Json<DevicesRequest>,
+) -> Result<Response, Problem> {
+    let (config, _) = api.find_keys()?;
+    let signing_key = config.read_signing_key().map_err(Problem::storage)?;
+    let passwords = derive_passwords(&key, &devices)?;
+    let hashes = passwords.iter().map(|(device, password)| (device.clone(), hash_password(password))).collect();
+    let newcomer = Newcomer::Devices { machine: derive_claim(&key, "machine")?, passwords: hashes };
+    api.redeem(invited, derive_claim(&key, &devices.join(" "))?, newcomer).await?;
+    tokio::time::sleep(SPREAD_TIME).await;
+    let mut brokers = api.list_brokers();
+    // Spread the devices over the brokers, so that a failure moves only some of them.
+    let first = rand::random_range(0..brokers.len().max(1));
+    brokers.rotate_left(first);
+    let grant = DevicesGrant {
+        kitchen: config.kitchen.to_string(),
+        brokers,
+        controller_keys: signing_key.iter().map(|key| key.public_key().to_string()).collect(),
+        // Three unanswered heartbeats then take longer than an election, which needs no change of broker.
+        hb_ms: config.raft.election_max_ms.min(HEARTBEAT_MS),
+        passwords: passwords.into_iter().map(|(device, password)| (device.to_string(), password)).collect(),
+    };
+    Ok(conceal(api.read_now(|_, _| grant)))
+}
+
+fn derive_passwords(key: &str, devices: &[String]) -> Result<BTreeMap<DeviceId, String>, Problem> {
+    if !(1..=DEVICES_MAX).contains(&devices.len()) {
+        return Err(Problem::new(Kind::Invalid, format!("devices must list 1 to {DEVICES_MAX} IDs")));
+    }
+    let derive = |name: &String| match name.parse() {
+        Ok(device) => Ok((device, derive_secret(key, &format!("device {name}")))),
+        Err(error) => Err(Problem::new(Kind::Invalid, error)),
+    };
+    devices.iter().map(derive).collect()
+}
+
+/// `DELETE /v1/devices/{id}/pairing`: ends a paired device's access to all embedded brokers, and retires it.
+///
+/// A busy device is not retired, but is treated as lost. The device needs a new code to return.
+#[utoipa::path(
+    delete,
+    path = "/v1/devices/{id}/pairing",
+    operation_id = "unpair_device",
+    tag = "devices",
+    params(("id" = IdText, Path, description = "Device ID.")),
+    responses((status = 200, body = RemovedView)),
+    extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
+)]
+pub async fn unpair(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(device): Id<DeviceId>,
+) -> Result<Answer<RemovedView>, Problem> {
+    let change = EnrolmentChange::Unpair { device: device.clone() };
+    api.write(requester.context_from_headers()?, Command::ChangeEnrolment(change)).await?;
+    Ok(api.read_now(|kitchen, _| RemovedView {
+        id: device.to_string(),
+        retired: kitchen.device(&device).is_none_or(|known| known.standing == Standing::Retired),
+    }))
+}
