@@ -1,5 +1,8 @@
 //! `brigade backend`: runs one instance of the main backend until SIGTERM. Subcommands manage tokens and register kitchens in its database.
 
+mod database;
+pub(super) mod invitation;
+
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -11,6 +14,8 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::ctl::{Confirm, tokens};
+use super::setup;
+use super::setup::home::{Home, Server};
 use crate::backend::api::Tokens;
 use crate::backend::store::{AuditEntry, Holder, Mode, Registration, Role};
 use crate::backend::{Backend, NewToken, Options, check_new_id, contains_password};
@@ -44,6 +49,17 @@ pub struct Args {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Set up a backend with its own certificate, and start it
+    Init(setup::backend::Args),
+    /// Print the command with which one kitchen connects
+    Invite {
+        /// Let this kitchen connect again, although it is registered
+        #[arg(long)]
+        kitchen: Option<protocol::Id>,
+        /// Lifetime of the code, such as 7d, 12h or 30m
+        #[arg(long, value_name = "DURATION", default_value = "24h", value_parser = tokens::parse_life_ms)]
+        expires_in: u64,
+    },
     /// Create an API token and print it
     ///
     /// The command writes directly to the database, so it works whether or not the backend is running.
@@ -91,6 +107,12 @@ enum TokenRole {
 
 /// Runs the backend or a subcommand. Exit codes: 1 for errors that may be transient, 2 for an invalid configuration.
 pub async fn run(args: Args) -> ExitCode {
+    if matches!(args.command, Some(Command::Init(_)))
+        && (args.config.is_some() || args.database.is_some() || args.listen.is_some())
+    {
+        eprintln!("brigade: `backend init` writes its own configuration: use --dir, --address and --port");
+        return ExitCode::from(INVALID_CONFIGURATION);
+    }
     let options = match args.options() {
         Ok(options) => options,
         Err(error) => {
@@ -100,6 +122,10 @@ pub async fn run(args: Args) -> ExitCode {
     };
     let result = match args.command {
         None => serve_until_stopped(options).await,
+        Some(Command::Init(init)) => return setup::backend::run(init).await,
+        Some(Command::Invite { kitchen, expires_in }) => invitation::issue_code(options, kitchen.as_ref(), expires_in)
+            .await
+            .map(|code| println!("brigade ctl backend connect {code}")),
         Some(Command::Token { role, name, expires_in }) => print_token(options, role, name, expires_in).await,
         Some(Command::Tokens) => list_tokens(options).await,
         Some(Command::Revoke { id, confirm }) => revoke_token(options, id, &confirm).await,
@@ -115,8 +141,19 @@ impl Args {
             "--database contains a password, which other users can see: put the URL in BRIGADE_BACKEND_DATABASE or the configuration file"
         );
         let mut options = super::backend_file::read(self.config.as_deref())?;
+        let opens_database = !matches!(self.command, None | Some(Command::Init(_))) && self.database.is_none();
+        // A subcommand without any setting means the backend that is installed on this machine.
+        let is_unspecified = self.config.is_none() && options.database == Options::default().database;
+        let installed = Home::find(Server::Backend, None).filter(|_| is_unspecified && opens_database);
+        let installed = installed.filter(|_| database::find_missing_file(&options).is_some()).map(|home| home.config);
+        if let Some(path) = &installed {
+            options = super::backend_file::read(Some(path))?;
+        }
         options.listen = self.listen.unwrap_or(options.listen);
         options.database = self.database.clone().unwrap_or(options.database);
+        if opens_database {
+            database::refuse_second_database(&options, self.config.as_deref().or(installed.as_deref()))?;
+        }
         match options.faults().first() {
             None => Ok(options),
             Some(fault) => Err(anyhow::anyhow!("{fault}")),
@@ -132,7 +169,7 @@ pub fn raise_open_files() {
     }
 }
 
-async fn serve_until_stopped(options: Options) -> Result<()> {
+pub(super) async fn serve_until_stopped(options: Options) -> Result<()> {
     raise_open_files();
     telemetry::start(&options.log);
     if options.has_weak_token() {
@@ -146,11 +183,13 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
     let address = listener.local_addr()?;
     let dialer = Dialer::trusting_or_public(options.ca.as_deref())?;
     let acceptor = acceptor(&options, &stop)?;
+    let authority = invitation::route_authority(&options)?;
+    tokio::spawn(invitation::renew_certificate(options.tls_authority.clone(), options.tls_cert.clone()));
     let backend = Backend::open(options, stop.clone()).await?;
     let limits = Limits { connections_max: CONNECTIONS_MAX, ..Limits::default() };
     let background = tokio::spawn(backend.clone().run(dialer, stop.clone()));
     println!("listens at {}://{address}", if acceptor.is_some() { "https" } else { "http" });
-    serve_with(listener, backend.router(), limits, acceptor, stop).await?;
+    serve_with(listener, backend.router().merge(authority), limits, acceptor, stop).await?;
     background.await?;
     Ok(())
 }

@@ -12,16 +12,15 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use clap::Subcommand;
 
+use brigade_controller::enrolment::keys::find_host as host;
+
 use crate::config::{Config, NodeConfig};
 use crate::protocol::Id;
 use crate::tls::authority::{Authority, Summary, write, write_secret};
-use crate::tls::{CA, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA};
+use crate::tls::{CA, CA_KEY, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA, PEERS_CA_KEY};
 
 /// Certificates that expire within this many days are renewed.
 const RENEW_DAYS: i64 = 60;
-
-/// Name of the key file for the replicas' CA.
-const PEERS_CA_KEY: &str = "peers-ca.key";
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -77,7 +76,7 @@ impl Issue {
     fn run(&self) -> Result<()> {
         let config = Config::read(&self.config)?;
         std::fs::create_dir_all(&self.out).with_context(|| format!("can't create directory {}", self.out.display()))?;
-        let public = self.authority(CA, "ca.key", &format!("Brigade kitchen {}", config.kitchen))?;
+        let public = self.authority(CA, CA_KEY, &format!("Brigade kitchen {}", config.kitchen))?;
         let peers = self.authority(PEERS_CA, PEERS_CA_KEY, &format!("Brigade replicas of {}", config.kitchen))?;
         for node in &config.nodes {
             self.issue(&config, node, &public, &peers)?;
@@ -168,11 +167,6 @@ impl Issue {
         println!("{} has been issued for {}", certificate.display(), names.join(", "));
         Ok(())
     }
-}
-
-/// Returns the host part of an address.
-fn host(address: &str) -> String {
-    address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']).to_owned()
 }
 
 fn show(path: &Path) -> Result<()> {

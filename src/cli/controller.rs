@@ -1,7 +1,8 @@
 //! `brigade controller`: runs one replica of a kitchen until SIGTERM.
 
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 use crate::config::Config;
 use crate::http::access::Mode;
@@ -25,7 +26,12 @@ pub async fn run(args: Args) -> ExitCode {
     if args.check {
         return check(&args.config);
     }
-    let config = match Config::load(&args.config) {
+    serve(&args.config).await
+}
+
+/// Runs the node that a file configures.
+pub(super) async fn serve(path: &Path) -> ExitCode {
+    let config = match Config::load(path) {
         Ok(config) => config,
         Err(error) => {
             eprintln!("brigade: {error}");
@@ -41,11 +47,21 @@ pub async fn run(args: Args) -> ExitCode {
     };
     match node::run(config, stop).await {
         Ok(()) => ExitCode::SUCCESS,
+        Err(error) if error.is::<node::Restart>() => restart(path),
         Err(error) => {
             eprintln!("brigade: {}", super::format_error(&error));
             ExitCode::from(node::exit_code(&error))
         }
     }
+}
+
+/// Replaces this process with a new controller. It runs the same program, even if an upgrade has replaced the file since.
+fn restart(path: &Path) -> ExitCode {
+    let running = Some(PathBuf::from("/proc/self/exe")).filter(|program| program.exists());
+    let program = running.or_else(|| std::env::current_exe().ok()).unwrap_or_else(|| "brigade".into());
+    let error = Command::new(program).arg0("brigade").args(["controller", "--config"]).arg(path).exec();
+    eprintln!("brigade: this node can't restart itself with its new timers ({error}): start it again");
+    ExitCode::FAILURE
 }
 
 /// Prints all errors in a configuration, or a summary of the node. Does not open any ports or the data directory.
@@ -84,9 +100,11 @@ fn summary(config: &Config) -> String {
     let access = match (config.access.mode, &config.access.admin_token_file) {
         (Mode::Open, _) => "open: anyone who can reach the API has full access",
         (Mode::Tokens, Some(_)) => "by token; the admin's token is configured",
+        (Mode::Tokens, None) if config.enrolment.is_some() => "by token; `brigade ctl` uses this node's own",
         (Mode::Tokens, None) => "by token; a new kitchen writes its first token to the data directory",
     };
     let menu = match config.menu.recipes.len() {
+        0 if config.menu.start_empty => "empty".to_owned(),
         0 => "built-in".to_owned(),
         n => format!("{n} recipes from this file"),
     };

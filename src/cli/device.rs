@@ -2,9 +2,12 @@
 
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
+
+use brigade_adapter::pairing::{Pairing, find_state_dir};
+use brigade_web::invitation::{Code, Kind};
 
 use crate::device::line::{self, Line, LineHandle};
 use crate::{protocol, shutdown, telemetry};
@@ -21,6 +24,9 @@ pub struct Args {
     /// Broker URL; repeatable [default: from --line, or mqtt://127.0.0.1:1883]
     #[arg(long, value_name = "URL")]
     broker: Vec<String>,
+    /// Pair the devices with a kitchen, using the code from `brigade ctl invite device`
+    #[arg(long, value_name = "CODE", conflicts_with_all = ["kitchen", "broker"])]
+    join: Option<String>,
     /// Device speed, as a percentage of normal [default: from --line, or 100]
     ///
     /// Durations specified in instructions, such as baking times, are not scaled.
@@ -49,7 +55,11 @@ pub async fn run(args: Args) -> Result<()> {
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;
     let mut faults = args.faults_from_stdin.then(read_faults);
-    let line = args.line()?;
+    let code = args.join.as_deref().map(|code| Code::parse_as(code, Kind::Device)).transpose()?;
+    let mut line = args.line()?;
+    if let Some(code) = code {
+        Pairing::join_line(&code, &mut line, &find_state_dir().context("no home directory for the keys")?).await?;
+    }
     let running = line::start(line.clone(), stop.clone())?;
     while let Some(faults) = &mut faults
         && let Some(fault) = stop.run_until_cancelled(faults.recv()).await.flatten()

@@ -7,6 +7,9 @@ use anyhow::{Context, Result, ensure};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
+use brigade_adapter::pairing::{Pairing, find_state_dir};
+use brigade_web::invitation::{Code, Kind};
+
 use crate::device::human::{self, PageAccess, Station};
 use crate::device::runtime;
 use crate::protocol::signature::PublicKey;
@@ -29,6 +32,9 @@ pub struct Args {
     /// Broker URL; repeatable, in order of preference
     #[arg(long, value_name = "URL", default_value = "mqtt://127.0.0.1:1883")]
     broker: Vec<String>,
+    /// Pair with a kitchen, using the code from `brigade ctl invite device`
+    #[arg(long, value_name = "CODE", conflicts_with_all = ["kitchen", "broker", "key_file", "controller_key", "ca"])]
+    join: Option<String>,
     /// Station where the person works
     #[arg(long, value_enum, default_value = "after-oven")]
     station: Station,
@@ -72,7 +78,10 @@ pub struct Args {
 pub async fn run(args: Args) -> Result<()> {
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;
-    let options = args.options()?;
+    let mut options = args.options()?;
+    if let Some(code) = &args.join {
+        options.device = pair_device(&Code::parse_as(code, Kind::Device)?, &args.id).await?;
+    }
     let listener = TcpListener::bind(args.listen).await;
     let listener = listener.with_context(|| format!("can't listen on {}", args.listen))?;
     let acceptor = args.acceptor(&stop)?;
@@ -112,6 +121,17 @@ impl Args {
         tokio::spawn(tls::follow(vec![identity.clone()], stop.clone()));
         Ok(Some(Acceptor::open(identity)))
     }
+}
+
+async fn pair_device(code: &Code, id: &DeviceId) -> Result<runtime::Options> {
+    let state_dir = find_state_dir().context("no home directory for the keys")?;
+    let Pairing { mut grant, ca } = Pairing::establish(code, std::slice::from_ref(id), &state_dir).await?;
+    Ok(runtime::Options {
+        password: grant.passwords.remove(id.as_str()),
+        controller_keys: grant.controller_keys.iter().map(|key| key.parse()).collect::<Result<_, _>>()?,
+        dialer: Dialer::trusting(&ca)?,
+        ..runtime::Options::new(grant.kitchen.parse()?, id.clone(), grant.brokers)
+    })
 }
 
 /// Reads a secret from a file. Secrets are never passed as arguments, because every user of the machine can read the

@@ -17,9 +17,11 @@ pub mod controller;
 pub mod ctl;
 pub mod demo;
 pub mod device;
+mod doctor;
 pub mod health;
 pub mod human;
 pub mod local;
+mod setup;
 pub mod simulate;
 mod tools;
 
@@ -39,6 +41,12 @@ pub struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
+    /// Open a new kitchen, with this machine as its first node
+    Init(setup::init::Args),
+    /// Add this machine to a kitchen, or replace a dead node with it
+    Join(setup::join::Args),
+    /// Check this node, and say how to fix each problem
+    Doctor(doctor::Args),
     /// Run one controller replica of a kitchen
     Controller(controller::Args),
     /// Run an instance of the main backend, which assigns orders to kitchens
@@ -90,6 +98,9 @@ pub fn main() -> ExitCode {
     };
     let code = runtime.block_on(async {
         match cli.command {
+            Command::Init(args) => setup::init::run(args).await,
+            Command::Join(args) => setup::join::run(args).await,
+            Command::Doctor(args) => doctor::run(args).await,
             Command::Controller(args) => controller::run(args).await,
             Command::Backend(args) => backend::run(args).await,
             Command::Robot(args) => robot::run(args).await,

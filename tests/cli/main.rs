@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 104] = [
+const COMMANDS: [&str; 121] = [
     "",
     "controller",
     "backend",
@@ -115,6 +115,23 @@ const COMMANDS: [&str; 104] = [
     "ctl restore",
     "ctl debug-bundle",
     "ctl top",
+    "init",
+    "join",
+    "doctor",
+    "backend init",
+    "backend invite",
+    "ctl devices remove",
+    "ctl invite",
+    "ctl invite node",
+    "ctl invite device",
+    "ctl invite person",
+    "ctl invitations",
+    "ctl invitations list",
+    "ctl invitations revoke",
+    "ctl backend",
+    "ctl backend show",
+    "ctl backend connect",
+    "ctl backend disconnect",
     "help",
     "ctl help",
     "nonsense",

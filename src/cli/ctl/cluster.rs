@@ -206,6 +206,11 @@ async fn repeat_until_caught_up(session: &Session, path: &str, body: Value, new_
 /// Problem types that may be transient, and are therefore retried.
 const TEMPORARY: [&str; 4] = ["catching-up", "no-leader", "no-quorum", "outcome-unknown"];
 
+/// Returns true if a running replica has failed in a way that an election may end.
+pub(super) fn is_temporary(failure: &Failure) -> bool {
+    matches!(failure, Failure::Refused(refused) if TEMPORARY.contains(&&*refused.word))
+}
+
 /// Describes the new replica's replication progress.
 async fn progress(session: &Session, new_node: u64) -> Option<String> {
     let cluster: ClusterView = session.client.get_as("/v1/cluster").await.ok()?;
@@ -241,6 +246,7 @@ fn show(c: &ClusterView) -> String {
         ("last quorum", quorum),
         ("in charge", text(c.tenure.in_charge)),
         ("tolerates", describe_tolerance(c)),
+        ("upgrade", text(super::upgrade::advise(c, env!("CARGO_PKG_VERSION")))),
     ]);
     let role = |m: &MemberView| match &m.sideline {
         Some(sideline) => format!("{} ({sideline})", text(&m.role)),

@@ -6,6 +6,7 @@ use serde_json::json;
 
 use brigade_api::Items;
 use brigade_api::kitchen::device::{DeviceView, LaneView, QuarantineView};
+use brigade_api::kitchen::enrolment::RemovedView;
 
 use super::confirm::Confirm;
 use super::enrol;
@@ -68,6 +69,13 @@ pub enum Devices {
         #[command(flatten)]
         confirm: Confirm,
     },
+    /// End the access of a device that was paired with a code, and retire it.
+    Remove {
+        /// Device ID.
+        id: String,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
     /// Switch off an oven; its pizzas are discarded and remade.
     HeatOff {
         /// Device ID of the oven.
@@ -102,6 +110,11 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
             confirm.ask(&format!("retire {id}, and remake any pizzas that it holds"))?;
             (id, "retire", owners.to_body())
         }
+        Devices::Remove { id, confirm } => {
+            confirm.ask(&format!("disconnect {id} until it is paired again"))?;
+            let path = format!("/v1/devices/{}/pairing", escape(&id));
+            return session.print(out, &session.client.send(Method::DELETE, &path, json!({})).await?, describe_removal);
+        }
         Devices::HeatOff { id } => (id, "heat-off", json!({})),
         Devices::Enrol(what) => return enrol::enrol(session, &what, out),
         Devices::Unenrol(what) => return enrol::unenrol(session, &what, out),
@@ -109,6 +122,15 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
     let path = format!("/v1/devices/{}/{word}", escape(&id));
     let answer = session.client.send(Method::POST, &path, body).await?;
     session.print(out, &answer, describe)
+}
+
+fn describe_removal(RemovedView { id, retired }: &RemovedView) -> String {
+    let rest = if *retired {
+        String::new()
+    } else {
+        format!(" It was busy: once it is LOST, run `brigade ctl devices retire {id}`.")
+    };
+    format!("Device {id} has no access any more.{rest}\n")
 }
 
 fn list(devices: &Items<DeviceView>) -> String {

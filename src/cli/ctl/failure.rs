@@ -53,7 +53,7 @@ pub enum Failure {
     #[error("{0}. Set the CA certificate with --ca FILE or BRIGADE_CA")]
     Authority(#[from] tls::Error),
     /// The token can't be read.
-    #[error("the token in {} can't be used: {why}. Check the file, or set BRIGADE_TOKEN", .path.display())]
+    #[error("the token in {} can't be used: {why}. Check the file, run this command with sudo, or set BRIGADE_TOKEN", .path.display())]
     TokenFile { path: PathBuf, why: String },
     /// An exported food-safety file failed verification.
     #[error("{file}: {why}. Export the records again, and compare the files", file = file.display())]
@@ -150,6 +150,10 @@ fn hint(word: &str) -> Option<&'static str> {
         "kitchen-out-of-order" => Some("brigade ctl devices shows which devices are down"),
         "kitchen-draining" => Some("to accept orders again, run brigade ctl undrain"),
         "capacity-exceeded" => Some("brigade ctl quote RECIPE shows when an order would be ready"),
+        "unknown-invitation" | "code-refused" => Some("brigade ctl invitations"),
+        "no-certificate" | "configured-by-hand" => Some("see docs/start/manual.md"),
+        "device-taken" => Some("brigade ctl devices list"),
+        "backend-refused" => Some("`brigade backend invite` on the backend's machine prints a new code"),
         "unknown-webhook" => Some("brigade ctl webhooks list"),
         "unknown-delivery" => Some("brigade ctl webhooks deliveries ID"),
         "events-gone" => Some("omit --after to start with the oldest stored event"),

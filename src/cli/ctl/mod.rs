@@ -7,6 +7,7 @@
 
 mod alarm;
 mod audit;
+mod backend;
 mod backup;
 mod bundle;
 mod certs;
@@ -24,6 +25,7 @@ mod format;
 mod holds;
 mod incidents;
 mod ingredients;
+mod invitations;
 mod item;
 mod label;
 mod menu;
@@ -37,6 +39,7 @@ mod time;
 pub mod token;
 pub(super) mod tokens;
 mod top;
+mod upgrade;
 mod webhooks;
 
 pub(super) use confirm::Confirm;
@@ -54,6 +57,7 @@ use serde_json::Value;
 use crate::kitchen::text::escape_controls;
 use crate::tls::Dialer;
 
+use super::setup::local_node::LocalNode;
 use client::Client;
 pub use failure::{Failure, Refused};
 use format::{span, text};
@@ -65,7 +69,7 @@ type Out<'a> = &'a mut (dyn Write + Send);
 /// Arguments of `brigade ctl`.
 #[derive(Clone, Debug, Args)]
 pub struct Command {
-    /// URL of a replica to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: http://127.0.0.1:7400]
+    /// URL of a replica to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: this machine's node, or http://127.0.0.1:7400]
     #[arg(long = "api", value_name = "URL", global = true, help_heading = "Connection")]
     pub api: Vec<String>,
     /// CA certificate (PEM) to trust for https. [env: BRIGADE_CA] [default: system trust store]
@@ -144,6 +148,13 @@ pub enum Action {
     Certs,
     /// List the API tokens, or add or revoke one.
     Tokens(Noun<tokens::Tokens>),
+    /// Print a code for a new node or device, or a sign-in link.
+    #[command(subcommand)]
+    Invite(invitations::Invite),
+    /// List the invitations, or revoke one.
+    Invitations(Noun<invitations::Invitations>),
+    /// Show the main backend, or connect to one with a code.
+    Backend(Noun<backend::Backend>),
     /// List or manage the webhooks of a kitchen or the main backend.
     Webhooks(Noun<webhooks::Webhooks>),
     /// List audited requests with their actor, time, reason and outcome.
@@ -183,9 +194,15 @@ pub async fn run(command: Command) -> ExitCode {
 /// Runs the command and writes its output to `out`. A closed pipe (`| head`) is not an error.
 pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
     let env = std::env::var("BRIGADE_API").ok();
-    let urls = urls(&command.api, env.as_deref());
-    let token = token::find(command.token_file.as_deref(), std::env::var("BRIGADE_TOKEN").ok())?;
+    // The node's token is sent only to the node's own kitchen.
+    let local = (command.api.is_empty() && env.is_none()).then(LocalNode::find).flatten();
+    let urls = urls(local.as_ref().map_or(&command.api, |local| &local.urls), env.as_deref());
     let ca = command.ca.or_else(|| std::env::var_os("BRIGADE_CA").map(PathBuf::from));
+    let (ca, own_token) = local.map_or((ca.clone(), None), |local| (ca.or(Some(local.ca)), Some(local.token_file)));
+    let token = match token::find(command.token_file.as_deref(), std::env::var("BRIGADE_TOKEN").ok())? {
+        None => token::find(own_token.as_deref(), None)?,
+        given => given,
+    };
     let mut headers = token::headers(token.as_deref());
     headers.extend(command.said.headers());
     let client = Client::new(urls.clone(), &dialer(&urls, ca.as_deref())?, headers);
@@ -214,6 +231,9 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Restore(action) => backup::restore(&session, &action, out),
         Action::Certs => certs::run(&session, out).await,
         Action::Tokens(noun) => tokens::run(&session, noun.into_verb(), out).await,
+        Action::Invite(invite) => invitations::invite(&session, invite, out).await,
+        Action::Invitations(noun) => invitations::run(&session, noun.into_verb(), out).await,
+        Action::Backend(noun) => backend::run(&session, noun.into_verb(), out).await,
         Action::Webhooks(noun) => webhooks::run(&session, noun.into_verb(), out).await,
         Action::Audit(audit) => audit::run(&session, audit, out).await,
         Action::DebugBundle(action) => bundle::run(&session, &action, out).await,

@@ -63,7 +63,7 @@ pub enum Role {
 }
 
 impl Role {
-    fn word(self) -> &'static str {
+    pub(super) fn word(self) -> &'static str {
         match self {
             Self::Viewer => "viewer",
             Self::Operator => "operator",

@@ -284,7 +284,7 @@ fn enrolled(a: &Value) -> String {
         (
             "brokers",
             format!(
-                "copy {PASSWORDS}, {RULES} and {CONFIGURATION} from {dir} to {} on each broker's machine",
+                "on each broker's machine, copy {dir}/{PASSWORDS} and {RULES} to {0}, owned by mosquitto, and {CONFIGURATION} to {0}/conf.d",
                 text(&a["broker_dir"])
             ),
         ),

@@ -1,0 +1,175 @@
+//! Checks a node's ports, and its connections to the other nodes, the brokers and the backend.
+
+use std::io::ErrorKind;
+use std::net::TcpListener;
+use std::time::Duration;
+
+use futures::future::join_all;
+use jiff::fmt::rfc2822::DateTimeParser;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use brigade_api::kitchen::cluster::{ClusterView, ReadyView};
+use brigade_api::kitchen::enrolment::ConnectionView;
+use brigade_controller::enrolment::keys::find_host;
+use brigade_controller::enrolment::timers::measure_round_trip_ms;
+
+use super::Finding;
+use super::machine::judge_speed;
+use crate::cli::setup::local_node::LocalNode;
+use crate::config::Config;
+use crate::tls::{self, Dialer};
+
+const TIMEOUT: Duration = Duration::from_secs(3);
+/// Clocks that differ by more than this many seconds are reported. The `Date` header has whole seconds.
+const SKEW_S_MAX: i64 = 2;
+
+/// Another node, and its two addresses.
+type Other = (u64, String, String);
+
+/// What is known about the kitchen: from the running node if it can be asked, and otherwise from the configuration.
+struct Survey {
+    others: Vec<Other>,
+    brokers: Vec<String>,
+    backends: Vec<String>,
+}
+
+pub async fn check_network(config: &Config) -> Vec<Finding> {
+    let tls = config.tls.as_ref().and_then(|tls| tls.load().ok());
+    let (dialer, peers) = tls.map(|tls::Node { dialer, peers, .. }| (dialer, peers)).unwrap_or_default();
+    let mut findings = check_ports(config, &dialer).await;
+    let survey = survey_kitchen(config).await;
+    let others = survey.others.iter().map(|other| check_peer(config, other, &peers, &dialer));
+    findings.extend(join_all(others).await.into_iter().flatten());
+    if !config.nodes.iter().any(|node| node.id == config.node && node.witness) {
+        findings.extend(join_all(survey.brokers.iter().map(|url| check_broker(url, &dialer))).await);
+        findings.extend(join_all(survey.backends.iter().map(|url| check_backend(url))).await);
+    }
+    findings
+}
+
+async fn survey_kitchen(config: &Config) -> Survey {
+    let mut survey = Survey {
+        others: config.nodes.iter().map(|node| (node.id, node.peer.clone(), node.api.clone())).collect(),
+        brokers: config.brokers.clone(),
+        backends: config.backend.iter().flat_map(|backend| backend.urls.clone()).collect(),
+    };
+    if let Some(node) = LocalNode::of(config)
+        && let Ok(cluster) = node.get::<ClusterView>(&format!("{}/v1/cluster", node.urls[0])).await
+    {
+        survey.others =
+            cluster.members.iter().map(|m| (m.node, m.peer.clone(), m.api.clone().unwrap_or_default())).collect();
+        let leader = survey.others.iter().find(|(id, ..)| Some(*id) == cluster.leader).map(|(.., api)| api);
+        if let Some(leader) = leader
+            && let Ok(led) = node.get::<ClusterView>(&format!("https://{leader}/v1/cluster")).await
+            && led.tenure.in_charge
+        {
+            survey.brokers = led.tenure.brokers.into_iter().map(|broker| broker.url).collect();
+        }
+        let connection =
+            node.get::<ConnectionView>(&format!("{}/v1/backend/connection?consistency=stale", node.urls[0])).await;
+        survey.backends = connection.map_or(survey.backends, |connection| connection.urls);
+    }
+    survey.others.retain(|(id, ..)| *id != config.node);
+    survey
+}
+
+/// A running node must answer on its port, and the ports of a stopped one must be free.
+async fn check_ports(config: &Config, dialer: &Dialer) -> Vec<Finding> {
+    let Ok((peer, api)) = config.listen_addresses() else { return Vec::new() };
+    let own = if api.ip().is_unspecified() { format!("127.0.0.1:{}", api.port()) } else { api.to_string() };
+    if let Some(ready) = read_readiness(dialer, &own).await {
+        let fix = "see the findings below, and docs/operate/runbook.md";
+        let reasons = ready.reasons.into_iter().map(|reason| Finding::fault("node", reason, fix));
+        let warnings = ready.warnings.into_iter().map(|warning| Finding::warning("node", warning, fix));
+        return [Finding::ok("ports", format!("the node answers at {api}"))]
+            .into_iter()
+            .chain(reasons)
+            .chain(warnings)
+            .collect();
+    }
+    let taken = [peer, api].into_iter().chain(config.embedded_broker).filter_map(|address| {
+        let error = TcpListener::bind(address).err()?;
+        let fix = match error.kind() {
+            ErrorKind::AddrInUse => format!("stop the program that `ss -ltnp sport = :{}` shows", address.port()),
+            _ => "give the machine this address again, or see docs/operate/networks.md".to_owned(),
+        };
+        Some(Finding::fault("ports", format!("can't listen on {address}: {error}"), fix))
+    });
+    let fix = "systemctl start brigade, or repeat `brigade init` or `brigade join`";
+    taken.chain([Finding::warning("node", "it is not running", fix)]).collect()
+}
+
+async fn get_readiness(dialer: &Dialer, address: &str) -> Option<reqwest::Response> {
+    dialer.http().timeout(TIMEOUT).build().ok()?.get(format!("{}/readyz", dialer.url(address))).send().await.ok()
+}
+
+async fn read_readiness(dialer: &Dialer, address: &str) -> Option<ReadyView> {
+    get_readiness(dialer, address).await?.json().await.ok()
+}
+
+async fn check_peer(config: &Config, (id, peer, api): &Other, peers: &Dialer, dialer: &Dialer) -> Vec<Finding> {
+    let reached = async { anyhow::Ok((measure_round_trip_ms(peer).await?, shake_hands(peer, peers).await?).0) };
+    let link = match reached.await {
+        Ok(ms) => judge_speed(config, "peers", format!("node {id} answers at {peer} in {ms} ms"), (ms, 0)),
+        Err(error) => {
+            let fix = "start that node, and open its ports in the firewall. If it is dead, replace it: docs/operate/replicas.md";
+            return vec![Finding::fault("peers", format!("node {id} can't be reached at {peer}: {error}"), fix)];
+        }
+    };
+    let clock = match measure_skew_s(dialer, api).await {
+        None => Finding::fault(
+            "peers",
+            format!("the API of node {id} does not answer at {api}"),
+            "open that port in the firewall",
+        ),
+        Some(skew_s) if skew_s > SKEW_S_MAX => Finding::warning(
+            "clock",
+            format!("node {id} differs by {skew_s} s"),
+            "timedatectl set-ntp true, on both machines",
+        ),
+        Some(_) => Finding::ok("clock", format!("node {id} has the same time")),
+    };
+    vec![link, clock]
+}
+
+async fn measure_skew_s(dialer: &Dialer, api: &str) -> Option<i64> {
+    let response = get_readiness(dialer, api).await?;
+    let theirs = DateTimeParser::new().parse_timestamp(response.headers().get("date")?.as_bytes()).ok()?;
+    Some((theirs.as_second() - jiff::Timestamp::now().as_second()).abs())
+}
+
+/// Connects and verifies the server, but does not log in: a broker would then disconnect the running node.
+async fn shake_hands(address: &str, dialer: &Dialer) -> std::io::Result<()> {
+    let connect = async { dialer.secure_stream(TcpStream::connect(address).await?, &find_host(address)).await };
+    timeout(TIMEOUT, connect).await?.map(drop)
+}
+
+fn find_address(url: &str, default_port: u16) -> String {
+    let parsed = reqwest::Url::parse(url).ok();
+    let address = parsed
+        .and_then(|url| Some(format!("{}:{}", url.host_str()?, url.port_or_known_default().unwrap_or(default_port))));
+    address.unwrap_or_default()
+}
+
+async fn check_broker(url: &str, dialer: &Dialer) -> Finding {
+    let (port, dialer) = if url.starts_with("mqtts://") { (8883, dialer.clone()) } else { (1883, Dialer::plain()) };
+    match shake_hands(&find_address(url, port), &dialer).await {
+        Ok(()) => Finding::ok("brokers", format!("{url} answers")),
+        Err(error) => {
+            let fix = "start the broker or its node, open its port in the firewall, and check its certificate";
+            Finding::fault("brokers", format!("{url} can't be used: {error}"), fix)
+        }
+    }
+}
+
+/// The running node reports whether the backend accepts the kitchen, so this only checks that this machine can reach it.
+async fn check_backend(url: &str) -> Finding {
+    match measure_round_trip_ms(&find_address(url, 443)).await {
+        Ok(ms) => Finding::ok("backend", format!("{url} answers in {ms} ms")),
+        Err(error) => {
+            let fix = "start the backend, and let this machine reach it. Local orders are not affected";
+            Finding::fault("backend", format!("{url} can't be reached: {error}"), fix)
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! `brigade init`: opens a kitchen with one node.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, ensure};
+use reqwest::Method;
+use serde_json::{Value, json};
+
+use brigade_api::kitchen::enrolment::{InvitedView, NodeGrant};
+use brigade_controller::enrolment::keys::{self, NodeSecrets, Recipient};
+use brigade_controller::enrolment::timers::{SYNC_MS_MAX, choose_timers, measure_sync_ms};
+
+use super::Placement;
+use super::home::{Home, Server};
+use super::launch::launch;
+use super::local_node::{LocalNode, read_response, retry};
+use super::machine::Host;
+use super::node_files::{PortArgs, Ports, compose_configuration, write_configuration, write_keys};
+use super::progress::{Progress, describe_occupied};
+use crate::cli::{controller, exit_code};
+use crate::config::SiteConfig;
+use crate::protocol::Id;
+use crate::raft::backup;
+use crate::tls::pinning::format_fingerprint;
+use crate::{files, kitchen, node};
+
+/// Lifetime of the first join command and sign-in link: long enough to unpack two more machines.
+const LIFE_MS: u64 = 24 * 3_600_000;
+const PATIENCE: Duration = Duration::from_secs(120);
+
+#[derive(clap::Args)]
+pub struct Args {
+    /// Name of the kitchen, such as main-street; it can't be changed later
+    kitchen: Id,
+    /// The kitchen's time zone, such as Europe/Rome [default: this machine's]
+    #[arg(long, value_name = "ZONE")]
+    time_zone: Option<String>,
+    /// Start with a few sample pizzas instead of an empty menu
+    #[arg(long)]
+    sample_menu: bool,
+    /// Start with the state in this backup, and with new keys
+    #[arg(long, value_name = "FILE", conflicts_with = "sample_menu")]
+    restore: Option<PathBuf>,
+    #[command(flatten)]
+    placement: Placement,
+    #[command(flatten)]
+    ports: PortArgs,
+}
+
+pub async fn run(args: Args) -> ExitCode {
+    let mut progress = match args.prepare() {
+        Ok(progress) => progress,
+        Err(error) => return exit_code(Err(error)),
+    };
+    let home = progress.home.clone();
+    let finish = async {
+        if !progress.record.is_complete {
+            print_invitations(&args.kitchen, &home).await?;
+        }
+        progress.complete()
+    };
+    launch(&home, args.placement.foreground, controller::serve(&home.config), finish).await
+}
+
+impl Args {
+    fn prepare(&self) -> Result<Progress> {
+        ensure!(!kitchen::ids::is_dot_segment(self.kitchen.as_str()), "{} is not a valid name", self.kitchen);
+        let home = Home::choose(Server::Node, self.placement.dir.as_deref())?;
+        let progress = Progress::begin(home, &format!("kitchen {}", self.kitchen), "")?;
+        let is_running = || node::claim(&progress.home.data()).is_err();
+        let prepared = match progress.home.is_configured() {
+            true if progress.record.is_complete && (self.restore.is_some() || is_running()) => {
+                Err(describe_occupied(&progress.home))
+            }
+            true => Ok(()),
+            false => self.write_files(&progress),
+        };
+        match prepared {
+            Ok(()) => Ok(progress),
+            Err(error) => {
+                progress.abandon();
+                Err(error)
+            }
+        }
+    }
+
+    fn write_files(&self, progress: &Progress) -> Result<()> {
+        let (home, host) = (&progress.home, Host::find(self.placement.address.as_deref(), None)?);
+        let ports = self.ports.reserve(&host, false)?;
+        progress.start_over()?;
+        let mut grant = self.found_kitchen(progress, &ports)?;
+        write_keys(home, &grant)?;
+        files::replace(&home.keys().join(keys::FOUNDER), "", files::PRIVATE)?;
+        if let Some(file) = &self.restore {
+            let (_, config) = compose_configuration(home, &grant, &ports, false)?;
+            let restored = backup::restore(file, &config.raft_options(), None)?;
+            grant.incarnation = restored.incarnation;
+            println!("Restored {}. Its tokens are valid again: check them with `brigade ctl tokens`", file.display());
+        }
+        write_configuration(home, &compose_configuration(home, &grant, &ports, self.sample_menu)?.0, files::PUBLIC)
+    }
+
+    /// Creates the kitchen's keys, and grants this node what a later one gets from the leader.
+    fn found_kitchen(&self, progress: &Progress, ports: &Ports) -> Result<NodeGrant> {
+        let (dir, kitchen, time_zone) = (progress.home.keys(), self.kitchen.as_str(), self.choose_time_zone()?);
+        let sync_ms = measure_sync_ms(&dir).context("can't measure the disk")?;
+        ensure!(sync_ms <= SYNC_MS_MAX, "this disk needs {sync_ms} ms for a sync: use one within {SYNC_MS_MAX} ms");
+        let timers = choose_timers(0, sync_ms);
+        println!("A disk sync takes {sync_ms} ms, so a silent leader is replaced after {} ms.", timers.election_max_ms);
+        keys::create_common(&dir, kitchen)?;
+        let (addresses, secrets) =
+            ([&*ports.peer.address, &ports.api.address], NodeSecrets::derive(&progress.record.key));
+        Ok(NodeGrant {
+            kitchen: kitchen.to_owned(),
+            node: 1,
+            replaces: None,
+            nodes: Vec::new(),
+            brokers: Vec::new(),
+            incarnation: 1,
+            title: None,
+            time_zone,
+            day_starts_at: SiteConfig::default().day_starts_at,
+            bake_ms_max: kitchen::ceiling::BAKE_MS_MAX,
+            timers_ms: [timers.heartbeat_ms, timers.election_min_ms, timers.election_max_ms],
+            round_trip_ms: 0,
+            files: keys::issue_files(&dir, Recipient { kitchen, node: 1, addresses, secrets, is_witness: false })?,
+        })
+    }
+
+    fn choose_time_zone(&self) -> Result<String> {
+        let Some(name) = &self.time_zone else {
+            return Ok(jiff::tz::TimeZone::system().iana_name().unwrap_or("UTC").to_owned());
+        };
+        let unknown = |_| anyhow!("--time-zone {name:?} is unknown: use a name such as Europe/Rome");
+        Ok(jiff::tz::TimeZone::get(name).map_err(unknown)?.iana_name().unwrap_or(name).to_owned())
+    }
+}
+
+async fn print_invitations(kitchen: &Id, home: &Home) -> Result<()> {
+    let node = LocalNode::read(&home.config).context("the configuration has no [enrolment] section")?;
+    let join = invite(&node, json!({ "kind": "node", "uses": 2, "life_ms": LIFE_MS })).await?;
+    let admin = json!({ "kind": "person", "name": "admin", "role": "admin", "root": true, "life_ms": LIFE_MS });
+    let (link, authority) = (invite(&node, admin).await?, std::fs::read_to_string(&node.ca)?);
+    let fingerprint = format_fingerprint(&authority);
+    println!(
+        "\nKitchen {kitchen} is open, with {}.\n\n\
+         Until three nodes have joined, a failure stops it. Within 24 hours, run this on two more machines:\n\n    brigade join {join}\n\n\
+         Sign in as its admin. The link works once:\n\n    {link}\n\n\
+         The browser does not know the kitchen's CA yet. Its SHA-256 fingerprint is\n{fingerprint}\n\n\
+         To pair a robot, an oven or a camera, run `brigade ctl invite device`.",
+        home.config.display()
+    );
+    Ok(())
+}
+
+async fn invite(node: &LocalNode, body: Value) -> Result<String> {
+    let attempt = async || {
+        let request = node.request(Method::POST, &format!("{}/v1/invitations", node.urls[0]))?;
+        let request = request.header("idempotency-key", format!("init-{:08x}", rand::random::<u32>())).json(&body);
+        read_response::<InvitedView>(request).await?.code.context("the invitation already exists")
+    };
+    retry(PATIENCE, attempt)
+        .await
+        .context("the node did not become ready: run `brigade doctor`, and repeat this command")
+}
