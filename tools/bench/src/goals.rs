@@ -50,6 +50,7 @@ impl Figures {
         use Wanted::{AtLeast, AtMost};
         let fault = |fault| self.failover.as_ref()?.instructed_ms.get(&fault).map(|s| s.distribution.p50);
         let (killed, frozen) = (fault(Fault::Killed), fault(Fault::Frozen));
+        let boxes = self.boxes.as_ref();
         let etcd = self.rivals.as_ref().map(|rivals| &rivals.etcd);
         let etcd_killed = etcd.and_then(|etcd| Some(etcd.killed_ms.as_ref()?.distribution.p50));
         let instructed = self.latency.as_ref().map(|latency| latency.instructed_ms.distribution.p50);
@@ -79,6 +80,8 @@ impl Figures {
                 AtMost(2.0),
                 over(instructed, self.commit_and_message_ms()),
             ),
+            goal("leading box killed, slowest trial", "ms", AtMost(500.0), boxes.map(|b| b.killed_ms.distribution.max)),
+            goal("leading box silent, slowest trial", "ms", AtMost(2e3), boxes.map(|b| b.silent_ms.distribution.max)),
             goal("leader killed / etcd's leader killed", "", AtMost(0.1), over(killed, etcd_killed)),
             goal("leader killed", "ms", AtMost(100.0), killed),
             goal("leader frozen / election timeout", "", AtMost(2.5), over(frozen, Some(election_max_ms()))),

@@ -7,6 +7,7 @@
 
 mod backend;
 mod bare;
+mod boxes;
 mod broker;
 mod distribution;
 mod events;
@@ -107,6 +108,8 @@ enum What {
     Latency,
     /// Recovery time after a leader failure, broker failure or leadership transfer
     Failover,
+    /// Recovery time of a kitchen made by `brigade init`, after its leading box is killed or goes silent
+    Boxes,
     /// Memory and CPU usage of idle replicas, and restart time
     Idle,
     /// etcd, NATS JetStream and RabbitMQ, if installed
@@ -136,6 +139,8 @@ struct Figures {
     latency: Option<latency::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     failover: Option<failover::Figures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    boxes: Option<boxes::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     idle: Option<idle::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -242,6 +247,7 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
         failover: groups
             .measure(What::Failover, "failovers", failover::measure(args.trials, args.keep.as_deref(), false, stop))
             .await,
+        boxes: groups.measure(What::Boxes, "failed boxes", boxes::measure(args.trials)).await,
         memory: groups.measure(What::Memory, "memory", memory::measure(args.archived, stop)).await,
         backend: groups.measure(What::Backend, "backend", backend::measure(args.database.as_deref(), stop)).await,
         signature: groups.measure(What::Signature, "one signature", async { signatures::measure_cost() }).await,

@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::Instant;
 
 use anyhow::{Context, Result};
+use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
 /// Directories where Debian installs server programs. These directories may be missing from PATH.
@@ -30,6 +31,11 @@ pub(super) fn start<A: AsRef<OsStr>>(
     command.args(args).envs(environment.iter().map(|(key, value)| (key, value)));
     command.stdin(Stdio::null()).stdout(log_file()?).stderr(log_file()?).kill_on_drop(true);
     command.spawn().with_context(|| format!("start {}", program.display()))
+}
+
+pub(super) fn signal(child: &Child, signal: Signal) -> Result<()> {
+    let pid = child.id().and_then(|id| Pid::from_raw(id.cast_signed())).context("the process has ended")?;
+    Ok(kill_process(pid, signal)?)
 }
 
 /// Kills the processes, and waits for them to exit. If a measurement aborts before this call, the processes are killed when their handles

@@ -54,7 +54,7 @@ impl Figures {
     /// Returns all rows of the table.
     pub(super) fn rows(&self) -> Vec<Row> {
         let groups = [self.raw_rows(), self.intake_rows(), self.latency_rows(), self.failover_rows(), self.idle_rows()];
-        groups.into_iter().flatten().chain(self.rival_rows()).collect()
+        groups.into_iter().flatten().chain(self.box_rows()).chain(self.rival_rows()).collect()
     }
 
     fn raw_rows(&self) -> Vec<Row> {
@@ -114,6 +114,19 @@ impl Figures {
         failover.instructed_ms.iter().map(|(fault, spread)| row(*fault, spread)).collect()
     }
 
+    fn box_rows(&self) -> Vec<Row> {
+        let Some(boxes) = &self.boxes else { return Vec::new() };
+        let etcd = self.rivals.as_ref().map(|rivals| &rivals.etcd);
+        let row = |what: &str, own: &super::Spread, of_etcd: Option<&super::Spread>| {
+            let row = Row::new("until every device obeys", what, &own.distribution);
+            row.compared_with("etcd", of_etcd.map(|spread| spread.distribution.p50))
+        };
+        vec![
+            row("leading box killed", &boxes.killed_ms, etcd.and_then(|etcd| etcd.killed_ms.as_ref())),
+            row("leading box silent", &boxes.silent_ms, etcd.and_then(|etcd| etcd.frozen_ms.as_ref())),
+        ]
+    }
+
     fn idle_rows(&self) -> Vec<Row> {
         let Some(idle) = &self.idle else { return Vec::new() };
         let load = self.intake.as_ref().and_then(|intake| intake.steps.last());
@@ -136,7 +149,9 @@ impl Figures {
             let steps = rival.steps.iter().map(|step| Row::step(section, step).compared_with("fdatasync", disk));
             let killed = rival.killed_ms.iter();
             let killed = killed.map(|spread| Row::new(section, "leader killed → next write", &spread.distribution));
-            steps.chain(killed).collect::<Vec<_>>()
+            let frozen = rival.frozen_ms.iter();
+            let frozen = frozen.map(|spread| Row::new(section, "leader frozen → next write", &spread.distribution));
+            steps.chain(killed).chain(frozen).collect::<Vec<_>>()
         };
         rivals.all().into_iter().flat_map(|(name, rival)| of(name, rival)).collect()
     }

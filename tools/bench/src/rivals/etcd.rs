@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use rustix::process::Signal;
 use serde_json::{Value, json};
 use tokio::process::Child;
 use tokio::task::JoinSet;
@@ -47,9 +48,10 @@ pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
         }
         steps.push(load::run(clients, span).await?);
     }
-    let mut killed = Vec::new();
+    let (mut killed, mut frozen) = (Vec::new(), Vec::new());
     for _ in 0..trials {
-        killed.push(members.failover().await?);
+        killed.push(members.failover(Signal::KILL).await?);
+        frozen.push(members.failover(Signal::STOP).await?);
     }
     let version = version(&members.program, "--version").await?;
     process::end(std::mem::take(&mut members.children)).await?;
@@ -59,6 +61,7 @@ pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
         durability: "fdatasync on a majority".to_owned(),
         steps,
         killed_ms: Some(Spread::of_spans(&killed)),
+        frozen_ms: Some(Spread::of_spans(&frozen)),
     })
 }
 
@@ -122,12 +125,12 @@ impl Members {
         bail!("etcd elected no leader within {} s", TIMEOUT.as_secs())
     }
 
-    /// Kills the leader, measures the time until another member acknowledges a put, and restarts the killed member.
-    async fn failover(&mut self) -> Result<Duration> {
+    /// Kills or freezes the leader, measures the time until another member acknowledges a put, and restarts the old leader.
+    async fn failover(&mut self, signal: Signal) -> Result<Duration> {
         let leader = self.leader().await?;
         let survivors: Vec<_> = (0..3).filter(|n| *n != leader).map(|n| self.client_address(n)).collect();
         let killed = Instant::now();
-        self.children[leader].start_kill()?;
+        process::signal(&self.children[leader], signal)?;
         let mut puts = JoinSet::new();
         let took = loop {
             if killed.elapsed() > TIMEOUT {
@@ -143,7 +146,7 @@ impl Members {
             }
         };
         drop(puts);
-        self.children[leader].wait().await?;
+        self.children[leader].kill().await?;
         self.children[leader] = self.run(leader)?;
         self.leader().await?;
         sleep(CATCH_UP).await;

@@ -44,6 +44,9 @@ pub(super) struct Rival {
     /// Time from when the leader is killed until another node acknowledges a write. Measured with the system's default timeouts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) killed_ms: Option<Spread>,
+    /// The same time for a leader that is frozen.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) frozen_ms: Option<Spread>,
 }
 
 impl Rival {

@@ -48,7 +48,7 @@ pub(super) async fn measure(span: Duration) -> Result<Rival> {
         false => "in the page cache on a majority: this release can't sync each message",
     };
     let version = version(&program, "--version").await?;
-    Ok(Rival { left_out: None, version, durability: durability.to_owned(), steps, killed_ms: None })
+    Ok(Rival { version, durability: durability.to_owned(), steps, ..Rival::default() })
 }
 
 fn settings(dir: &Path, addresses: &[SocketAddr], n: usize, syncs: bool) -> String {

@@ -55,7 +55,7 @@ pub(super) async fn measure(span: Duration) -> Result<Rival> {
     }
     process::end(children).await?;
     let durability = "synced on a majority".to_owned();
-    Ok(Rival { left_out: None, version: first.server, durability, steps, killed_ms: None })
+    Ok(Rival { version: first.server, durability, steps, ..Rival::default() })
 }
 
 /// The reserved addresses, divided among the nodes' listeners and epmd.
