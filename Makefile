@@ -12,12 +12,13 @@ LAST_RELEASE ?= 6a7ebbb5
 TEST   := $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 ARTIFACTS := $(TARGET)/release-artifacts
+ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
 	long long-ci long-simulate long-chaos long-fleet long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
-	bench bench-schedule bench-system bench-archive bench-page \
-	release-build image deb compose-test kubernetes-test package-test \
+	bench bench-schedule bench-system bench-witness bench-archive bench-page \
+	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
 
 ## Everyday commands
@@ -108,11 +109,12 @@ long-adapter: deps ## Check all three forms of `brigade robot` against every rul
 long-api: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7 PHASES=fuzzing
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) API_PHASES=$(PHASES) scripts/api-test
 
-long-page: build ## Test the web pages in Chromium, and save screenshots in target/page
+long-page: build ## Test the web pages in Chromium, and save screenshots in target/page; needs root
 	@scripts/install-deps page
 	npm install --silent --no-audit --ignore-scripts --prefix $(TARGET)/axe axe-core@4.14.1
 	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page $(TARGET)/axe/node_modules/axe-core/axe.min.js
 	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
+	SCREENSHOTS=$(TARGET)/page $(ISOLATED) /usr/bin/python3 -B tests/install/run.py $(TARGET)/debug/brigade screens screen_stays_signed_in_until_it_is_revoked
 
 long-monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(TEST) --test monitoring
@@ -145,6 +147,10 @@ bench-system: deps ## Benchmark orders and failovers against etcd, NATS and Rabb
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
 	$(TARGET)/release/brigade-bench --trials $(or $(TRIALS),10) --svg $(TARGET)/plots
 
+bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms away; needs root
+	$(CARGO) build --release --locked --package brigade
+	$(ISOLATED) python3 -B tests/install/run.py $(TARGET)/release/brigade witness_times measure
+
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
 	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
 
@@ -169,6 +175,10 @@ kubernetes-test: build ## Validate the Kubernetes manifests, and run their pods 
 
 package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
+
+install-test: release ## Run the demo and `init` from the package, the tarball and `cargo install`
+	$(CARGO) install --locked --force --git file://$(CURDIR) --root $(TARGET)/installed --target-dir $(TARGET) brigade
+	python3 tests/package/programs.py $(ARTIFACTS)/brigade_*.deb $(ARTIFACTS)/brigade-*.tar.gz $(TARGET)/installed/bin/brigade
 
 deps:
 	@scripts/install-deps

@@ -1,0 +1,26 @@
+"""run.py PROGRAM MODULE FUNCTION: runs one installation test. main.rs gives it namespaces of its own."""
+
+import importlib
+import os
+import sys
+import tempfile
+
+from machines import Network
+
+
+def main(program, module, function):
+    assert os.getpid() == 1, "run this with `cargo test --test install`, because it changes the network"
+    with tempfile.TemporaryDirectory() as folder:
+        network = Network(folder, os.path.abspath(program))
+        try:
+            getattr(importlib.import_module(module), function)(network)
+        except BaseException:
+            network.print_logs()
+            raise
+        finally:
+            for machine in network.machines.values():
+                machine.stop()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

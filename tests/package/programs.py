@@ -1,0 +1,50 @@
+"""programs.py PATH...: checks that installed programs work outside the checkout.
+
+Each PATH is a Debian package, a tarball, or a program such as the one that `cargo install` has built.
+"""
+
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+PATIENCE_S = 120
+ANY_PORTS = ["--api-port=0", "--peer-port=0", "--mqtt-port=0"]
+
+
+def unpack(path, folder):
+    """Returns the program in a package or a tarball."""
+    if path.suffix == ".deb":
+        subprocess.run(["dpkg-deb", "--extract", path, folder], check=True)
+    elif ".tar" in path.name:
+        subprocess.run(["tar", "--directory", folder, "--extract", "--file", path], check=True)
+    else:
+        return path
+    return next(found for found in folder.rglob("brigade") if found.is_file())
+
+
+def run_until(words, text, home):
+    """Runs a command until it prints `text`. It must then stop cleanly."""
+    log, limit = home / "log", time.monotonic() + PATIENCE_S
+    environment = {"HOME": str(home), "BRIGADE_DIR": str(home / "node"), "PATH": os.defpath}
+    with log.open("w") as file, subprocess.Popen(words, cwd=home, env=environment, stdout=file, stderr=file) as process:
+        while text not in log.read_text() and process.poll() is None and time.monotonic() < limit:
+            time.sleep(0.1)
+        process.terminate()
+    assert text in log.read_text() and process.returncode == 0, log.read_text()
+
+
+def main(paths):
+    for path in paths:
+        with tempfile.TemporaryDirectory() as folder:
+            home = Path(folder)
+            program = unpack(Path(path).absolute(), home)
+            run_until([program, "demo", "--random-ports"], "http://127.0.0.1:", home)
+            run_until([program, "init", "main-street", "--address=127.0.0.1", *ANY_PORTS], "in the foreground", home)
+            print(f"{Path(path).name}: `brigade demo` and `brigade init` work")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
