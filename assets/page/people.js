@@ -113,6 +113,6 @@ export function people() {
     panel("people.title", mayInvite ? personForm() : lacksRoot, h("ul", {}, holders.map(tokenRow))),
     panel("people.machines", mayInvite && h("div.row", {}, machineButton("device", "brigade robot --join"), machineButton("node", "brigade join")),
       h("ul", {}, devices.filter(device => device.state !== "RETIRED").map(deviceRow))),
-    location.protocol === "https:" && panel("trust.title", trust()),
+    location.protocol.startsWith("https") && panel("trust.title", trust()),
   ].filter(Boolean);
 }

@@ -122,7 +122,7 @@ async fn all_routes_require_token_except_health_checks_web_pages_and_guest_links
         }
     }
     open.retain(|path| !is_page(path) && path != "/openapi.json");
-    assert_eq!(open.into_iter().collect::<Vec<_>>(), ["/guest/{id}", "/livez", "/readyz"]);
+    assert_eq!(open.into_iter().collect::<Vec<_>>(), ["/ca.pem", "/guest/{id}", "/livez", "/readyz"]);
     for (method, path) in
         [("GET", "/v1/nothing"), ("POST", "/v1/orders/"), ("PATCH", "/v1/orders"), ("OPTIONS", "/v1/tokens")]
     {
@@ -139,7 +139,9 @@ async fn every_role_can_use_exactly_the_permitted_routes() {
         let rule = if is_page(&path) { Who::Anyone } else { who(&method.parse::<Method>().unwrap(), &path) };
         for role in Role::ALL {
             let answer = api.request(&method, &path, Some(&tokens[role.as_str()])).await;
-            assert_ne!(answer.status(), StatusCode::UNAUTHORIZED, "{role}: {method} {path}");
+            // No token can take the place of an invitation's code.
+            let needs_code = path.starts_with("/v1/enrolment/");
+            assert_eq!(answer.status() == StatusCode::UNAUTHORIZED, needs_code, "{role}: {method} {path}");
             let is_allowed = answer.status() != StatusCode::FORBIDDEN;
             assert_eq!(is_allowed, rule.has(role), "{role}: {method} {path}: {}", answer.status());
             *if is_allowed { &mut allowed } else { &mut denied } += 1;

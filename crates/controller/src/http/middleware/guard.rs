@@ -65,7 +65,7 @@ fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
         return Ok(authenticate().unwrap_or(Caller::Unknown));
     }
     // Check the secret before the body is read and forwarded, and count a wrong one as a failed login.
-    if path.is_some_and(|path| path.starts_with(paths::ENROLMENT)) {
+    if request.method() == axum::http::Method::POST && path.is_some_and(|path| path.starts_with(paths::ENROLMENT)) {
         api.0.gate.admit(api.find_invitation(request.headers()), peer(request), boottime_ms(), wall_ms())?;
         return Ok(Caller::Unknown);
     }
