@@ -177,7 +177,7 @@ package-test: deb ## Install, run and remove the Debian package in a separate De
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
 
 install-test: release ## Run the demo and `init` from the package, the tarball and `cargo install`
-	$(CARGO) install --locked --force --git file://$(CURDIR) --root $(TARGET)/installed --target-dir $(TARGET) brigade
+	$(CARGO) install --locked --force --git file://$(CURDIR) --root $(TARGET)/installed brigade
 	python3 tests/package/programs.py $(ARTIFACTS)/brigade_*.deb $(ARTIFACTS)/brigade-*.tar.gz $(TARGET)/installed/bin/brigade
 
 deps:

@@ -44,8 +44,8 @@ async fn page_is_compressed_and_self_contained() {
             _ => "text/html; charset=utf-8",
         };
         assert_eq!(file.header("content-type"), kind, "{path}");
-        // No file may load anything from another server. The only permitted URL is the SVG namespace.
-        let text = file.text.replace("http://www.w3.org/2000/svg", "");
+        // No file may load anything from another server. The only permitted URL is the SVG namespace, and a JSDoc import loads nothing.
+        let text = file.text.replace("http://www.w3.org/2000/svg", "").replace("/** @import ", "");
         for outside in ["http:", "https:", "url(", "@import", "eval(", "innerHTML"] {
             assert!(!text.contains(outside), "{path} contains `{outside}`");
         }
