@@ -27,7 +27,7 @@ const SKEW_S_MAX: i64 = 2;
 /// Another node, and its two addresses.
 type Other = (u64, String, String);
 
-/// What is known about the kitchen: from the running node if it can be asked, and otherwise from the configuration.
+/// The kitchen's addresses: from the running node if it can be asked, and otherwise from the configuration.
 struct Survey {
     others: Vec<Other>,
     brokers: Vec<String>,

@@ -21,7 +21,7 @@ pub enum InvitationKind {
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "kind": "person", "name": "Anna Rossi", "role": "operator" })))]
 pub struct NewInvitationBody {
-    /// Who may use the invitation. A screen counts as a person.
+    /// Kind of newcomer that may use the invitation. A screen counts as a person.
     pub kind: InvitationKind,
     /// Number of machines or browsers that it admits. Default: 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -53,7 +53,7 @@ pub struct NewInvitationBody {
 pub struct InvitationView {
     /// Invitation ID. It is not secret.
     pub id: String,
-    /// Who may use the invitation.
+    /// Kind of newcomer that may use the invitation.
     #[schema(value_type = InvitationKind)]
     pub kind: String,
     /// Name of the person or screen. Null for other kinds.

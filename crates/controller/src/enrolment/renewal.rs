@@ -27,7 +27,7 @@ pub(crate) async fn follow(node: RaftNode, dir: PathBuf, dialer: Dialer) {
                 true => sign(&dir, name, &old),
                 false => ask_others(&node, &dialer, name, old).await,
             };
-            is_done &= renew_if_due(&dir.join(name), |old| renew(old)).await;
+            is_done &= renew_if_due(&dir.join(name), renew).await;
         }
         sleep(if is_done { CHECK_INTERVAL } else { RETRY_PAUSE }).await;
     }

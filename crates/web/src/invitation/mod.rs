@@ -19,7 +19,7 @@ const SECRET_BYTES: usize = 16;
 /// The usual scheme is left out, to keep codes short.
 const HTTPS: &str = "https://";
 
-/// What a code admits.
+/// The kind of newcomer that a code admits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Node,

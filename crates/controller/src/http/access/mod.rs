@@ -13,6 +13,7 @@ mod uses;
 
 use axum::extract::FromRequestParts;
 use axum::http::HeaderMap;
+use axum::http::header::{HeaderValue, WWW_AUTHENTICATE};
 use axum::http::request::Parts;
 
 use brigade_kitchen::{Order, Role, TokenHash, TokenId};
@@ -187,7 +188,8 @@ impl Credential for Caller {
 impl From<Denial> for Problem {
     fn from(denial: Denial) -> Self {
         match denial {
-            Denial::Unauthenticated => Self::new(Kind::Unauthenticated, denial),
+            Denial::Unauthenticated => Self::new(Kind::Unauthenticated, denial)
+                .with_header(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer realm=\"brigade\"")),
             Denial::TooManyFailures { wait_s } | Denial::TooManyRequests { wait_s } => {
                 Self::new(Kind::TooManyRequests, denial).retry_after(wait_s)
             }

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use axum::extract::{MatchedPath, Request};
-use axum::http::header::{AUTHORIZATION, HeaderValue, WWW_AUTHENTICATE};
+use axum::http::header::AUTHORIZATION;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
@@ -39,17 +39,8 @@ pub async fn guard(api: &Api, mut request: Request, next: Next) -> Response {
             response.extensions_mut().insert(caller);
             response
         }
-        Err(problem) => refuse(problem),
+        Err(problem) => problem.into_response(),
     }
-}
-
-fn refuse(problem: Problem) -> Response {
-    let is_unknown = problem.kind() == Kind::Unauthenticated;
-    let mut response = problem.into_response();
-    if is_unknown {
-        response.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer realm=\"brigade\""));
-    }
-    response
 }
 
 fn admit(api: &Api, request: &Request) -> Result<Caller, Problem> {
