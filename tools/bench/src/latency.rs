@@ -23,9 +23,9 @@ use super::listener::{BrokerListener, MessageContent, ReceivedMessage};
 use brigade::cli::local::Plan;
 use brigade_protocol::{Attempt, Op};
 
-/// Simulation speed, as a multiple of real time. A pizza that normally takes minutes is ready in less than a second. Debug builds use a
-/// lower speed, because at full speed they would fall behind and burn pizzas.
-const SPEED: u64 = if cfg!(debug_assertions) { 100 } else { 500 };
+/// Simulation speed, as a multiple of real time. A pizza must leave its oven 100 ms before its window ends, whatever the speed, so a
+/// much higher speed burns every pizza. Debug builds need more time still.
+const SPEED: u64 = if cfg!(debug_assertions) { 100 } else { 200 };
 /// Number of warm-up orders, which are not measured. They open connections and fill caches.
 const WARM_UP: u32 = 5;
 /// Timeout for each stage of an order.
