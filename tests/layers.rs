@@ -16,6 +16,8 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("mqtt5", &["crates/mqtt"]),
     ("pbkdf2", &["crates/mqtt"]),
     ("sqlx", &["crates/backend"]),
+    ("geo", &["crates/backend"]),
+    ("geojson", &["crates/backend"]),
     ("rustls", &["crates/net"]),
     ("ring", &["crates/protocol"]),
     ("rcgen", &["crates/net"]),

@@ -18,14 +18,16 @@ groups:
           summary: "Kitchen {{ $labels.kitchen }}: no replica is in charge, so devices get no instructions"
           action: "Run brigade ctl cluster status. A majority of the replicas and at least one broker must be running"
       - alert: BrigadeOutOfOrder
-        expr: max by (kitchen, stage) (brigade_capacity_up{stage!="inspect"}) == 0 and max by (kitchen, stage) (brigade_capacity) > 0
+        expr: |
+          max by (kitchen, stage) (brigade_capacity_up{stage!="inspect"}) == 0 and max by (kitchen, stage) (brigade_capacity) > 0
+            unless on (kitchen) brigade_closed == 1
         for: 30s
         labels: { severity: page }
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: no device can {{ $labels.stage }}"
           action: "Run brigade ctl devices list, and repair devices that are LOST, STUCK or QUARANTINED"
       - alert: BrigadeDegraded
-        expr: max by (kitchen, stage) (brigade_capacity_up) < max by (kitchen, stage) (brigade_capacity)
+        expr: max by (kitchen, stage) (brigade_capacity_up) < max by (kitchen, stage) (brigade_capacity) unless on (kitchen) brigade_closed == 1
         for: 10m
         labels: { severity: ticket }
         annotations:

@@ -46,7 +46,7 @@ tests:
               summary: "Kitchen k1: no replica is in charge, so devices get no instructions"
               action: "Run brigade ctl cluster status. A majority of the replicas and at least one broker must be running"
 
-  - name: BrigadeOutOfOrder fires if a stage has lost all its devices, but not if it never had any
+  - name: BrigadeOutOfOrder fires if a stage has lost all its devices, but not if it never had any, or is closed
     interval: 5s
     input_series:
       - series: 'brigade_capacity_up{kitchen="k1", instance="a", stage="bake"}'
@@ -61,6 +61,12 @@ tests:
         values: "0x20"
       - series: 'brigade_capacity{kitchen="k2", instance="b", stage="bake"}'
         values: "0x20"
+      - series: 'brigade_capacity_up{kitchen="k3", instance="c", stage="bake"}'
+        values: "0x20"
+      - series: 'brigade_capacity{kitchen="k3", instance="c", stage="bake"}'
+        values: "4x20"
+      - series: 'brigade_closed{kitchen="k3", instance="c"}'
+        values: "1x20"
     alert_rule_test:
       - eval_time: 1m
         alertname: BrigadeOutOfOrder

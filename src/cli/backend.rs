@@ -73,6 +73,9 @@ enum Command {
         /// Token lifetime, such as 90d, 12h or 30m [default: no expiry]
         #[arg(long, value_name = "DURATION", value_parser = tokens::parse_life_ms)]
         expires_in: Option<u64>,
+        /// Limit an operator's token to the kitchens of this group
+        #[arg(long)]
+        group: Option<protocol::Id>,
     },
     /// List tokens with owner, role and last use, but without the secrets
     Tokens,
@@ -126,7 +129,9 @@ pub async fn run(args: Args) -> ExitCode {
         Some(Command::Invite { kitchen, expires_in }) => invitation::issue_code(options, kitchen.as_ref(), expires_in)
             .await
             .map(|code| println!("brigade ctl backend connect {code}")),
-        Some(Command::Token { role, name, expires_in }) => print_token(options, role, name, expires_in).await,
+        Some(Command::Token { role, name, expires_in, group }) => {
+            print_token(options, role, name, expires_in, group).await
+        }
         Some(Command::Tokens) => list_tokens(options).await,
         Some(Command::Revoke { id, confirm }) => revoke_token(options, id, &confirm).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,
@@ -207,14 +212,20 @@ async fn open(options: Options) -> Result<Backend> {
     Ok(Backend::open(options, CancellationToken::new()).await?)
 }
 
-async fn print_token(options: Options, role: TokenRole, name: String, life_ms: Option<u64>) -> Result<()> {
+async fn print_token(
+    options: Options,
+    role: TokenRole,
+    name: String,
+    life_ms: Option<u64>,
+    group: Option<protocol::Id>,
+) -> Result<()> {
     let role = match role {
         TokenRole::Client => Role::Client,
         TokenRole::Operator => Role::Operator,
     };
     let new = NewToken::new(Holder { role, name }, life_ms);
     let entry = AuditEntry::of_command("add_token", format!("tokens/{}", new.id));
-    let (_, secret) = open(options).await?.issue_token(new, entry).await?;
+    let (_, secret) = open(options).await?.issue_token_for_group(new, group, entry).await?;
     println!("{}", secret.context("the generated token ID is already in use: try again")?);
     Ok(())
 }

@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 121] = [
+const COMMANDS: [&str; 129] = [
     "",
     "controller",
     "backend",
@@ -42,6 +42,14 @@ const COMMANDS: [&str; 121] = [
     "ctl orders show",
     "ctl orders place",
     "ctl orders cancel",
+    "ctl orders edit",
+    "ctl hours",
+    "ctl hours show",
+    "ctl hours set",
+    "ctl hours unset",
+    "ctl hours last-order",
+    "ctl hours put",
+    "ctl hours remove",
     "ctl orders collect",
     "ctl orders remake",
     "ctl orders add",

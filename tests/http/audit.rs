@@ -31,6 +31,7 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
             recipe.as_object_mut().unwrap().retain(|name, _| name != "id" && name != "version");
             recipe
         }
+        "/v1/kitchen/hours" if method == "PUT" => json!({ "weekly": {} }),
         "/v1/kitchen/settings" => settings.clone(),
         "/v1/pizzas/{id}/remake" => json!({ "actor": "ann", "reason": "seen" }),
         "/v1/incidents/{id}/decision" => json!({ "decision": "good", "actor": "ann", "reason": "seen" }),

@@ -64,7 +64,7 @@ impl ClosedApi {
     async fn routes(&self) -> BTreeSet<(String, String)> {
         let mut routes = BTreeSet::new();
         for path in self.paths() {
-            let answer = self.request("PATCH", &path, Some(ADMIN)).await;
+            let answer = self.request("TRACE", &path, Some(ADMIN)).await;
             assert_eq!(answer.status(), StatusCode::METHOD_NOT_ALLOWED, "{path}");
             let allowed = answer.headers()[ALLOW].to_str().unwrap().to_owned();
             routes.extend(allowed.split(',').map(|method| (method.trim().to_owned(), path.clone())));

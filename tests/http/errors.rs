@@ -71,7 +71,7 @@ async fn invalid_paths_and_queries_get_specific_problem_types() {
     kitchen.get("/v2/orders").await.problem(404, "unknown-route");
     kitchen.get("/page").await.problem(404, "unknown-route");
     kitchen.post("/v1/devices/robot1/explode", json!({})).await.problem(404, "unknown-route");
-    let answer = ask(Method::PATCH, kitchen.url(1, "/v1/orders/a"), Some(json!({}))).await;
+    let answer = ask(Method::POST, kitchen.url(1, "/v1/orders/a"), Some(json!({}))).await;
     assert!(answer.header("allow").contains("GET"), "{:?}", answer.headers);
     answer.problem(405, "method-not-allowed");
     for path in ["/v1/orders/%20", "/v1/orders/%ff", "/v1/pizzas/1", "/v1/devices/a%2Fb", "/v1/recipes/%C3%A4"] {

@@ -14,6 +14,7 @@ mod fuzz;
 mod guests;
 mod headline;
 mod holds;
+mod hours;
 mod kitchen;
 mod labels;
 mod menu;

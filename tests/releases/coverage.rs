@@ -89,6 +89,9 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
             }) && after.rules() >= Rules::BLAMELESS_HOLDS
         }
         "ENROLMENT" => after.enrolment().members().any(|member| member.node == 2 && !member.is_pending),
+        "OPENING_HOURS" => matches!(applied.reply, Reply::Refused(Refusal::Closed { .. })),
+        "ORDER_EDITS" => after.orders().any(|order| order.changes.placed_details.is_some()),
+        "ROLLBACKS" => after.originals().count() < step.before.originals().count(),
         "MESSAGE_CODES" => step.emits(|event| event.render() != *event),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }

@@ -1,6 +1,6 @@
 //! Field types that are exact in a server, but tolerant in a client, which may talk to another release.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 
 /// One of a list of values that a newer release may extend.
@@ -25,6 +25,11 @@ impl<T: Default> Default for Extensible<T> {
     fn default() -> Self {
         Self::Known(T::default())
     }
+}
+
+/// Reads a field for which null has a meaning. With `#[serde(default)]`, an omitted field is `None`, and null is `Some(None)`.
+pub fn read_nullable<'de, T: Deserialize<'de>, D: Deserializer<'de>>(input: D) -> Result<Option<Option<T>>, D::Error> {
+    Option::deserialize(input).map(Some)
 }
 
 /// The meaning of the same names in a server.

@@ -8,7 +8,9 @@
 mod declare;
 
 pub mod backend;
+mod field_error;
 pub mod fields;
+pub mod hours;
 mod items;
 pub mod kitchen;
 mod message;
@@ -16,6 +18,7 @@ mod timestamp;
 mod wall;
 pub mod webhook;
 
+pub use field_error::FieldError;
 pub use items::Items;
 pub use message::Message;
 pub use timestamp::{Moment, Timestamp};

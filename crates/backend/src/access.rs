@@ -1,12 +1,15 @@
 //! Identifies callers and tracks their usage against per-token limits. Tokens are never cached, so a revocation takes effect on all
 //! instances at once.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use brigade_net::clock::wall_ms;
+use brigade_protocol::Id;
 use brigade_web::access::{Bucket, Credential, Gate, Limiter, token};
 
-use super::store::{self, Error, Holder, Role, TokenRow};
+use super::store::{self, Error, Holder, OrderRow, Role, TokenRow};
 use super::{Backend, Options};
 use brigade_web::guest::Signer;
 use brigade_web::shares::Shares;
@@ -29,6 +32,8 @@ pub struct Caller {
     token: Option<TokenRow>,
     is_weak: bool,
     is_root: bool,
+    /// The kitchens of the group to which the token is limited. None if it is not limited.
+    kitchens: Option<Arc<BTreeSet<Id>>>,
 }
 
 impl Credential for Caller {
@@ -56,6 +61,23 @@ impl Caller {
     /// 0.1.0 take its place.
     pub fn is_root(&self) -> bool {
         self.is_root
+    }
+
+    /// Returns the group of kitchens to which the token is limited.
+    pub fn group(&self) -> Option<&Id> {
+        self.token.as_ref()?.group.as_ref()
+    }
+
+    /// Returns false if the token is limited to a group that this kitchen is not in.
+    pub fn covers(&self, kitchen: &Id) -> bool {
+        self.kitchens.as_ref().is_none_or(|kitchens| kitchens.contains(kitchen))
+    }
+
+    /// Returns true if the caller may read and change this order.
+    pub fn may_see(&self, order: &OrderRow) -> bool {
+        let kitchen = order.standing.kitchen.as_ref().or(order.returned_by.as_ref());
+        let is_covered = self.kitchens.is_none() || kitchen.is_some_and(|kitchen| self.covers(kitchen));
+        order.client == self.holder.owner() || (self.holder.scope().is_none() && is_covered)
     }
 
     /// Caps `wait` at the token's remaining lifetime.
@@ -93,12 +115,21 @@ impl Backend {
         let stored = self.store().token(&hash).await?;
         if self.options().operator_token.as_ref().is_some_and(|own| token::is_same(&token::hash(own), &hash)) {
             let holder = Holder { role: Role::Operator, name: CONFIGURED_OPERATOR.to_owned() };
-            return Ok(Some(Caller { holder, token: None, is_weak: self.options().has_weak_token(), is_root: true }));
+            return Ok(Some(Caller {
+                holder,
+                token: None,
+                is_weak: self.options().has_weak_token(),
+                is_root: true,
+                kitchens: None,
+            }));
         }
-        Ok(stored.map(|row| {
-            let is_root = self.options().operator_token.is_none() && row.is_founding_operator();
-            Caller { holder: row.holder.clone(), token: Some(row), is_weak: false, is_root }
-        }))
+        let Some(row) = stored else { return Ok(None) };
+        let kitchens = match &row.group {
+            Some(group) => Some(Arc::new(self.store().members(group).await?)),
+            None => None,
+        };
+        let is_root = self.options().operator_token.is_none() && row.is_founding_operator();
+        Ok(Some(Caller { holder: row.holder.clone(), token: Some(row), is_weak: false, is_root, kitchens }))
     }
 
     /// Deletes the copy of `operator_token` that release 0.1.0 stored, so that the token is valid only while it is configured.

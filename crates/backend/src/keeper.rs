@@ -1,7 +1,8 @@
 //! The backend's periodic work. The keeper:
 //!
 //! - reassigns orders when their kitchen's lease has expired;
-//! - finds kitchens for waiting orders;
+//! - finds kitchens for waiting orders, and gives up those that no kitchen can serve;
+//! - takes the scheduled steps of rollouts;
 //! - handles orders that were started in a kitchen that is now unreachable;
 //! - deletes old data.
 //!
@@ -15,21 +16,22 @@ use tokio_util::sync::CancellationToken;
 
 use brigade_net::tls::Dialer;
 use brigade_protocol::Id;
+use brigade_types::hours::DAY_MS;
 
 use super::Backend;
 use super::options::StartedPolicy;
 use super::signals::Tail;
-use super::store::{self, Error, OrderRow};
+use super::store::{self, Error};
 use crate::exchange::poll::Poller;
-use crate::orders::order::{Input, State, Verdict};
-use crate::orders::placing::Note;
+use crate::kitchens::overview::DAYS_MAX;
+use crate::orders::order::State;
 
 /// Interval between rounds, unless the keeper is woken earlier.
 const ROUND: Duration = Duration::from_millis(1_000);
 /// Maximum number of waiting orders handled in one round.
 const WAITING_MAX: u32 = 500;
-/// Delay before a returned order may be offered to the same kitchen again, in milliseconds.
-const REOFFER_MS: u64 = 30_000;
+/// If more rows than this, and more than half of all, are out of date, all kitchens are read at once.
+const STALE_ROWS_MAX: usize = 200;
 /// Interval at which old data is deleted.
 const PRUNE: Duration = Duration::from_secs(60);
 /// How long change notifications are kept so that other backend instances can read them, in milliseconds.
@@ -72,6 +74,7 @@ impl Backend {
         self.refresh().await?;
         self.move_orders().await?;
         self.assign_waiting_orders().await?;
+        self.advance_rollouts().await?;
         self.apply_policy().await
     }
 
@@ -80,9 +83,13 @@ impl Backend {
         let beats = self.store().beats().await?;
         // Read the clock only after the query has finished: see `Watch::record_beat`.
         let stale = self.directory().record_beats(&beats, self.now());
-        for kitchen in stale {
-            if let Some(row) = self.store().kitchen(&kitchen).await? {
-                self.directory().put(row, self.now());
+        if stale.len() > STALE_ROWS_MAX.max(beats.len() / 2) {
+            self.cache_all_kitchens().await?;
+        } else {
+            for kitchen in stale {
+                if let Some(row) = self.store().kitchen(&kitchen).await? {
+                    self.cache_kitchen(row).await?;
+                }
             }
         }
         let unconfirmed = self.store().unconfirmed().await?;
@@ -119,31 +126,10 @@ impl Backend {
         self.directory().watch().leases_over(margin_ms, now.ms)
     }
 
-    async fn move_order(&self, row: &OrderRow, from: &Id, beat: u64) -> Result<(), Error> {
-        // If no other kitchen can take the order, leave it with its current kitchen, which may still reconnect.
-        let Ok(choice) = self.choose_another_kitchen(row, Some(from)).await else { return Ok(()) };
-        let to = choice.kitchen.clone();
-        let what = format!("moved from {from}: its lease expired");
-        let note = Note { what, why: Some(choice.why), ..Note::default() };
-        let input = Input::Move { from: from.clone(), to: to.clone() };
-        let moved = self.change(&row.id, Some((from.clone(), beat)), input, note).await?;
-        if matches!(moved, Some((_, Verdict::Change(_)))) {
-            tracing::warn!(order.id = %row.id, %from, %to, "Order {} moved from {from} to {to}", row.id);
-            metrics::counter!("brigade_backend_orders_moved_total").increment(1);
-        }
-        Ok(())
-    }
-
     /// Assigns waiting orders to kitchens, oldest first.
     async fn assign_waiting_orders(&self) -> Result<(), Error> {
         for row in self.store().orders_in(State::Waiting, WAITING_MAX).await? {
-            let row = self.amend_waiting_order(row).await?;
-            let is_fresh = self.now().wall.saturating_sub(row.changed_wall) < REOFFER_MS;
-            let returned_by = row.returned_by.as_ref().filter(|_| is_fresh);
-            let Ok(choice) = self.choose_another_kitchen(&row, returned_by).await else { continue };
-            let what = format!("assigned to {}", choice.kitchen);
-            let note = Note { what, why: Some(choice.why), ..Note::default() };
-            self.change(&row.id, None, Input::Assign(choice.kitchen), note).await?;
+            self.assign_waiting_order(row).await?;
         }
         Ok(())
     }
@@ -176,6 +162,7 @@ impl Backend {
             .write(move |c| {
                 Box::pin(async move {
                     store::prune_logs(c, wall.saturating_sub(logs)).await?;
+                    store::prune_tallies(c, (wall / DAY_MS).saturating_sub(DAYS_MAX)).await?;
                     store::expire_deliveries(c, wall).await?;
                     store::prune_deliveries(c, wall.saturating_sub(logs)).await?;
                     store::prune_changes(c, wall.saturating_sub(changes)).await

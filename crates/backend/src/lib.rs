@@ -4,13 +4,14 @@
 //! (how an input changes an order), `watch::Watch` (when a kitchen's lease has expired) and `routing::choose_kitchen`. The other modules:
 //!
 //! - `orders` accepts, routes, changes and cancels orders.
+//! - `kitchens` keeps their places, areas and groups, and `configuration` their recipes and settings.
 //! - `exchange` talks to kitchens, and calls those that can't call the backend.
 //! - `keeper` does the periodic work.
 //! - `api` serves clients and operators.
 //! - `access` identifies callers, and `tokens` issues and revokes their tokens.
 //! - `store` accesses the database.
 //!
-//! The backend talks to kitchens only through `protocol::exchange` and knows nothing about their internals.
+//! The backend talks to kitchens only through `protocol::exchange`. It uses the `kitchen` crate only to check recipes and settings.
 
 mod access;
 pub mod api;
@@ -20,6 +21,7 @@ pub mod import;
 mod input;
 mod invitations;
 mod keeper;
+mod kitchens;
 mod options;
 mod orders;
 mod signals;
@@ -39,17 +41,19 @@ use brigade_protocol::Id;
 use exchange::SentInstructions;
 use exchange::directory::{Directory, Now};
 use signals::ChangeSignals;
-use store::{AuditEntry, Registration, Store};
+use store::Store;
 
 pub use exchange::{ExchangeError, Waiting, watch};
 pub use input::{ReservedId, check_new_id};
+pub use kitchens::RegisterError;
 pub use options::{Options, StartedPolicy, contains_password};
+pub use orders::amendment::{ChangeError, OrderEdit};
 pub use orders::placing::{CancelError, PlaceError};
 pub use orders::{explain, new_order, order, routing};
 pub use store::Error;
 pub use tokens::{NewToken, TokenError};
 
-/// A monotonic clock in milliseconds.
+/// A clock in milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// Maximum number of event streams that can be open at the same time.
@@ -63,14 +67,13 @@ struct Inner {
     options: Options,
     store: Store,
     clock: Clock,
+    wall_clock: Clock,
     directory: Mutex<Directory>,
     signals: ChangeSignals,
     /// The instructions most recently sent to each kitchen. Used to avoid resending the same instructions immediately.
     sent: Mutex<HashMap<Id, SentInstructions>>,
     /// Wakes the keeper before its next scheduled round.
     keeper: Notify,
-    /// Lock that is held from the capacity check for a scheduled order until that order is stored.
-    booking: tokio::sync::Mutex<()>,
     streams: Arc<Semaphore>,
     limits: access::Limits,
     webhook_sender: Arc<brigade_web::webhook::Sender>,
@@ -86,6 +89,16 @@ impl Backend {
 
     /// Like `open`, but with a custom monotonic clock, so that tests can make leases expire.
     pub async fn open_with(options: Options, clock: Clock, stop: CancellationToken) -> Result<Self, Error> {
+        Self::open_with_clocks(options, clock, Arc::new(clock::wall_ms), stop).await
+    }
+
+    /// Like `open_with`, but also with a custom wall clock, so that a simulation can run for days.
+    pub async fn open_with_clocks(
+        options: Options,
+        clock: Clock,
+        wall_clock: Clock,
+        stop: CancellationToken,
+    ) -> Result<Self, Error> {
         let store = Store::open(&options).await?;
         let backend = Self(Arc::new(Inner {
             limits: access::Limits::new(&options),
@@ -95,36 +108,17 @@ impl Backend {
             options,
             store,
             clock,
+            wall_clock,
             directory: Mutex::default(),
             signals: ChangeSignals::default(),
             sent: Mutex::default(),
             keeper: Notify::new(),
-            booking: Default::default(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stop,
         }));
         backend.forget_configured_token().await?;
         backend.refresh().await?;
         Ok(backend)
-    }
-
-    /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new.
-    pub async fn register(&self, registration: Registration, entry: AuditEntry) -> Result<bool, Error> {
-        let id = registration.id.clone();
-        let is_new = self
-            .store()
-            .write(move |c| {
-                Box::pin(async move {
-                    store::add_audit(c, &entry).await?;
-                    store::put_kitchen(c, &registration).await
-                })
-            })
-            .await?;
-        if let Some(row) = self.store().kitchen(&id).await? {
-            self.directory().put(row, self.now());
-        }
-        self.0.keeper.notify_one();
-        Ok(is_new)
     }
 
     pub fn options(&self) -> &Options {
@@ -145,6 +139,6 @@ impl Backend {
     }
 
     fn now(&self) -> Now {
-        Now { ms: (self.0.clock)(), wall: clock::wall_ms() }
+        Now { ms: (self.0.clock)(), wall: (self.0.wall_clock)() }
     }
 }

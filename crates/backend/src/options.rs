@@ -52,6 +52,8 @@ pub struct Options {
     pub unreachable_ms: Millis,
     /// New orders are rejected if they are expected to miss the promised time by more than this.
     pub late_ms_max: Millis,
+    /// An accepted order that no working kitchen can take fails this long after its promised time: 1 min to 24 h.
+    pub give_up_ms: Millis,
     /// Travel time to a customer, per kilometre of straight-line distance.
     pub travel_ms_per_km: Millis,
     /// How to handle orders that have already been started when their kitchen becomes unreachable.
@@ -102,6 +104,7 @@ impl Default for Options {
             margin_ms: 10_000,
             unreachable_ms: 25_000,
             late_ms_max: 900_000,
+            give_up_ms: 900_000,
             travel_ms_per_km: 120_000,
             started_policy: StartedPolicy::Wait,
             started_fail_ms: 3_600_000,
@@ -122,6 +125,7 @@ impl Options {
             ("margin_ms", self.margin_ms, 1_000, 600_000),
             ("unreachable_ms", self.unreachable_ms, 2_000, 600_000),
             ("late_ms_max", self.late_ms_max, 0, 86_400_000),
+            ("give_up_ms", self.give_up_ms, 60_000, 86_400_000),
             ("travel_ms_per_km", self.travel_ms_per_km, 0, 3_600_000),
             ("started_fail_ms", self.started_fail_ms, 60_000, 604_800_000),
             ("logs_keep_hours", self.logs_keep_hours, 1, 87_600),

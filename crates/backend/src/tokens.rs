@@ -3,6 +3,7 @@
 
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id;
+use brigade_web::FieldError;
 use brigade_web::access::token;
 
 use super::Backend;
@@ -25,7 +26,9 @@ pub enum TokenError {
     BadId(#[from] ReservedId),
     #[error(transparent)]
     Invalid(#[from] token::Invalid),
-    #[error("token {0} already exists with another name, role or lifetime: use a new ID")]
+    #[error(transparent)]
+    Field(#[from] FieldError),
+    #[error("token {0} already exists with another name, role, group or lifetime: use a new ID")]
     Reused(Id),
     #[error("this token already belongs to someone else: generate a new one")]
     Taken,
@@ -45,7 +48,7 @@ impl NewToken {
     pub(crate) fn to_row(&self, secret: &str, entry: &AuditEntry) -> TokenRow {
         let (id, hash, holder) = (self.id.to_string(), token::hash(secret), self.holder.clone());
         let (added_wall, added_by) = (wall_ms(), entry.actor.clone());
-        TokenRow { id, hash, holder, added_wall, added_by, life_ms: self.life_ms, used_hour: None }
+        TokenRow { id, hash, holder, added_wall, added_by, life_ms: self.life_ms, used_hour: None, group: None }
     }
 }
 
@@ -56,17 +59,40 @@ impl Backend {
         new: NewToken,
         entry: AuditEntry,
     ) -> Result<(TokenRow, Option<String>), TokenError> {
+        self.issue_token_for_group(new, None, entry).await
+    }
+
+    /// Like `issue_token`, but limits an operator's token to the kitchens of a group.
+    pub async fn issue_token_for_group(
+        &self,
+        new: NewToken,
+        group: Option<Id>,
+        entry: AuditEntry,
+    ) -> Result<(TokenRow, Option<String>), TokenError> {
         check_new_id(&new.id)?;
+        self.check_group(&new.holder, group.as_ref()).await?;
         token::check_lifetime(new.life_ms)?;
         self.check_name(&new.holder).await?;
         let secret = token::draw();
-        let row = new.to_row(&secret, &entry);
+        let row = TokenRow { group: group.clone(), ..new.to_row(&secret, &entry) };
         let stored = self.store().write(move |c| Box::pin(add_once(c, row, entry))).await?;
-        if (&stored.holder, stored.life_ms) != (&new.holder, new.life_ms) {
+        if (&stored.holder, stored.life_ms, &stored.group) != (&new.holder, new.life_ms, &group) {
             return Err(TokenError::Reused(new.id));
         }
         let is_new = stored.hash == token::hash(&secret);
         Ok((stored, is_new.then_some(secret)))
+    }
+
+    async fn check_group(&self, holder: &Holder, group: Option<&Id>) -> Result<(), TokenError> {
+        let Some(group) = group else { return Ok(()) };
+        if holder.role != Role::Operator {
+            return Err(FieldError::new("group", "only an operator's token can be limited to a group").into());
+        }
+        if self.store().members(group).await?.is_empty() {
+            Err(crate::kitchens::refuse_group(group).into())
+        } else {
+            Ok(())
+        }
     }
 
     /// Validates the holder's name. Earlier releases accepted some names that are now invalid. Such a name is still accepted for a client
@@ -109,7 +135,8 @@ impl Backend {
 /// Adds a token, unless one with the same ID already exists. Returns the stored token.
 pub(crate) async fn add_once(connection: &mut Connection, row: TokenRow, entry: AuditEntry) -> Result<TokenRow, Error> {
     if store::token_in(connection, &row.id).await?.is_none() && store::add_token(connection, &row).await? {
-        store::add_audit(connection, &entry.with_detail(&row.holder)).await?;
+        let limit = row.group.as_ref().map(|group| format!(" for group {group}")).unwrap_or_default();
+        store::add_audit(connection, &entry.with_detail(format!("{}{limit}", row.holder))).await?;
     }
     store::token_in(connection, &row.id).await?.ok_or(Error::Contention)
 }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use brigade_kitchen::dish::{Amounts, RecipeOption};
+use brigade_kitchen::dish::{Amounts, RESERVE_AHEAD_MS, RecipeOption, RecipeSize};
 use brigade_kitchen::item::{Choice, Part, Quantity};
 use brigade_kitchen::menu::{Article, Mark, Unavailable};
 use brigade_kitchen::{Item, Kitchen, Recipe};
 use brigade_protocol::Id;
-use brigade_protocol::offer::{Offer, OptionOffer, SoldOut};
+use brigade_protocol::offer::{Consumption, Offer, OptionOffer, SoldOut, Stock};
 
 pub fn list_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
     let reserved = kitchen.sum_reserved();
@@ -51,4 +51,33 @@ pub fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
     let (kind, id) = article.split();
     let until = mark.and_then(|mark| mark.until_wall).map(brigade_web::rfc3339);
     SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until, no_oven: None }
+}
+
+/// Returns the ingredients that are left for new orders, or None if the kitchen counts none.
+pub(crate) fn describe_stock(kitchen: &Kitchen) -> Option<Stock> {
+    let free =
+        Some(kitchen.list_free_stock()).filter(|free| !free.is_empty() && kitchen.rules().uses_exact_portions())?;
+    let reserving = kitchen.orders().filter(|order| order.promised_at <= kitchen.now() + RESERVE_AHEAD_MS);
+    let assigned = reserving.filter(|order| order.assignment.is_some());
+    let describe = |recipe: &Recipe| Some((Id::from(&recipe.id), describe_consumption(recipe, &free)?));
+    Some(Stock {
+        counted: assigned.filter_map(|order| order.id.to_string().try_into().ok()).collect(),
+        recipes: kitchen.recipes().filter_map(describe).collect(),
+        free,
+    })
+}
+
+/// Returns the amounts of the counted ingredients in a recipe, or None if it uses none of them.
+fn describe_consumption(recipe: &Recipe, counted: &Amounts) -> Option<Consumption> {
+    let narrow =
+        |uses: &Amounts| -> Amounts { uses.clone().into_iter().filter(|(id, _)| counted.contains_key(id)).collect() };
+    let size = |size: &RecipeSize| RecipeSize { title: String::new(), uses: narrow(&size.uses), ..size.clone() };
+    let option =
+        |option: &RecipeOption| RecipeOption { title: String::new(), uses: narrow(&option.uses), ..option.clone() };
+    let sizes: BTreeMap<_, _> = recipe.sizes.iter().map(|(id, one)| (id.clone(), size(one))).collect();
+    let options = recipe.options.iter().map(|(id, one)| (id.clone(), option(one)));
+    let (uses, options) =
+        (narrow(&recipe.uses), options.filter(|(_, one)| !one.uses.is_empty()).collect::<BTreeMap<_, _>>());
+    let is_counted = !uses.is_empty() || !options.is_empty() || sizes.values().any(|size| !size.uses.is_empty());
+    is_counted.then_some(Consumption { uses, sizes, options })
 }

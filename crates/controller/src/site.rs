@@ -1,4 +1,4 @@
-//! The kitchen's title and business day. These settings affect only the API; stored times are always in UTC.
+//! The kitchen's title, time zone and business day. They affect only the API and the opening hours; stored times are always in UTC.
 
 use std::net::SocketAddr;
 
@@ -7,6 +7,7 @@ use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
+use brigade_kitchen::hours::{OFFSETS_MAX, Offset, Zone};
 use brigade_kitchen::text::is_control;
 use brigade_web::Fault;
 use brigade_web::timestamp::parse_timestamp;
@@ -73,7 +74,7 @@ impl SiteConfig {
         local.date().yesterday().ok().filter(|_| is_early).unwrap_or(local.date())
     }
 
-    fn to_local(&self, wall_ms: u64) -> DateTime {
+    pub(crate) fn to_local(&self, wall_ms: u64) -> DateTime {
         let time = i64::try_from(wall_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         self.load_zone().unwrap_or(TimeZone::UTC).to_datetime(time.unwrap_or(Timestamp::MAX))
     }
@@ -85,6 +86,21 @@ impl SiteConfig {
         let start = self.load_zone()?.to_timestamp(date.to_datetime(self.parse_day_start()?));
         // Only the last days of the year 9999 are out of range.
         Ok(start.map_or(u64::MAX, |start| u64::try_from(start.as_millisecond()).unwrap_or(0)))
+    }
+
+    /// Returns the time zone with its offsets, from the start of the year before `wall_ms` for twelve years.
+    pub fn tabulate_zone(&self, wall_ms: u64) -> Zone {
+        let (zone, year) = (self.load_zone().unwrap_or(TimeZone::UTC), self.to_local(wall_ms).year());
+        let begin = |year| Date::new(year, 1, 1).and_then(|day| TimeZone::UTC.to_timestamp(day.at(0, 0, 0, 0)));
+        let (first, last) =
+            (begin(year - 1).unwrap_or(Timestamp::UNIX_EPOCH), begin(year + 11).unwrap_or(Timestamp::MAX));
+        let changes = zone.following(first).map(|change| change.timestamp()).take_while(|time| *time < last);
+        let describe = |time: Timestamp| Offset {
+            from_wall: u64::try_from(time.as_millisecond()).unwrap_or(0),
+            seconds: zone.to_offset(time).seconds(),
+        };
+        let offsets = [first].into_iter().chain(changes).take(OFFSETS_MAX).map(describe).collect();
+        Zone { name: self.time_zone.clone(), offsets }
     }
 
     fn load_zone(&self) -> Result<TimeZone, String> {

@@ -72,6 +72,12 @@ pub enum Command {
         /// The complete settings.
         settings: Settings,
     },
+    /// Replaces the opening hours. None means always open. Since rules version 8.
+    PutHours { hours: Option<crate::hours::Hours> },
+    /// Tenure: renews the time zone of the opening hours, as configured on the node in charge. Since rules version 8.
+    LocalizeHours { zone: crate::hours::Zone },
+    /// Keeps, forgets or restores the values that the backend's configuration replaces. Since rules version 8.
+    ChangeOriginals(crate::backend::originals::OriginalsChange),
     /// Sets whether the kitchen is draining. A draining kitchen accepts no new orders.
     Drain { draining: bool },
     /// Puts a zone on hold, or resumes it.

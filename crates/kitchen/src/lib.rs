@@ -42,7 +42,7 @@ pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
 pub use brigade_types::{ClusterId, Conveyor, Item, dish, ids, item, report, text, vocabulary};
-pub use brigade_types::{Ticket, booking, ticket};
+pub use brigade_types::{Ticket, booking, hours, ticket};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
@@ -58,6 +58,7 @@ pub use menu::MenuChange;
 pub use message::render_text;
 pub use order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::changes::OrderChange;
+pub use orders::editing::{Edit, Timing};
 pub use orders::outage::Delay;
 pub use orders::stranded::Stranded;
 pub use outbox::{After, Instruction, Op, Params, Task};
@@ -118,6 +119,7 @@ pub struct Kitchen {
     marks: menu::Marks,
     stock: menu::Inventory,
     refills: menu::Refills,
+    hours: orders::StoredHours,
     orders: orders::Orders,
     early_cancellations: orders::EarlyCancellations,
     pizzas: orders::Pizzas,
@@ -134,6 +136,7 @@ pub struct Kitchen {
     holds: people::holds::Holds,
     audit: people::AuditLog,
     feed: backend::feed::Feed,
+    originals: backend::originals::Originals,
     webhooks: webhooks::Webhooks,
     enrolment: enrolment::Enrolment,
     scratch: Scratch,
@@ -169,6 +172,9 @@ impl Kitchen {
             Command::PutRecipe { recipe } => menu::put_recipe(self, recipe),
             Command::ChangeMenu(change) => menu::change_menu(self, change),
             Command::Configure { settings } => self.configure(settings),
+            Command::PutHours { hours } => orders::put_hours(self, hours.as_ref()),
+            Command::LocalizeHours { zone } => orders::localize_hours(self, zone),
+            Command::ChangeOriginals(change) => backend::change_originals(self, change),
             Command::Drain { draining } => orders::drain(self, *draining),
             Command::HoldZone { zone, held, actor } => people::hold_zone(self, zone, *held, &entry.caller_or(actor)),
             Command::DirectDevice { device, directive, actor } => {

@@ -94,6 +94,9 @@ pub enum Refusal {
     /// The kitchen is draining and accepts no new orders.
     #[error("the kitchen is draining: it takes no new orders")]
     Draining,
+    /// The order is outside the opening hours. `opens_wall` is the first later time for which it would be accepted.
+    #[error("the kitchen is closed at that time, or its last order time has passed")]
+    Closed { opens_wall: Option<u64> },
     /// The kitchen has too many pizzas in open orders.
     #[error("{open} pizzas are open, and the limit is {max}: try again later")]
     CapacityExceeded {

@@ -13,6 +13,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::OrderChange;
 use super::access::Role;
 use super::command::{Command, Directive};
 use super::item::is_plain_order;
@@ -71,7 +72,7 @@ impl Rules {
     pub const OVERDUE_ORDERS: Self = Self(8);
     /// An incident reports the orders that no oven can bake (`orders::stranded`).
     pub const STRANDED_ORDERS: Self = Self(8);
-    /// Sizes don't scale single pieces, and omitted toppings take no stock (`menu::portions`).
+    /// Sizes don't scale single pieces, and omitted toppings take no stock (`brigade_types::portions`).
     pub const EXACT_PORTIONS: Self = Self(8);
     /// A hold excuses a timeout only if it lasted long enough to explain it (`work::held`).
     pub const TIMED_HOLDS: Self = Self(8);
@@ -79,6 +80,12 @@ impl Rules {
     pub const MESSAGE_CODES: Self = Self(8);
     /// Nodes, devices and people join by invitation (`enrolment`).
     pub const ENROLMENT: Self = Self(8);
+    /// A kitchen has opening hours, and judges an order for later by the time at which it is due (`orders::opening`).
+    pub const OPENING_HOURS: Self = Self(8);
+    /// The time and the note of an order can be edited until it starts (`orders::editing`).
+    pub const ORDER_EDITS: Self = Self(8);
+    /// The kitchen keeps the recipes and settings that the backend has replaced (`backend::originals`).
+    pub const ROLLBACKS: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -230,6 +237,12 @@ predicates! {
     stores_codes: Self::MESSAGE_CODES,
     /// A `backend` token that could place orders keeps that right when the kitchen switches to this version.
     keeps_order_rights: Self(8),
+    /// A draining kitchen accepts orders for later, unless they are due soon.
+    judges_orders_by_due_time: Self::OPENING_HOURS,
+    /// The time and the note of an order can be edited.
+    edits_orders: Self::ORDER_EDITS,
+    /// The kitchen keeps the values that the backend's configuration replaces.
+    keeps_originals: Self::ROLLBACKS,
 }
 
 impl Default for Rules {
@@ -254,6 +267,11 @@ impl Command {
             Self::RecordObservation { .. } => Rules::OBSERVATIONS,
             Self::RecordReport { report, .. } if report.chamber_c.is_some() => Rules::BAKE_TEMPERATURES,
             Self::TakeAssignment(assigned) if assigned.late_ms > 0 => Rules::OVERDUE_ORDERS,
+            Self::PutHours { .. } | Self::LocalizeHours { .. } => Rules::OPENING_HOURS,
+            Self::ChangeOriginals(_) => Rules::ROLLBACKS,
+            Self::ChangeOrder { change: OrderChange::Edit(_) | OrderChange::BackendEdit { .. }, .. } => {
+                Rules::ORDER_EDITS
+            }
             Self::ChangeOrder { .. } => Rules::ORDER_CHANGES,
             Self::PlaceOrder(crate::NewOrder { ticket, ready_wall, .. })
             | Self::TakeAssignment(crate::AssignedOrder { ticket, ready_wall, .. })

@@ -16,10 +16,13 @@ use utoipa::ToSchema;
 
 use brigade_types::Ticket;
 pub use brigade_types::booking::Booking;
+use brigade_types::hours::Hours;
+use brigade_types::ticket::OrderDetails;
 use brigade_types::{Item, Millis};
 
 use super::Id;
-use super::offer::Offer;
+use super::offer::{Offer, Stock};
+use super::overview::Overview;
 
 /// Version of the exchange protocol.
 pub const EXCHANGE_VERSION: u8 = 1;
@@ -202,6 +205,19 @@ pub struct Report {
     /// Rules version that the kitchen uses. Omitted by releases before 0.3.0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rules: Option<u32>,
+    /// Throughput of all installed devices, whether they are on or off, in thousandths of a pizza per hour. Orders for later are booked
+    /// against it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub installed_milli_per_hour: Option<u64>,
+    /// Opening hours. Omitted if the kitchen is always open.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hours: Option<Hours>,
+    /// Ingredients that are left for new orders. Omitted if the kitchen counts none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stock: Option<Stock>,
+    /// The headline, questions and devices, as the kitchen's staff see them. For display only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overview: Option<Overview>,
 }
 
 /// Progress of an open order. Times are on the kitchen's wall clock, in milliseconds since 1970.
@@ -341,6 +357,9 @@ pub struct ItemChange {
     /// Precondition: the order's current items must match one of these lists. If no lists are given, the change is unconditional.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub previous: Vec<Vec<Item>>,
+    /// The new note, labels and time. Sent only to kitchens with rules version 8 or later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub details: Option<OrderDetails>,
 }
 
 /// The items of an order after a change by the client or by the staff.
@@ -353,6 +372,9 @@ pub struct ItemReport {
     /// Reason for refusing the most recently answered request, if it was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<String>,
+    /// The current note, labels and time. Omitted before rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub details: Option<Box<OrderDetails>>,
 }
 
 /// An order that the client cancelled.
@@ -379,4 +401,10 @@ pub struct Configuration {
     #[serde(default)]
     #[schema(value_type = BTreeMap<String, Value>)]
     pub settings: BTreeMap<String, serde_json::Value>,
+    /// Recipes that return to what the kitchen had before the backend first replaced them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restore_recipes: Vec<Id>,
+    /// Like `restore_recipes`, but for settings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restore_settings: Vec<String>,
 }

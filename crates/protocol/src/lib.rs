@@ -14,6 +14,7 @@ mod id;
 mod lease;
 mod observation;
 pub mod offer;
+pub mod overview;
 mod params;
 mod payload;
 pub mod signature;

@@ -1,12 +1,16 @@
 //! A recipe as shops see it. Kitchens report offers to the backend, and both publish them at `/v1/menu`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_types::dish::{Allergens, Price};
-use brigade_types::ids::{AllergenId, OptionId};
+use brigade_types::Item;
+use brigade_types::dish::{AMOUNT_MAX, Allergens, Amounts, Price, RecipeOption, RecipeSize};
+use brigade_types::ids::{AllergenId, IngredientId, OptionId};
+use brigade_types::portions::Portions;
+
+use crate::Id;
 
 /// A recipe with its choices and its availability.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -66,4 +70,48 @@ pub struct SoldOut {
     /// Present if no oven can bake the recipe. The text says why.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub no_oven: Option<String>,
+}
+
+/// The ingredients that a kitchen counts. With them, the backend can tell whether several orders fit into the same stock.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+#[schema(as = ReportedStock)]
+pub struct Stock {
+    /// Amount of each ingredient that no accepted order has reserved.
+    #[schema(value_type = BTreeMap<IngredientId, u64>)]
+    pub free: Amounts,
+    /// The backend's orders whose ingredients are already deducted from `free`.
+    #[schema(value_type = Vec<Id>)]
+    pub counted: BTreeSet<Id>,
+    /// The amounts that each recipe takes. Recipes that use no counted ingredient are omitted.
+    pub recipes: BTreeMap<Id, Consumption>,
+}
+
+/// The amounts of counted ingredients that a recipe takes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct Consumption {
+    #[schema(value_type = BTreeMap<IngredientId, u64>)]
+    pub uses: Amounts,
+    pub sizes: BTreeMap<OptionId, RecipeSize>,
+    pub options: BTreeMap<OptionId, RecipeOption>,
+}
+
+impl Stock {
+    /// Returns the amounts of counted ingredients that an item takes.
+    pub fn sum_ingredients(&self, item: &Item) -> Amounts {
+        let sum = |Consumption { uses, sizes, options }: &Consumption| {
+            Portions { uses, sizes, options }.sum_ingredients(item, true)
+        };
+        self.recipes.get(&Id::from(&item.recipe)).map(sum).unwrap_or_default()
+    }
+
+    /// Returns true if all amounts are in the ranges that a recipe allows, so that sums of them can't overflow.
+    pub fn is_within_limits(&self) -> bool {
+        self.recipes.values().all(|Consumption { uses, sizes, options }| {
+            let lists = sizes.values().map(|size| &size.uses).chain(options.values().map(|option| &option.uses));
+            let mut amounts = lists.chain([uses]).flat_map(Amounts::values);
+            amounts.all(|amount| *amount <= AMOUNT_MAX) && sizes.values().all(|size| size.uses_pct <= 1_000)
+        })
+    }
 }

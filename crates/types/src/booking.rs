@@ -19,6 +19,15 @@ const EARLY_MS_MAX: Millis = 15 * 60_000;
 /// backend transfers all scheduled orders.
 pub const PIZZAS_MAX: u64 = 5_000;
 
+/// An order for later that is due within this time depends on the kitchen's present state.
+pub const SOON_MS: Millis = 30 * 60_000;
+
+/// Returns true if an order for later needs the kitchen to be working now. Any other order for later is judged only by the time at which it
+/// is due, because devices that are off, or a kitchen that is draining for the night, say nothing about that time.
+pub fn needs_working_kitchen(due_in_ms: Millis, is_open_now: bool) -> bool {
+    due_in_ms <= SOON_MS && is_open_now
+}
+
 /// An order that is scheduled for a later time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct Booking {

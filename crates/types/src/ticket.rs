@@ -56,6 +56,20 @@ impl Ticket {
     }
 }
 
+/// The parts of an order, other than its items, that can be edited until it starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[serde(default)]
+pub struct OrderDetails {
+    /// The guest's note for the whole order.
+    pub note: String,
+    pub ticket: Ticket,
+    /// Requested ready time, in milliseconds since 1970. Null means as soon as possible.
+    pub ready_wall: Option<u64>,
+    /// Time until the order is due, in milliseconds from the time of the message.
+    #[schema(value_type = u64)]
+    pub promise_ms: Millis,
+}
+
 /// The fields that must match for a request to be treated as a retry of an order. `promise_ms` is excluded, because it is relative to the
 /// time of the request.
 #[derive(Clone, Copy, Debug)]
@@ -67,7 +81,12 @@ pub struct Content<'a> {
     pub ready_wall: Option<u64>,
 }
 
-impl Content<'_> {
+impl<'a> Content<'a> {
+    /// Returns the content with another note, other labels and another time.
+    pub fn with_details(self, details: &'a OrderDetails) -> Self {
+        Self { note: &details.note, ticket: &details.ticket, ready_wall: details.ready_wall, ..self }
+    }
+
     /// Compares `retry` with the original order, and returns the name of the first field that differs. `age_ms` is the time since the order
     /// was placed.
     pub fn find_difference(&self, retry: &Content<'_>, age_ms: Millis) -> Option<&'static str> {

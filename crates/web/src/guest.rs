@@ -10,6 +10,8 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::Fault;
 
+pub use brigade_api::backend::order::Failure;
+
 /// Maximum length of a link's base URL (`base`), in bytes. A longer link would make the QR code too dense for a phone to scan.
 const BASE_BYTES_MAX: usize = 200;
 
@@ -104,6 +106,9 @@ pub struct GuestView {
     /// Number that staff call out. May be empty.
     pub display_number: String,
     pub stage: Stage,
+    /// Why no kitchen will make the order. Present only if the main backend has given the order up.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<Failure>,
     /// Display name of each pizza.
     pub pizzas: Vec<String>,
     /// Expected completion time (RFC 3339, UTC). Null if it is unknown, or if the order is closed.

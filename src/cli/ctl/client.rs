@@ -132,7 +132,7 @@ impl Client {
         body: Option<Value>,
         key: Option<&str>,
     ) -> Result<Value, Failure> {
-        let repeatable = method == Method::GET || method == Method::PUT;
+        let repeatable = [Method::GET, Method::PUT, Method::PATCH].contains(&method);
         let (mut tried, mut refused) = (Vec::new(), None);
         for url in &self.urls {
             match self.ask(&method, url, path, body.as_ref(), key).await? {

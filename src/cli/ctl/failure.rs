@@ -148,6 +148,7 @@ fn hint(word: &str) -> Option<&'static str> {
         "sold-out" | "not-on-menu" | "unknown-option" => Some("brigade ctl menu"),
         "device-state" | "kind-changed" => Some("brigade ctl devices show ID"),
         "kitchen-out-of-order" => Some("brigade ctl devices shows which devices are down"),
+        "kitchen-closed" => Some("brigade ctl hours shows the opening hours; order for later with --ready-at"),
         "kitchen-draining" => Some("to accept orders again, run brigade ctl undrain"),
         "capacity-exceeded" => Some("brigade ctl quote RECIPE shows when an order would be ready"),
         "unknown-invitation" | "code-refused" => Some("brigade ctl invitations"),

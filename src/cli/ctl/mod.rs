@@ -23,6 +23,7 @@ mod failure;
 mod food_safety;
 mod format;
 mod holds;
+mod hours;
 mod incidents;
 mod ingredients;
 mod invitations;
@@ -126,6 +127,8 @@ pub enum Action {
     Recipes(Noun<recipes::Recipes>),
     /// Show or replace the site's settings.
     Settings(Noun<recipes::Settings>),
+    /// Show or change the opening hours.
+    Hours(Noun<hours::Hours>),
     /// List or resolve incidents that need an operator's decision.
     Incidents(Noun<incidents::Incidents>),
     /// Print the last 24 hours of food-safety records, or export or verify records.
@@ -222,6 +225,7 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Ingredients(noun) => ingredients::run(&session, noun.into_verb(), out).await,
         Action::Recipes(noun) => recipes::run(&session, noun.into_verb(), out).await,
         Action::Settings(noun) => recipes::settings(&session, noun.into_verb(), out).await,
+        Action::Hours(noun) => hours::run(&session, noun.into_verb(), out).await,
         Action::Incidents(noun) => incidents::run(&session, noun.into_verb(), out).await,
         Action::FoodSafety(noun) => food_safety::run(&session, noun.into_verb(), out).await,
         Action::Events(events) => events::run(&session, events, out).await,

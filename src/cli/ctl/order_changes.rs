@@ -18,6 +18,21 @@ pub enum Change {
     /// Replace an order's items; you must keep any pizzas already started.
     #[command(name = "change")]
     Replace(Items),
+    /// Change the time or note of an order that has not started.
+    #[command(group = clap::ArgGroup::new("edit").required(true).multiple(true))]
+    Edit {
+        /// Order ID.
+        id: String,
+        /// New time at which the order should be ready, such as 2027-03-14T19:00:00+01:00.
+        #[arg(long, value_name = "TIME", group = "edit")]
+        ready_at: Option<String>,
+        /// Make the order as soon as possible.
+        #[arg(long, group = "edit", conflicts_with = "ready_at")]
+        now: bool,
+        /// New note for the whole order; an empty text removes it.
+        #[arg(long, group = "edit")]
+        note: Option<String>,
+    },
     /// Cancel one pizza, even if it has been started.
     CancelPizza {
         /// Pizza ID, as shown by `orders show`, such as 17.2.0.
@@ -50,6 +65,10 @@ pub async fn send(session: &Session, change: Change) -> Result<Value, Failure> {
         }
         Change::Replace(Items { id, pizzas }) => {
             (Method::PUT, format!("{}/items", path(&id)), json!({ "items": pizzas.into_items() }))
+        }
+        Change::Edit { id, ready_at, now, note } => {
+            let time = (now || ready_at.is_some()).then(|| ("ready_at", json!(ready_at)));
+            (Method::PATCH, path(&id), Value::from_iter(time.into_iter().chain(note.map(|note| ("note", json!(note))))))
         }
         Change::CancelPizza { pizza, confirm } => {
             confirm.ask(&format!("cancel pizza {pizza}, and throw it away if it has been started"))?;

@@ -100,6 +100,9 @@ pub struct Details {
     /// The shop's own reference for the order.
     #[arg(long)]
     reference: Option<String>,
+    /// Kitchen that must make the order; only for the main backend.
+    #[arg(long, value_name = "ID")]
+    kitchen: Option<String>,
 }
 
 impl Details {
@@ -111,6 +114,7 @@ impl Details {
             ("display_number", self.display_number),
             ("guest_name", self.guest),
             ("reference", self.reference),
+            ("kitchen", self.kitchen),
         ];
         for (name, value) in fields.into_iter().filter(|(_, value)| value.is_some()) {
             body[name] = value.into();

@@ -92,7 +92,7 @@ fn path(id: &str) -> String {
     format!("/v1/recipes/{}", escape(id))
 }
 
-fn read(path: &Path) -> Result<Value, Failure> {
+pub(super) fn read(path: &Path) -> Result<Value, Failure> {
     let text = std::fs::read_to_string(path).map_err(|why| Failure::File { path: path.to_owned(), why })?;
     serde_json::from_str(&text).map_err(|why| Failure::File { path: path.to_owned(), why: why.into() })
 }

@@ -65,7 +65,8 @@ impl Backend {
 
     /// Starts or restarts the process. The address and database stay the same across restarts.
     pub fn run(&mut self) -> Result<()> {
-        let database = format!("sqlite://{}", self.dir.join("backend.db").display());
+        let given = self.settings.iter().find(|(key, _)| key == "BRIGADE_BACKEND_DATABASE").map(|(_, url)| url.clone());
+        let database = given.unwrap_or_else(|| format!("sqlite://{}", self.dir.join("backend.db").display()));
         let listen = self.url.trim_start_matches("http://");
         let args = ["backend", "--listen", listen, "--database", &database].map(str::to_owned);
         let settings = self.settings.iter().map(|(key, value)| (key.as_str(), value.as_str()));

@@ -5,6 +5,7 @@ pub mod fake_kitchen;
 pub mod mutation;
 pub mod pages;
 pub mod patience;
+pub mod postgres;
 pub mod process;
 pub mod python;
 pub mod receiver;

@@ -4,8 +4,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use brigade_protocol::Id;
+
 use super::place::Place;
-use crate::fields::Extensible;
+use crate::fields::{Extensible, read_nullable};
+use crate::hours::HoursView;
 
 declare! {
     define_backend_kitchen_view, derive(Deserialize);
@@ -20,6 +23,17 @@ declare! {
         /// Location of the kitchen.
         #[schema(value_type = Option<Place>)]
         pub place: Option<Extensible<Place>>,
+        /// Delivery area. Present only in the response about a single kitchen, because polygons are large.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<Object>)]
+        pub area: Option<Value>,
+        /// Groups that the kitchen belongs to.
+        #[serde(default)]
+        #[schema(required = true)]
+        pub groups: Vec<String>,
+        /// Opening hours, as last reported. Omitted if the kitchen is always open.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub hours: Option<HoursView>,
         /// Which side opens the connection.
         #[schema(value_type = Mode)]
         pub mode: Extensible<Mode>,
@@ -46,7 +60,7 @@ declare! {
     }
 }
 
-/// Registration of a kitchen.
+/// Registration of a kitchen. For a known kitchen, an omitted `name`, `place`, `area` or `groups` is kept, and null removes it.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewKitchen {
@@ -57,6 +71,14 @@ pub struct NewKitchen {
     /// Location of the kitchen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
+    /// Delivery area: `{"radius_m": 5000}`, or a GeoJSON Polygon, MultiPolygon, Feature or FeatureCollection with at most 2,000 positions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub area: Option<Value>,
+    /// Names of up to 16 groups that the kitchen belongs to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_items = 16)]
+    pub groups: Option<Vec<Id>>,
     /// `pull`: the kitchen calls the backend. `poll`: the backend calls the kitchen.
     #[serde(default)]
     pub mode: Mode,
@@ -68,6 +90,28 @@ pub struct NewKitchen {
     /// (docs/operate/access.md).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub api_token: Option<String>,
+}
+
+/// Changes to a registered kitchen. An omitted field is kept, and null removes it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct KitchenChanges {
+    /// Display name.
+    #[serde(deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 100)]
+    pub name: Option<Option<String>>,
+    /// Location of the kitchen.
+    #[serde(deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Place>)]
+    pub place: Option<Option<Place>>,
+    /// Delivery area: `{"radius_m": 5000}`, or a GeoJSON Polygon, MultiPolygon, Feature or FeatureCollection with at most 2,000 positions.
+    #[serde(deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub area: Option<Option<Value>>,
+    /// Names of up to 16 groups that the kitchen belongs to.
+    #[serde(deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<Id>>, max_items = 16)]
+    pub groups: Option<Option<Vec<Id>>>,
 }
 
 /// A URL: `http://host:port` or `https://host:port`.
@@ -103,6 +147,8 @@ pub enum KitchenState {
     /// Has not sent a report yet.
     #[default]
     Unknown,
+    /// Is outside its opening hours and has nothing to cook. Its devices may be off, and it accepts orders for later.
+    Closed,
 }
 
 impl KitchenState {
@@ -115,6 +161,7 @@ impl KitchenState {
             Self::OutOfOrder => "OUT_OF_ORDER",
             Self::Unreachable => "UNREACHABLE",
             Self::Unknown => "UNKNOWN",
+            Self::Closed => "CLOSED",
         }
     }
 

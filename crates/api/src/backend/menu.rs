@@ -1,4 +1,4 @@
-//! The combined menu of all kitchens.
+//! The menu of one kitchen, or the combined menu of several.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -14,6 +14,13 @@ pub struct MenuView {
     pub items: Vec<OfferView>,
     /// Recipes that are sold out in all open kitchens.
     pub sold_out: Vec<OfferView>,
+    /// Currency of all prices. Omitted if there are none. If the kitchens use several currencies, all prices are omitted: ask for the menu
+    /// of one kitchen or one place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+    /// Opening hours of the kitchen that the request named. Omitted if it is always open.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hours: Option<crate::hours::HoursView>,
 }
 
 /// A recipe, with its options and allergens merged across all open kitchens.
@@ -23,7 +30,8 @@ pub struct OfferView {
     pub recipe: String,
     /// Number of kitchens in which the recipe is on the menu and not sold out.
     pub kitchens: u64,
-    /// Time until this pizza would be ready in the fastest kitchen, in milliseconds (95th percentile). Null if the recipe is sold out.
+    /// Time until this pizza would be ready in the fastest kitchen, in milliseconds (95th percentile). Null if the recipe is sold out, or
+    /// if no kitchen that has it is cooking now.
     pub ready_in_ms: Option<u64>,
     #[serde(flatten, deserialize_with = "read_offer")]
     pub offer: Offer,

@@ -8,6 +8,8 @@ pub mod kitchen;
 pub mod menu;
 pub mod operation;
 pub mod order;
+pub mod overview;
 pub mod place;
+pub mod rollout;
 pub mod state;
 pub mod token;

@@ -42,15 +42,21 @@ declare! {
         pub text: String,
     }
 
-    /// A report of repeated device failures.
+    /// A report of repeated device failures, or of refused imports.
     #[derive(Debug, Serialize, ToSchema)]
     pub struct EscalationView {
         /// Escalation ID.
         pub id: u64,
-        /// ID of the kitchen.
+        /// ID of the kitchen. Empty for refused imports.
         pub kitchen: String,
-        /// ID of the device.
+        /// Display name of the kitchen.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub kitchen_name: Option<String>,
+        /// ID of the device, or the name of the platform whose orders were refused.
         pub device: String,
+        /// Why imports were refused, and what to do. Omitted for a device.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub detail: Option<String>,
         /// Number of failures.
         pub failures: u64,
         /// Time window in which the failures occurred, in milliseconds.

@@ -38,6 +38,12 @@ declare! {
         pub classic_status: Keyword,
         /// Kitchen that is handling the order, or that completed it.
         pub kitchen: Option<String>,
+        /// Display name of that kitchen.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub kitchen_name: Option<String>,
+        /// Kitchen that the client named. Such an order never moves to another kitchen.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub requested_kitchen: Option<String>,
         /// Number of times that the order has been assigned to a kitchen.
         pub assignment: u64,
         /// True if the client has asked to cancel the order. The order is not necessarily cancelled, because the kitchen may already have
@@ -45,6 +51,10 @@ declare! {
         pub cancel_requested: bool,
         /// Reason for the order's cancellation or failure, or the reason why a kitchen returned it.
         pub reason: Option<String>,
+        /// Why no kitchen will make the order. Present only if the backend has given the order up; `reason` has the details.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<Failure>)]
+        pub failure: Option<Extensible<Failure>>,
         /// One item for each pizza.
         #[schema(value_type = Vec<Item>)]
         pub items: Vec<Extensible<Item>>,
@@ -73,10 +83,10 @@ declare! {
         pub ready_at_p95: Option<String>,
         /// True if the order is scheduled for later and is not yet due to start.
         pub scheduled: bool,
-        /// Replacement items that the client has requested. Present only until the kitchen answers.
+        /// The items in the client's latest change or edit. Present only until the kitchen answers.
         #[schema(value_type = Option<Vec<Item>>)]
         pub requested_items: Option<Vec<Extensible<Item>>>,
-        /// Reason why the last request to change the items was refused.
+        /// Reason why the last change or edit was refused.
         pub change_refused: Option<String>,
         /// Location of the customer.
         #[schema(value_type = Option<Place>)]
@@ -133,6 +143,34 @@ declare! {
     pub struct HistoryView {
         /// Changes, oldest first.
         pub items: Vec<RevisionView>,
+    }
+}
+
+/// The reason why the backend gave up an order that it had accepted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = FailureWord)]
+pub enum Failure {
+    /// An item is sold out or no longer offered.
+    SoldOut,
+    /// The kitchen is closed at the time of the order.
+    Closed,
+    /// No kitchen that could serve the order is working, or they have refused it.
+    NoKitchen,
+}
+
+impl Failure {
+    /// Returns the name used on the wire.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::SoldOut => "sold_out",
+            Self::Closed => "closed",
+            Self::NoKitchen => "no_kitchen",
+        }
+    }
+
+    pub fn from_word(word: &str) -> Option<Self> {
+        [Self::SoldOut, Self::Closed, Self::NoKitchen].into_iter().find(|failure| failure.as_str() == word)
     }
 }
 

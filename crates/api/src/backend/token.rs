@@ -18,6 +18,9 @@ declare! {
         /// Role of the token.
         #[schema(value_type = Role)]
         pub role: Extensible<Role>,
+        /// Group of kitchens to which the token is limited.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub group: Option<String>,
         /// Time when the token was added.
         pub added_at: String,
         /// Name of the person or program that added the token; empty if unknown.
@@ -62,6 +65,9 @@ pub struct NewTokenBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1_000, maximum = 315_360_000_000_u64)]
     pub life_ms: Option<u64>,
+    /// Limits an operator's token to the kitchens of this group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<brigade_protocol::Id>,
 }
 
 /// Role of a new token.

@@ -34,11 +34,13 @@ pub async fn guard(
     let (mut parts, body) = request.into_parts();
     let caller = authenticate(&backend, &parts).await?;
     parts.extensions.insert(caller.clone());
+    let is_allowed = super::groups::check_operation(&caller, action, &mut parts).await;
     if parts.method.is_safe() {
+        is_allowed?;
         return Ok(next.run(Request::from_parts(parts, body)).await);
     }
     let mut entry = describe_request(&caller, action, &mut parts).await;
-    let response = match Word::of_headers(&parts.headers).add_to(&mut entry) {
+    let response = match is_allowed.and_then(|()| Word::of_headers(&parts.headers).add_to(&mut entry)) {
         Ok(()) => {
             parts.extensions.insert(entry.clone());
             next.run(Request::from_parts(parts, body)).await
@@ -73,7 +75,8 @@ pub async fn check_again(backend: &Backend, caller: &Caller) -> Result<(), Probl
 /// Returns the response's problem type if the refusal should be recorded in the audit log. Requests to the exchange and quote endpoints are
 /// routine, so their refusals are recorded only if permission was denied.
 fn find_refusal(action: &str, response: &Response) -> Option<Kind> {
-    let is_routine = matches!(action, "exchange" | "quote_order") && response.status() != StatusCode::FORBIDDEN;
+    let is_routine =
+        matches!(action, "exchange" | "quote_order" | "preview_rollout") && response.status() != StatusCode::FORBIDDEN;
     response.extensions().get().copied().filter(|_| response.status().is_client_error() && !is_routine)
 }
 

@@ -101,6 +101,7 @@ fn view(backend: &Backend, row: &OrderRow) -> GuestView {
             Status::Collected => Stage::Collected,
             Status::Cancelled | Status::Failed => Stage::Cancelled,
         },
+        failure: row.failure,
         pizzas: row.body.items.iter().map(name).collect(),
         expected_at: forecast.p50_wall.max(requested).map(rfc3339),
         replicas: Vec::new(),

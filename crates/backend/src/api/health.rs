@@ -73,8 +73,8 @@ pub async fn metrics(State(backend): State<Backend>) -> Result<impl IntoResponse
 impl Backend {
     fn kitchens_by_state(&self) -> std::collections::BTreeMap<String, u64> {
         let (directory, now) = (self.directory(), self.now());
-        directory.rows().fold(std::collections::BTreeMap::new(), |mut counts, row| {
-            let state = directory.state_of(row, self.options(), now);
+        directory.list(self.options(), now).fold(std::collections::BTreeMap::new(), |mut counts, kitchen| {
+            let state = kitchen.find_status(now.wall);
             *counts.entry(state.as_str().to_ascii_lowercase()).or_default() += 1;
             counts
         })

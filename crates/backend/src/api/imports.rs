@@ -9,30 +9,25 @@ use serde::Deserialize;
 use serde_json::Value;
 use utoipa::IntoParams;
 
-use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
 use super::extract::{Client, Id, Json, Query};
+use super::items::show_edited;
 use super::orders::find;
 use super::problems::{Kind, Problem};
 use super::views::OrderView;
-use crate::import::{Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order};
-use crate::orders::new_order::NewOrder;
+use crate::import::{
+    Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order, read_origin,
+};
+use crate::orders::importing::{ImportRefusal, Imported, Source};
 use crate::store::{AuditEntry, OrderRow};
 use crate::{Backend, CancelError};
-
-/// If a pre-order is due within this time, the kitchen starts it immediately. Platforms often send pre-orders only shortly before they are
-/// due.
-const IMMINENT_MS: u64 = 30 * 60_000;
-/// Minimum `promise_ms` for a pre-order that is started immediately. With a tighter deadline, the order could be refused because no kitchen
-/// can meet it.
-const PROMISE_MS_MIN: u64 = 10 * 60_000;
 
 /// `POST /v1/imports/{id}`: places or cancels an order, using another platform's format.
 ///
 /// The body is an order notification from Deliverect, a RetrieveOrder response from Square, or a `GET /api/orders/{id}` response from
 /// TastyIgniter. The order's ID is derived from the token's name and the platform's order ID, so it is safe to repeat a request. A repeated
-/// request with different content is refused; use `PUT /v1/orders/{id}/items` to change an order.
+/// request with different content edits the order. The order is made in the kitchen that its location is mapped to.
 #[utoipa::path(
     post,
     path = "/v1/imports/{id}",
@@ -43,6 +38,7 @@ const PROMISE_MS_MIN: u64 = 10 * 60_000;
     responses(
         (status = 201, body = OrderView, description = "The order was placed."),
         (status = 200, body = OrderView, description = "The order already exists, or its cancellation was requested."),
+        (status = 202, body = OrderView, description = "The order was edited on the platform, and its kitchen has yet to confirm the edit."),
         (
             status = 204,
             description = "There is nothing to make. The order is a draft, is unpaid or finished, contains only ignored products, or was cancelled before it was imported.",
@@ -50,7 +46,8 @@ const PROMISE_MS_MIN: u64 = 10 * 60_000;
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::OrderEnded,
-        Kind::CapacityExceeded, Kind::NoKitchen, Kind::PointOfNoReturn,
+        Kind::CapacityExceeded, Kind::NoKitchen, Kind::PointOfNoReturn, Kind::UnmappedLocation, Kind::KitchenClosed, Kind::OrderState,
+        Kind::NoSuchKitchen,
     ]))),
 )]
 pub async fn import(
@@ -60,46 +57,27 @@ pub async fn import(
     Id(platform): Id<Platform>,
     Json(payload): Json<Value>,
 ) -> Result<Response, Problem> {
-    let Import { key, intent } =
-        import_order(platform, &payload, backend.options().imports.get(&platform).unwrap_or(&Mapping::default()))?;
+    let none = Mapping::default();
+    let mapping = backend.options().imports.get(&platform).unwrap_or(&none);
+    let Import { key, intent } = import_order(platform, &payload, mapping)?;
     let owner = client.holder.owner();
     let id = derive_id(&key, &owner);
     let entry = AuditEntry { object: format!("orders/{id}"), ..entry };
     match intent {
-        Intent::Place(body) => place(&backend, id, *body, &owner, entry.with_detail(key)).await,
+        Intent::Place(body) => {
+            let source = Source { platform, mapping, owner: &owner, origin: read_origin(platform, &payload) };
+            Ok(match backend.import(&source, id, *body, entry.with_detail(key)).await? {
+                Imported::Placed(row) => show_order(&backend, StatusCode::CREATED, &row),
+                Imported::Known(row) => show_edited(&backend, &row).into_response(),
+                Imported::Nothing => StatusCode::NO_CONTENT.into_response(),
+            })
+        }
         Intent::Ignore => Ok(StatusCode::NO_CONTENT.into_response()),
         Intent::Cancel => match backend.cancel_for(&client.holder, &id, entry.with_detail("cancellation")).await {
             Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
             cancelled => Ok(show_order(&backend, StatusCode::OK, &cancelled?)),
         },
     }
-}
-
-async fn place(
-    backend: &Backend,
-    id: protocol::Id,
-    mut body: NewOrder,
-    owner: &str,
-    entry: AuditEntry,
-) -> Result<Response, Problem> {
-    let (known, now) = (backend.store().order(&id).await?, wall_ms());
-    if body.items.is_empty() && known.is_none() {
-        return Ok(StatusCode::NO_CONTENT.into_response());
-    }
-    // A retry must be treated the same way as the original request. If the order was imminent when it was first placed, it was stored
-    // without `ready_at`. An existing order is therefore treated as imminent only if it has no `ready_at`.
-    let is_imminent = |wall: u64| match &known {
-        Some(row) => row.body.ready_at.is_none() && wall <= now + IMMINENT_MS,
-        None => wall.abs_diff(now) <= IMMINENT_MS,
-    };
-    if let Some(time) = body.ready_at.take_if(|time| is_imminent(time.0)) {
-        body.promise_ms = time.0.saturating_sub(now).max(PROMISE_MS_MIN);
-    }
-    if let Some(fault) = body.fault() {
-        return Err(Problem::new(Kind::Invalid, fault));
-    }
-    let (row, is_new) = backend.place(id, body, owner, entry).await?;
-    Ok(show_order(backend, if is_new { StatusCode::CREATED } else { StatusCode::OK }, &row))
 }
 
 /// Derives an order ID from the owner and the platform's order key. The owner is included because each shop installation numbers its orders
@@ -147,5 +125,17 @@ pub async fn export(
 impl From<ImportError> for Problem {
     fn from(error: ImportError) -> Self {
         Self::new(Kind::Invalid, error)
+    }
+}
+
+impl From<ImportRefusal> for Problem {
+    fn from(refusal: ImportRefusal) -> Self {
+        match refusal {
+            ImportRefusal::Invalid(why) => Self::new(Kind::Invalid, why),
+            ImportRefusal::Unmapped(why) => Self::new(Kind::UnmappedLocation, why),
+            ImportRefusal::Place(error) => error.into(),
+            ImportRefusal::Change(error) => error.into(),
+            ImportRefusal::Store(error) => error.into(),
+        }
     }
 }

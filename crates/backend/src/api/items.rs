@@ -1,13 +1,14 @@
-//! Endpoint to change the items of an order.
+//! Endpoints to edit an order, and to change its items.
 
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json as JsonBody};
 
-use crate::Backend;
 use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
+use crate::{Backend, OrderEdit};
 use brigade_api::backend::order::ItemsBody;
+use brigade_api::kitchen::placing::EditBody;
 use brigade_protocol as protocol;
 
 use super::extract::{Client, Id, Json};
@@ -31,7 +32,7 @@ use super::views::OrderView;
         ),
         (status = 200, body = OrderView, description = "The order's items match the request. No change is pending."),
     ),
-    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut]))),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen]))),
 )]
 pub async fn replace_items(
     State(backend): State<Backend>,
@@ -45,20 +46,52 @@ pub async fn replace_items(
     {
         return Err(Problem::new(Kind::Invalid, fault));
     }
-    let row = find(&backend, &client, &id).await?;
-    backend.check_added_items(&row, &body.items)?;
-    if row.standing.owner().is_some_and(|kitchen| !backend.supports_changes(kitchen)) {
-        return Err(refuse(&row, "its kitchen must be upgraded before it can change orders"));
-    }
-    let (row, refusal) = backend.request_items(&id, body.items, body.previous_items, entry).await?;
-    if let Some(hint) = refusal {
-        return Err(refuse(&row, hint));
-    }
-    let status = if row.find_pending_change().is_some() { StatusCode::ACCEPTED } else { StatusCode::OK };
-    Ok((status, JsonBody(OrderView::of(&row, &backend))))
+    let edit = OrderEdit { items: Some(body.items), previous_items: body.previous_items, ..OrderEdit::default() };
+    let row = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await?;
+    Ok(show_edited(&backend, &row))
 }
 
-fn refuse(row: &OrderRow, hint: &str) -> Problem {
-    let state = row.standing.state.as_str();
-    Problem::new(Kind::OrderState, format!("order {} is {state}: {hint}", row.id)).with("order_status", state)
+/// `PATCH /v1/orders/{id}`: asks the kitchen to edit the time, the note or the items of an order.
+///
+/// The time and the note can be edited until the first pizza is started. The order stays in its kitchen.
+#[utoipa::path(
+    patch,
+    path = "/v1/orders/{id}",
+    operation_id = "edit_order",
+    tag = "orders",
+    params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
+    request_body = EditBody,
+    responses(
+        (
+            status = 202,
+            body = OrderView,
+            description = "The edit is awaiting the kitchen's confirmation. Poll the order until `requested_items` is null.",
+        ),
+        (status = 200, body = OrderView, description = "The order matches the request. No edit is pending."),
+    ),
+    extensions(("x-problems" = json!([
+        Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenClosed,
+        Kind::CapacityExceeded, Kind::NoKitchen,
+    ]))),
+)]
+pub async fn edit(
+    State(backend): State<Backend>,
+    Client(client): Client,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<protocol::Id>,
+    Json(EditBody { items, note, ready_at }): Json<EditBody>,
+) -> Result<(StatusCode, JsonBody<OrderView>), Problem> {
+    let note_fault = note.as_deref().and_then(|note| protocol::item::check_note(note).err());
+    if let Some(fault) = note_fault.or_else(|| NewOrder::find_item_fault(items.as_ref()?)) {
+        return Err(Problem::new(Kind::Invalid, fault));
+    }
+    let ready_wall = ready_at.map(|time| time.map(|time| time.0));
+    let edit = OrderEdit { items, note, ready_wall, ..OrderEdit::default() };
+    let row = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await?;
+    Ok(show_edited(&backend, &row))
+}
+
+pub(super) fn show_edited(backend: &Backend, row: &OrderRow) -> (StatusCode, JsonBody<OrderView>) {
+    let view = OrderView::of(row, backend);
+    (if view.requested_items.is_some() { StatusCode::ACCEPTED } else { StatusCode::OK }, JsonBody(view))
 }

@@ -1,31 +1,48 @@
-//! Endpoints to manage kitchens and their tokens, and to read the menu and statistics.
-
-use std::collections::BTreeMap;
+//! Endpoints to manage kitchens and their tokens.
 
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
+use serde::{Deserialize, Deserializer};
+use serde_json::{Map, Value};
 
 use crate::access::Caller;
 use crate::invitations::ConnectError;
-use crate::orders::routing::KitchenState;
 use crate::store::{self, AuditEntry, Holder, KitchenRow, Mode, Registration, Role};
 use crate::{Backend, check_new_id};
-use brigade_api::backend::kitchen::{KitchenTokenView, NewKitchen};
-use brigade_api::backend::menu::{MenuView, OfferView};
-use brigade_api::backend::operation::StatisticsView;
+use brigade_api::backend::kitchen::{KitchenChanges, KitchenTokenView, NewKitchen};
 use brigade_protocol as protocol;
 
-use brigade_web::Items;
+use brigade_web::{FieldError, Items};
 
-use super::extract::{Client, Id, Json, Operator, require_root};
+use super::extract::{Id, Json, Operator, require_root};
 use super::problems::{Kind, Problem};
 use super::tokens::NO_STORE;
 use super::views::KitchenView;
 
-/// `PUT /v1/kitchens/{id}`: registers a kitchen and returns 201 with its token. If the kitchen already exists, updates its registration and
-/// leaves its token unchanged.
+/// A registration, together with the fields that it sets or removes. `NewKitchen` alone can't tell null from an omitted field.
+pub struct Registering(NewKitchen, KitchenChanges);
+
+impl<'de> Deserialize<'de> for Registering {
+    fn deserialize<D: Deserializer<'de>>(input: D) -> Result<Self, D::Error> {
+        let fields = Map::<String, Value>::deserialize(input)?;
+        let new = NewKitchen::deserialize(&fields).map_err(serde::de::Error::custom)?;
+        let is_given = |name| fields.contains_key(name);
+        let changes = KitchenChanges {
+            name: is_given("name").then(|| new.name.clone()),
+            place: is_given("place").then_some(new.place),
+            area: is_given("area").then(|| new.area.clone()),
+            groups: is_given("groups").then(|| new.groups.clone()),
+        };
+        Ok(Self(new, changes))
+    }
+}
+
+/// `PUT /v1/kitchens/{id}`: registers a kitchen and returns 201 with its token.
+///
+/// If the kitchen already exists, updates its registration and leaves its token unchanged. An omitted `name`, `place`, `area` or `groups`
+/// is kept.
 #[utoipa::path(
     put,
     path = "/v1/kitchens/{id}",
@@ -43,43 +60,64 @@ pub async fn put(
     Operator(operator): Operator,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-    Json(new): Json<NewKitchen>,
+    Json(Registering(new, changes)): Json<Registering>,
 ) -> Result<Response, Problem> {
-    if let Some(fault) = fault(&new) {
-        return Err(Problem::new(Kind::Invalid, fault));
-    }
-    if backend.store().kitchen(&id).await?.is_none() {
-        check_new_id(&id)?;
-        require_root(&operator)?;
-    }
-    let registration = Registration {
-        id: id.clone(),
-        name: new.name.unwrap_or_else(|| id.to_string()),
-        place: new.place,
-        mode: new.mode,
-        urls: new.urls,
-        api_token: new.api_token.unwrap_or_default(),
+    check_connection(&new)?;
+    let (name, place) = match backend.store().kitchen(&id).await? {
+        Some(known) => (known.registration.name, known.registration.place),
+        None => {
+            check_new_id(&id)?;
+            require_root(&operator)?;
+            (id.to_string(), None)
+        }
     };
-    if backend.register(registration, entry.clone()).await? && operator.is_root() {
+    let (mode, urls, api_token) = (new.mode, new.urls, new.api_token.unwrap_or_default());
+    let registration = Registration { id: id.clone(), name, place, mode, urls, api_token };
+    if backend.register_with(registration, changes, entry.clone()).await? && operator.is_root() {
         let token = backend.renew_token(&id, entry).await?;
         return Ok((StatusCode::CREATED, NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token }))
             .into_response());
     }
-    Ok(JsonBody(backend.kitchen_view(&find(&backend, &id).await?).await?).into_response())
+    Ok(JsonBody(backend.kitchen_view(&id).await?).into_response())
 }
 
-fn fault(new: &NewKitchen) -> Option<String> {
+fn check_connection(new: &NewKitchen) -> Result<(), FieldError> {
     let is_url = |url: &String| url.starts_with("http://") || url.starts_with("https://");
     if let Some(url) = new.urls.iter().find(|url| !is_url(url)) {
-        return Some(format!("urls contains {url:?}: use http://host:port"));
+        return Err(FieldError::new("urls", format!("{url:?} is not a URL: use http://host:port")));
     }
     if new.mode == Mode::Poll && new.urls.is_empty() {
-        return Some("poll mode requires urls: list the kitchen's replicas as http://host:port".to_owned());
+        return Err(FieldError::new(
+            "urls",
+            "poll mode requires them: list the kitchen's replicas as http://host:port",
+        ));
     }
-    if new.name.as_ref().is_some_and(|name| name.chars().count() > 100) {
-        return Some("name is too long: use at most 100 characters".to_owned());
+    Ok(())
+}
+
+/// `PATCH /v1/kitchens/{id}`: changes a kitchen's name, place, delivery area or groups, and leaves its connection as it is.
+#[utoipa::path(
+    patch,
+    path = "/v1/kitchens/{id}",
+    operation_id = "change_kitchen",
+    tag = "kitchens",
+    params(("id" = protocol::Id, Path, description = "Kitchen ID.")),
+    request_body = KitchenChanges,
+    responses((status = 200, body = KitchenView)),
+    extensions(("x-problems" = json!([Kind::UnknownKitchen]))),
+)]
+pub async fn change(
+    State(backend): State<Backend>,
+    Operator(operator): Operator,
+    Extension(entry): Extension<AuditEntry>,
+    Id(id): Id<protocol::Id>,
+    Json(changes): Json<KitchenChanges>,
+) -> Result<JsonBody<KitchenView>, Problem> {
+    if operator.group().is_some() && changes.groups.is_some() {
+        return Err(Problem::new(Kind::Forbidden, "a token for one group can't change groups: omit groups"));
     }
-    new.place.and_then(|place| place.fault())
+    backend.change_kitchen(find(&backend, &id).await?.registration, changes, entry).await?;
+    Ok(JsonBody(backend.kitchen_view(&id).await?))
 }
 
 /// `POST /v1/kitchens/{id}/token`: issues a new token for a kitchen and revokes the previous ones.
@@ -166,7 +204,7 @@ pub async fn retire(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// `GET /v1/kitchens`: lists all kitchens.
+/// `GET /v1/kitchens`: lists all kitchens with their whole reports. For a large chain, use `/v1/overview`.
 #[utoipa::path(
     get,
     path = "/v1/kitchens",
@@ -176,10 +214,11 @@ pub async fn retire(
 )]
 pub async fn list(
     State(backend): State<Backend>,
-    Operator(_): Operator,
+    Operator(operator): Operator,
 ) -> Result<JsonBody<Items<KitchenView>>, Problem> {
-    let rows = backend.store().kitchens().await?;
-    Ok(JsonBody(Items { items: backend.kitchen_views(&rows).await? }))
+    let mut rows = backend.store().kitchens().await?;
+    rows.retain(|row| operator.covers(&row.registration.id));
+    Ok(JsonBody(Items { items: backend.kitchen_views(rows).await? }))
 }
 
 /// `GET /v1/kitchens/{id}`: shows one kitchen.
@@ -197,81 +236,29 @@ pub async fn show(
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<KitchenView>, Problem> {
-    Ok(JsonBody(backend.kitchen_view(&find(&backend, &id).await?).await?))
-}
-
-/// `GET /v1/menu`: lists the recipes that can currently be ordered.
-#[utoipa::path(
-    get,
-    path = "/v1/menu",
-    operation_id = "show_menu",
-    tag = "orders",
-    responses((status = 200, body = MenuView)),
-)]
-pub async fn menu(State(backend): State<Backend>, Client(_): Client) -> JsonBody<MenuView> {
-    let mut items: BTreeMap<String, OfferView> = BTreeMap::new();
-    let (directory, now) = (backend.directory(), backend.now());
-    for row in directory.rows() {
-        let is_open =
-            matches!(directory.state_of(row, backend.options(), now), KitchenState::Normal | KitchenState::Degraded);
-        let quotes = row.report.iter().filter(|_| is_open).flat_map(|report| &report.quotes);
-        for (recipe, quote) in quotes {
-            let offer = row.report.as_ref().and_then(|report| report.menu.get(recipe)).cloned().unwrap_or_default();
-            let new = || OfferView { recipe: recipe.to_string(), kitchens: 0, ready_in_ms: None, offer: offer.clone() };
-            let item = items.entry(recipe.to_string()).or_insert_with(new);
-            if offer.sold_out.is_none() {
-                item.kitchens += 1;
-                item.ready_in_ms = Some(quote.p95_ms.min(item.ready_in_ms.unwrap_or(u64::MAX)));
-            }
-            crate::orders::offers::merge_offer(&mut item.offer, offer);
-        }
-    }
-    let (items, sold_out) = items.into_values().partition(|item| item.kitchens > 0);
-    JsonBody(MenuView { items, sold_out })
-}
-
-/// `GET /v1/statistics`: shows the backend and kitchen counters.
-#[utoipa::path(
-    get,
-    path = "/v1/statistics",
-    operation_id = "show_statistics",
-    tag = "operation",
-    responses((status = 200, body = StatisticsView)),
-)]
-pub async fn statistics(
-    State(backend): State<Backend>,
-    Operator(_): Operator,
-) -> Result<JsonBody<StatisticsView>, Problem> {
-    let orders = backend.store().orders_by_state().await?;
-    let mut kitchens = BTreeMap::new();
-    let mut sum: BTreeMap<String, u64> = BTreeMap::new();
-    for row in backend.store().kitchens().await? {
-        let counts = row.report.map(|report| report.statistics).unwrap_or_default();
-        for (name, count) in &counts {
-            let total = sum.entry(name.clone()).or_default();
-            *total = total.saturating_add(*count);
-        }
-        kitchens.insert(row.registration.id.to_string(), counts);
-    }
-    let orders = orders.into_iter().map(|(state, count)| (state.as_str().to_ascii_lowercase(), count)).collect();
-    Ok(JsonBody(StatisticsView { orders, sum, kitchens }))
+    Ok(JsonBody(backend.kitchen_view(&id).await?))
 }
 
 impl Backend {
-    async fn kitchen_view(&self, row: &KitchenRow) -> Result<KitchenView, Problem> {
-        let mut views = self.kitchen_views(std::slice::from_ref(row)).await?;
-        Ok(views.remove(0))
+    async fn kitchen_view(&self, id: &protocol::Id) -> Result<KitchenView, Problem> {
+        let area = self.store().profiles(Some(id)).await?.remove(id).and_then(|profile| profile.area);
+        let mut views = self.kitchen_views(vec![find(self, id).await?]).await?;
+        Ok(KitchenView { area: area.map(|area| area.source().clone()), ..views.pop().ok_or_else(|| unknown(id))? })
     }
 
-    async fn kitchen_views(&self, rows: &[KitchenRow]) -> Result<Vec<KitchenView>, Problem> {
+    /// Describes kitchens whose rows have just been read. The rows also bring the directory up to date.
+    async fn kitchen_views(&self, rows: Vec<KitchenRow>) -> Result<Vec<KitchenView>, Problem> {
+        let ids: Vec<protocol::Id> = rows.iter().map(|row| row.registration.id.clone()).collect();
+        for row in rows {
+            self.cache_kitchen(row).await?;
+        }
         let open = self.store().open_escalations().await?;
         let (directory, now) = (self.directory(), self.now());
-        let view = |row: &KitchenRow| {
-            let id = &row.registration.id;
-            let state = directory.state_of(row, self.options(), now);
-            KitchenView::of(row, state, directory.version_for(id), open.get(id).copied().unwrap_or(0))
+        let view = |id| {
+            let kitchen = directory.find(id, self.options(), now)?;
+            Some(KitchenView::of(&kitchen, now.wall, directory.version_for(id), open.get(id).copied().unwrap_or(0)))
         };
-        Ok(rows.iter().map(view).collect())
+        Ok(ids.iter().filter_map(view).collect())
     }
 }
 

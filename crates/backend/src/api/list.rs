@@ -62,6 +62,7 @@ pub async fn list(
     let filter = OrderFilter {
         states: states(query.status.as_deref().unwrap_or("all"))?,
         owner: client.holder.scope(),
+        group: client.group().map(|group| (group.clone(), client.holder.owner())),
         kitchen: query.kitchen.map(|k| id(&k)).transpose()?,
         before: query.cursor.map(|c| before(&c)).transpose()?,
         limit: limit as u32,

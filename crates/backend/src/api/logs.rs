@@ -25,9 +25,10 @@ brigade_api::define_backend_log_page!();
 )]
 pub async fn list(
     State(backend): State<Backend>,
-    Operator(_): Operator,
+    Operator(operator): Operator,
     Query(filter): Query<LogFilter>,
 ) -> Result<JsonBody<LogPage>, Problem> {
+    super::groups::check_kitchen(&operator, filter.kitchen.parse().ok().as_ref())?;
     if filter.limit.is_some_and(|limit| !(1..=1_000).contains(&limit)) {
         return Err(Problem::new(Kind::BadQuery, "limit must be between 1 and 1000"));
     }

@@ -11,6 +11,7 @@ mod escalations;
 mod exchange;
 mod extract;
 mod follow;
+mod groups;
 mod guard;
 mod guest;
 mod health;
@@ -19,10 +20,13 @@ mod items;
 mod kitchens;
 mod list;
 mod logs;
+mod menu;
 mod orders;
+mod overview;
 mod page;
 pub mod problems;
 mod requester;
+mod rollouts;
 mod settings;
 mod tokens;
 mod views;
@@ -85,7 +89,7 @@ impl Backend {
 
 fn described() -> OpenApiRouter<Backend> {
     OpenApiRouter::with_openapi(Description::openapi())
-        .routes(routes!(orders::place, orders::show, orders::withdraw))
+        .routes(routes!(orders::place, orders::show, items::edit, orders::withdraw))
         .routes(routes!(orders::create, list::list))
         .routes(routes!(orders::cancel))
         .routes(routes!(items::replace_items))
@@ -97,18 +101,24 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(orders::quote))
         .routes(routes!(imports::import))
         .routes(routes!(imports::export))
-        .routes(routes!(kitchens::menu))
+        .routes(routes!(menu::show))
+        .routes(routes!(overview::show))
         .routes(routes!(kitchens::list))
-        .routes(routes!(kitchens::put, kitchens::show, kitchens::retire))
+        .routes(routes!(kitchens::put, kitchens::change, kitchens::show, kitchens::retire))
         .routes(routes!(kitchens::renew_token))
         .routes(routes!(kitchens::connect))
         .routes(routes!(exchange::exchange))
         .routes(routes!(settings::show, settings::put))
         .routes(routes!(settings::show_for, settings::put_for))
+        .routes(routes!(rollouts::preview))
+        .routes(routes!(rollouts::list))
+        .routes(routes!(rollouts::put, rollouts::show))
+        .routes(routes!(rollouts::release))
+        .routes(routes!(rollouts::roll_back))
         .routes(routes!(logs::list))
         .routes(routes!(escalations::list))
         .routes(routes!(escalations::acknowledge))
-        .routes(routes!(kitchens::statistics))
+        .routes(routes!(overview::statistics))
         .routes(routes!(tokens::list, tokens::add))
         .routes(routes!(tokens::revoke))
         .routes(routes!(webhooks::list))

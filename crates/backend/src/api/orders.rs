@@ -19,6 +19,7 @@ use brigade_protocol as protocol;
 
 use super::extract::{Client, Id, Json, MaybeJson, Operator, Query, key_of};
 use super::follow;
+use super::groups::check_kitchen;
 use super::problems::{Kind, Problem};
 use super::requester::Word;
 use super::views::{OrderView, RevisionView};
@@ -37,7 +38,7 @@ use super::views::{OrderView, RevisionView};
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
-        Kind::OrderEnded,
+        Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed,
     ]))),
 )]
 pub async fn place(
@@ -51,6 +52,7 @@ pub async fn place(
     if let Some(fault) = body.fault() {
         return Err(Problem::new(Kind::Invalid, fault));
     }
+    check_kitchen(&client, body.kitchen.as_ref())?;
     let (row, created) = backend.place(id, body, &client.holder.owner(), entry).await?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = (status, JsonBody(OrderView::of(&row, &backend))).into_response();
@@ -75,7 +77,7 @@ pub async fn place(
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::NoKitchen,
-        Kind::OrderEnded,
+        Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed,
     ]))),
 )]
 pub async fn create(
@@ -151,6 +153,10 @@ pub async fn cancel(
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<OrderView>, Problem> {
     said.add_to(&mut entry)?;
+    // An operator's early cancellation applies to every client's order, so a token for one group can't leave one.
+    if client.group().is_some() {
+        find(&backend, &client, &id).await?;
+    }
     let row = backend.cancel_for(&client.holder, &id, entry).await?;
     Ok(JsonBody(OrderView::of(&row, &backend)))
 }
@@ -215,9 +221,9 @@ pub async fn decide(
     Json(said): Json<DecisionBody>,
 ) -> Result<JsonBody<OrderView>, Problem> {
     Word { actor: said.actor, reason: said.reason }.add_to(&mut entry)?;
+    let row = find(&backend, &operator, &id).await?;
     let row = match said.decision {
         DecisionWord::Wait => {
-            let row = find(&backend, &operator, &id).await?;
             backend.store().record(entry.with_detail("wait")).await?;
             row
         }
@@ -254,19 +260,26 @@ fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
     tag = "orders",
     request_body = NewOrder,
     responses((status = 200, body = QuoteView)),
-    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen]))),
+    extensions(("x-problems" = json!([
+        Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen, Kind::NoSuchKitchen,
+        Kind::OutOfReach, Kind::KitchenClosed,
+    ]))),
 )]
 pub async fn quote(
     State(backend): State<Backend>,
-    Client(_): Client,
+    Client(client): Client,
     Json(body): Json<NewOrder>,
 ) -> Result<JsonBody<QuoteView>, Problem> {
     if let Some(fault) = body.fault() {
         return Err(Problem::new(Kind::Invalid, fault));
     }
+    check_kitchen(&client, body.kitchen.as_ref())?;
     let choice = backend.quote(&body).await?;
-    let numbers = choice.why.numbers;
-    let from_now = |ms| brigade_web::rfc3339(wall_ms().saturating_add(ms));
+    let (mut numbers, wall) = (choice.why.numbers, wall_ms());
+    // An order for later is not made before its time.
+    let due_in_ms = body.ready_wall().map_or(0, |ready_wall| ready_wall.saturating_sub(wall));
+    (numbers.ready_p50_ms, numbers.ready_ms) = (numbers.ready_p50_ms.max(due_in_ms), numbers.ready_ms.max(due_in_ms));
+    let from_now = |ms| brigade_web::rfc3339(wall.saturating_add(ms));
     Ok(JsonBody(QuoteView {
         kitchen: choice.kitchen.to_string(),
         ready_in_p50_ms: numbers.ready_p50_ms,
@@ -282,8 +295,7 @@ pub async fn quote(
 
 /// Looks up an order. If the order belongs to another client, fails with the same 404 as if it did not exist.
 pub(super) async fn find(backend: &Backend, caller: &Caller, id: &protocol::Id) -> Result<OrderRow, Problem> {
-    let is_visible = |row: &OrderRow| caller.holder.scope().is_none_or(|owner| owner == row.client);
-    backend.store().order(id).await?.filter(is_visible).ok_or_else(|| unknown(id))
+    backend.store().order(id).await?.filter(|row| caller.may_see(row)).ok_or_else(|| unknown(id))
 }
 
 pub(super) fn unknown(id: &protocol::Id) -> Problem {

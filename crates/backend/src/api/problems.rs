@@ -5,10 +5,11 @@ use axum::http::HeaderValue;
 use axum::http::header::WWW_AUTHENTICATE;
 use serde_json::json;
 
+use crate::configuration::ConfigurationError;
 use crate::exchange::ExchangeError;
-use crate::{CancelError, Error, PlaceError, ReservedId, TokenError};
+use crate::{CancelError, ChangeError, Error, PlaceError, RegisterError, ReservedId, TokenError};
 use brigade_web::access::Denial;
-use brigade_web::problems;
+use brigade_web::{FieldError, problems};
 
 problems! {
     /// The body is not valid JSON.
@@ -39,6 +40,12 @@ problems! {
     UnknownWebhook = 404 "unknown-webhook" "Unknown webhook",
     /// The webhook's log has no delivery with this number.
     UnknownDelivery = 404 "unknown-delivery" "Unknown delivery",
+    /// The rollout does not exist.
+    UnknownRollout = 404 "unknown-rollout" "Unknown rollout",
+    /// The order is outside the opening hours of every kitchen that could serve it.
+    KitchenClosed = 409 "kitchen-closed" "Kitchen closed",
+    /// The state of this rollout, or of another one, does not allow the request.
+    RolloutState = 409 "rollout-state" "Invalid rollout state",
     /// The order is closed and can't be cancelled.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The state of the order does not allow this request.
@@ -59,6 +66,12 @@ problems! {
     WebhookTarget = 422 "webhook-target" "Webhook URL not allowed",
     /// The JSON contains an unknown field.
     UnknownField = 422 "unknown-field" "Unknown field",
+    /// The request names a kitchen that is not registered.
+    NoSuchKitchen = 422 "no-such-kitchen" "Kitchen not registered",
+    /// No kitchen delivers to the guest's place.
+    OutOfReach = 422 "out-of-reach" "Place out of reach",
+    /// The platform's location is not mapped to a kitchen.
+    UnmappedLocation = 422 "unmapped-location" "Location not mapped",
     /// No kitchen offers the recipe.
     UnknownRecipe = 422 "unknown-recipe" "Recipe not on the menu",
     /// No kitchen offers the requested size, option or quantity for one of the items.
@@ -105,6 +118,7 @@ impl From<TokenError> for Problem {
             TokenError::Invalid(_) | TokenError::Taken => Self::new(Kind::Invalid, detail),
             TokenError::Reused(token) => Self::new(Kind::IdempotencyKeyReused, detail).with("token", token.as_str()),
             TokenError::Unknown(token) => Self::new(Kind::UnknownToken, detail).with("token", token.as_str()),
+            TokenError::Field(error) => error.into(),
             TokenError::Store(error) => error.into(),
         }
     }
@@ -137,6 +151,14 @@ impl From<PlaceError> for Problem {
             PlaceError::UnknownRecipe(recipe) => Self::new(Kind::UnknownRecipe, detail).with("recipe", recipe.as_str()),
             PlaceError::UnknownOption(_) => Self::new(Kind::UnknownOption, detail),
             PlaceError::SoldOut(_) => Self::new(Kind::SoldOut, detail),
+            PlaceError::UnknownKitchen(kitchen) => {
+                Self::new(Kind::NoSuchKitchen, detail).with("field", "kitchen").with("kitchen", kitchen.as_str())
+            }
+            PlaceError::OutOfReach => Self::new(Kind::OutOfReach, detail).with("field", "place"),
+            PlaceError::Closed { opens_wall } => {
+                Self::new(Kind::KitchenClosed, detail).with("opens_at", opens_wall.map(brigade_web::rfc3339))
+            }
+            PlaceError::Refused => Self::new(Kind::NoKitchen, detail).retry_after(10),
             PlaceError::NoKitchen(why) => {
                 Self::new(Kind::NoKitchen, detail).with("kitchens", json!(why)).retry_after(10)
             }
@@ -144,6 +166,50 @@ impl From<PlaceError> for Problem {
                 Self::new(Kind::CapacityExceeded, detail).with("earliest_ms", earliest_ms).retry_after(60)
             }
             PlaceError::Store(error) => error.into(),
+        }
+    }
+}
+
+impl From<FieldError> for Problem {
+    fn from(error: FieldError) -> Self {
+        Self::new(Kind::Invalid, &error).with("field", error.field)
+    }
+}
+
+impl From<RegisterError> for Problem {
+    fn from(error: RegisterError) -> Self {
+        match error {
+            RegisterError::Invalid(error) => error.into(),
+            RegisterError::Store(error) => error.into(),
+        }
+    }
+}
+
+impl From<ConfigurationError> for Problem {
+    fn from(error: ConfigurationError) -> Self {
+        let detail = error.to_string();
+        match error {
+            ConfigurationError::Invalid(error) => error.into(),
+            ConfigurationError::UnknownRollout(id) => {
+                Self::new(Kind::UnknownRollout, detail).with("rollout", id.as_str())
+            }
+            ConfigurationError::Reused(id) => {
+                Self::new(Kind::IdempotencyKeyReused, detail).with("rollout", id.as_str())
+            }
+            ConfigurationError::State { id, .. } => Self::new(Kind::RolloutState, detail).with("rollout", id.as_str()),
+            ConfigurationError::Store(error) => error.into(),
+        }
+    }
+}
+
+impl From<ChangeError> for Problem {
+    fn from(error: ChangeError) -> Self {
+        let detail = error.to_string();
+        match error {
+            ChangeError::State { state, .. } => {
+                Self::new(Kind::OrderState, detail).with("order_status", state.as_str())
+            }
+            ChangeError::Place(error) => error.into(),
         }
     }
 }

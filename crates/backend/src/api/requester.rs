@@ -63,6 +63,7 @@ impl Actions {
             Method::GET | Method::HEAD => &item.get,
             Method::PUT => &item.put,
             Method::POST => &item.post,
+            Method::PATCH => &item.patch,
             Method::DELETE => &item.delete,
             _ => return None,
         };

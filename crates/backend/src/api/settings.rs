@@ -11,9 +11,9 @@ use serde::Serialize;
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
+use crate::Backend;
 use crate::configuration::Document;
 use crate::store::{self, AuditEntry};
-use crate::{Backend, check_new_id};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
@@ -96,7 +96,7 @@ pub async fn put(
     headers: HeaderMap,
     Json(document): Json<Document>,
 ) -> Result<Response, Problem> {
-    replace(&backend, "", &headers, document, entry).await
+    replace(&backend, None, &headers, document, entry).await
 }
 
 /// `GET /v1/kitchens/{id}/configuration`: shows the configuration of a single kitchen.
@@ -147,7 +147,7 @@ pub async fn put_for(
     Json(document): Json<Document>,
 ) -> Result<Response, Problem> {
     find(&backend, &id).await?;
-    replace(&backend, id.as_str(), &headers, document, entry).await
+    replace(&backend, Some(&id), &headers, document, entry).await
 }
 
 async fn stored(backend: &Backend, kitchen: &str) -> Result<Response, Problem> {
@@ -157,14 +157,14 @@ async fn stored(backend: &Backend, kitchen: &str) -> Result<Response, Problem> {
 
 async fn replace(
     backend: &Backend,
-    kitchen: &str,
+    kitchen: Option<&protocol::Id>,
     headers: &HeaderMap,
     document: Document,
     entry: AuditEntry,
 ) -> Result<Response, Problem> {
-    document.recipes.keys().try_for_each(check_new_id).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let expected = expected(headers)?;
-    let (name, copy, wall) = (kitchen.to_owned(), document.clone(), wall_ms());
+    backend.check_document(kitchen, &document).await?;
+    let (name, copy, wall) = (kitchen.map(ToString::to_string).unwrap_or_default(), document.clone(), wall_ms());
     match backend
         .store()
         .write(move |c| Box::pin(async move { store::put_configuration(c, &name, &copy, expected, entry, wall).await }))

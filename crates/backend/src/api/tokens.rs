@@ -30,6 +30,7 @@ impl TokenView {
             ends_at: row.ends_wall().map(rfc3339),
             ended: row.ends_wall().is_some_and(|ends| ends <= wall_ms()),
             id: row.id,
+            group: row.group.map(String::from),
             name: row.holder.name,
             role: row.holder.role,
             added_at: rfc3339(row.added_wall),
@@ -84,7 +85,7 @@ pub async fn add(
         TokenRoleWord::Operator => Role::Operator,
     };
     let new = NewToken { id: key_of(&headers)?, holder: Holder { role, name: body.name }, life_ms: body.life_ms };
-    let (row, token) = backend.issue_token(new, entry).await?;
+    let (row, token) = backend.issue_token_for_group(new, body.group, entry).await?;
     let status = if token.is_some() { StatusCode::CREATED } else { StatusCode::OK };
     Ok((status, NO_STORE, JsonBody(AddedView { token, stored: TokenView::of(row) })).into_response())
 }

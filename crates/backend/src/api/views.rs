@@ -7,13 +7,16 @@ use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use crate::Backend;
+use crate::exchange::directory::Listing;
 use crate::orders::new_order::Place;
 use crate::orders::order::State;
 use crate::orders::routing::KitchenState;
-use crate::store::{Escalation, HistoryRow, KitchenRow, Mode, OrderRow, StoredLine};
+use crate::store::{Escalation, HistoryRow, IMPORTS, Mode, OrderRow, StoredLine};
+use brigade_api::backend::order::Failure;
+use brigade_api::hours::HoursView;
 use brigade_net::clock::wall_ms;
-use brigade_protocol::Item;
 use brigade_protocol::exchange::Report;
+use brigade_protocol::{Id, Item};
 use brigade_web::rfc3339;
 
 brigade_api::define_backend_order_views!();
@@ -26,6 +29,9 @@ impl OrderView {
             status: row.standing.state,
             classic_status: row.standing.state.classic(),
             kitchen: row.standing.kitchen.as_ref().map(ToString::to_string),
+            kitchen_name: row.standing.kitchen.as_ref().and_then(|kitchen| name_kitchen(kitchen, backend)),
+            requested_kitchen: row.body.kitchen.as_ref().map(ToString::to_string),
+            failure: row.failure,
             assignment: row.standing.assignment,
             cancel_requested: row.standing.cancel_requested,
             reason: Some(row.reason.clone()).filter(|reason| !reason.is_empty()),
@@ -37,7 +43,7 @@ impl OrderView {
             ready_at_p50: forecast.p50_wall.map(rfc3339),
             ready_at_p95: forecast.p95_wall.map(rfc3339),
             scheduled: row.is_scheduled(),
-            requested_items: row.find_pending_change().map(|change| change.items),
+            requested_items: row.find_pending_change(wall).map(|change| change.items),
             change_refused: row.find_change_refusal(),
             display_number: row.body.display_number.clone(),
             guest_name: row.body.guest_name.clone(),
@@ -52,6 +58,10 @@ impl OrderView {
             changed_at: rfc3339(row.changed_wall),
         }
     }
+}
+
+fn name_kitchen(kitchen: &Id, backend: &Backend) -> Option<String> {
+    backend.directory().row(kitchen).map(|row| row.registration.name.clone())
 }
 
 impl RevisionView {
@@ -91,11 +101,14 @@ impl ToSchema for HistoryMessage {
 brigade_api::define_backend_kitchen_view!();
 
 impl KitchenView {
-    pub fn of(row: &KitchenRow, status: KitchenState, wanted: u64, open_escalations: u64) -> Self {
+    /// Builds the view without `area`.
+    pub(crate) fn of(kitchen: &Listing<'_>, wall: u64, wanted: u64, open_escalations: u64) -> Self {
+        let row = kitchen.row;
         let report = row.report.as_ref();
         let rates = report.and_then(|r| r.rate_milli_per_hour.zip(r.limit_milli_per_hour));
-        // Omit the forecasts, because they would reveal other clients' order IDs.
-        let public = report.map(|report| Report { forecasts: Default::default(), ..report.clone() });
+        // Omit the forecasts and the stock, because they would reveal other clients' order IDs. The hours have a field of their own.
+        let public =
+            report.map(|report| Report { forecasts: Default::default(), stock: None, hours: None, ..report.clone() });
         let refused = Some(row.configuration_refused.clone()).filter(|text| !text.is_empty());
         Self {
             id: row.registration.id.to_string(),
@@ -103,7 +116,10 @@ impl KitchenView {
             place: row.registration.place,
             mode: row.registration.mode,
             urls: row.registration.urls.clone(),
-            status,
+            area: None,
+            groups: kitchen.profile.groups.iter().map(ToString::to_string).collect(),
+            hours: kitchen.report.hours.as_ref().map(|hours| HoursView::of(Some(hours), wall)),
+            status: kitchen.find_status(wall),
             last_contact_at: (row.contact_wall > 0).then(|| rfc3339(row.contact_wall)),
             report: public.and_then(|report| serde_json::to_value(report).ok()),
             efficiency_pct: rates.and_then(|(rate, limit)| rate.saturating_mul(100).checked_div(limit)),
@@ -134,10 +150,12 @@ impl LogLineView {
 }
 
 impl EscalationView {
-    pub fn of(escalation: Escalation) -> Self {
+    pub fn of(escalation: Escalation, backend: &Backend) -> Self {
         Self {
             id: escalation.seq,
-            kitchen: escalation.kitchen.to_string(),
+            kitchen: Some(escalation.kitchen.to_string()).filter(|kitchen| kitchen != IMPORTS).unwrap_or_default(),
+            kitchen_name: name_kitchen(&escalation.kitchen, backend),
+            detail: Some(escalation.detail).filter(|detail| !detail.is_empty()),
             device: escalation.device,
             failures: escalation.failures,
             within_ms: escalation.within_ms,

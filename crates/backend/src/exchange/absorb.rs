@@ -7,10 +7,12 @@ use std::collections::BTreeSet;
 
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{ExchangeRequest, Held, News, Outcome, Progress};
+use brigade_types::hours::DAY_MS;
 
 use crate::input::make_printable;
-use crate::orders::order::{Input, Verdict, Why};
-use crate::store::{self, Change, Connection, Error, KitchenRow};
+use crate::orders::order::{Input, State, Verdict, Why};
+use crate::orders::routing::KitchenState;
+use crate::store::{self, Change, Connection, Error, KitchenRow, Tally};
 
 /// Maximum number of times to try applying an outcome if concurrent writes to the order cause a conflict.
 const TRIES_MAX: usize = 16;
@@ -52,11 +54,12 @@ pub async fn absorb(
     let mut absorbed = Absorbed::unchanged(row);
     begin_series(&mut absorbed.row, request);
     if absorbed.row.series != before.series {
-        absorbed.changed.extend(crate::orders::amendment::repeat_changes(connection, kitchen, wall).await?);
+        absorbed.changed.extend(crate::orders::confirming::repeat_changes(connection, kitchen, wall).await?);
     }
     skip_deleted_outcomes(&mut absorbed.row, request);
     absorb_outcomes(connection, &mut absorbed, &request.outcomes, wall).await?;
     absorb_report(&mut absorbed, request);
+    tally_day(connection, &before, &absorbed.row, wall).await?;
     let upto = absorbed.row.logs_cursor;
     let lines = request.logs.iter().filter(|line| line.index > upto);
     store::add_logs(connection, kitchen, lines, wall).await?;
@@ -65,6 +68,20 @@ pub async fn absorb(
         store::save_kitchen(connection, &absorbed.row).await?;
     }
     Ok(Some(absorbed))
+}
+
+/// Records the kitchen's counters as they were before its first exchange of a day.
+async fn tally_day(
+    connection: &mut Connection,
+    before: &KitchenRow,
+    after: &KitchenRow,
+    wall: u64,
+) -> Result<(), Error> {
+    let day = wall / DAY_MS;
+    match before.report.as_ref().or(after.report.as_ref()).filter(|_| before.tallied_day < day) {
+        Some(report) => store::add_tally(connection, &before.registration.id, day, Tally::of(report)).await,
+        None => Ok(()),
+    }
 }
 
 fn differs(one: &KitchenRow, other: &KitchenRow) -> bool {
@@ -133,7 +150,8 @@ async fn record_news(
     let kitchen = absorbed.row.registration.id.clone();
     match news {
         News::Order { order, assignment, change: Some(report), .. } => {
-            if crate::orders::amendment::record_items(connection, &kitchen, (order, *assignment), report, wall).await? {
+            if crate::orders::confirming::record_items(connection, &kitchen, (order, *assignment), report, wall).await?
+            {
                 absorbed.changed.insert(order.clone());
             }
             Ok(())
@@ -187,6 +205,12 @@ async fn record_progress(
         let (reason, returned_by) = (reason.map(str::to_owned), returned.then(|| kitchen.clone()));
         let change = Change { standing, what, reason, returned_by, why: None };
         if store::change_order(connection, &row, &change, wall).await? {
+            if returned {
+                let state = absorbed.row.report.as_ref().map(|report| KitchenState::reported(&report.state));
+                let is_working = matches!(state, Some(KitchenState::Normal | KitchenState::Degraded));
+                let returns = row.returns.with_return(kitchen, is_working && row.standing.state == State::Assigned);
+                store::save_returns(connection, order, &returns).await?;
+            }
             metrics::counter!("brigade_backend_outcomes_total", "result" => "taken").increment(1);
             absorbed.changed.insert(order.clone());
             absorbed.wakes_keeper |= returned;

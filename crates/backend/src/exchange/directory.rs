@@ -11,10 +11,11 @@ use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Millis};
 
 use super::watch::Watch;
+use crate::Backend;
+use crate::kitchens::Profile;
 use crate::options::Options;
-use crate::orders::new_order::Place;
-use crate::orders::routing::{Candidate, KitchenState};
-use crate::store::{Beat, KitchenRow};
+use crate::orders::routing::KitchenState;
+use crate::store::{Beat, Error, KitchenRow, group_scope};
 
 /// Half-life of the counter that tracks recently assigned pizzas, in milliseconds.
 const HALF_LIFE_MS: Millis = 60_000;
@@ -34,10 +35,50 @@ pub struct Directory {
 #[derive(Clone, Debug)]
 struct Entry {
     row: KitchenRow,
+    /// The profile as of `row.profile_revision`, or a newer one.
+    profile: Profile,
     /// Number of assigned pizzas that the kitchen has not confirmed yet.
     unconfirmed: u64,
     /// Number of pizzas recently assigned to the kitchen, halved every `HALF_LIFE_MS`.
     recent: u64,
+}
+
+/// A kitchen as the directory knows it.
+#[derive(Clone, Copy)]
+pub(crate) struct Listing<'a> {
+    pub row: &'a KitchenRow,
+    pub profile: &'a Profile,
+    /// The last report. It is empty before the first one.
+    pub report: &'a Report,
+    /// The state that the kitchen last reported, or `Unreachable`. It is never `Closed`.
+    pub state: KitchenState,
+    /// Number of assigned pizzas that the kitchen has not confirmed yet.
+    pub unconfirmed: u64,
+    /// Number of recently assigned pizzas; decays over time.
+    pub recent: u64,
+}
+
+impl<'a> Listing<'a> {
+    pub fn id(&self) -> &'a Id {
+        &self.row.registration.id
+    }
+
+    pub fn name(&self) -> &'a str {
+        &self.row.registration.name
+    }
+
+    pub fn is_working(&self) -> bool {
+        matches!(self.state, KitchenState::Normal | KitchenState::Degraded)
+    }
+
+    pub fn is_open_at(&self, wall: u64) -> bool {
+        self.report.hours.as_ref().is_none_or(|hours| hours.is_open(wall))
+    }
+
+    /// Returns the status to show. A kitchen that has nothing to cook outside its hours is `Closed`, even if it is switched off.
+    pub fn find_status(&self, wall: u64) -> KitchenState {
+        if self.report.open_orders == 0 && !self.is_open_at(wall) { KitchenState::Closed } else { self.state }
+    }
 }
 
 /// The current time, according to this instance's two clocks.
@@ -81,20 +122,33 @@ impl Directory {
         }
     }
 
-    /// Caches a kitchen's row. Returns true if the kitchen is new, or if its state or menu size has changed.
-    pub fn put(&mut self, row: KitchenRow, now: Now) -> bool {
+    /// Returns true if `put` needs the kitchen's profile along with this row.
+    fn needs_profile(&self, row: &KitchenRow) -> bool {
+        row.profile_revision > self.row(&row.registration.id).map_or(0, |known| known.profile_revision)
+    }
+
+    /// Caches a kitchen's row, and its profile if that was read after the row. Returns true if the kitchen is new, or if its state or menu
+    /// size has changed.
+    pub(crate) fn put(&mut self, row: KitchenRow, profile: Option<Profile>, now: Now) -> bool {
         let id = row.registration.id.clone();
         self.watch.record_beat(&id, row.beat, row.lease_ms, now.ms);
+        if profile.is_none() && self.needs_profile(&row) {
+            // The kitchen was retired in the meantime. If it returns, the next refresh reads it again.
+            return false;
+        }
         let Some(entry) = self.kitchens.get_mut(&id) else {
-            self.kitchens.insert(id, Entry { row, unconfirmed: 0, recent: 0 });
+            self.kitchens.insert(id, Entry { row, profile: profile.unwrap_or_default(), unconfirmed: 0, recent: 0 });
             return true;
         };
-        if row.beat < entry.row.beat {
+        if row.beat < entry.row.beat || row.profile_revision < entry.row.profile_revision {
             return false;
         }
         let state = |row: &KitchenRow| row.report.as_ref().map(|r| (r.state.clone(), r.quotes.len()));
         let changed = state(&row) != state(&entry.row);
         entry.row = row;
+        if let Some(profile) = profile {
+            entry.profile = profile;
+        }
         changed
     }
 
@@ -114,6 +168,14 @@ impl Directory {
         }
     }
 
+    /// Undoes `assigned`, for an order that the kitchen did not get after all.
+    pub fn withdraw(&mut self, kitchen: &Id, pizzas: u64) {
+        if let Some(entry) = self.kitchens.get_mut(kitchen) {
+            entry.unconfirmed = entry.unconfirmed.saturating_sub(pizzas);
+            entry.recent = entry.recent.saturating_sub(pizzas);
+        }
+    }
+
     /// Stores the newest version of each configuration. Returns true if any version has changed.
     pub fn set_versions(&mut self, versions: Vec<(String, u64)>) -> bool {
         let before = std::mem::replace(&mut self.versions, versions.into_iter().collect());
@@ -123,7 +185,8 @@ impl Directory {
     /// Returns the configuration version that a kitchen should use.
     pub fn version_for(&self, kitchen: &Id) -> u64 {
         let of = |name: &str| self.versions.get(name).copied().unwrap_or(0);
-        of("").max(of(kitchen.as_str()))
+        let groups = self.kitchens.get(kitchen).into_iter().flat_map(|entry| &entry.profile.groups);
+        groups.map(|group| of(&group_scope(group))).fold(of("").max(of(kitchen.as_str())), u64::max)
     }
 
     /// Returns the kitchens' rows, ordered by ID.
@@ -142,7 +205,8 @@ impl Directory {
     /// Returns true if any kitchen currently offers the recipe, or if the recipe is on any kitchen's last known menu.
     pub fn knows(&self, recipe: &Id) -> bool {
         let of = |entry: &Entry| {
-            entry.row.menu.contains(recipe) || entry.row.report.as_ref().is_some_and(|r| r.quotes.contains_key(recipe))
+            let has_it = |report: &Report| report.quotes.contains_key(recipe) || report.menu.contains_key(recipe);
+            entry.row.menu.contains(recipe) || entry.row.report.as_ref().is_some_and(has_it)
         };
         self.kitchens.values().any(of)
     }
@@ -166,28 +230,47 @@ impl Directory {
         known && silent_ms < options.unreachable_ms
     }
 
-    /// Returns all kitchens as candidates for routing.
-    pub fn candidates(&self, place: Option<&Place>, options: &Options, now: Now) -> Vec<Candidate<'_>> {
-        let one = |(id, entry)| self.candidate(id, entry, place, options, now);
-        self.kitchens.iter().map(one).collect()
+    /// Returns all kitchens, ordered by ID.
+    pub(crate) fn list<'a>(&'a self, options: &'a Options, now: Now) -> impl Iterator<Item = Listing<'a>> {
+        self.kitchens.values().map(move |entry| self.describe(entry, options, now))
     }
 
-    fn candidate<'a>(
-        &'a self,
-        id: &'a Id,
-        entry: &'a Entry,
-        place: Option<&Place>,
-        options: &Options,
-        now: Now,
-    ) -> Candidate<'a> {
-        let metres = place.zip(entry.row.registration.place.as_ref()).map_or(0, |(a, b)| a.metres_to(b));
-        Candidate {
-            id,
-            state: self.state_of(&entry.row, options, now),
-            report: entry.row.report.as_ref().unwrap_or(&NO_REPORT),
-            unreported_pizzas: entry.unconfirmed,
-            recent_pizzas: entry.recent,
-            travel_ms: metres.saturating_mul(options.travel_ms_per_km) / 1_000,
+    pub(crate) fn find(&self, kitchen: &Id, options: &Options, now: Now) -> Option<Listing<'_>> {
+        self.kitchens.get(kitchen).map(|entry| self.describe(entry, options, now))
+    }
+
+    /// Returns true if any kitchen has a location. A chain without any ignores the places of its guests.
+    pub(crate) fn has_locations(&self) -> bool {
+        self.rows().any(|row| row.registration.place.is_some())
+    }
+
+    fn describe<'a>(&self, entry: &'a Entry, options: &Options, now: Now) -> Listing<'a> {
+        let Entry { row, profile, unconfirmed, recent } = entry;
+        let (report, state) = (row.report.as_ref().unwrap_or(&NO_REPORT), self.state_of(row, options, now));
+        Listing { row, profile, report, state, unconfirmed: *unconfirmed, recent: *recent }
+    }
+}
+
+impl Backend {
+    /// Caches a kitchen's row, and reads its profile if that has changed. Returns the result of `Directory::put`.
+    pub(crate) async fn cache_kitchen(&self, row: KitchenRow) -> Result<bool, Error> {
+        let (id, needs_profile) = (&row.registration.id, self.directory().needs_profile(&row));
+        let profile = match needs_profile {
+            true => Some(self.store().profiles(Some(id)).await?.remove(id).unwrap_or_default()),
+            false => None,
+        };
+        Ok(self.directory().put(row, profile, self.now()))
+    }
+
+    /// Caches all kitchens with three queries.
+    pub(crate) async fn cache_all_kitchens(&self) -> Result<(), Error> {
+        let rows = self.store().kitchens().await?;
+        let mut profiles = self.store().profiles(None).await?;
+        let (mut directory, now) = (self.directory(), self.now());
+        for row in rows {
+            let profile = profiles.remove(&row.registration.id).unwrap_or_default();
+            directory.put(row, Some(profile), now);
         }
+        Ok(())
     }
 }

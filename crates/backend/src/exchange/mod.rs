@@ -13,12 +13,13 @@ use tokio::time::{Instant, timeout_at};
 
 use brigade_protocol::exchange::{
     Assignment, Cancellation, Configuration, EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest,
-    Held,
+    Held, Report,
 };
+use brigade_protocol::offer::Stock;
 use brigade_protocol::{Id, Millis};
+use brigade_types::hours::Hours;
 
 use super::Backend;
-use super::configuration::effective;
 use super::store::{Error, OrderRow};
 use crate::exchange::absorb::{Absorbed, absorb};
 
@@ -33,6 +34,9 @@ const ASSIGNMENTS_BYTES_MAX: usize = 512 << 10;
 const CHANGES_BYTES_MAX: usize = 256 << 10;
 /// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
 const RESEND_MS: Millis = 1_000;
+
+/// A kitchen ignores a response whose configuration version is further ahead than this, so a new kitchen catches up in steps.
+const VERSION_STEP_MAX: u64 = 10_000;
 
 /// Why an exchange failed.
 #[derive(Debug, thiserror::Error)]
@@ -126,7 +130,7 @@ impl Backend {
             .write(move |c| Box::pin(async move { absorb(c, &id, &copy, lease_ms, now.wall).await }))
             .await?;
         let absorbed = absorbed.ok_or_else(|| ExchangeError::Unknown(kitchen.clone()))?;
-        let changed = self.directory().put(absorbed.row.clone(), self.now());
+        let changed = self.cache_kitchen(absorbed.row.clone()).await?;
         absorbed.changed.iter().for_each(|order| self.signals().signal_order(order.as_str()));
         if absorbed.wakes_keeper || changed {
             self.0.keeper.notify_one();
@@ -156,7 +160,7 @@ impl Backend {
             assignments: limit_size(new.map(|row| assignment(row, wall)), ASSIGNMENTS_BYTES_MAX),
             revoked: self.revoked(kitchen, &own, &held, &absorbed.mentioned).await?,
             cancellations: cancelled.map(cancellation).collect(),
-            changes: limit_size(own.iter().filter_map(OrderRow::find_pending_change), CHANGES_BYTES_MAX),
+            changes: limit_size(own.iter().filter_map(|row| row.find_pending_change(wall)), CHANGES_BYTES_MAX),
             configuration: self.configuration_for(kitchen, request.configuration).await?,
         })
     }
@@ -188,9 +192,8 @@ impl Backend {
         if self.directory().version_for(kitchen) <= followed {
             return Ok(None);
         }
-        let all = self.store().configuration("").await?;
-        let own = self.store().configuration(kitchen.as_str()).await?;
-        let configuration = effective(all, own);
+        let mut configuration = self.store().layers(kitchen, self.now().wall).await?.merge();
+        configuration.version = configuration.version.min(followed.saturating_add(VERSION_STEP_MAX));
         Ok((configuration.version > followed).then_some(configuration))
     }
 
@@ -268,6 +271,11 @@ fn check(request: &ExchangeRequest) -> Result<(), String> {
     }
     if request.first == 0 || request.outcomes.first().is_some_and(|o| o.number != request.first) {
         return Err("`first` must be the number of the first outcome, starting at 1".to_owned());
+    }
+    if let Some(Report { hours, stock, .. }) = &request.report
+        && !(hours.iter().all(Hours::is_within_limits) && stock.iter().all(Stock::is_within_limits))
+    {
+        return Err("the hours or the stock in the report exceed a limit".to_owned());
     }
     let too_long = |line: &brigade_protocol::exchange::LogLine| {
         [&line.event, &line.text].into_iter().chain(&line.order).chain(&line.device).any(|text| text.len() > TEXT_MAX)

@@ -23,6 +23,10 @@ pub struct Mapping {
     pub options: BTreeMap<String, Choice>,
     /// Products and modifiers that the kitchen does not make, such as drinks.
     pub ignore: BTreeSet<String>,
+    /// The kitchen for each of the platform's locations. If two shops use the same location IDs, write `SHOP/LOCATION` with the name of
+    /// each shop's token.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub locations: BTreeMap<String, brigade_protocol::Id>,
     /// Whether to accept unpaid Square orders, for guests who pay on collection.
     pub accept_unpaid: bool,
     /// Time zone for timestamps without a UTC offset, such as `Europe/Rome`. Only TastyIgniter needs this.

@@ -74,6 +74,44 @@ pub fn import_order(platform: Platform, payload: &Value, mapping: &Mapping) -> R
     }
 }
 
+impl Platform {
+    /// Returns the name used in paths and in the configuration.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Deliverect => "deliverect",
+            Self::Square => "square",
+            Self::TastyIgniter => "tastyigniter",
+        }
+    }
+}
+
+/// The location that a payload belongs to, and the revision of the order in it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Origin {
+    pub location: Option<String>,
+    /// A number that grows with each edit on the platform.
+    pub revision: Option<u64>,
+}
+
+pub fn read_origin(platform: Platform, payload: &Value) -> Origin {
+    let (location, revision) = match platform {
+        Platform::Deliverect => (&payload["location"], &payload["_updated"]),
+        Platform::Square => {
+            let order = payload.get("order").unwrap_or(payload);
+            (&order["location_id"], &order["version"])
+        }
+        Platform::TastyIgniter => {
+            let data = payload.get("data").unwrap_or(payload);
+            let order = &data.get(0).unwrap_or(data)["attributes"];
+            (&order["location_id"], &order["updated_at"])
+        }
+    };
+    Origin {
+        location: location.as_str().map(str::to_owned).or_else(|| location.as_u64().map(|id| id.to_string())),
+        revision: revision.as_u64().or_else(|| brigade_web::parse_rfc3339(revision.as_str()?)),
+    }
+}
+
 /// Builds a status update for an imported order. `reference` comes from `import_order`. `version` is the order's current version, which
 /// only Square needs.
 pub fn export_status(

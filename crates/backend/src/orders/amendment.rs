@@ -1,52 +1,83 @@
-//! Handles changes to an order's items. Only the kitchen knows which pizzas it has started, so the backend stores each change request and
-//! resends it in every exchange. The order is updated only when the kitchen reports the new items.
+//! Handles changes to an order's items, note and time. Only the kitchen knows which pizzas it has started, so the backend stores each
+//! request and resends it in every exchange. The order is updated only when the kitchen reports the result (`confirming`).
 
 use serde::{Deserialize, Serialize};
 
-use brigade_protocol::exchange::{ItemChange, ItemReport};
-use brigade_protocol::{Id, Item, item};
-use brigade_types::ticket::are_same_items;
+use brigade_protocol::exchange::ItemChange;
+use brigade_protocol::{Id, Item};
+use brigade_types::booking::Booking;
+use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
+use brigade_web::Timestamp;
 
-use super::offers::find_menu_error;
+use super::capacity::Claim;
+use super::explain::Exclusion;
+use super::new_order::{NewOrder, PROMISE_MS};
+use super::offers::check_offers;
 use super::order::State;
-use super::placing::check_recipes;
-use super::routing::Wanted;
-use crate::input::make_printable;
+use super::placing::{check_ready_time, check_recipes};
+use super::serving::{Demand, Setting, check_hours};
 use crate::store::{self, AuditEntry, Connection, Error, OrderRow};
 use crate::{Backend, PlaceError};
 
 /// Maximum number of change requests per order, because each request makes the order's history longer.
 const REQUESTS_MAX: u64 = 200;
-const STALE: &str = "its items differ from previous_items, so read the order again";
+pub(super) const STALE: &str = "its items differ from previous_items, so read the order again";
+pub(super) const TOO_OLD: &str = "its kitchen must be upgraded before it can change orders in this way";
 
-/// A record of the changes to an order's items.
+/// A record of the changes to an order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Amendment {
     /// The order's original items. None if they have never changed.
     pub placed: Option<Vec<Item>>,
+    /// The order's original note, labels and time. None if they have never changed.
+    pub placed_details: Option<OrderDetails>,
     /// Sequence number of the client's last change request.
     pub number: u64,
     /// Items in the client's last change request. None once the kitchen has responded to that request.
     pub requested: Option<Vec<Item>>,
+    /// Note, labels and time in that request, if it edits them.
+    pub requested_details: Option<OrderDetails>,
     /// Precondition for the request: the order's current items must match one of these lists. Empty if the request is unconditional.
     pub previous: Vec<Vec<Item>>,
     /// The kitchen's reason for refusing the client's last request.
     pub refusal: Option<String>,
 }
 
+/// The new values of an order. A part that is None stays as it is.
+#[derive(Clone, Debug, Default)]
+pub struct OrderEdit {
+    pub items: Option<Vec<Item>>,
+    /// The edit is refused unless the order has these items.
+    pub previous_items: Option<Vec<Item>>,
+    pub note: Option<String>,
+    pub ticket: Option<Ticket>,
+    /// The new ready time, in milliseconds since 1970. `Some(None)` means as soon as possible.
+    pub ready_wall: Option<Option<u64>>,
+}
+
+/// Why an edit was refused. Nothing has changed.
+#[derive(Debug, thiserror::Error)]
+pub enum ChangeError {
+    #[error("order {order} is {state}: {hint}")]
+    State { order: Id, state: State, hint: &'static str },
+    /// The order's kitchen could not serve the edited order.
+    #[error(transparent)]
+    Place(#[from] PlaceError),
+}
+
 impl OrderRow {
     /// Returns the request that the kitchen has yet to answer.
-    pub(crate) fn find_pending_change(&self) -> Option<ItemChange> {
-        let items = self.amendment.requested.clone().filter(|_| self.standing.state.is_open())?;
-        let (assignment, number) = (self.standing.assignment, self.amendment.number);
-        Some(ItemChange {
-            order: self.id.clone(),
-            assignment,
-            number,
-            items,
-            previous: self.amendment.previous.clone(),
-        })
+    pub(crate) fn find_pending_change(&self, wall: u64) -> Option<ItemChange> {
+        let Amendment { number, requested, requested_details, previous, .. } = &self.amendment;
+        let items = requested.clone().filter(|_| self.standing.state.is_open())?;
+        let count_down = |details: OrderDetails| OrderDetails {
+            promise_ms: details.ready_wall.map_or(PROMISE_MS, |ready_wall| ready_wall.saturating_sub(wall)),
+            ..details
+        };
+        let (order, assignment, details) =
+            (self.id.clone(), self.standing.assignment, requested_details.clone().map(count_down));
+        Some(ItemChange { order, assignment, number: *number, items, previous: previous.clone(), details })
     }
 
     /// Returns the reason why the last request was not carried out.
@@ -56,144 +87,144 @@ impl OrderRow {
             .then(|| "the order was closed before the change arrived".to_owned())
             .or(self.amendment.refusal.clone())
     }
+
+    /// Returns the items and details that the order has once its pending request is carried out.
+    pub(crate) fn find_target(&self) -> (Vec<Item>, OrderDetails) {
+        let pending = self.find_pending_change(0).map(|change| (change.items, change.details));
+        let (items, details) = pending.unwrap_or_else(|| (self.body.items.clone(), None));
+        (items, OrderDetails { promise_ms: 0, ..details.unwrap_or_else(|| self.body.to_details(0)) })
+    }
+
+    fn refuse(&self, hint: &'static str) -> ChangeError {
+        ChangeError::State { order: self.id.clone(), state: self.standing.state, hint }
+    }
+}
+
+impl OrderEdit {
+    /// Returns the items and details after this edit.
+    fn apply_to(&self, (items, details): (Vec<Item>, OrderDetails)) -> (Vec<Item>, OrderDetails) {
+        let Self { items: new_items, note, ticket, ready_wall, previous_items: _ } = self.clone();
+        let (note, ticket) = (note.unwrap_or(details.note), ticket.unwrap_or(details.ticket));
+        let details =
+            OrderDetails { note, ticket, ready_wall: ready_wall.unwrap_or(details.ready_wall), promise_ms: 0 };
+        (new_items.unwrap_or(items), details)
+    }
 }
 
 impl Backend {
-    /// Checks the new items against the latest menu that the order's kitchen has reported. The kitchen also performs its own check.
-    pub(crate) fn check_added_items(&self, row: &OrderRow, items: &[Item]) -> Result<(), PlaceError> {
-        let items = &items.iter().filter(|item| !row.body.items.contains(item)).cloned().collect::<Vec<_>>();
-        let directory = self.directory();
-        check_recipes(&directory, items)?;
-        let (due_wall, promise_ms) = (row.body.ready_wall(), row.due_wall().saturating_sub(self.now().wall));
-        let wanted = Wanted { items, note: "", due_wall, promise_ms, late_ms_max: None, returned_by: None };
-        let mut kitchens = directory.candidates(None, self.options(), self.now());
-        kitchens.retain(|kitchen| row.standing.owner().is_none_or(|owner| owner == kitchen.id));
-        find_menu_error(&wanted, &kitchens).map_or(Ok(()), Err)
-    }
-
-    /// Applies a pending change request to an unassigned order. No kitchen has to confirm the change. Returns the updated order.
-    pub(crate) async fn amend_waiting_order(&self, row: OrderRow) -> Result<OrderRow, Error> {
-        if row.amendment.requested.is_none() {
-            return Ok(row);
-        }
-        let (wall, id) = (self.now().wall, row.id);
-        let row = self.store().write(move |c| Box::pin(amend_waiting_in(c, id, wall))).await?;
-        self.signals().signal_order(row.id.as_str());
+    /// Asks the order's kitchen to carry out an edit, and returns the order. An order that is waiting is edited by the keeper's next round.
+    pub async fn edit_order(
+        &self,
+        row: &OrderRow,
+        edit: OrderEdit,
+        entry: AuditEntry,
+    ) -> Result<OrderRow, ChangeError> {
+        let claim = match find_obstacle(row, &edit) {
+            Ok(true) => self.check_edit(row, &edit)?,
+            Ok(false) => return Ok(row.clone()),
+            Err(hint) => return Err(row.refuse(hint)),
+        };
+        let (wall, id) = (self.now().wall, row.id.clone());
+        let written = self.store().write(move |c| Box::pin(request_in(c, id, edit, claim, entry, wall))).await;
+        let row = written.map_err(PlaceError::from)??;
+        self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
         Ok(row)
     }
 
-    /// Asks the order's kitchen to replace the order's items. Returns the order. If the request is refused immediately, also returns the
-    /// reason.
-    pub(crate) async fn request_items(
-        &self,
-        id: &Id,
-        items: Vec<Item>,
-        previous: Option<Vec<Item>>,
-        entry: AuditEntry,
-    ) -> Result<(OrderRow, Option<&'static str>), Error> {
-        let (wall, id) = (self.now().wall, id.clone());
-        let (row, refusal) =
-            self.store().write(move |c| Box::pin(request_in(c, id, items, previous, entry, wall))).await?;
-        self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
-        Ok((row, refusal))
+    /// Checks what an edit adds against the latest report of the order's kitchen, which then performs its own check. Returns the stock and
+    /// the capacity that the edit needs.
+    fn check_edit(&self, row: &OrderRow, edit: &OrderEdit) -> Result<Option<Claim>, ChangeError> {
+        let (directory, now) = (self.directory(), self.now());
+        let (items, details) = edit.apply_to(row.find_target());
+        let is_moved = details.ready_wall != row.body.ready_wall();
+        let added = subtract_items(&items, &row.body.items);
+        check_recipes(&directory, &added)?;
+        check_ready_time(details.ready_wall.filter(|_| is_moved), now.wall)?;
+        let Some(kitchen) = row.standing.owner().and_then(|owner| directory.find(owner, self.options(), now)) else {
+            return Ok(None);
+        };
+        if kitchen.report.bookings.is_none()
+            || (details != row.body.to_details(0) && !kitchen.find_rules().edits_orders())
+        {
+            return Err(row.refuse(TOO_OLD));
+        }
+        let ready_at = details.ready_wall.map(Timestamp);
+        let body = NewOrder { items: added, note: String::new(), ready_at, promise_ms: PROMISE_MS, ..row.body.clone() };
+        let demand = Demand::new(None, &body, now.wall);
+        let setting = Setting { options: self.options(), wall: now.wall, has_locations: false };
+        let refuse = |why: Exclusion| PlaceError::of(why, Vec::new());
+        check_offers(&demand.to_wanted(&setting), &kitchen).map_err(refuse)?;
+        if is_moved {
+            check_hours(&demand, &kitchen, now.wall).map_err(refuse)?;
+        }
+        let needs_room = is_moved || items.len() > row.body.items.len();
+        let booking = details.ready_wall.filter(|due_at| needs_room && *due_at > now.wall);
+        let booking = booking.map(|due_at| Booking { due_at, pizzas: items.len() as u32 });
+        Ok(booking.map(|_| Claim {
+            kitchen: kitchen.id().clone(),
+            order: Some(row.id.clone()),
+            items: Vec::new(),
+            booking,
+        }))
     }
 }
 
-async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Result<OrderRow, Error> {
-    let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
-    if row.standing.state != State::Waiting {
-        return Ok(row);
-    }
-    let Some(items) = row.amendment.requested.take() else { return Ok(row) };
-    let previous = std::mem::take(&mut row.amendment.previous);
-    let what = if previous.is_empty() || previous.iter().any(|list| are_same_items(list, &row.body.items)) {
-        let before = std::mem::replace(&mut row.body.items, items);
-        row.amendment.placed.get_or_insert(before);
-        "items changed while waiting"
+/// Returns the items that `all` has in addition to `known`, without further copies of a known item.
+fn subtract_items(all: &[Item], known: &[Item]) -> Vec<Item> {
+    all.iter().filter(|item| !known.contains(item)).cloned().collect()
+}
+
+/// Returns true if the edit changes the order, or the reason why the order's state does not allow it.
+fn find_obstacle(row: &OrderRow, edit: &OrderEdit) -> Result<bool, &'static str> {
+    let (items, details) = row.find_target();
+    let (new_items, new_details) = edit.apply_to((items.clone(), details.clone()));
+    if are_same_items(&items, &new_items) && details == new_details {
+        Ok(false)
+    } else if !row.standing.state.is_open() || row.standing.cancel_requested {
+        Err("it can no longer be changed, so place a new order")
+    } else if details != new_details && row.standing.state == State::InProgress {
+        Err("it has been started, so its time and note can no longer be changed")
+    } else if edit.previous_items.as_ref().is_some_and(|previous| !are_same_items(previous, &items)) {
+        Err(STALE)
+    } else if row.amendment.number >= REQUESTS_MAX {
+        Err("it has been changed too often, so place a new order")
     } else {
-        row.amendment.refusal = Some(STALE.to_owned());
-        "change of items refused"
-    };
-    store::amend_order(connection, &mut row, what.to_owned(), wall).await?;
-    Ok(row)
+        Ok(true)
+    }
 }
 
 async fn request_in(
     connection: &mut Connection,
     id: Id,
-    items: Vec<Item>,
-    previous: Option<Vec<Item>>,
+    edit: OrderEdit,
+    claim: Option<Claim>,
     entry: AuditEntry,
     wall: u64,
-) -> Result<(OrderRow, Option<&'static str>), Error> {
+) -> Result<Result<OrderRow, ChangeError>, Error> {
+    if let Some(claim) = claim
+        && let Err(why) = claim.lock_and_check(connection, wall).await?
+    {
+        return Ok(Err(PlaceError::of(why, Vec::new()).into()));
+    }
     let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
-    let current = row.find_pending_change().map_or_else(|| row.body.items.clone(), |change| change.items);
-    let refusal = if are_same_items(&current, &items) {
-        None
-    } else if !row.standing.state.is_open() || row.standing.cancel_requested {
-        Some("it can no longer be changed, so place a new order")
-    } else if previous.as_ref().is_some_and(|previous| !are_same_items(previous, &current)) {
-        Some(STALE)
-    } else if row.amendment.number >= REQUESTS_MAX {
-        Some("it has been changed too often, so place a new order")
-    } else {
-        // If an earlier request is still unanswered, the kitchen may or may not have applied it. The precondition therefore allows two
-        // lists of items: the one from before that request, and the one from after it.
-        row.amendment.previous = previous.map(|previous| vec![row.body.items.clone(), previous]).unwrap_or_default();
-        row.amendment.previous.dedup();
-        row.amendment.number += 1;
-        (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
-        store::amend_order(connection, &mut row, format!("change of items requested by {}", entry.actor), wall).await?;
-        store::add_audit(connection, &entry).await?;
-        None
-    };
-    Ok((row, refusal))
-}
-
-/// Stores the items that a kitchen reports. Returns false if the order is not assigned to that kitchen, or the items are invalid.
-pub(crate) async fn record_items(
-    connection: &mut Connection,
-    kitchen: &Id,
-    (order, assignment): (&Id, u64),
-    report: &ItemReport,
-    wall: u64,
-) -> Result<bool, Error> {
-    let is_valid = !report.items.is_empty() && item::check_order(&report.items, "").is_ok();
-    let row = store::lock_order(connection, order).await?;
-    let Some(mut row) = row.filter(|row| is_valid && row.standing.is_owned_by(kitchen, assignment)) else {
-        return Ok(false);
-    };
-    let refusal = report.refusal.as_deref().map(|why| make_printable(why, 1_000));
-    let what = match &refusal {
-        Some(why) => format!("{kitchen} refused to change the items: {why}"),
-        None => format!("{kitchen} changed the items"),
-    };
-    if report.answered == row.amendment.number && row.amendment.requested.take().is_some() {
-        row.amendment.refusal = refusal;
+    match find_obstacle(&row, &edit) {
+        Ok(true) => {}
+        Ok(false) => return Ok(Ok(row)),
+        Err(hint) => return Ok(Err(row.refuse(hint))),
     }
-    let before = std::mem::replace(&mut row.body.items, report.items.clone());
-    row.amendment.placed.get_or_insert(before);
-    store::amend_order(connection, &mut row, what, wall).await?;
-    Ok(true)
-}
-
-/// Resends item changes to a kitchen that was restored from a backup, because the backup may be older than those changes. Returns the IDs
-/// of the affected orders.
-pub(crate) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wall: u64) -> Result<Vec<Id>, Error> {
-    let mut open = store::list_open_orders(connection, kitchen).await?;
-    open.retain(|row| row.amendment.placed.is_some());
-    let mut repeated = Vec::new();
-    for listed in open {
-        let row = store::lock_order(connection, &listed.id).await?;
-        let Some(mut row) = row.filter(|row| row.standing.is_owned_by(kitchen, listed.standing.assignment)) else {
-            continue;
-        };
-        row.amendment.number += 1;
-        row.amendment.previous.clear();
-        row.amendment.requested.get_or_insert_with(|| row.body.items.clone());
-        store::amend_order(connection, &mut row, format!("items requested again: {kitchen} was restored"), wall)
-            .await?;
-        repeated.push(row.id);
-    }
-    Ok(repeated)
+    let (items, details) = edit.apply_to(row.find_target());
+    // An edit that leaves the items alone must not undo a change that the kitchen's staff have just made to them.
+    let previous = edit.previous_items.or_else(|| edit.items.is_none().then(|| items.clone()));
+    // If an earlier request is still unanswered, the kitchen may or may not have applied it. The precondition therefore allows two lists of
+    // items: the one from before that request, and the one from after it.
+    row.amendment.previous = previous.map(|previous| vec![row.body.items.clone(), previous]).unwrap_or_default();
+    row.amendment.previous.dedup();
+    row.amendment.number += 1;
+    let edits_details = row.amendment.requested_details.is_some() || details != row.body.to_details(0);
+    row.amendment.requested_details = edits_details.then_some(details);
+    (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
+    let what = if edits_details { "edit" } else { "change of items" };
+    store::amend_order(connection, &mut row, format!("{what} requested by {}", entry.actor), wall).await?;
+    store::add_audit(connection, &entry).await?;
+    Ok(Ok(row))
 }

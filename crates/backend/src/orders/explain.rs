@@ -77,6 +77,21 @@ pub enum Exclusion {
     /// The kitchen has just returned this order to the backend.
     #[error("returned this order")]
     Returned,
+    /// The kitchen has refused this order, or returned it several times.
+    #[error("has refused this order")]
+    Refused,
+    /// The guest is outside the kitchen's delivery area.
+    #[error("does not deliver there")]
+    OutOfReach,
+    /// Other kitchens have a location, but this one has none, so its distance from the guest is unknown.
+    #[error("has no location")]
+    NoLocation,
+    /// The order is outside the kitchen's hours. Contains the first later time for which the kitchen would take it.
+    #[error("closed")]
+    Closed(Option<u64>),
+    /// Other orders for later have used up the kitchen's capacity at the requested time.
+    #[error("fully booked")]
+    FullyBooked,
 }
 
 impl Other {

@@ -50,13 +50,17 @@ pub(crate) fn describe_cancellation(entry: &AuditEntry) -> String {
 }
 
 fn find_difference(row: &OrderRow, retry: &NewOrder, age_ms: u64) -> Option<&'static str> {
-    // The items may have been changed since the order was placed, so also accept a retry that has the original items.
+    // The order may have been changed since it was placed, so also accept a retry that has the original items and details.
     let placed = row.amendment.placed.as_ref().filter(|placed| are_same_items(placed, &retry.items));
     let tickets = (row.body.ticket(), retry.ticket());
     let first = Content { items: placed.unwrap_or(&row.body.items), ..extract_content(&row.body, &tickets.0) };
-    first
-        .find_difference(&extract_content(retry, &tickets.1), age_ms)
+    let (original, again) = (row.amendment.placed_details.as_ref(), extract_content(retry, &tickets.1));
+    let differs_from_original =
+        |_: &&str| original.is_none_or(|o| first.with_details(o).find_difference(&again, age_ms).is_some());
+    let field = first.find_difference(&again, age_ms).filter(differs_from_original);
+    field
         .or((row.body.place != retry.place).then_some("place"))
+        .or((row.body.kitchen != retry.kitchen).then_some("kitchen"))
 }
 
 fn extract_content<'a>(body: &'a NewOrder, ticket: &'a Ticket) -> Content<'a> {

@@ -1,115 +1,63 @@
-//! Routes each scheduled order to the nearest kitchen that has capacity at the requested time. The kitchens' current queues are not used,
-//! because they say little about future load.
+//! Routes each scheduled order to the nearest kitchen that can serve it at the requested time. The kitchens' current queues and states
+//! count for little, because they say little about that time.
 
-use brigade_protocol::{Id, Millis};
-use brigade_types::booking::{Booking, check_time, has_room};
-
-use super::new_order::NewOrder;
+use super::explain::{Explanation, Numbers};
 use super::order::State;
-use super::placing::check_recipes;
-use super::routing::{Candidate, Choice, NoKitchen, RATE_UNKNOWN_MILLI, Wanted, choose_kitchen};
-use crate::store::{Error, OrderRow};
-use crate::{Backend, PlaceError};
+use super::routing::{Candidate, Choice, KitchenState, estimate};
+use super::serving::Demand;
+use crate::PlaceError;
+use crate::exchange::directory::Listing;
+use crate::store::OrderRow;
 
-/// A kitchen that can make the items.
-struct EligibleKitchen {
-    choice: Choice,
-    /// Scheduled orders that were placed directly with the kitchen.
-    bookings: Vec<Booking>,
-    rate_milli: u64,
+/// Chooses among kitchens that can serve the order. A new order is refused if none of them can have it ready in time.
+pub(super) fn choose_for_later(
+    demand: &Demand<'_>,
+    able: &[(Listing<'_>, Candidate<'_>)],
+    wall: u64,
+) -> Result<Choice, PlaceError> {
+    let due_in_ms = demand.due_wall().saturating_sub(wall);
+    let assessed: Vec<_> =
+        able.iter().map(|(kitchen, candidate)| (kitchen, assess(demand, candidate, due_in_ms))).collect();
+    let in_time = || assessed.iter().filter(|(_, numbers)| demand.is_accepted || numbers.late_ms == 0);
+    let rank = |(kitchen, numbers): &&(&Listing<'_>, Numbers)| {
+        // A kitchen that is silent within its hours may be gone for good.
+        let is_doubtful = kitchen.state == KitchenState::Unreachable && kitchen.is_open_at(wall);
+        (is_doubtful, numbers.travel_ms, !kitchen.is_working(), numbers.cost_ms)
+    };
+    let Some((kitchen, numbers)) = in_time().min_by_key(rank) else {
+        let earliest_ms = assessed.iter().map(|(_, numbers)| numbers.ready_ms).min().unwrap_or(0);
+        return Err(PlaceError::TooLate { earliest_ms });
+    };
+    let why = Explanation {
+        kitchen: kitchen.id().clone(),
+        able: in_time().count() as u64,
+        numbers: *numbers,
+        others: Vec::new(),
+    };
+    Ok(Choice { kitchen: kitchen.id().clone(), why })
 }
 
-impl Backend {
-    /// Returns true if the kitchen supports scheduled orders and item changes.
-    pub(crate) fn supports_changes(&self, kitchen: &Id) -> bool {
-        let directory = self.directory();
-        let row = directory.rows().find(|row| row.registration.id == *kitchen);
-        row.and_then(|row| row.report.as_ref()).is_some_and(|report| report.bookings.is_some())
-    }
-
-    /// Chooses the kitchen for a new order that must be ready at `ready_wall`.
-    pub(crate) async fn choose_for_later(&self, body: &NewOrder, ready_wall: u64) -> Result<Choice, PlaceError> {
-        let due_in_ms = check_time(ready_wall, self.now().wall).map_err(PlaceError::BadTime)?;
-        let mut able = self.list_eligible_kitchens(body, due_in_ms, None)?;
-        let earliest_ms = able.iter().map(|kitchen| kitchen.choice.why.numbers.ready_ms).min().unwrap_or(0);
-        able.retain(|kitchen| kitchen.choice.why.numbers.ready_ms <= due_in_ms);
-        if able.is_empty() {
-            return Err(PlaceError::TooLate { earliest_ms });
-        }
-        self.find_room(&able, body, ready_wall).await?.ok_or(PlaceError::FullyBooked)
-    }
-
-    /// Chooses another kitchen for an order that has already been accepted. Picks one even if all kitchens are fully booked.
-    pub(crate) async fn choose_another_kitchen(
-        &self,
-        row: &OrderRow,
-        returned_by: Option<&Id>,
-    ) -> Result<Choice, PlaceError> {
-        let due_in_ms = row.due_wall().saturating_sub(self.now().wall);
-        let Some(ready_wall) = row.body.ready_wall() else {
-            return self.choose(&row.body, due_in_ms, returned_by, false);
-        };
-        let able = self.list_eligible_kitchens(&row.body, due_in_ms, returned_by)?;
-        Ok(self.find_room(&able, &row.body, ready_wall).await?.unwrap_or_else(|| able[0].choice.clone()))
-    }
-
-    /// Returns the kitchens that can make the order, nearest first. The list is never empty.
-    fn list_eligible_kitchens(
-        &self,
-        body: &NewOrder,
-        promise_ms: Millis,
-        returned_by: Option<&Id>,
-    ) -> Result<Vec<EligibleKitchen>, PlaceError> {
-        let directory = self.directory();
-        check_recipes(&directory, &body.items)?;
-        let (items, note, due_wall) = (&body.items, &body.note, body.ready_wall());
-        let wanted = Wanted { items, note, due_wall, promise_ms, late_ms_max: None, returned_by };
-        let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
-        if let Err(NoKitchen::Now(why)) = choose_kitchen(&wanted, &candidates) {
-            return Err(super::offers::find_menu_error(&wanted, &candidates).unwrap_or(PlaceError::NoKitchen(why)));
-        }
-        let mut able: Vec<EligibleKitchen> =
-            candidates.iter().filter_map(|candidate| assess(&wanted, candidate)).collect();
-        able.sort_by_key(|kitchen| (kitchen.choice.why.numbers.travel_ms, kitchen.choice.why.numbers.cost_ms));
-        let count = able.len() as u64;
-        able.iter_mut().for_each(|kitchen| kitchen.choice.why.able = count);
-        Ok(able)
-    }
-
-    async fn find_room(&self, able: &[EligibleKitchen], body: &NewOrder, due_at: u64) -> Result<Option<Choice>, Error> {
-        let new = Booking { due_at, pizzas: body.items.len() as u32 };
-        for kitchen in able {
-            let assigned = self.store().orders_of(&kitchen.choice.kitchen).await?;
-            let bookings: Vec<Booking> =
-                assigned.iter().filter_map(book).chain(kitchen.bookings.iter().copied()).collect();
-            if has_room(&bookings, new, kitchen.rate_milli, self.now().wall) {
-                return Ok(Some(kitchen.choice.clone()));
-            }
-        }
-        Ok(None)
+/// Returns the estimates for a kitchen. While its devices are off, it sends no quotes, and the time to cook counts as 0.
+fn assess(demand: &Demand<'_>, candidate: &Candidate<'_>, due_in_ms: u64) -> Numbers {
+    let quote = estimate(&demand.body.items, candidate.report, candidate.unreported_pizzas).unwrap_or_default();
+    Numbers {
+        late_ms: quote.p95_ms.saturating_sub(due_in_ms),
+        cost_ms: quote.p95_ms.saturating_add(candidate.travel_ms),
+        ready_ms: quote.p95_ms,
+        ready_p50_ms: quote.p50_ms,
+        travel_ms: candidate.travel_ms,
+        share_ms: 0,
     }
 }
 
 impl OrderRow {
     /// Returns the promised time, in milliseconds since 1970.
     pub(crate) fn due_wall(&self) -> u64 {
-        self.body.ready_wall().unwrap_or(self.placed_wall + self.body.promise_ms)
+        Demand::of(self).due_wall()
     }
 
     /// Returns true if the order is scheduled for later and is not yet due to start.
     pub(crate) fn is_scheduled(&self) -> bool {
         self.body.ready_at.is_some() && self.standing.state < State::Starting
     }
-}
-
-fn assess(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Option<EligibleKitchen> {
-    Some(EligibleKitchen {
-        choice: choose_kitchen(wanted, std::slice::from_ref(candidate)).ok()?,
-        bookings: candidate.report.bookings.clone().unwrap_or_default(),
-        rate_milli: candidate.report.limit_milli_per_hour.unwrap_or(RATE_UNKNOWN_MILLI),
-    })
-}
-
-fn book(row: &OrderRow) -> Option<Booking> {
-    row.is_scheduled().then(|| Booking { due_at: row.due_wall(), pizzas: row.body.items.len() as u32 })
 }

@@ -3,14 +3,16 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_protocol::{Item, Millis, item};
-use brigade_types::Ticket;
+use brigade_protocol::{Id, Item, Millis, item};
+use brigade_types::ticket::{OrderDetails, Ticket};
 use brigade_web::Timestamp;
 
 pub use brigade_api::backend::place::Place;
 
 /// Maximum number of pizzas in one order.
 pub const ITEMS_MAX: usize = 100;
+/// Default value of `promise_ms`: half an hour.
+pub(crate) const PROMISE_MS: Millis = 1_800_000;
 /// Maximum value of `promise_ms`: one day.
 pub const PROMISE_MS_MAX: Millis = 86_400_000;
 
@@ -34,6 +36,9 @@ pub struct NewOrder {
     #[serde(default = "half_an_hour")]
     #[schema(value_type = u64, minimum = 1_000, maximum = 86_400_000)]
     pub promise_ms: Millis,
+    /// Kitchen that must make the order, such as the one where the guest collects it. The order then never moves to another kitchen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kitchen: Option<Id>,
     /// Location of the customer, used to choose a kitchen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
@@ -55,7 +60,7 @@ pub struct NewOrder {
 }
 
 fn half_an_hour() -> Millis {
-    1_800_000
+    PROMISE_MS
 }
 
 impl NewOrder {
@@ -84,6 +89,11 @@ impl NewOrder {
             guest_name: self.guest_name.clone(),
             reference: self.reference.clone(),
         }
+    }
+
+    /// Returns the parts that can be edited, for an order that is due in `promise_ms`.
+    pub(crate) fn to_details(&self, promise_ms: Millis) -> OrderDetails {
+        OrderDetails { note: self.note.clone(), ticket: self.ticket(), ready_wall: self.ready_wall(), promise_ms }
     }
 
     pub(crate) fn ready_wall(&self) -> Option<u64> {

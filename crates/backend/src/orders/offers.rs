@@ -12,8 +12,18 @@ use brigade_protocol::{Id, Item};
 use brigade_web::parse_rfc3339;
 
 use super::explain::Exclusion;
-use super::routing::{Candidate, Wanted};
-use crate::PlaceError;
+use super::routing::Wanted;
+use crate::exchange::directory::Listing;
+
+/// Like `check_menu`. For a kitchen that reports no menu, also checks the recipes that it has last quoted.
+pub(super) fn check_offers(wanted: &Wanted<'_>, kitchen: &Listing<'_>) -> Result<(), Exclusion> {
+    let quoted = Some(&kitchen.row.menu).filter(|quoted| kitchen.report.menu.is_empty() && !quoted.is_empty());
+    let mut recipes = wanted.items.iter().map(|item| Id::from(&item.recipe));
+    match quoted.and_then(|quoted| recipes.find(|recipe| !quoted.contains(recipe))) {
+        Some(recipe) => Err(Exclusion::NotOffered(recipe)),
+        None => check_menu(wanted, kitchen.report),
+    }
+}
 
 /// Checks that a kitchen offers all items, and that none of them is sold out.
 pub(crate) fn check_menu(wanted: &Wanted<'_>, report: &Report) -> Result<(), Exclusion> {
@@ -59,20 +69,6 @@ fn applies_to(reason: &SoldOut, wanted: &Wanted<'_>) -> bool {
 
 fn find_end(reason: &SoldOut) -> u64 {
     reason.until.as_deref().and_then(parse_rfc3339).unwrap_or(u64::MAX)
-}
-
-/// Returns an error if no kitchen's menu allows the order. Returns None if at least one kitchen's menu allows it, even if that kitchen is
-/// currently unavailable.
-pub(crate) fn find_menu_error(wanted: &Wanted<'_>, candidates: &[Candidate<'_>]) -> Option<PlaceError> {
-    let mut error = None;
-    for candidate in candidates.iter().filter(|candidate| !candidate.report.menu.is_empty()) {
-        match check_menu(wanted, candidate.report).err()? {
-            Exclusion::SoldOut(item) => error = Some(PlaceError::SoldOut(item)),
-            Exclusion::UnknownOption(item) if error.is_none() => error = Some(PlaceError::UnknownOption(item)),
-            _ => {}
-        }
-    }
-    error
 }
 
 /// Merges another kitchen's offer into `all`. The result lists the allergens of both offers, because an order may go to any kitchen.

@@ -44,6 +44,13 @@ pub enum Input {
     Cancel,
     /// Abandon a started order whose kitchen is unreachable. Triggered by an operator or by `started_policy`.
     Fail,
+    /// Abandon an order that has not started, because no kitchen can serve it.
+    GiveUp {
+        /// Assignment number at the time of the decision.
+        assignment: u64,
+        /// Kitchen whose lease has expired. None for a waiting order.
+        from: Option<Id>,
+    },
 }
 
 /// Result of an input.
@@ -115,6 +122,7 @@ impl Standing {
             Input::News(kitchen, assignment, progress) => self.apply_progress(kitchen, *assignment, *progress),
             Input::Cancel => self.cancel(),
             Input::Fail => self.fail(),
+            Input::GiveUp { assignment, from } => self.give_up(*assignment, from.as_ref()),
         }
     }
 
@@ -189,6 +197,19 @@ impl Standing {
             State::Waiting | State::Assigned | State::Accepted => Verdict::Unchanged(Why::NotStarted),
             State::Failed => Verdict::Unchanged(Why::SameState),
             State::Ready | State::Collected | State::Cancelled => Verdict::Unchanged(Why::Closed),
+        }
+    }
+
+    fn give_up(&self, assignment: u64, from: Option<&Id>) -> Verdict {
+        match self.state {
+            State::Waiting | State::Assigned | State::Accepted
+                if (self.assignment, self.kitchen.as_ref()) == (assignment, from) =>
+            {
+                Verdict::Change(Self { state: State::Failed, kitchen: None, ..self.clone() })
+            }
+            State::Waiting | State::Assigned | State::Accepted => Verdict::Unchanged(Why::NotAssigned),
+            State::Starting | State::InProgress => Verdict::Unchanged(Why::Started),
+            State::Ready | State::Collected | State::Cancelled | State::Failed => Verdict::Unchanged(Why::Closed),
         }
     }
 

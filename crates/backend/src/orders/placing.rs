@@ -1,11 +1,15 @@
 //! Places, changes and cancels orders. The `order` module decides on each change, and this module stores it with a compare-and-set.
 
 use brigade_protocol::{Id, Item, Millis};
+use brigade_types::booking::check_time;
+use brigade_web::guest::Failure;
 
+use super::capacity::Claim;
 use super::explain::{Explanation, Other};
 use super::new_order::NewOrder;
 use super::order::{Input, State, Verdict, Why};
-use super::routing::{Choice, NoKitchen, Wanted, choose_kitchen};
+use super::routing::Choice;
+use super::serving::Demand;
 use crate::Backend;
 use crate::exchange::directory::Directory;
 use crate::input::{ReservedId, check_new_id};
@@ -45,6 +49,21 @@ pub enum PlaceError {
     /// At every kitchen that offers these items, at least one of the items is sold out.
     #[error("{0} is sold out: see /v1/menu")]
     SoldOut(String),
+    /// The order names a kitchen that is not registered.
+    #[error("kitchen is {0}, but no such kitchen is registered")]
+    UnknownKitchen(Id),
+    /// The guest is outside the area of every kitchen that the order allows.
+    #[error("no kitchen delivers to this place: check lat and lon, or order for pickup with kitchen instead of place")]
+    OutOfReach,
+    /// Every kitchen that could serve the order is closed at that time.
+    #[error("the kitchen is closed at that time, or its last order time has passed{}", opens_wall.map(|wall| format!(": order for {} or later", brigade_web::rfc3339(wall))).unwrap_or_default())]
+    Closed {
+        /// The first later time for which the order would be accepted.
+        opens_wall: Option<u64>,
+    },
+    /// Every kitchen that could serve the order has refused it.
+    #[error("the kitchen has refused this order")]
+    Refused,
     /// No kitchen can currently take the order.
     #[error("no kitchen can make this order at the moment: try again later")]
     NoKitchen(Vec<Other>),
@@ -81,18 +100,22 @@ pub(crate) struct Note {
     pub why: Option<Explanation>,
     /// The request that caused the change. None if the backend made the decision.
     pub entry: Option<AuditEntry>,
+    /// Stock or capacity that must still be free for the change to happen.
+    pub(super) claim: Option<Claim>,
+    /// Why the backend gives the order up.
+    pub failure: Option<Failure>,
 }
 
 impl Note {
     /// Builds a note that describes how an order ended. The text names the actor before the reason, so that a crafted reason can't be used
     /// to spoof the actor.
-    fn of_ending(what: &str, reason: &str, entry: Option<AuditEntry>) -> Self {
+    pub(super) fn of_ending(what: &str, reason: &str, entry: Option<AuditEntry>) -> Self {
         let what = match &entry {
             None => format!("{what}: {reason}"),
             Some(entry) if entry.reason.is_empty() => format!("{what} by {}", entry.actor),
             Some(entry) => format!("{what} by {} ({})", entry.actor, entry.reason),
         };
-        Self { what, reason: Some(reason.to_owned()), why: None, entry }
+        Self { what, reason: Some(reason.to_owned()), entry, ..Self::default() }
     }
 }
 
@@ -105,67 +128,48 @@ impl Backend {
         client: &str,
         entry: AuditEntry,
     ) -> Result<(OrderRow, bool), PlaceError> {
-        let _booking = if body.ready_at.is_some() { Some(self.0.booking.lock().await) } else { None };
-        if let Some(row) = self.store().order(&id).await? {
-            return Ok((self.check_retry(row, &body, client)?, false));
+        for _ in 0..TRIES_MAX {
+            // A concurrent request may have placed the same order.
+            if let Some(row) = self.store().order(&id).await? {
+                return Ok((self.check_retry(row, &body, client)?, false));
+            }
+            check_new_id(&id)?;
+            if let Some(row) = self.try_to_place(&id, &body, client, entry.clone()).await? {
+                return Ok((row, true));
+            }
         }
-        check_new_id(&id)?;
-        let choice = match body.ready_wall() {
-            Some(ready_wall) => self.choose_for_later(&body, ready_wall).await?,
-            None => self.choose(&body, body.promise_ms, None, true)?,
-        };
-        let kitchen = Some(choice.kitchen.clone());
-        let new = store::NewOrder { id: id.clone(), body, client: client.to_owned(), kitchen, why: Some(choice.why) };
-        let (wall, insert) = (self.now().wall, new.clone());
-        let created = self.store().write(move |c| Box::pin(insert_in(c, insert, entry, wall))).await?;
-        let Some(row) = created else {
-            // A concurrent request has just placed the same order.
-            let row = self.store().order(&id).await?.ok_or(Error::Contention)?;
-            return Ok((self.check_retry(row, &new.body, client)?, false));
-        };
-        self.signal_change(&id, [Some(&choice.kitchen), None]);
-        tracing::debug!(order.id = %id, kitchen = %choice.kitchen, "Assigned order {id} to kitchen {}", choice.kitchen);
-        Ok((row, true))
+        Err(Error::Contention.into())
     }
 
-    /// Chooses the best kitchen for an order, and immediately adds the order's pizzas to that kitchen's load.
-    pub(crate) fn choose(
+    /// Chooses a kitchen and stores the order. Returns None if a concurrent request has taken the ID, or the kitchen's last stock or room.
+    async fn try_to_place(
         &self,
+        id: &Id,
         body: &NewOrder,
-        promise_ms: Millis,
-        returned_by: Option<&Id>,
-        is_new: bool,
-    ) -> Result<Choice, PlaceError> {
-        let mut directory = self.directory();
-        // The lateness limit applies only to new orders. An accepted order is made even if it will be late.
-        let late_ms_max = is_new.then_some(self.options().late_ms_max);
-        let wanted =
-            Wanted { items: &body.items, note: &body.note, due_wall: None, promise_ms, late_ms_max, returned_by };
-        let choice = self.best_kitchen(&directory, body, &wanted)?;
-        directory.assigned(&choice.kitchen, body.items.len() as u64);
-        Ok(choice)
+        client: &str,
+        entry: AuditEntry,
+    ) -> Result<Option<OrderRow>, PlaceError> {
+        let wall = self.now().wall;
+        check_ready_time(body.ready_wall(), wall)?;
+        let pick = self.find_kitchen(Demand::new(Some(id), body, wall)).await?;
+        let (kitchen, claim) = (&pick.choice.kitchen, pick.claim.clone());
+        let (body, client, why) = (body.clone(), client.to_owned(), Some(pick.choice.why.clone()));
+        let new = store::NewOrder { id: id.clone(), body, client, kitchen: Some(kitchen.clone()), why };
+        let created = self.store().write(move |c| Box::pin(insert_in(c, new, claim, entry, wall))).await?;
+        if created.is_none() {
+            self.withdraw_pick(&pick);
+            return Ok(None);
+        }
+        self.signal_change(id, [Some(kitchen), None]);
+        tracing::debug!(order.id = %id, %kitchen, "Assigned order {id} to kitchen {kitchen}");
+        Ok(created)
     }
 
     /// Estimates when and where an order would be ready. Stores nothing.
     pub async fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
-        if let Some(ready_wall) = body.ready_wall() {
-            return self.choose_for_later(body, ready_wall).await;
-        }
-        let (items, promise_ms) = (&body.items, body.promise_ms);
-        let wanted =
-            Wanted { items, note: &body.note, due_wall: None, promise_ms, late_ms_max: None, returned_by: None };
-        self.best_kitchen(&self.directory(), body, &wanted)
-    }
-
-    fn best_kitchen(&self, directory: &Directory, body: &NewOrder, wanted: &Wanted) -> Result<Choice, PlaceError> {
-        check_recipes(directory, &body.items)?;
-        let candidates = directory.candidates(body.place.as_ref(), self.options(), self.now());
-        choose_kitchen(wanted, &candidates).map_err(|no| match no {
-            NoKitchen::Now(why) => {
-                super::offers::find_menu_error(wanted, &candidates).unwrap_or(PlaceError::NoKitchen(why))
-            }
-            NoKitchen::TooLate { earliest_ms } => PlaceError::TooLate { earliest_ms },
-        })
+        let wall = self.now().wall;
+        check_ready_time(body.ready_wall(), wall)?;
+        Ok(self.find_kitchen(Demand::new(None, body, wall)).await?.choice)
     }
 
     /// Cancels an order immediately if it has not been started. Otherwise, asks its kitchen to cancel it.
@@ -221,13 +225,22 @@ impl Backend {
     }
 }
 
-/// Inserts an order. If a cancellation for it has already arrived, cancels the order immediately. Returns None if the ID is in use.
+pub(super) fn check_ready_time(ready_wall: Option<u64>, wall: u64) -> Result<(), PlaceError> {
+    ready_wall.map_or(Ok(()), |ready_wall| check_time(ready_wall, wall).map(drop).map_err(PlaceError::BadTime))
+}
+
+/// Inserts an order. If a cancellation for it has already arrived, cancels the order immediately. Returns None if the ID is in use, or the
+/// claim no longer holds.
 async fn insert_in(
     connection: &mut Connection,
     new: store::NewOrder,
+    claim: Option<Claim>,
     entry: AuditEntry,
     wall: u64,
 ) -> Result<Option<OrderRow>, Error> {
+    if !holds(connection, claim.as_ref(), wall).await? {
+        return Ok(None);
+    }
     let cancellation = store::find_early_cancellation(connection, &new.client, &new.id, wall).await?;
     if !store::insert_order(connection, &new, wall).await? {
         return Ok(None);
@@ -240,6 +253,12 @@ async fn insert_in(
     store::order_in(connection, &new.id).await
 }
 
+/// Returns true if there is no claim, or if the kitchen still has the stock and the room for it.
+async fn holds(connection: &mut Connection, claim: Option<&Claim>, wall: u64) -> Result<bool, Error> {
+    let Some(claim) = claim else { return Ok(true) };
+    Ok(claim.lock_and_check(connection, wall).await?.is_ok())
+}
+
 async fn decide_in(
     connection: &mut Connection,
     id: Id,
@@ -248,10 +267,12 @@ async fn decide_in(
     note: Note,
     wall: u64,
 ) -> Result<Option<(OrderRow, OrderRow, Verdict)>, Error> {
-    if let Some((kitchen, beat)) = expected
-        && !store::lock_at_beat(connection, &kitchen, beat).await?
-    {
-        // The kitchen has made contact in the meantime, so its lease has not expired.
+    let is_still_silent = match expected {
+        Some((kitchen, beat)) => store::lock_at_beat(connection, &kitchen, beat).await?,
+        None => true,
+    };
+    if !is_still_silent || !holds(connection, note.claim.as_ref(), wall).await? {
+        // In the meantime, the old kitchen has made contact, or another order has taken the new kitchen's stock.
         let row = store::order_in(connection, &id).await?;
         return Ok(row.map(|row| (row.clone(), row, Verdict::Unchanged(Why::NotAssigned))));
     }
@@ -261,13 +282,18 @@ async fn decide_in(
             Verdict::Change(standing) => standing,
             Verdict::Unchanged(why) => return Ok(Some((row.clone(), row, Verdict::Unchanged(why)))),
         };
-        let Note { what, reason, why, entry } = note.clone();
+        let Note { what, reason, why, entry, failure, claim: _ } = note.clone();
         let change = Change { standing: standing.clone(), what, reason, returned_by: None, why };
         if store::change_order(connection, &row, &change, wall).await? {
             if let Some(entry) = &entry {
                 store::add_audit(connection, entry).await?;
             }
-            return Ok(Some((row.clone(), changed(row, change, wall), Verdict::Change(standing))));
+            if let Some(failure) = failure {
+                let last = row.standing.kitchen.clone().or_else(|| row.returned_by.clone());
+                store::save_failure(connection, &id, failure, &last).await?;
+            }
+            let after = OrderRow { failure, ..changed(row.clone(), change, wall) };
+            return Ok(Some((row, after, Verdict::Change(standing))));
         }
     }
     Err(Error::Contention)

@@ -3,7 +3,7 @@
 //! Kitchens that can't take the order are excluded, each with a reason. The others are compared first by lateness and then by cost. The
 //! cost is the time until the order reaches the customer, plus a penalty if the kitchen is degraded. If several kitchens are nearly as good
 //! as the best one, the order goes to the one with the lowest recent load relative to its throughput. Ties are broken by ID. The caller
-//! provides the travel times (`Directory::candidates`).
+//! provides the travel times (`serving::check_kitchen`).
 
 use brigade_protocol::exchange::{QuoteMs, Report};
 use brigade_protocol::{Id, Item, Millis};
@@ -21,7 +21,7 @@ const DEGRADED_MS: Millis = 60_000;
 /// Throughput to assume if a kitchen does not report its own, in thousandths of a pizza per hour.
 pub(crate) const RATE_UNKNOWN_MILLI: u64 = 60_000;
 /// Maximum number of alternative kitchens listed in an explanation.
-const OTHERS_MAX: usize = 5;
+pub(super) const OTHERS_MAX: usize = 5;
 
 /// An order's requirements.
 #[derive(Clone, Debug)]
@@ -111,6 +111,7 @@ fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Excl
         KitchenState::Draining => return Err(Exclusion::Draining),
         KitchenState::OutOfOrder => return Err(Exclusion::OutOfOrder),
         KitchenState::Unreachable => return Err(Exclusion::Unreachable),
+        KitchenState::Closed => return Err(Exclusion::Closed(None)),
         KitchenState::Unknown => return Err(Exclusion::NotReported),
     };
     if wanted.returned_by == Some(candidate.id) {

@@ -63,6 +63,10 @@ pub struct KitchenRow {
     pub configuration: u64,
     /// Why the kitchen rejected part of the configuration; empty if it accepted everything.
     pub configuration_refused: String,
+    /// Incremented when the kitchen's area or groups change.
+    pub(crate) profile_revision: u64,
+    /// The last day for which the kitchen's counters were recorded, in days since 1970.
+    pub(crate) tallied_day: u64,
 }
 
 /// The part of a kitchen's row that the `keeper` task reads every second.
@@ -117,6 +121,8 @@ fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
         contact_wall: number(row, "contact_wall")?,
         configuration: number(row, "configuration")?,
         configuration_refused: text(row, "configuration_refused")?,
+        profile_revision: number(row, "profile_revision")?,
+        tallied_day: number(row, "tallied_day")?,
     })
 }
 
@@ -129,9 +135,7 @@ impl Store {
 
     /// Returns one kitchen, unless it is retired.
     pub async fn kitchen(&self, kitchen: &Id) -> Result<Option<KitchenRow>, Error> {
-        let sql = "SELECT * FROM kitchens WHERE id = $1 AND retired = 0";
-        let row = sqlx::query(sql).bind(kitchen.as_str()).fetch_optional(&self.read).await?;
-        row.as_ref().map(kitchen_of).transpose()
+        kitchen_in(&mut *self.read.acquire().await?, kitchen).await
     }
 
     /// Returns the exchange counters of all kitchens, including retired ones.
@@ -150,6 +154,26 @@ impl Store {
         };
         rows.iter().map(one).collect()
     }
+}
+
+/// Reads one kitchen within a transaction, unless it is retired.
+pub(crate) async fn kitchen_in(connection: &mut AnyConnection, kitchen: &Id) -> Result<Option<KitchenRow>, Error> {
+    let sql = "SELECT * FROM kitchens WHERE id = $1 AND retired = 0";
+    sqlx::query(sql).bind(kitchen.as_str()).fetch_optional(connection).await?.as_ref().map(kitchen_of).transpose()
+}
+
+/// Locks a kitchen's row until the transaction ends, so that no other transaction promises the same stock or capacity.
+pub(crate) async fn lock_kitchen(connection: &mut AnyConnection, kitchen: &Id) -> Result<(), Error> {
+    sqlx::query("UPDATE kitchens SET beat = beat WHERE id = $1").bind(kitchen.as_str()).execute(connection).await?;
+    Ok(())
+}
+
+/// Changes a kitchen's name and place. Unlike `put_kitchen`, this does not resynchronize the kitchen.
+pub(crate) async fn rename_kitchen(connection: &mut AnyConnection, new: &Registration) -> Result<(), Error> {
+    let sql = "UPDATE kitchens SET name = $1, lat_e6 = $2, lon_e6 = $3, stamp = stamp + 1 WHERE id = $4";
+    let (lat_e6, lon_e6) = place_e6(new.place);
+    sqlx::query(sql).bind(&new.name).bind(lat_e6).bind(lon_e6).bind(new.id.as_str()).execute(connection).await?;
+    Ok(())
 }
 
 /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new or had been retired.

@@ -1,6 +1,4 @@
-//! Log lines and escalations reported by kitchens. They are stored for people to read; the backend does not act on them.
-
-use std::collections::BTreeMap;
+//! Log lines reported by kitchens. They are stored for people to read; the backend does not act on them.
 
 use serde::Deserialize;
 use sqlx::any::AnyRow;
@@ -9,7 +7,7 @@ use sqlx::{AnyConnection, AssertSqlSafe};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::LogLine;
 
-use super::{AuditEntry, Error, Store, add_audit, id, int, number, text};
+use super::{Error, Store, id, int, number, text};
 
 /// Filter for log lines, which are returned oldest first.
 #[derive(Clone, Debug, Default, Deserialize, utoipa::IntoParams)]
@@ -32,6 +30,9 @@ pub struct LogFilter {
     #[serde(default)]
     #[param(minimum = 1, maximum = 1_000)]
     pub limit: Option<u32>,
+    /// Return the last lines that match, instead of the first. They are still listed oldest first.
+    #[serde(default)]
+    pub latest: bool,
 }
 
 /// A row of the `logs` table.
@@ -41,24 +42,6 @@ pub struct StoredLine {
     pub seq: u64,
     pub kitchen: Id,
     pub line: LogLine,
-}
-
-/// A report of repeated device failures.
-#[derive(Clone, Debug)]
-pub struct Escalation {
-    /// Sequence number in this database.
-    pub seq: u64,
-    pub kitchen: Id,
-    /// ID of the device.
-    pub device: String,
-    /// Number of failures.
-    pub failures: u64,
-    /// Time window in which the failures occurred, in milliseconds.
-    pub within_ms: u64,
-    /// Wall-clock time when the backend received the escalation, in milliseconds since 1970.
-    pub wall: u64,
-    /// Name of the person who acknowledged the escalation; empty if open.
-    pub acknowledged_by: String,
 }
 
 fn line_of(row: &AnyRow) -> Result<StoredLine, Error> {
@@ -74,41 +57,21 @@ fn line_of(row: &AnyRow) -> Result<StoredLine, Error> {
     Ok(StoredLine { seq: number(row, "seq")?, kitchen: id(&text(row, "kitchen")?)?, line })
 }
 
-fn escalation_of(row: &AnyRow) -> Result<Escalation, Error> {
-    Ok(Escalation {
-        seq: number(row, "seq")?,
-        kitchen: id(&text(row, "kitchen")?)?,
-        device: text(row, "device")?,
-        failures: number(row, "failures")?,
-        within_ms: number(row, "within_ms")?,
-        wall: number(row, "wall")?,
-        acknowledged_by: text(row, "acknowledged_by")?,
-    })
-}
-
 impl Store {
     /// Returns log lines, oldest first.
     pub async fn logs(&self, filter: &LogFilter) -> Result<Vec<StoredLine>, Error> {
-        let sql = "SELECT * FROM logs WHERE seq > $1 AND ($2 = '' OR kitchen = $2) AND ($3 = '' OR order_id = $3) \
-                   AND ($4 = '' OR device = $4) ORDER BY seq LIMIT $5";
-        let query = sqlx::query(sql).bind(int(filter.after)).bind(&filter.kitchen).bind(&filter.order);
+        // The condition is chosen here, because an OR in the SQL would keep the database from using its index on the kitchen.
+        let kitchen = if filter.kitchen.is_empty() { "$2 = ''" } else { "kitchen = $2" };
+        let direction = if filter.latest { "DESC" } else { "ASC" };
+        let sql = format!(
+            "SELECT * FROM logs WHERE seq > $1 AND {kitchen} AND ($3 = '' OR order_id = $3) AND ($4 = '' OR device = $4) \
+             ORDER BY seq {direction} LIMIT $5"
+        );
+        let query = sqlx::query(AssertSqlSafe(sql)).bind(int(filter.after)).bind(&filter.kitchen).bind(&filter.order);
         let query = query.bind(&filter.device).bind(i64::from(filter.limit.unwrap_or(100)));
-        query.fetch_all(&self.read).await?.iter().map(line_of).collect()
-    }
-
-    /// Returns the latest escalations, newest first. Each kitchen gets an equal share of `limit`, so that one kitchen can't fill the list.
-    pub async fn escalations(&self, limit: u32) -> Result<Vec<Escalation>, Error> {
-        let sql = "SELECT * FROM escalations WHERE seq IN (SELECT seq FROM escalations \
-                   ORDER BY ROW_NUMBER() OVER (PARTITION BY kitchen ORDER BY seq DESC), seq DESC LIMIT $1) ORDER BY seq DESC";
-        let rows = sqlx::query(sql).bind(i64::from(limit)).fetch_all(&self.read).await?;
-        rows.iter().map(escalation_of).collect()
-    }
-
-    /// Returns the number of unacknowledged escalations of each kitchen.
-    pub async fn open_escalations(&self) -> Result<BTreeMap<Id, u64>, Error> {
-        let sql = "SELECT kitchen, CAST(COUNT(*) AS BIGINT) AS open FROM escalations WHERE acknowledged_by = '' GROUP BY kitchen";
-        let rows = sqlx::query(sql).fetch_all(&self.read).await?;
-        rows.iter().map(|row| Ok((id(&text(row, "kitchen")?)?, number(row, "open")?))).collect()
+        let mut lines = query.fetch_all(&self.read).await?.iter().map(line_of).collect::<Result<Vec<_>, _>>()?;
+        lines.sort_by_key(|line| line.seq);
+        Ok(lines)
     }
 }
 
@@ -139,36 +102,6 @@ pub async fn add_logs(
         query.execute(&mut *connection).await?;
     }
     Ok(())
-}
-
-pub async fn add_escalation(
-    connection: &mut AnyConnection,
-    kitchen: &Id,
-    (device, failures, within_ms): (&Id, u32, u64),
-    wall: u64,
-) -> Result<(), Error> {
-    let sql = "INSERT INTO escalations (kitchen, device, failures, within_ms, wall, acknowledged_by, acknowledged_wall) \
-               VALUES ($1, $2, $3, $4, $5, '', 0)";
-    let query = sqlx::query(sql).bind(kitchen.as_str()).bind(device.as_str()).bind(i64::from(failures));
-    query.bind(int(within_ms)).bind(int(wall)).execute(connection).await?;
-    Ok(())
-}
-
-/// Records who acknowledged an escalation. Later acknowledgements change nothing. Returns None if the escalation does not exist.
-pub async fn acknowledge(
-    connection: &mut AnyConnection,
-    seq: u64,
-    entry: &AuditEntry,
-    wall: u64,
-) -> Result<Option<Escalation>, Error> {
-    let sql =
-        "UPDATE escalations SET acknowledged_by = $1, acknowledged_wall = $2 WHERE seq = $3 AND acknowledged_by = ''";
-    let query = sqlx::query(sql).bind(&entry.actor).bind(int(wall)).bind(int(seq));
-    if query.execute(&mut *connection).await?.rows_affected() == 1 {
-        add_audit(connection, entry).await?;
-    }
-    let row = sqlx::query("SELECT * FROM escalations WHERE seq = $1").bind(int(seq)).fetch_optional(connection).await?;
-    row.as_ref().map(escalation_of).transpose()
 }
 
 /// Deletes old log lines.

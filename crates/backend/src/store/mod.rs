@@ -10,12 +10,16 @@ mod configurations;
 mod deliveries;
 mod early_cancellations;
 mod error;
+mod escalations;
 mod file;
 mod history;
 mod kitchens;
 mod logs;
 mod migrations;
 mod orders;
+mod profiles;
+mod rollouts;
+mod tallies;
 mod tokens;
 mod webhooks;
 mod writer;
@@ -33,17 +37,28 @@ pub use configurations::{StoredConfiguration, put_configuration};
 pub use deliveries::{expire_deliveries, prune_deliveries, redeliver};
 pub use early_cancellations::{add_early_cancellation, find_early_cancellation};
 pub use error::Error;
+pub use escalations::{Escalation, acknowledge, add_escalation};
 pub use history::HistoryRow;
 pub use kitchens::{
     Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen, save_kitchen,
 };
-pub use logs::{Escalation, LogFilter, StoredLine, acknowledge, add_escalation, add_logs, prune_logs};
+pub use logs::{LogFilter, StoredLine, add_logs, prune_logs};
 pub use orders::{
     Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order,
     order_in,
 };
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in};
 pub use webhooks::{put_webhook, remove_webhook};
+
+pub(crate) use configurations::{
+    configuration_in, group_scope, lock_configurations, raise_group_version, write_configuration,
+};
+pub(crate) use escalations::{EscalationFilter, IMPORTS, add_import_escalation};
+pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
+pub(crate) use orders::{note_import, save_failure, save_returns};
+pub(crate) use profiles::{put_area, put_groups};
+pub(crate) use rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
+pub(crate) use tallies::{Tally, add_tally, prune_tallies};
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
@@ -105,6 +120,11 @@ impl Store {
                 result
             }
         }
+    }
+
+    /// Returns a connection for reading, outside any transaction.
+    pub(crate) async fn connect(&self) -> Result<sqlx::pool::PoolConnection<sqlx::Any>, Error> {
+        Ok(self.read.acquire().await?)
     }
 
     /// Returns true if the database can serve reads and writes.

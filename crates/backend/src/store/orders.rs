@@ -6,7 +6,9 @@ use sqlx::{AnyConnection, AssertSqlSafe};
 use crate::orders::explain::Explanation;
 use crate::orders::new_order::NewOrder as Body;
 use crate::orders::order::{Standing, State};
+use crate::orders::returns::Returns;
 use brigade_protocol::Id;
+use brigade_web::guest::Failure;
 
 use super::changes::note;
 use super::deliveries::queue_deliveries;
@@ -28,6 +30,10 @@ pub struct OrderRow {
     pub reason: String,
     /// Kitchen that last returned the order.
     pub returned_by: Option<Id>,
+    /// The kitchens that have returned the order.
+    pub(crate) returns: Returns,
+    /// Why the backend gave the order up, if it did.
+    pub(crate) failure: Option<Failure>,
     /// Incremented by every change.
     pub revision: u64,
     /// Wall-clock time when the order was placed, in milliseconds since 1970.
@@ -74,6 +80,8 @@ pub struct OrderFilter {
     pub owner: Option<String>,
     /// Only this kitchen's orders.
     pub kitchen: Option<Id>,
+    /// Only the orders that this group's kitchens have or had last, and those of this owner.
+    pub group: Option<(Id, String)>,
     /// Pagination cursor, as (wall-clock placement time, ID). Only orders that sort before this pair are returned.
     pub before: Option<(u64, Id)>,
     /// Maximum number of orders.
@@ -96,6 +104,8 @@ fn order_of(row: &AnyRow) -> Result<OrderRow, Error> {
         standing,
         reason: text(row, "reason")?,
         returned_by: maybe_id(&text(row, "returned_by")?)?,
+        returns: json(&text(row, "returns")?, "an order's returns")?,
+        failure: Failure::from_word(&text(row, "failure")?),
         revision: number(row, "revision")?,
         placed_wall: number(row, "placed_wall")?,
         changed_wall: number(row, "changed_wall")?,
@@ -153,10 +163,18 @@ impl Store {
         sql += " AND ($1 = '' OR kitchen = $1) AND ($2 = '' OR placed_wall < $3 OR (placed_wall = $3 AND id < $2))";
         // Choose the owner filter in Rust instead of using OR in the SQL. This lets the database use its index on the owner column.
         sql += if filter.owner.is_some() { " AND client = $5" } else { " AND $5 = ''" };
+        sql += match filter.group {
+            Some(_) => {
+                " AND (client = $7 OR EXISTS (SELECT 1 FROM memberships m WHERE m.name = $6 \
+                        AND m.kitchen = CASE WHEN orders.kitchen = '' THEN orders.returned_by ELSE orders.kitchen END))"
+            }
+            None => " AND $6 = '' AND $7 = ''",
+        };
         sql += " ORDER BY placed_wall DESC, id DESC LIMIT $4";
         let query =
             sqlx::query(AssertSqlSafe(sql)).bind(kitchen).bind(&before).bind(int(wall)).bind(i64::from(filter.limit));
-        let query = query.bind(filter.owner.as_deref().unwrap_or(""));
+        let (group, own) = filter.group.as_ref().map_or(("", ""), |(group, own)| (group.as_str(), own));
+        let query = query.bind(filter.owner.as_deref().unwrap_or("")).bind(group).bind(own);
         query.fetch_all(&self.read).await?.iter().map(order_of).collect()
     }
 }
@@ -245,4 +263,29 @@ pub async fn amend_order(
     change_order(connection, row, &change, wall).await?;
     (row.revision, row.changed_wall) = (row.revision + 1, wall);
     Ok(())
+}
+
+/// Stores which kitchens have returned an order. The caller has just changed the order, so its row is locked.
+pub(crate) async fn save_returns(connection: &mut AnyConnection, order: &Id, returns: &Returns) -> Result<(), Error> {
+    let query = sqlx::query("UPDATE orders SET returns = $1 WHERE id = $2");
+    query.bind(to_json(returns)).bind(order.as_str()).execute(connection).await?;
+    Ok(())
+}
+
+/// Stores why the backend gave an order up. `kitchen` had the order last, so its operators can still see it.
+pub(crate) async fn save_failure(
+    connection: &mut AnyConnection,
+    order: &Id,
+    failure: Failure,
+    kitchen: &Option<Id>,
+) -> Result<(), Error> {
+    let query = sqlx::query("UPDATE orders SET failure = $1, returned_by = $2 WHERE id = $3").bind(failure.as_str());
+    query.bind(word(kitchen)).bind(order.as_str()).execute(connection).await?;
+    Ok(())
+}
+
+/// Records the platform's revision of an imported order. Returns false if a later revision has already been imported.
+pub(crate) async fn note_import(connection: &mut AnyConnection, order: &Id, revision: u64) -> Result<bool, Error> {
+    let query = sqlx::query("UPDATE orders SET import_revision = $1 WHERE id = $2 AND import_revision <= $1");
+    Ok(query.bind(int(revision)).bind(order.as_str()).execute(connection).await?.rows_affected() == 1)
 }

@@ -57,6 +57,8 @@ pub struct TokenRow {
     pub life_ms: Option<u64>,
     /// Time of the last use, in hours since 1970.
     pub used_hour: Option<u64>,
+    /// The group of kitchens to which an operator's token is limited.
+    pub group: Option<brigade_protocol::Id>,
 }
 
 impl TokenRow {
@@ -82,6 +84,7 @@ fn token_of(row: &AnyRow) -> Result<TokenRow, Error> {
         added_by: text(row, "added_by")?,
         life_ms: Some(number(row, "life_ms")?).filter(|ms| *ms > 0),
         used_hour: Some(number(row, "used_hour")?).filter(|hour| *hour > 0),
+        group: super::maybe_id(&text(row, "group_name")?)?,
     })
 }
 
@@ -111,11 +114,11 @@ pub async fn token_in(connection: &mut AnyConnection, id: &str) -> Result<Option
 
 /// Stores a token. Returns false if its ID or hash already exists.
 pub async fn add_token(connection: &mut AnyConnection, new: &TokenRow) -> Result<bool, Error> {
-    let sql = "INSERT INTO tokens (id, hash, role, name, created_wall, added_by, life_ms) \
-               VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT DO NOTHING";
+    let sql = "INSERT INTO tokens (id, hash, role, name, created_wall, added_by, life_ms, group_name) \
+               VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT DO NOTHING";
     let query = sqlx::query(sql).bind(&new.id).bind(&new.hash).bind(new.holder.role.as_str()).bind(&new.holder.name);
     let query = query.bind(int(new.added_wall)).bind(&new.added_by).bind(int(new.life_ms.unwrap_or(0)));
-    Ok(query.execute(connection).await?.rows_affected() == 1)
+    Ok(query.bind(super::orders::word(&new.group)).execute(connection).await?.rows_affected() == 1)
 }
 
 pub async fn record_use(connection: &mut AnyConnection, hash: &str, hour: u64) -> Result<(), Error> {

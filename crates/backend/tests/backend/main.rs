@@ -2,8 +2,11 @@
 
 mod audit;
 mod cancelling;
+mod chain;
 mod contract;
+mod edits;
 mod exchanging;
+mod head_office;
 mod imports;
 mod isolation;
 mod leases;
@@ -12,7 +15,9 @@ mod operating;
 mod order_changes;
 mod orders;
 mod polling;
-mod postgres;
+mod promises;
+mod reach;
+mod rollouts;
 mod routes;
 mod schemas;
 mod states;
@@ -22,4 +27,4 @@ mod two_instances;
 mod upgrading;
 mod webhooks;
 
-use brigade_testkit::fake_kitchen as kitchen;
+use brigade_testkit::{fake_kitchen as kitchen, postgres};

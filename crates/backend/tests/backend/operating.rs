@@ -26,7 +26,7 @@ both! {
 
     async fn new_configuration_reaches_waiting_kitchen(site: Site) {
         let mut line = site.first.register("k1").await;
-        let document = json!({ "recipes": { "calzone": { "bake_ms": 1 } }, "settings": {} });
+        let document = json!({ "recipes": { "calzone": crate::rollouts::recipe(150_000) }, "settings": {} });
         let (answer, put) = tokio::join!(line.turn(10_000), async {
             site.first.put("/v1/configuration", &document).await
         });
@@ -34,15 +34,15 @@ both! {
         let configuration = answer.configuration.expect("the backend sends the newer configuration");
         assert_eq!((configuration.version, configuration.recipes.len()), (1, 1));
         assert!(line.turn(0).await.configuration.is_none());
-        let own = json!({ "settings": { "n_minus_1": "OFF" } });
+        let own = json!({ "settings": { "promise_ms": 1_500_000 } });
         site.first.put("/v1/kitchens/k1/configuration", &own).await;
         let configuration = line.turn(0).await.configuration.expect("the backend sends the newer configuration");
         assert_eq!((configuration.version, configuration.recipes.len(), configuration.settings.len()), (2, 1, 1));
         let mut request = line.kitchen.request();
-        request.configuration_refused = Some("n_minus_1: no such policy".to_owned());
+        request.configuration_refused = Some("recipe calzone: no oven can bake it".to_owned());
         line.send(&request, 0).await;
         let kitchen = site.first.get("/v1/kitchens/k1").await;
-        assert_eq!(kitchen["configuration_refused"], "n_minus_1: no such policy");
+        assert_eq!(kitchen["configuration_refused"], "recipe calzone: no oven can bake it");
         assert_eq!((&kitchen["configuration"], &kitchen["configuration_wanted"]), (&json!(2), &json!(2)));
     }
 

@@ -31,7 +31,12 @@ async fn book(site: &Site, order: &str, wall: u64) -> u16 {
 }
 
 async fn answer_change(line: &mut Line, answered: u64, item: &str, refusal: Option<&str>) {
-    let change = Some(ItemReport { items: vec![item.parse().unwrap()], answered, refusal: refusal.map(str::to_owned) });
+    let change = Some(ItemReport {
+        items: vec![item.parse().unwrap()],
+        answered,
+        refusal: refusal.map(str::to_owned),
+        details: None,
+    });
     line.kitchen.report_news(News::Order {
         order: id("o1"),
         assignment: 1,

@@ -27,6 +27,8 @@ fn inputs() -> Vec<(String, Input)> {
         ("lease expired, k2 to k1".to_owned(), Input::Move { from: k2.clone(), to: k1.clone() }),
         ("client cancels".to_owned(), Input::Cancel),
         ("given up".to_owned(), Input::Fail),
+        ("no kitchen, waiting".to_owned(), Input::GiveUp { assignment: 3, from: None }),
+        ("no kitchen, k1 silent".to_owned(), Input::GiveUp { assignment: 3, from: Some(k1.clone()) }),
         ("k1, 2: READY".to_owned(), Input::News(k1.clone(), 2, Progress::Ready)),
         ("k2, 3: RETURNED".to_owned(), Input::News(k2, 3, Progress::Returned)),
     ];

@@ -64,6 +64,8 @@ struct Facts {
     /// True if such a kitchen has no dishes.
     is_menu_empty: bool,
     is_draining: bool,
+    /// Names the next opening of a closed kitchen. None while it is open or has something to cook.
+    closure: Option<Message>,
     backend_problem: Option<BackendProblem>,
     /// Names of the orders that are late.
     late_orders: Vec<String>,
@@ -79,6 +81,10 @@ impl Headline {
         let mut facts = Facts::of(kitchen, now, replica);
         facts.delayed_order = find_delayed_order(forecasts, kitchen, now);
         facts.next_order = next_at.map(|wall| site.format_time(wall));
+        let wall = kitchen.wall().saturating_add(now.saturating_sub(kitchen.now()));
+        if is_closed(kitchen, wall) && facts.ovens_in_use.is_empty() {
+            facts.close(describe_closure(kitchen, wall, site));
+        }
         let mut headline = facts.into_headline();
         headline.next_order_at = next_at.filter(|_| headline.level == Level::Ok).map(brigade_web::rfc3339);
         headline
@@ -116,6 +122,23 @@ pub fn describe_backend_problem(problem: BackendProblem) -> Message {
         BackendProblem::Silent => "headline.backend_silent",
         BackendProblem::LeaseExpired => "headline.backend",
     })
+}
+
+/// Returns true if the kitchen is outside its opening hours, and has nothing to cook. Its devices may then be switched off.
+pub fn is_closed(kitchen: &Kitchen, wall: u64) -> bool {
+    !kitchen.is_open_at(wall) && kitchen.active_orders().next().is_none()
+}
+
+fn describe_closure(kitchen: &Kitchen, wall: u64, site: &SiteConfig) -> Message {
+    let Some(opening) = kitchen.hours().and_then(|hours| hours.find_opening(wall)) else {
+        return Message::new("headline.closed");
+    };
+    let date = site.to_local(opening.opens_wall).date();
+    let message = match date == site.to_local(wall).date() {
+        true => Message::new("headline.closed_today"),
+        false => Message::new("headline.closed_until").with("date", date),
+    };
+    message.with("opens", site.format_time(opening.opens_wall))
 }
 
 fn has_controller(kitchen: &Kitchen) -> bool {
@@ -183,6 +206,14 @@ impl Facts {
             replica,
             ..Self::default()
         }
+    }
+
+    /// Drops everything that only follows from switching the kitchen off for the night.
+    fn close(&mut self, closure: Message) {
+        self.closure = Some(closure);
+        self.stalled.clear();
+        self.devices_out.clear();
+        (self.are_devices_silent, self.is_draining) = (false, false);
     }
 
     fn into_headline(self) -> Headline {
@@ -281,7 +312,7 @@ impl Facts {
     fn describe_ok(&self) -> Message {
         match &self.next_order {
             Some(time) => Message::new("headline.ok_next").with("time", time),
-            None => Message::new("headline.ok"),
+            None => self.closure.clone().unwrap_or_else(|| Message::new("headline.ok")),
         }
     }
 }

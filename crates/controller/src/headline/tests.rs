@@ -72,6 +72,16 @@ fn headline_level_is_not_ok_if_there_is_any_problem() {
 }
 
 #[test]
+fn closed_kitchen_ignores_devices_that_are_off_but_no_other_problem() {
+    let (stalled, devices_out) = (STAGES.to_vec(), vec!["robot1".to_owned()]);
+    let mut facts = Facts { has_controller: true, are_devices_silent: true, stalled, devices_out, ..Facts::default() };
+    facts.close(Message::new("headline.closed_today").with("opens", "11:00"));
+    assert_headline(&facts, Level::Ok, "Closed. Opens at 11:00.");
+    facts.replica.is_disk_low = true;
+    assert_eq!(facts.into_headline().level, Level::Warning);
+}
+
+#[test]
 fn instruction_to_empty_ovens_needs_lasting_outage_and_follows_stop() {
     for bits in 0..1 << 7 {
         let bit = |n: u32| bits >> n & 1 == 1;

@@ -86,6 +86,8 @@ problems! {
     LastAdmin = 409 "last-admin" "Last admin token",
     /// The membership change is not possible, for example because the node is the leader or its ID is in use.
     MembersUnchanged = 409 "members-unchanged" "Membership change refused",
+    /// The order is outside the opening hours, or the last order time has passed.
+    KitchenClosed = 409 "kitchen-closed" "Kitchen closed",
     /// The kitchen's configuration files decide this, so it can't be changed with a code.
     ConfiguredByHand = 409 "configured-by-hand" "Set in the configuration",
     /// Another machine has paired a device with this ID.
@@ -231,6 +233,11 @@ impl From<Refusal> for Problem {
             }
             Refusal::HeldByOther { owners, target: _ } => of(Kind::HeldByOther).with("owners", owners),
             Refusal::KindChanged { device, .. } => of(Kind::KindChanged).with("device", device.as_str()),
+            Refusal::Closed { opens_wall } => {
+                let opens_at = opens_wall.map(brigade_web::rfc3339);
+                let advice = opens_at.as_ref().map(|time| format!(": order for {time} or later")).unwrap_or_default();
+                Self::new(Kind::KitchenClosed, format!("{detail}{advice}")).with("opens_at", opens_at)
+            }
             Refusal::Draining => of(Kind::KitchenDraining).retry_after(30),
             Refusal::CapacityExceeded { open, max } => {
                 of(Kind::CapacityExceeded).with("open", open).with("max", max).retry_after(10)
@@ -250,6 +257,12 @@ impl From<Refusal> for Problem {
             Refusal::Enrolment { why } => of(classify_enrolment(&why)),
             Refusal::Invalid { .. } => of(Kind::Invalid),
         }
+    }
+}
+
+impl From<brigade_web::FieldError> for Problem {
+    fn from(error: brigade_web::FieldError) -> Self {
+        Self::new(Kind::Invalid, &error).with("field", error.field)
     }
 }
 

@@ -62,8 +62,9 @@ async fn add_missing_recipes(shared: &Shared, is_wanted: impl Fn(&Recipe) -> boo
     Some(())
 }
 
-/// Sets the cluster ID and the maximum baking time. Also applies the configured recipes and settings that the rules version `from` did not
-/// support, but the current one does. Called when a tenure begins and each time the rules version is raised.
+/// Sets the cluster ID, the maximum baking time and the time zone of the opening hours. Also applies the configured recipes and settings
+/// that the rules version `from` did not support, but the current one does. Called when a tenure begins and each time the rules version is
+/// raised.
 pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
     let meta = shared.node.with_kitchen(Kitchen::meta);
     if meta.rules.identifies_clusters() && meta.cluster.id.is_none() {
@@ -72,6 +73,10 @@ pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
     let bake_ms_max = shared.options.bake_ms_max;
     if meta.rules.limits_bakes() && meta.bake_ms_max != Some(bake_ms_max) {
         propose(shared, Command::LimitBakes { bake_ms_max }).await?;
+    }
+    let zone = shared.options.site.tabulate_zone(meta.wall);
+    if shared.node.with_kitchen(|kitchen| kitchen.hours().is_some_and(|hours| hours.zone != zone)) {
+        propose(shared, Command::LocalizeHours { zone }).await?;
     }
     add_missing_recipes(shared, |recipe| from < recipe.since() && recipe.since() <= meta.rules).await?;
     match shared.node.with_kitchen(|kitchen| find_deferred_settings(kitchen, &shared.options.settings, from)) {

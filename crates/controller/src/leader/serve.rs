@@ -183,6 +183,7 @@ fn is_tablet(device: &Device) -> bool {
 fn refresh_headline(shared: &Shared, observer: &mut Observer) {
     let status = shared.status.borrow().clone();
     let replica = observer.observe(&shared.node, &status, false);
+    shared.replica_facts.lock().clone_from(&replica);
     if !shared.node.kitchen().devices().any(is_tablet) {
         return;
     }

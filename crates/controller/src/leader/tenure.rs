@@ -96,6 +96,8 @@ pub struct Shared {
     pub forecasts: Forecasts,
     /// A summary of the kitchen's state, sent to tablets along with their leases.
     pub headline: Mutex<Option<brigade_protocol::Headline>>,
+    /// The latest inputs to the headline that are not part of the replicated state.
+    pub(super) replica_facts: Mutex<crate::headline::ReplicaFacts>,
     memory: Mutex<Memory>,
 }
 
@@ -157,6 +159,7 @@ impl Tenure {
             refused: AtomicU64::new(0),
             forecasts: Forecasts::default(),
             headline: Mutex::default(),
+            replica_facts: Mutex::default(),
             memory: Mutex::new(memory),
         });
         shared.status.send_modify(|s| {

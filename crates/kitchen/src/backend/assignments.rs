@@ -10,7 +10,7 @@
 //! finished.
 
 use crate::assignment::{AssignedOrder, Assignment, BackendAnswer};
-use crate::command::{NewOrder, Reply};
+use crate::command::{NewOrder, Reply, Source};
 use crate::feed::News;
 use crate::ids::OrderId;
 use crate::message::{Denial, Message, OrderReason};
@@ -88,7 +88,7 @@ pub(crate) fn take_assignment(
         ticket: assigned.ticket.clone(),
         ready_wall: assigned.ready_wall,
     };
-    match orders::admit(kitchen, &new) {
+    match orders::admit(kitchen, &new, Source::Backend) {
         Ok(()) => {
             orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
             orders::note_late_arrival(kitchen, &new.id, assigned.late_ms);

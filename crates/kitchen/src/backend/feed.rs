@@ -48,6 +48,9 @@ pub enum News {
         answered: u64,
         /// Reason why the change was refused. Use `render_text` to read it.
         refusal: Option<String>,
+        /// The order's note, labels and time. Since rules version 8.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        details: Option<Box<crate::ticket::OrderDetails>>,
     },
     /// The kitchen is about to start a backend order. It will not start the order until the backend has acknowledged this notification.
     Starting { order: OrderId, assignment: u64 },

@@ -26,6 +26,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
     let needs_epoch = match entry.command {
         Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
+        | Command::LocalizeHours { .. }
         | Command::NoteSetup { .. }
         | Command::RecordObservation { .. }
         | Command::IdentifyCluster { .. }
@@ -45,6 +46,8 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::PutRecipe { .. }
         | Command::Configure { .. }
         | Command::ChangeMenu(_)
+        | Command::PutHours { .. }
+        | Command::ChangeOriginals(_)
         | Command::Drain { .. }
         | Command::HoldZone { .. }
         | Command::DirectDevice { .. }

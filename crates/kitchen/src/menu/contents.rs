@@ -1,5 +1,6 @@
 //! Derives a pizza's ingredients, allergens and device parameters from its item and its recipe.
 
+use brigade_types::portions::Portions;
 use serde::{Deserialize, Serialize};
 
 use super::Recipes;
@@ -68,7 +69,13 @@ impl Recipe {
         item.size.as_ref().filter(|id| !self.sizes.contains_key(id)).or(option)
     }
 
-    pub(super) fn list_added<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = (&'a Choice, &'a RecipeOption)> {
+    /// Returns the ingredient amounts for an item, rounded up.
+    pub(super) fn sum_ingredients(&self, item: &Item, rules: Rules) -> Amounts {
+        let portions = Portions { uses: &self.uses, sizes: &self.sizes, options: &self.options };
+        portions.sum_ingredients(item, rules.uses_exact_portions())
+    }
+
+    fn list_added<'a>(&'a self, item: &'a Item) -> impl Iterator<Item = (&'a Choice, &'a RecipeOption)> {
         item.options.iter().filter(|c| c.is_added()).filter_map(|c| Some((c, self.options.get(&c.id)?)))
     }
 

@@ -10,7 +10,6 @@ mod demand;
 mod invariants;
 mod marks;
 mod outlook;
-mod portions;
 mod recipes;
 mod refills;
 mod stock;
@@ -20,7 +19,7 @@ mod supply;
 pub(crate) use admission::{admit_items, check_available, count_pizzas_left, find_sold_out_cause};
 pub(crate) use contents::find_details;
 pub(crate) use outlook::forecast_stock;
-pub(crate) use refills::review_stock;
+pub(crate) use refills::{list_free_stock, review_stock};
 pub(crate) use stock::{consume_ingredients, find_level, list_preparations, sum_reserved};
 pub(crate) use supply::{can_supply, choose_prep_robot, has_ingredients};
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::demand::amount_of;
 use super::stock;
-use crate::dish::RESERVE_AHEAD_MS;
+use crate::dish::{Amounts, RESERVE_AHEAD_MS};
 use crate::ids::IngredientId;
 use crate::message::{Ending, OrderReason};
 use crate::schedule::LOOK_AHEAD;
@@ -97,6 +97,13 @@ pub(crate) fn review_stock(kitchen: &mut Kitchen) {
 /// Returns the ingredients that have a stock count or a hopper.
 pub(super) fn list_tracked(kitchen: &Kitchen) -> BTreeSet<&IngredientId> {
     kitchen.stock.keys().chain(stock::list_prep_devices(kitchen).flat_map(|device| device.hoppers.keys())).collect()
+}
+
+/// Returns the unreserved amount of each ingredient that has a stock count or a hopper.
+pub(crate) fn list_free_stock(kitchen: &Kitchen) -> Amounts {
+    let reserved = stock::sum_reserved(kitchen);
+    let find_free = |id| stock::find_level(kitchen, id).unwrap_or(0).saturating_sub(amount_of(&reserved, id));
+    list_tracked(kitchen).into_iter().map(|id| (id.clone(), find_free(id))).collect()
 }
 
 /// Returns an ingredient's portion size: the largest amount used by any recipe or option on the menu.

@@ -48,6 +48,8 @@ pub(crate) enum Hint {
     UndoExpired { minutes: u64 },
     #[error("it can no longer be changed, so place a new order")]
     NoLongerChangeable,
+    #[error("it has been started, so its time and note can no longer be changed")]
+    OrderStarted,
     #[error("work on it has not started")]
     NotStarted,
     #[error("work on it has not started: decide incident {incident}")]

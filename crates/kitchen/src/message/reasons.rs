@@ -89,6 +89,8 @@ pub(crate) enum OrderReason {
     LastPizzaCancelled,
     #[error("it fails on different devices")]
     ItemFails,
+    #[error("the kitchen is closed at that time")]
+    Closed,
     #[error("it was overdue")]
     Overdue,
     #[error("no oven can bake {recipe}")]
@@ -129,6 +131,8 @@ pub(crate) enum Ending {
     OrderClosed,
     #[error("it is no longer preheating")]
     Preheated,
+    #[error("the order has a new time")]
+    OrderMoved,
     #[error("no order is stranded any more")]
     NoOrderStranded,
 }

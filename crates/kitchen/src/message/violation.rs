@@ -41,6 +41,10 @@ pub(crate) enum Violation {
     Setting { name: String, value: u64, min: u64, max: u64 },
     #[error("setting {name} is {value}: use {min} or more, or 0 to keep all")]
     RetentionSetting { name: String, value: u32, min: u32 },
+    #[error("the opening hours exceed a limit: use fewer periods or exceptions")]
+    Hours,
+    #[error("the earlier value of setting {name} no longer fits the other settings: set it by hand")]
+    OriginalSetting { name: String },
     #[error("use at most 8 shelves, with 1 to 16 slots each")]
     Shelves,
     #[error("device {device} {flaw}")]

@@ -7,16 +7,17 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{identity, later, lifecycle, placing};
+use super::editing::{self, Edit};
+use super::{identity, later, lifecycle, opening, placing};
 use crate::feed::News;
 use crate::message::{Denial, Hint, Message, OrderReason};
 use crate::order::archive_key;
 use crate::placing::archived_order;
 use crate::rows::encode;
-use crate::ticket::are_same_items;
+use crate::ticket::{OrderDetails, are_same_items};
 use crate::{
     Archive, Custody, DiscardReason, Event, Item, Kitchen, Millis, Order, OrderId, OrderStatus, Pizza, PizzaId,
-    Question, Recipe, Refusal, Reply, Row, menu, people,
+    Question, Recipe, Refusal, Reply, Row, Source, menu, people,
 };
 
 /// Time limit for reverting a COLLECTED order to READY.
@@ -34,6 +35,10 @@ pub enum OrderChange {
     /// Replaces the list of items at the main backend's request, and reports the result. `number` increases with each request. If
     /// `revision` is given, it must equal the result of `Order::count_edits`.
     BackendItems { assignment: u64, number: u64, items: Vec<Item>, revision: Option<u64> },
+    /// Edits an order. Only the items can change once it has started. Since rules version 8.
+    Edit(Edit),
+    /// Like `BackendItems`, but for an edit. Since rules version 8.
+    BackendEdit { assignment: u64, number: u64, edit: Edit, revision: Option<u64> },
     /// Removes one item, even if its pizza has been started or remade.
     CancelPizza { pizza: PizzaId },
     /// Reverts a COLLECTED order to READY.
@@ -49,6 +54,9 @@ pub struct Changes {
     pub removed: BTreeMap<u16, Item>,
     /// Sequence number of the last backend request that the kitchen has answered.
     pub answered: u64,
+    /// The order's original note, labels and time. None if they have never changed. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub placed_details: Option<Box<OrderDetails>>,
 }
 
 impl Order {
@@ -78,7 +86,12 @@ pub(crate) fn change_order(
     let reply = match change {
         OrderChange::Items { items, previous } => replace_items(kitchen, &order, items, previous.as_deref()),
         OrderChange::BackendItems { assignment, number, items, revision } => {
-            return replace_items_for_backend(kitchen, &order, *assignment, *number, items, *revision);
+            let edit = Edit { items: Some(items.clone()), ..Edit::default() };
+            return edit_for_backend(kitchen, &order, *assignment, *number, &edit, *revision);
+        }
+        OrderChange::Edit(edit) => editing::edit_order(kitchen, &order, edit, Source::Local),
+        OrderChange::BackendEdit { assignment, number, edit, revision } => {
+            return edit_for_backend(kitchen, &order, *assignment, *number, edit, *revision);
         }
         OrderChange::CancelPizza { pizza } => cancel_pizza(kitchen, &order, *pizza, archive),
         OrderChange::UndoCollection => return undo_collection(kitchen, &order, archive),
@@ -89,22 +102,22 @@ pub(crate) fn change_order(
     Ok(reply)
 }
 
-fn replace_items_for_backend(
+fn edit_for_backend(
     kitchen: &mut Kitchen,
     order: &Order,
     assignment: u64,
     number: u64,
-    items: &[Item],
+    edit: &Edit,
     revision: Option<u64>,
 ) -> Result<Reply, Denial> {
     let is_new = order.is_assigned(assignment) && number > order.changes.answered;
     let Some(open) = kitchen.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
     open.changes.answered = number;
     let is_stale = revision.is_some_and(|revision| revision != order.count_edits());
-    let result = if is_stale && !are_same_items(&order.items, items) {
+    let result = if is_stale && edit.items.as_ref().is_some_and(|items| !are_same_items(&order.items, items)) {
         Err(refuse(order, Hint::StaleItems))
     } else {
-        replace_items(kitchen, order, items, None)
+        editing::edit_order(kitchen, order, edit, Source::Backend)
     };
     finish_order_change(kitchen, &order.id, result.as_ref().err());
     result
@@ -116,14 +129,14 @@ fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Den
     if let Some(assignment) = order.assignment.map(|a| a.number) {
         let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
         let refusal = refusal.map(|denial| kitchen.store_text(Message::Refusal(denial.clone())));
-        kitchen
-            .feed
-            .push(News::Items { order: id.clone(), assignment, status, items, answered, refusal }, &kitchen.clock);
+        let details = kitchen.rules().edits_orders().then(|| Box::new(order.describe_details(kitchen.now())));
+        let news = News::Items { order: id.clone(), assignment, status, items, answered, refusal, details };
+        kitchen.feed.push(news, &kitchen.clock);
     }
     placing::end_order_if_ready(kitchen, id);
 }
 
-fn replace_items(
+pub(super) fn replace_items(
     kitchen: &mut Kitchen,
     order: &Order,
     items: &[Item],
@@ -150,7 +163,7 @@ fn replace_items(
 
 /// Returns the pizzas to remove and the items to add. If several items are identical, prefers to keep those that have already been
 /// started.
-fn compare_items(kitchen: &Kitchen, order: &Order, items: &[Item]) -> (Vec<PizzaId>, Vec<Item>) {
+pub(super) fn compare_items(kitchen: &Kitchen, order: &Order, items: &[Item]) -> (Vec<PizzaId>, Vec<Item>) {
     let mut current: Vec<_> = order.pizzas.iter().zip(&order.items).collect();
     current.sort_by_key(|(pizza, _)| !kitchen.pizzas.has_started(**pizza));
     let (mut removed, mut added) = (Vec::new(), items.to_vec());
@@ -170,17 +183,22 @@ fn admit_additions(
     added: &[Item],
     removed: &[PizzaId],
 ) -> Result<(), Denial> {
-    if order.changes.removed.len() >= REMOVED_MAX {
-        return Err(refuse(order, Hint::ChangedTooOften));
-    }
+    check_edit_count(order)?;
     let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(kitchen.now()) } else { 0 };
     menu::admit_items(kitchen, added, removed, due_in_ms)?;
-    match added.len().saturating_sub(removed.len()) {
-        0 => Ok(()),
-        _ if kitchen.orders.is_draining => Err(Refusal::Draining.into()),
-        _ if order.is_scheduled => later::check_room(kitchen, all, order.promised_at, Some(&order.id)),
-        more => placing::check_open_pizzas(kitchen, more),
+    let more = added.len().saturating_sub(removed.len());
+    if more == 0 {
+        return Ok(());
     }
+    opening::check_draining(kitchen, order.is_scheduled.then_some(due_in_ms))?;
+    match order.is_scheduled {
+        true => later::check_room(kitchen, all, order.promised_at, Some(&order.id)),
+        false => placing::check_open_pizzas(kitchen, more),
+    }
+}
+
+pub(super) fn check_edit_count(order: &Order) -> Result<(), Denial> {
+    if order.changes.removed.len() < REMOVED_MAX { Ok(()) } else { Err(refuse(order, Hint::ChangedTooOften)) }
 }
 
 fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &dyn Archive) -> Result<Reply, Denial> {
@@ -203,7 +221,7 @@ fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &
     Ok(Reply::Done)
 }
 
-fn edit_items(kitchen: &mut Kitchen, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
+pub(super) fn edit_items(kitchen: &mut Kitchen, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
     let unstarted = removed.iter().filter(|pizza| !kitchen.pizzas.has_started(**pizza)).count();
     removed.iter().for_each(|pizza| lifecycle::discard(kitchen, *pizza, DiscardReason::Cancelled, false));
     // Don't count unstarted pizzas as discarded, because no food was thrown away.
@@ -247,10 +265,10 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
     Ok(Reply::Done)
 }
 
-fn check_open(order: &Order) -> Result<(), Denial> {
+pub(super) fn check_open(order: &Order) -> Result<(), Denial> {
     if order.status.is_open() { Ok(()) } else { Err(refuse(order, Hint::NoLongerChangeable)) }
 }
 
-fn refuse(order: &Order, hint: Hint) -> Denial {
+pub(super) fn refuse(order: &Order, hint: Hint) -> Denial {
     Denial::OrderState { order: order.id.clone(), status: order.status, hint }
 }

@@ -89,11 +89,15 @@ fn has_expired(kitchen: &Kitchen, early: &EarlyCancellation) -> bool {
 }
 
 fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'static str> {
-    // A retry may arrive after the order's items have been changed, so also accept the original items.
+    // A retry may arrive after the order has been changed, so also accept the original items and details.
     let items =
         known.changes.placed.as_ref().filter(|placed| are_same_items(placed, &new.items)).unwrap_or(&known.items);
-    let (note, ticket) = (&known.note, &known.ticket);
-    let first = Content { items, note, priority: known.priority, ticket, ready_wall: known.ready_wall };
+    let (note, ticket, priority) = (&known.note, &known.ticket, known.priority);
+    let current = Content { items, note, priority, ticket, ready_wall: known.ready_wall };
+    let placed = known.changes.placed_details.as_ref().map(|placed| current.with_details(placed));
     let (items, note, ticket) = (&new.items, &new.note, &new.ticket);
-    first.find_difference(&Content { items, note, priority: new.priority, ticket, ready_wall: new.ready_wall }, age_ms)
+    let retry = Content { items, note, priority: new.priority, ticket, ready_wall: new.ready_wall };
+    current
+        .find_difference(&retry, age_ms)
+        .filter(|_| placed.is_none_or(|p| p.find_difference(&retry, age_ms).is_some()))
 }

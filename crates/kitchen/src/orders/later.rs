@@ -6,7 +6,7 @@
 
 use brigade_types::booking::{self, Booking};
 
-use super::lifecycle;
+use super::{lifecycle, opening};
 use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
 use crate::message::Denial;
@@ -58,12 +58,21 @@ pub(crate) fn check_room(
     replaced: Option<&OrderId>,
 ) -> Result<(), Denial> {
     let others: Vec<Booking> = kitchen.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
-    // Assume that devices that are switched off now will be running again by the time the order is due.
-    let status = kitchen.status();
-    let installed = Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of };
+    let installed = count_installed(kitchen);
     let new = Booking { due_at, pizzas: items.len() as u32 };
     let has_room = booking::has_room(&others, new, compute_booking_rate(kitchen, items, installed), kitchen.now());
     if has_room { Ok(()) } else { Err(Refusal::FullyBooked.into()) }
+}
+
+/// Returns the line for which orders are booked. Devices that are switched off now are assumed to run by the time an order is due.
+fn count_installed(kitchen: &Kitchen) -> Line {
+    let status = kitchen.status();
+    Line { before: status.prep.of, slots: status.bake.of, after: status.finish.of }
+}
+
+/// Returns the throughput of all installed devices for one pizza of each recipe, in thousandths of a pizza per hour.
+pub(crate) fn compute_installed_rate(kitchen: &Kitchen) -> Option<u64> {
+    steady_rate(&kitchen.recipes().collect(), count_installed(kitchen)).map(|rate| rate.milli_per_hour)
 }
 
 /// Returns the line's throughput for a mix of pizzas that consists of all scheduled orders plus the items in `more`. If a stage has no
@@ -132,7 +141,7 @@ pub(crate) fn reschedule_order(kitchen: &mut Kitchen, id: &OrderId, due_at: Mill
     retime_pizzas(kitchen, id, due_at, true);
 }
 
-fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Millis, is_scheduled: bool) {
+pub(super) fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Millis, is_scheduled: bool) {
     let Some(order) = kitchen.orders.get_mut(id) else { return };
     order.is_scheduled = is_scheduled;
     for id in order.pizzas.clone() {
@@ -141,11 +150,13 @@ fn retime_pizzas(kitchen: &mut Kitchen, id: &OrderId, promised_at: Millis, is_sc
     }
 }
 
-/// Returns true if this order should be handed back to the backend when the kitchen can't cook. Orders that are scheduled far ahead are
-/// kept, so that switching the robots off for the night does not cause them all to be handed back.
-pub(super) fn should_return(kitchen: &Kitchen, order: &Order) -> bool {
-    let is_far = order.is_scheduled && order.promised_at > kitchen.now() + kitchen.settings().promise_ms;
-    order.is_returnable() && !is_far
+/// Returns the earliest kitchen time at which this order is handed back to the backend if the kitchen can't cook, or None to keep it. Orders
+/// that are scheduled far ahead are kept, so that switching the robots off for the night does not cause them all to be handed back.
+pub(super) fn find_return_at(kitchen: &Kitchen, order: &Order) -> Option<Millis> {
+    let near_ms =
+        if kitchen.rules().judges_orders_by_due_time() { booking::SOON_MS } else { kitchen.settings().promise_ms };
+    let is_far = order.is_scheduled && order.promised_at > kitchen.now() + near_ms;
+    (order.is_returnable() && !is_far).then(|| opening::find_switch_on_limit(kitchen, order).unwrap_or(0))
 }
 
 fn book(order: &Order) -> Booking {

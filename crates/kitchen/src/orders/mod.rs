@@ -3,10 +3,12 @@
 //! Start by reading `advance` in the `pizza` module. That function defines all states of a pizza and the transitions between them.
 
 pub mod changes;
+pub mod editing;
 pub mod food_safety;
 mod identity;
 mod later;
 mod lifecycle;
+mod opening;
 pub mod order;
 pub mod outage;
 mod overdue;
@@ -23,8 +25,9 @@ pub mod stranded;
 // Entry points for other folders.
 pub(crate) use changes::change_order;
 pub(crate) use identity::cancel_or_remember;
-pub(crate) use later::{check_room, reschedule_order, review_scheduled_orders};
+pub(crate) use later::{check_room, compute_installed_rate, reschedule_order, review_scheduled_orders};
 pub(crate) use lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
+pub(crate) use opening::{StoredHours, check_hours, list_orders_outside_hours, localize_hours, put_hours};
 pub(crate) use outage::{begin_counting_outage, count_outage};
 pub(crate) use overdue::{ask_about_overdue_orders, ask_if_overdue_is_due, cook_overdue_order, note_late_arrival};
 pub(crate) use placing::{

@@ -1,6 +1,6 @@
 //! Places, cancels and closes orders, and records that they have been collected. Also starts and ends draining.
 
-use super::{food_safety, identity, later, lifecycle, overdue, retention};
+use super::{food_safety, identity, later, lifecycle, opening, overdue, retention};
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::event::Event;
@@ -30,7 +30,7 @@ pub(crate) fn place_order(
         return identity::check_retry(kitchen, &known, new)
             .map(|()| Reply::Placed { number: known.number, created: false });
     }
-    admit(kitchen, new)?;
+    admit(kitchen, new, Source::Local)?;
     add_order(kitchen, new, None, placed_by.clone());
     if let Some(reason) = identity::take_early_cancellation(kitchen, &new.id, placed_by) {
         cancel_order(kitchen, &new.id, &reason, archive)?;
@@ -112,7 +112,7 @@ pub(crate) fn drain(kitchen: &mut Kitchen, draining: bool) -> Result<Reply, Deni
 }
 
 /// Checks that the kitchen can accept this order.
-pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Denial> {
+pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder, source: Source) -> Result<(), Denial> {
     kitchen.check_new_id(new.id.as_str())?;
     check_item_count(kitchen, &new.items)?;
     new.ticket.validate()?;
@@ -120,10 +120,10 @@ pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Denial> {
         return Err(Violation::LongPromise { max: PROMISE_MS_MAX }.into());
     }
     crate::item::validate_note(&new.note)?;
-    menu::admit_items(kitchen, &new.items, &[], new.ready_wall.map_or(0, |_| later::compute_due_in_ms(kitchen, new)))?;
-    if kitchen.orders.is_draining {
-        return Err(Refusal::Draining.into());
-    }
+    let later_ms = new.ready_wall.map(|_| later::compute_due_in_ms(kitchen, new));
+    menu::admit_items(kitchen, &new.items, &[], later_ms.unwrap_or(0))?;
+    opening::check_hours(kitchen, source, new.ready_wall, kitchen.wall())?;
+    opening::check_draining(kitchen, later_ms)?;
     if let Some(ready_wall) = new.ready_wall {
         return later::admit_for_later(kitchen, new, ready_wall);
     }
@@ -285,17 +285,14 @@ fn record_and_cancel_attempts(kitchen: &mut Kitchen, pizza: &mut Pizza) {
 /// hand back to the backend.
 pub(crate) fn return_due_at(kitchen: &Kitchen) -> Option<Millis> {
     let since = kitchen.status.out_of_order_since()?;
-    kitchen
-        .orders
-        .values()
-        .any(|o| later::should_return(kitchen, o))
-        .then(|| since + kitchen.settings().return_after_ms)
+    let earliest = kitchen.orders.values().filter_map(|order| later::find_return_at(kitchen, order)).min()?;
+    Some(earliest.max(since + kitchen.settings().return_after_ms))
 }
 
 /// Hands unstarted backend orders back to the backend, so that other kitchens can make them. Local orders are unaffected.
 pub(crate) fn return_orders(kitchen: &mut Kitchen) {
-    let orders: Vec<OrderId> =
-        kitchen.orders.values().filter(|o| later::should_return(kitchen, o)).map(|o| o.id.clone()).collect();
+    let is_due = |order: &&Order| later::find_return_at(kitchen, order).is_some_and(|at| at <= kitchen.now());
+    let orders: Vec<OrderId> = kitchen.orders.values().filter(is_due).map(|order| order.id.clone()).collect();
     let why = OrderReason::KitchenDown { status: kitchen.status().text() };
     for id in orders {
         abandon_order(kitchen, &id, OrderStatus::Returned, why.clone());

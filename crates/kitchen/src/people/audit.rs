@@ -182,6 +182,10 @@ fn describe(command: &Command) -> Option<Description> {
             Some((action, object, Some(detail.into())))
         }
         Command::Configure { .. } => plain("put_settings", "kitchen/settings".to_owned()),
+        Command::PutHours { hours } => {
+            plain(if hours.is_some() { "put_hours" } else { "remove_hours" }, "kitchen/hours".to_owned())
+        }
+        Command::ChangeOriginals(change) => change.describe().and_then(|(action, object)| plain(action, object)),
         Command::Drain { draining } => {
             plain(if *draining { "drain_kitchen" } else { "undrain_kitchen" }, "kitchen".to_owned())
         }
@@ -208,6 +212,7 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::TakeCharge { .. }
         | Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
+        | Command::LocalizeHours { .. }
         | Command::NoteSetup { .. }
         | Command::RecordObservation { .. }
         | Command::IdentifyCluster { .. }
@@ -223,9 +228,10 @@ fn describe(command: &Command) -> Option<Description> {
 }
 
 fn describe_order_change(object: String, change: &crate::OrderChange) -> Description {
-    use crate::OrderChange::{BackendItems, CancelPizza, Items, UndoCollection};
+    use crate::OrderChange::{BackendEdit, BackendItems, CancelPizza, Edit, Items, UndoCollection};
     match change {
         Items { items: list, .. } | BackendItems { items: list, .. } => ("change_order", object, items(list)),
+        Edit(edit) | BackendEdit { edit, .. } => ("edit_order", object, edit.items.as_deref().and_then(items)),
         CancelPizza { pizza } => ("cancel_pizza", object, Some(Message::Verbatim(pizza.to_string()))),
         UndoCollection => ("undo_collection", object, None),
     }

@@ -39,7 +39,7 @@ impl Section {
         match record.action.as_str() {
             _ if matches!(record.outcome, AuditOutcome::Refused | AuditOutcome::Unchanged) => Self::NoEffect,
             _ if record.object.starts_with("orders/") => Self::Orders,
-            "put_webhook" | "remove_webhook" => Self::Administration,
+            "put_webhook" | "remove_webhook" | "put_hours" | "remove_hours" => Self::Administration,
             "add_invitation" | "revoke_invitation" | "use_invitation" | "unpair_device" => Self::Administration,
             "connect_backend" | "disconnect_backend" => Self::Administration,
             "transfer_leadership" => Self::Transfers,

@@ -89,6 +89,26 @@ impl Kitchen {
         menu::sum_reserved(self)
     }
 
+    /// Returns the unreserved amount of each ingredient that has a stock count or a hopper.
+    pub fn list_free_stock(&self) -> Amounts {
+        menu::list_free_stock(self)
+    }
+
+    /// Checks that the opening hours allow an order that is placed at the time `wall`.
+    pub fn check_hours(&self, ready_wall: Option<u64>, wall: u64) -> Result<(), Refusal> {
+        Ok(orders::check_hours(self, crate::Source::Local, ready_wall, wall)?)
+    }
+
+    /// Returns the orders for later that are due while the kitchen is closed.
+    pub fn list_orders_outside_hours(&self) -> impl Iterator<Item = &crate::Order> {
+        orders::list_orders_outside_hours(self)
+    }
+
+    /// Returns the throughput of all installed devices for one pizza of each recipe, in thousandths of a pizza per hour.
+    pub fn compute_installed_rate(&self) -> Option<u64> {
+        orders::compute_installed_rate(self)
+    }
+
     /// Checks that there is enough capacity to finish `items` by `due_at` (in kitchen time), given the other scheduled orders.
     pub fn check_room(&self, items: &[Item], due_at: Millis, replaced: Option<&OrderId>) -> Result<(), Refusal> {
         Ok(orders::check_room(self, items, due_at, replaced)?)

@@ -98,10 +98,12 @@ enum RowKey {
     Member,
     Pairing,
     Common,
+    Hours,
+    Original,
 }
 
 impl RowKey {
-    const ALL: [Self; 25] = [
+    const ALL: [Self; 27] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -127,6 +129,8 @@ impl RowKey {
         Self::Member,
         Self::Pairing,
         Self::Common,
+        Self::Hours,
+        Self::Original,
     ];
 
     fn byte(self) -> u8 {
@@ -156,6 +160,8 @@ impl RowKey {
             Self::Member => b'M',
             Self::Pairing => b'P',
             Self::Common => b'C',
+            Self::Hours => b'H',
+            Self::Original => b'O',
         }
     }
 }
@@ -232,6 +238,8 @@ macro_rules! each_table {
         $do!(Member, enrolment.members);
         $do!(Pairing, enrolment.pairings);
         $do!(Common, enrolment.common);
+        $do!(Hours, hours);
+        $do!(Original, originals);
     };
 }
 

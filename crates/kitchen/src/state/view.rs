@@ -33,6 +33,21 @@ impl Kitchen {
         !self.settings.is_empty()
     }
 
+    /// Returns the opening hours. A kitchen without hours is always open.
+    pub fn hours(&self) -> Option<&crate::hours::Hours> {
+        self.hours.get(&0)
+    }
+
+    /// Returns true if this wall-clock time is within the opening hours.
+    pub fn is_open_at(&self, wall: u64) -> bool {
+        self.hours().is_none_or(|hours| hours.is_open(wall))
+    }
+
+    /// Returns the recipes and settings whose earlier values a rollback can restore.
+    pub fn originals(&self) -> impl Iterator<Item = &crate::backend::originals::Part> {
+        self.originals.keys()
+    }
+
     /// Returns the current epoch, or 0 if no node has ever been in charge.
     pub fn epoch(&self) -> Epoch {
         self.in_charge().map_or(Epoch(0), |c| c.epoch)

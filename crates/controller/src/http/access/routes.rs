@@ -78,13 +78,14 @@ pub const OPEN: [Rule; 8] = [
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 83] = [
+pub const RULES: [Rule; 87] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
     ("POST", "/v1/orders", PLACE_ORDERS),
     ("GET", "/v1/orders/{id}", READ_ORDERS),
     ("PUT", "/v1/orders/{id}", PLACE_ORDERS),
+    ("PATCH", "/v1/orders/{id}", PLACE_ORDERS),
     ("DELETE", "/v1/orders/{id}", PLACE_ORDERS),
     ("GET", "/v1/orders/{id}/history", READ_ORDERS),
     ("GET", "/v1/orders/{id}/guest-link", PLACE_ORDERS),
@@ -118,6 +119,9 @@ pub const RULES: [Rule; 83] = [
     ("POST", "/v1/kitchen/resume", OPERATE),
     ("GET", "/v1/kitchen/settings", READ_KITCHEN),
     ("PUT", "/v1/kitchen/settings", ADMIN_ONLY),
+    ("GET", "/v1/kitchen/hours", READ_ORDERS),
+    ("PUT", "/v1/kitchen/hours", ADMIN_ONLY),
+    ("DELETE", "/v1/kitchen/hours", ADMIN_ONLY),
     ("GET", "/v1/statistics", READ_KITCHEN),
     ("GET", "/v1/production", READ_KITCHEN),
     ("GET", "/v1/recipes", READ_ORDERS),

@@ -12,14 +12,15 @@ use utoipa::IntoParams;
 
 use crate::leader::backend_sync::answer::Error as AnswerError;
 use crate::leader::backend_sync::request::{self, RequestContent};
-use crate::leader::backend_sync::{ChangeLimits, contact, follow_answer, lines};
-use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
+use crate::leader::backend_sync::{ChangeLimits, contact, follow_answer, lines, overview};
+use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, Report};
 
 use crate::http::access::Caller;
 use crate::http::extract::{Json, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::Requester;
 use crate::http::state::Api;
+use crate::http::state::observation::observe;
 
 /// Maximum long-poll duration, in milliseconds. It must be shorter than the timeout for forwarded requests.
 const WAIT_MS_MAX: u64 = 6_000;
@@ -83,8 +84,10 @@ pub async fn ask(
     api.node().read_barrier().await?;
     let now = api.node().now();
     let logs = lines(api.node()).await;
+    let headline = super::headline::read(&api, observe(&api, false)).body;
     let asked = api.node().with_kitchen(|kitchen| {
-        let report = Some(request::report_with_forecasts(kitchen, now, &api.0.forecasts));
+        let overview = Some(overview::describe_kitchen(kitchen, headline));
+        let report = Some(Report { overview, ..request::report_with_forecasts(kitchen, now, &api.0.forecasts) });
         ExchangeRequest { report, logs, ..request::of(kitchen, now, RequestContent::Outcomes) }
     });
     Ok(axum::Json(asked))

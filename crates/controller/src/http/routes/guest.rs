@@ -125,6 +125,7 @@ fn view(order: &Order, kitchen: &Kitchen) -> GuestView {
         kitchen: String::new(),
         display_number: order.ticket.display_number.clone(),
         stage: find_stage(order, kitchen),
+        failure: None,
         pizzas: order.items.iter().map(|item| name_recipe(&item.recipe, kitchen)).collect(),
         expected_at: None,
         replicas: Vec::new(),

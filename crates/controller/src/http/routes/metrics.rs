@@ -76,6 +76,12 @@ impl Page {
         let ends = ends.map(|(end, count)| (labels(&[("status", end)]), count));
         self.add("brigade_orders_total", "counter", "Closed orders, by final status.", ends);
         self.gauge("brigade_orders_open", "Open orders.", kitchen.active_orders().count() as u64);
+        let is_closed = crate::headline::is_closed(kitchen, brigade_net::clock::wall_ms());
+        self.gauge(
+            "brigade_closed",
+            "1 while the kitchen is outside its opening hours and has nothing to cook.",
+            is_closed.into(),
+        );
         self.gauge("brigade_pizzas_open", "Pizzas not yet packed.", meta.open_pizzas.into());
         self.add("brigade_pizzas", "gauge", "Pizzas in open orders, by state.", by_state(kitchen));
         self.counter("brigade_pizzas_packed_total", "Pizzas packed.", meta.packed);

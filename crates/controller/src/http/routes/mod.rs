@@ -18,6 +18,7 @@ mod guest;
 mod headline;
 mod health;
 mod history;
+mod hours;
 mod incidents;
 mod ingredients;
 mod kitchen;
@@ -68,7 +69,7 @@ fn routes() -> OpenApiRouter<Api> {
 fn order_routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(list::list, orders::create))
-        .routes(routes!(orders::show, orders::place, orders::withdraw))
+        .routes(routes!(orders::show, orders::place, order_changes::edit, orders::withdraw))
         .routes(routes!(history::show))
         .routes(routes!(guest::issue_link))
         .routes(routes!(guest::show))
@@ -108,6 +109,7 @@ fn kitchen_routes() -> OpenApiRouter<Api> {
         .routes(routes!(kitchen::hold))
         .routes(routes!(kitchen::resume))
         .routes(routes!(recipes::settings, recipes::configure))
+        .routes(routes!(hours::show, hours::put, hours::remove))
         .routes(routes!(kitchen::statistics))
         .routes(routes!(food_safety::production::show))
         .routes(routes!(recipes::list))

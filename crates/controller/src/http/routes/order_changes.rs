@@ -1,9 +1,9 @@
-//! Handlers for changing an order's items, cancelling one pizza, and undoing a collection.
+//! Handlers for editing an order, changing its items, cancelling one pizza, and undoing a collection.
 
 use axum::extract::State;
 
-use brigade_api::kitchen::placing::ItemsBody;
-use brigade_kitchen::{AuditContext, Command, OrderChange, OrderId, PizzaId};
+use brigade_api::kitchen::placing::{EditBody, ItemsBody};
+use brigade_kitchen::{AuditContext, Command, Edit, OrderChange, OrderId, PizzaId, Timing};
 use brigade_protocol::Id as IdText;
 
 use super::orders::check_items;
@@ -15,6 +15,36 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::order::OrderView;
+
+/// `PATCH /v1/orders/{id}`: edits the time, the note or the items of an order.
+///
+/// The time and the note can be edited until the first pizza is started. If any part is refused, nothing changes.
+#[utoipa::path(
+    patch,
+    path = "/v1/orders/{id}",
+    operation_id = "edit_order",
+    tag = "orders",
+    params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
+    request_body = EditBody,
+    responses((status = 200, body = OrderView, description = "The order now matches the request.")),
+    extensions(("x-problems" = json!([
+        Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenClosed,
+        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+    ]))),
+)]
+pub async fn edit(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(Existing(id)): Id<Existing<OrderId>>,
+    Json(EditBody { items, note, ready_at }): Json<EditBody>,
+) -> Result<Answer<OrderView>, Problem> {
+    let new_note = note.as_deref().unwrap_or_default();
+    brigade_kitchen::item::check_note(new_note).map_err(|why| Problem::new(Kind::Invalid, why))?;
+    items.as_deref().map_or(Ok(()), |items| check_items(items, new_note))?;
+    let time = ready_at.map(|time| Timing { ready_wall: time.map(|time| time.0), promise_ms: None });
+    let edit = OrderChange::Edit(Edit { items, note, ticket: None, time });
+    change(&api, requester.context_from_headers()?, id, edit).await
+}
 
 /// `PUT /v1/orders/{id}/items`: adds, changes or removes items in an open order.
 ///

@@ -85,7 +85,7 @@ pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Pro
         Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::KitchenDraining,
         Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
-        Kind::OrderEnded,
+        Kind::OrderEnded, Kind::KitchenClosed,
     ]))),
 )]
 pub async fn place(
@@ -148,7 +148,7 @@ pub async fn place(
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
-        Kind::OrderEnded,
+        Kind::OrderEnded, Kind::KitchenClosed,
     ]))),
 )]
 pub async fn create(

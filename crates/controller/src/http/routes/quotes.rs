@@ -3,9 +3,10 @@
 
 use axum::extract::State;
 
-use brigade_kitchen::booking::check_time;
+use brigade_kitchen::booking::{check_time, needs_working_kitchen};
 use brigade_kitchen::command::PROMISE_MS_MAX;
-use brigade_kitchen::{DeviceId, Kitchen, Millis, PizzaId, Refusal};
+use brigade_kitchen::schedule::forecast::Quote;
+use brigade_kitchen::{DeviceId, Item, Kitchen, Millis, PizzaId, Recipe, Refusal};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 
@@ -29,7 +30,7 @@ use crate::http::views::quote::{QuoteView, WhyView};
     tag = "orders",
     request_body = NewOrderBody,
     responses((status = 200, body = QuoteView)),
-    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::KitchenOutOfOrder]))),
+    extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::KitchenOutOfOrder, Kind::KitchenClosed]))),
 )]
 pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<QuoteView>, Problem> {
     body.check()?;
@@ -49,14 +50,25 @@ fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteVi
         .transpose()
         .map_err(|why| Problem::new(Kind::Invalid, why))?;
     kitchen.admit_items(&body.items, &[], due_in_ms.unwrap_or(0))?;
+    kitchen.check_hours(body.ready_at.map(|time| time.0), wall_ms())?;
     due_in_ms.map_or(Ok(()), |ms| kitchen.check_room(&body.items, now + ms, None))?;
     let promise_ms = due_in_ms.or(body.promise_ms).unwrap_or(kitchen.settings().promise_ms);
     let quote = kitchen.quote(&brigade_kitchen::item::list_recipes(&body.items), body.priority, Some(promise_ms));
-    let quote = quote.ok_or_else(|| {
+    let is_far = due_in_ms.is_some_and(|ms| !needs_working_kitchen(ms, kitchen.is_open_at(wall_ms())));
+    let quote = quote.or_else(|| is_far.then(|| estimate_by_recipes(&body.items, kitchen))).ok_or_else(|| {
         let detail = format!("the kitchen is {}: see /v1/kitchen", kitchen.status().text());
         Problem::new(Kind::KitchenOutOfOrder, detail).retry_after(30)
     })?;
+    // An order for later is not made before its time.
+    let delay = |ms: Millis| ms.max(due_in_ms.unwrap_or(0));
+    let quote = Quote { p50_ms: delay(quote.p50_ms), p95_ms: delay(quote.p95_ms), ..quote };
     Ok(QuoteView::of(quote, promise_ms, kitchen, now))
+}
+
+/// Returns the time that the slowest item needs on its own. It stands in for a forecast while the devices are off.
+fn estimate_by_recipes(items: &[Item], kitchen: &Kitchen) -> Quote {
+    let work_ms = items.iter().filter_map(|item| kitchen.recipe(&item.recipe)).map(Recipe::work_ms).max().unwrap_or(0);
+    Quote { p50_ms: work_ms, p95_ms: work_ms, pizzas_ahead: 0 }
 }
 
 /// `GET /v1/devices/{id}/explanation`: explains what a device is doing, or why it is idle.

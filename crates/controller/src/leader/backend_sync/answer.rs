@@ -10,8 +10,8 @@ use brigade_kitchen::assignment::ConfigurationVersion;
 use brigade_kitchen::feed::News;
 use brigade_kitchen::text::escape_controls;
 use brigade_kitchen::{
-    AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, MenuChange, Millis, OrderId, Recipe, Reply,
-    Settings,
+    AssignedOrder, AuditContext, BackendAnswer, Command, Edit, Epoch, Kitchen, Millis, OrderChange, OrderId, Reply,
+    Timing,
 };
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held, ItemChange};
@@ -175,7 +175,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let configuration = answer.configuration.as_ref();
     let configuration = configuration.filter(|c| c.version > kitchen.meta().backend.configuration.version);
     Plan {
-        configuration: configuration.map(|c| commands(kitchen, c)).unwrap_or_default(),
+        configuration: configuration.map(|c| super::configuration::list_steps(kitchen, c)).unwrap_or_default(),
         changes: answer.changes.iter().filter_map(|change| plan_change(kitchen, change)).collect(),
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,
@@ -186,10 +186,10 @@ fn supports_changes(kitchen: &Kitchen) -> bool {
     kitchen.rules().changes_orders()
 }
 
-/// Returns the command that changes an order's items. Returns None if the order has not arrived yet, or if the change request has already
+/// Returns the command that changes an order. Returns None if the order has not arrived yet, or if the change request has already
 /// been answered.
 fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
-    let ItemChange { order, assignment, number, items, previous } = change.clone();
+    let ItemChange { order, assignment, number, items, previous, details } = change.clone();
     let order =
         kitchen.order(&order_id(&order)?).filter(|o| o.is_assigned(assignment) && o.changes.answered < number)?;
     // The command must take effect only if the order's items match one of the lists in `previous`. Those lists may be too large for a log
@@ -197,7 +197,14 @@ fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
     // matches an order's revision.
     let is_current = previous.iter().any(|list| brigade_kitchen::ticket::are_same_items(list, &order.items));
     let revision = if is_current { Some(order.count_edits()) } else { (!previous.is_empty()).then_some(0) };
-    let change = brigade_kitchen::OrderChange::BackendItems { assignment, number, items, revision };
+    let change = match details.filter(|_| kitchen.rules().edits_orders()) {
+        None => OrderChange::BackendItems { assignment, number, items, revision },
+        Some(details) => {
+            let time = Some(Timing { ready_wall: details.ready_wall, promise_ms: Some(details.promise_ms) });
+            let edit = Edit { items: Some(items), note: Some(details.note), ticket: Some(details.ticket), time };
+            OrderChange::BackendEdit { assignment, number, edit, revision }
+        }
+    };
     supports_changes(kitchen).then(|| Command::ChangeOrder { order: order.id.clone(), change })
 }
 
@@ -237,57 +244,4 @@ fn follow(
 
 fn order_id(id: &Id) -> Option<OrderId> {
     id.to_string().try_into().ok()
-}
-
-/// Converts a configuration into commands. Items that can't be parsed are skipped and reported to the backend.
-fn commands(kitchen: &Kitchen, configuration: &Configuration) -> Vec<(String, Result<Command, String>)> {
-    let mut commands: Vec<_> = configuration
-        .recipes
-        .iter()
-        .filter_map(|(name, body)| Some((format!("recipe {name}"), change_recipe(kitchen, name, body).transpose()?)))
-        .collect();
-    if !configuration.settings.is_empty() {
-        let settings = settings(kitchen.settings(), configuration);
-        commands.push(("settings".to_owned(), settings.map(|settings| Command::Configure { settings })));
-    }
-    commands
-}
-
-/// Returns the command that updates a recipe, or removes the recipe if `body` is null. Returns None if asked to remove a recipe that is not
-/// on the menu.
-fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Result<Option<Command>, String> {
-    let command = if body.is_null() {
-        let Some(known) = kitchen.recipes().find(|recipe| recipe.id.as_str() == name.as_str()) else { return Ok(None) };
-        Command::ChangeMenu(MenuChange::RemoveRecipe { recipe: known.id.clone() })
-    } else {
-        Command::PutRecipe { recipe: recipe(name, body)? }
-    };
-    // Reject the command if some replicas don't support it yet. Proposing it would fail, and the rest of the backend's response would not
-    // be applied. That would block all orders until the upgrade is complete.
-    if command.since() > kitchen.rules() {
-        return Err(format!("it needs rules version {}: upgrade all replicas, then send it again", command.since()));
-    }
-    // Reject a recipe that is too large for a log entry. Proposing it would fail, and the rest of the backend's response would not be
-    // applied.
-    if brigade_kitchen::rows::encode(&command).len() + 2_048 > brigade_replica::Options::COMMAND_BYTES_MAX {
-        return Err("it is too large: remove options or ingredients".to_owned());
-    }
-    Ok(Some(command))
-}
-
-fn recipe(name: &Id, body: &serde_json::Value) -> Result<Recipe, String> {
-    let mut body = body.clone();
-    let fields = body.as_object_mut().ok_or("a recipe must be a JSON object")?;
-    fields.insert("id".to_owned(), name.as_str().into());
-    fields.remove("version");
-    let recipe: Recipe = serde_json::from_value(body).map_err(|error| error.to_string())?;
-    recipe.check_texts().map(|()| recipe)
-}
-
-/// Returns the current settings with the overrides from `configuration` applied.
-fn settings(present: &Settings, configuration: &Configuration) -> Result<Settings, String> {
-    let mut all = serde_json::to_value(present).map_err(|error| error.to_string())?;
-    let fields = all.as_object_mut().ok_or("settings must be a JSON object")?;
-    fields.extend(configuration.settings.iter().map(|(name, value)| (name.clone(), value.clone())));
-    serde_json::from_value(all).map_err(|error| error.to_string())
 }

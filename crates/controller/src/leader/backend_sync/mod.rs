@@ -9,9 +9,11 @@
 //! mode also uses the `request` and `answer` modules.
 
 pub mod answer;
+mod configuration;
 pub(crate) mod contact;
 mod exchange;
 mod logs;
+pub(crate) mod overview;
 pub mod request;
 #[cfg(test)]
 mod tests;
@@ -29,6 +31,7 @@ use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, Report};
 
 use super::status::{BackendProblem, BackendStatus};
 use super::tenure::Shared;
+use crate::headline::Headline;
 
 use exchange::BackendClient;
 use logs::Logs;
@@ -151,8 +154,12 @@ impl Reports {
         }
         self.computed_at = Some(Instant::now());
         let now = shared.node.now();
-        let report =
-            shared.node.with_kitchen(|kitchen| request::report_with_forecasts(kitchen, now, &shared.forecasts));
+        let replica = shared.replica_facts.lock().clone();
+        let report = shared.node.with_kitchen(|kitchen| {
+            let headline = Headline::of(kitchen, now, replica, &shared.forecasts, &shared.options.site);
+            let overview = Some(overview::describe_kitchen(kitchen, headline));
+            Report { overview, ..request::report_with_forecasts(kitchen, now, &shared.forecasts) }
+        });
         let is_known = |(received, at): &(Report, Instant)| *received == report && at.elapsed() < REPORT_UNCHANGED;
         (!self.received.as_ref().is_some_and(is_known)).then_some(report)
     }

@@ -82,9 +82,10 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             reason: reason.as_deref().map(brigade_kitchen::render_text),
             change: None,
         },
-        KitchenNews::Items { order, assignment, status, items, answered, refusal } => {
+        KitchenNews::Items { order, assignment, status, items, answered, refusal, details } => {
             let refusal = refusal.as_deref().map(brigade_kitchen::render_text);
-            let change = Some(ItemReport { items: items.clone(), answered: *answered, refusal });
+            let change =
+                Some(ItemReport { items: items.clone(), answered: *answered, refusal, details: details.clone() });
             News::Order { order: id(order), assignment: *assignment, status: progress(*status), reason: None, change }
         }
         KitchenNews::Starting { order, assignment } => News::Order {
@@ -141,6 +142,10 @@ pub fn report(kitchen: &Kitchen) -> Report {
         in_charge: kitchen.in_charge().map(|c| c.node),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         rules: Some(kitchen.rules().0),
+        installed_milli_per_hour: kitchen.compute_installed_rate(),
+        hours: kitchen.hours().cloned(),
+        stock: crate::offers::describe_stock(kitchen),
+        overview: None,
     }
 }
 

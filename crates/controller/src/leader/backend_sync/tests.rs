@@ -125,7 +125,8 @@ fn plan_reports_invalid_configuration_as_error() {
         ("wrong".parse().unwrap(), serde_json::json!({"titel": "x"})),
     ];
     let settings = [("promise_ms".to_owned(), serde_json::json!(600_000))];
-    let configuration = Configuration { version: 3, recipes: recipes.into(), settings: settings.into() };
+    let configuration =
+        Configuration { version: 3, recipes: recipes.into(), settings: settings.into(), ..Configuration::default() };
     let answer = ExchangeAnswer { configuration: Some(configuration), ..answer(vec![]) };
     let plan = plan(&scene.kitchen, &answer, 0);
     let fine: Vec<(&str, bool)> = plan.configuration.iter().map(|(name, c)| (name.as_str(), c.is_ok())).collect();

@@ -17,7 +17,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 20] = [
+const CHAPTERS: [fn(&mut Line); 22] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -26,7 +26,9 @@ const CHAPTERS: [fn(&mut Line); 20] = [
     orders::sell_out,
     orders::change_orders,
     orders::cook_orders_for_later,
+    orders::keep_hours,
     orders::follow_backend,
+    orders::roll_back,
     people::hold_and_stop,
     devices::burn_and_reject,
     devices::survive_outages,

@@ -93,6 +93,46 @@ pub fn cook_orders_for_later(line: &mut Line) {
     }
 }
 
+pub fn keep_hours(line: &mut Line) {
+    let wall = line.wall_offset + line.now;
+    let tomorrow = json!({ "day": wall / 86_400_000 + 1, "periods": [{ "opens": 660, "closes": 1_500 }] });
+    let zone = |seconds: i32| json!({ "name": "Europe/Rome", "offsets": [{ "from_wall": 0, "seconds": seconds }] });
+    let hours =
+        json!({ "week": vec![json!([]); 7], "exceptions": [tomorrow], "last_order_ms": 1_800_000, "zone": zone(0) });
+    if line.send(json!({ "put_hours": { "hours": hours } })).is_none() {
+        return;
+    }
+    line.send_in_tenure(json!({ "localize_hours": { "zone": zone(3_600) } }));
+    line.order("while-closed", &["plain"]);
+    let noon = wall.next_multiple_of(86_400_000) + 43_200_000;
+    line.send(json!({ "drain": { "draining": true } }));
+    place(line, "for-lunch", json!({ "items": ["plain"], "ready_wall": noon }));
+    line.send(json!({ "drain": { "draining": false } }));
+    let edit = |line: &mut Line, edit: Value| {
+        line.send(json!({ "change_order": { "order": "for-lunch", "change": { "edit": edit } } }))
+    };
+    edit(line, json!({ "note": "thin", "items": ["seen", "plain"], "time": { "ready_wall": noon + 3_600_000 } }));
+    edit(line, json!({ "time": {} }));
+    line.send(json!({ "put_hours": { "hours": null } }));
+    edit(line, json!({ "time": {} }));
+}
+
+pub fn roll_back(line: &mut Line) {
+    let parts =
+        json!([{ "recipe": "plain" }, { "recipe": "special" }, { "setting": "promise_ms" }, { "recipe": "seen" }]);
+    if line.send(json!({ "change_originals": { "keep": parts } })).is_none() {
+        return;
+    }
+    for id in ["plain", "special"] {
+        line.send(json!({ "put_recipe": { "recipe": quick(id, Gate::Wanted) } }));
+    }
+    line.configure(|settings| settings.promise_ms = 1_500_000);
+    line.send(json!({ "change_originals": { "forget": [parts[3]] } }));
+    for part in parts.as_array().expect("it is a list") {
+        line.send(json!({ "change_originals": { "restore": part } }));
+    }
+}
+
 pub fn follow_backend(line: &mut Line) {
     for id in ["assigned", "revoked", "withdrawn"] {
         line.assign(id, &["plain", "plain"], 1);

@@ -1,18 +1,27 @@
-//! Computes how much of each ingredient an item takes from the stock.
+//! Computes how much of each ingredient an item takes from the stock. The kitchen and the backend use the same rules.
 
-use crate::dish::Amounts;
-use crate::ids::IngredientId;
+use std::collections::BTreeMap;
+
+use crate::Item;
+use crate::dish::{Amounts, RecipeOption, RecipeSize};
+use crate::ids::{IngredientId, OptionId};
 use crate::item::Part;
-use crate::{Item, Recipe, Rules};
 
 /// Quarter portions in a whole portion.
 const WHOLE: u64 = 4;
 
-impl Recipe {
-    /// Returns the ingredient amounts for an item, rounded up.
-    pub(super) fn sum_ingredients(&self, item: &Item, rules: Rules) -> Amounts {
+/// The parts of a recipe that state ingredients.
+#[derive(Clone, Copy, Debug)]
+pub struct Portions<'a> {
+    pub uses: &'a Amounts,
+    pub sizes: &'a BTreeMap<OptionId, RecipeSize>,
+    pub options: &'a BTreeMap<OptionId, RecipeOption>,
+}
+
+impl Portions<'_> {
+    /// Returns the ingredient amounts for an item, rounded up. `is_exact` is false before rules version 8.
+    pub fn sum_ingredients(&self, item: &Item, is_exact: bool) -> Amounts {
         let size = item.size.as_ref().and_then(|id| self.sizes.get(id));
-        let is_exact = rules.uses_exact_portions();
         let scale = |amount: u64, quarters: u64| {
             // An amount of 1 is a piece, such as a dough or a box. A larger pizza takes a larger piece, not more of them.
             let pct = size.filter(|_| !is_exact || amount > 1).map_or(100, |size| u64::from(size.uses_pct));
@@ -24,7 +33,8 @@ impl Recipe {
             sum = sum.into_iter().map(|(id, amount)| self.deduct_omitted(item, id, amount, scale)).collect();
             sum.retain(|_, amount| *amount > 0);
         }
-        for (choice, option) in self.list_added(item) {
+        let added = item.options.iter().filter(|choice| choice.is_added());
+        for (choice, option) in added.filter_map(|choice| Some((choice, self.options.get(&choice.id)?))) {
             for (id, amount) in &option.uses {
                 *sum.entry(id.clone()).or_default() += scale(*amount, choice.count_quarters());
             }

@@ -1,0 +1,201 @@
+//! Lists kitchens for head office: searched, sorted and paged. Everything except escalations and tallies comes from the directory.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Deserialize;
+use utoipa::{IntoParams, ToSchema};
+
+use brigade_api::backend::overview::{Figures, KitchenCounts, KitchenSummary, OverviewPage};
+use brigade_api::fields::Extensible::Known;
+use brigade_api::kitchen::headline::Level;
+use brigade_protocol::Id;
+use brigade_protocol::overview::Overview;
+use brigade_types::hours::DAY_MS;
+use brigade_web::rfc3339;
+
+use crate::Backend;
+use crate::exchange::directory::Listing;
+use crate::orders::routing::KitchenState;
+use crate::store::{Error, Tally};
+
+/// Longest period that can be compared, in days.
+pub(crate) const DAYS_MAX: u64 = 31;
+const GROUPS_MAX: usize = 200;
+const SENTENCES_MAX: usize = 2;
+
+/// Query parameters, such as `?search=berlin&sort=waste&days=7`.
+#[derive(Clone, Debug, Default, Deserialize, IntoParams)]
+#[serde(default, deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct OverviewQuery {
+    /// Only kitchens whose name or ID contains each of these words, in any case.
+    pub search: String,
+    /// Only the kitchens of this group.
+    pub group: Option<Id>,
+    /// Only kitchens that use this configuration version.
+    pub configuration: Option<u64>,
+    /// Order of the kitchens. Default: `problems`.
+    #[param(inline)]
+    pub sort: Option<Sort>,
+    /// Add each kitchen's figures for today and the days before it (UTC), 1 to 31 days in all.
+    #[param(minimum = 1, maximum = 31)]
+    pub days: Option<u64>,
+    /// Number of kitchens to skip.
+    pub offset: usize,
+    /// Maximum number of kitchens, 1 to 200; the default is 24.
+    #[param(minimum = 1, maximum = 200)]
+    pub limit: Option<usize>,
+}
+
+/// `problems`, `punctuality` and `waste` put the worst kitchens first, and `output` the busiest. For the last three, `days` defaults to 7.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Sort {
+    #[default]
+    Problems,
+    Name,
+    Output,
+    Punctuality,
+    Waste,
+}
+
+/// A kitchen with the values that it is sorted by.
+struct Ranked<'a> {
+    kitchen: Listing<'a>,
+    status: KitchenState,
+    level: Level,
+    open_escalations: u64,
+    figures: Option<Figures>,
+}
+
+impl Backend {
+    /// Returns one page of the kitchens for which `is_visible` is true.
+    pub(crate) async fn list_overview(
+        &self,
+        query: &OverviewQuery,
+        limit: usize,
+        is_visible: impl Fn(&Id) -> bool,
+    ) -> Result<OverviewPage, Error> {
+        let (now, escalations) = (self.now(), self.store().open_escalations().await?);
+        let first_day = query.days.map(|days| (now.wall / DAY_MS + 1).saturating_sub(days));
+        let tallies = match first_day {
+            Some(day) => Some(self.store().tallies(day).await?),
+            None => None,
+        };
+        let directory = self.directory();
+        let visible = directory.list(self.options(), now).filter(|kitchen| is_visible(kitchen.id()));
+        let mut all: Vec<Ranked<'_>> =
+            visible.map(|k| Ranked::of(k, &escalations, tallies.as_ref(), now.wall)).collect();
+        let (counts, groups) = (count_kitchens(&all), list_groups(&all));
+        let search = query.search.to_lowercase();
+        all.retain(|ranked| ranked.matches(query, &search));
+        all.sort_by_cached_key(|ranked| {
+            (ranked.rank(query.sort.unwrap_or_default()), ranked.kitchen.name().to_lowercase())
+        });
+        let page = all.iter().skip(query.offset).take(limit);
+        let items = page.map(|ranked| ranked.summarize(directory.version_for(ranked.kitchen.id()))).collect();
+        Ok(OverviewPage { items, total: all.len(), counts, groups, since: first_day.map(|day| rfc3339(day * DAY_MS)) })
+    }
+}
+
+impl<'a> Ranked<'a> {
+    fn of(
+        kitchen: Listing<'a>,
+        escalations: &BTreeMap<Id, u64>,
+        tallies: Option<&BTreeMap<Id, Tally>>,
+        wall: u64,
+    ) -> Self {
+        let (status, open_escalations) =
+            (kitchen.find_status(wall), escalations.get(kitchen.id()).copied().unwrap_or(0));
+        let level = match judge_level(&kitchen, status) {
+            Level::Ok if open_escalations > 0 || !kitchen.row.configuration_refused.is_empty() => Level::Warning,
+            level => level,
+        };
+        let in_period = |tallies: &BTreeMap<Id, Tally>| {
+            tallies.get(kitchen.id()).map(|start| Tally::of(kitchen.report).since(*start)).unwrap_or_default()
+        };
+        Self { figures: tallies.map(in_period).map(compute_figures), kitchen, status, level, open_escalations }
+    }
+
+    fn matches(&self, query: &OverviewQuery, search: &str) -> bool {
+        let text = || format!("{} {}", self.kitchen.name(), self.kitchen.id()).to_lowercase();
+        query.group.as_ref().is_none_or(|group| self.kitchen.profile.groups.contains(group))
+            && query.configuration.is_none_or(|version| self.kitchen.row.configuration == version)
+            && search.split_whitespace().all(|word| text().contains(word))
+    }
+
+    /// Returns a key that is smallest for the kitchen that comes first. Kitchens without a figure come last.
+    fn rank(&self, sort: Sort) -> Reverse<Option<u64>> {
+        Reverse(match sort {
+            Sort::Problems => Some(self.level as u64),
+            Sort::Name => None,
+            Sort::Output => self.figures.map(|figures| figures.pizzas_packed),
+            Sort::Punctuality => self.figures.and_then(|figures| figures.punctual_permille).map(|share| 1_000 - share),
+            Sort::Waste => self.figures.and_then(|figures| figures.waste_permille),
+        })
+    }
+
+    fn summarize(&self, configuration_wanted: u64) -> KitchenSummary {
+        let (row, report, overview) = (self.kitchen.row, self.kitchen.report, find_overview(&self.kitchen));
+        KitchenSummary {
+            id: self.kitchen.id().to_string(),
+            name: self.kitchen.name().to_owned(),
+            status: Known(self.status),
+            level: Known(self.level),
+            messages: overview.iter().flat_map(|overview| &overview.messages).take(SENTENCES_MAX).cloned().collect(),
+            next_order_at: overview.and_then(|overview| overview.next_order_at.clone()),
+            last_contact_at: (row.contact_wall > 0).then(|| rfc3339(row.contact_wall)),
+            open_orders: report.open_orders,
+            open_pizzas: report.open_pizzas,
+            open_incidents: report.open_incidents,
+            open_escalations: self.open_escalations,
+            version: report.version.clone(),
+            rules: report.rules,
+            configuration: row.configuration,
+            configuration_wanted,
+            configuration_rejected: !row.configuration_refused.is_empty(),
+            figures: self.figures,
+        }
+    }
+}
+
+/// Returns what the kitchen's staff see. The last report of an unreachable kitchen says nothing about the present.
+fn find_overview<'a>(kitchen: &Listing<'a>) -> Option<&'a Overview> {
+    kitchen.report.overview.as_ref().filter(|_| kitchen.state != KitchenState::Unreachable)
+}
+
+/// Returns the level of the kitchen's own headline, or an estimate if the kitchen sends none.
+fn judge_level(kitchen: &Listing<'_>, status: KitchenState) -> Level {
+    match (find_overview(kitchen).map(|overview| overview.level.as_str()), status) {
+        (Some("ok"), _) => Level::Ok,
+        (Some("alarm"), _) | (None, KitchenState::OutOfOrder | KitchenState::Unreachable) => Level::Alarm,
+        (Some(_), _) | (None, KitchenState::Draining | KitchenState::Unknown) => Level::Warning,
+        (None, KitchenState::Normal | KitchenState::Degraded | KitchenState::Closed) => {
+            // A kitchen with a single after-oven robot always reports DEGRADED, although nothing is broken.
+            let is_short = status == KitchenState::Degraded && kitchen.report.capacity.values().any(|c| c.up < c.of);
+            if is_short || kitchen.report.open_incidents > 0 { Level::Warning } else { Level::Ok }
+        }
+    }
+}
+
+fn compute_figures(tally: Tally) -> Figures {
+    let share = |part: u64, rest: u64| (u128::from(part) * 1_000).checked_div(u128::from(part) + u128::from(rest));
+    Figures {
+        pizzas_packed: tally.packed,
+        pizzas_discarded: tally.discarded,
+        punctual_permille: share(tally.kept, tally.broken).map(|permille| permille as u64),
+        waste_permille: share(tally.discarded, tally.packed).map(|permille| permille as u64),
+    }
+}
+
+fn count_kitchens(all: &[Ranked<'_>]) -> KitchenCounts {
+    let at = |level| all.iter().filter(|ranked| ranked.level == level).count();
+    let closed = all.iter().filter(|ranked| ranked.status == KitchenState::Closed).count();
+    KitchenCounts { all: all.len(), alarm: at(Level::Alarm), warning: at(Level::Warning), closed }
+}
+
+fn list_groups(all: &[Ranked<'_>]) -> Vec<String> {
+    let groups: BTreeSet<&Id> = all.iter().flat_map(|ranked| &ranked.kitchen.profile.groups).collect();
+    groups.into_iter().take(GROUPS_MAX).map(Id::to_string).collect()
+}

@@ -1,0 +1,154 @@
+//! Finds the best kitchen that can serve an order, or the reason why there is none.
+
+use brigade_protocol::Id;
+
+use super::capacity::Claim;
+use super::explain::{Exclusion, Other};
+use super::placing::check_recipes;
+use super::routing::{Candidate, Choice, NoKitchen, OTHERS_MAX, choose_kitchen};
+use super::serving::{Demand, Setting, check_kitchen};
+use crate::exchange::directory::{Directory, Listing};
+use crate::{Backend, PlaceError};
+
+/// A kitchen for an order.
+pub(super) struct Pick {
+    pub choice: Choice,
+    /// The stock and capacity that the order takes. The transaction that assigns the order must check this again.
+    pub claim: Option<Claim>,
+    /// Number of pizzas that have been added to the kitchen's load in the directory.
+    pub load: u64,
+}
+
+impl Backend {
+    /// Chooses a kitchen. Unless this is a quote, the order counts towards the kitchen's load at once, so that concurrent orders spread out.
+    pub(super) async fn find_kitchen(&self, demand: Demand<'_>) -> Result<Pick, PlaceError> {
+        let mut full: Vec<(Id, Exclusion)> = Vec::new();
+        loop {
+            let pick = self.pick_kitchen(&demand, &full)?;
+            let Some(claim) = &pick.claim else { return Ok(pick) };
+            let checked = claim.check(&mut *self.store().connect().await?, self.now().wall).await;
+            if !matches!(checked, Ok(Ok(()))) {
+                self.withdraw_pick(&pick);
+            }
+            match checked? {
+                Ok(()) => return Ok(pick),
+                Err(why) => full.push((pick.choice.kitchen, why)),
+            }
+        }
+    }
+
+    /// Takes an order that was not assigned after all out of the kitchen's load.
+    pub(super) fn withdraw_pick(&self, pick: &Pick) {
+        self.directory().withdraw(&pick.choice.kitchen, pick.load);
+    }
+
+    /// Chooses from the directory. `full` lists the kitchens that have turned out to lack stock or capacity.
+    fn pick_kitchen(&self, demand: &Demand<'_>, full: &[(Id, Exclusion)]) -> Result<Pick, PlaceError> {
+        let (mut directory, now) = (self.directory(), self.now());
+        let has_locations = demand.body.place.is_some() && directory.has_locations();
+        let setting = Setting { options: self.options(), wall: now.wall, has_locations };
+        let (mut able, mut excluded) = (Vec::new(), Vec::new());
+        for kitchen in self.list_considered(&directory, demand)? {
+            let known = full.iter().find(|(id, _)| id == kitchen.id());
+            match known.map_or_else(|| check_kitchen(demand, &kitchen, &setting), |(_, why)| Err(why.clone())) {
+                Ok(candidate) => able.push((kitchen, candidate)),
+                Err(why) => excluded.push((kitchen.id(), why)),
+            }
+        }
+        // The reasons that say most about the order come first.
+        excluded.sort_by_key(|(_, why)| rank_exclusion(why));
+        let mut choice = choose_among(demand, &able, &setting).unwrap_or_else(|| Err(explain_refusal(&excluded)))?;
+        let room = OTHERS_MAX.saturating_sub(choice.why.others.len());
+        choice.why.others.extend(list_others(&excluded).take(room));
+        let chosen = able.iter().find(|(kitchen, _)| *kitchen.id() == choice.kitchen);
+        let claim = chosen.and_then(|(kitchen, _)| Claim::of(demand, kitchen, now.wall));
+        let is_queued = demand.id.is_some() && demand.body.ready_at.is_none();
+        let load = if is_queued { demand.body.items.len() as u64 } else { 0 };
+        directory.assigned(&choice.kitchen, load);
+        Ok(Pick { choice, claim, load })
+    }
+
+    /// Returns the kitchen that the order names, or else all kitchens.
+    fn list_considered<'a>(
+        &'a self,
+        directory: &'a Directory,
+        demand: &Demand<'_>,
+    ) -> Result<Vec<Listing<'a>>, PlaceError> {
+        let kitchens = match &demand.body.kitchen {
+            Some(id) => vec![
+                directory.find(id, self.options(), self.now()).ok_or_else(|| PlaceError::UnknownKitchen(id.clone()))?,
+            ],
+            None => directory.list(self.options(), self.now()).collect(),
+        };
+        check_recipes(directory, &demand.body.items)?;
+        Ok(kitchens)
+    }
+}
+
+/// Returns the best of the kitchens that can serve the order, or None if there are none.
+fn choose_among(
+    demand: &Demand<'_>,
+    able: &[(Listing<'_>, Candidate<'_>)],
+    setting: &Setting<'_>,
+) -> Option<Result<Choice, PlaceError>> {
+    able.first()?;
+    if demand.body.ready_at.is_some() {
+        return Some(super::later::choose_for_later(demand, able, setting.wall));
+    }
+    let candidates: Vec<Candidate<'_>> = able.iter().map(|(_, candidate)| candidate.clone()).collect();
+    Some(choose_kitchen(&demand.to_wanted(setting), &candidates).map_err(|no| match no {
+        NoKitchen::Now(why) => PlaceError::NoKitchen(why),
+        NoKitchen::TooLate { earliest_ms } => PlaceError::TooLate { earliest_ms },
+    }))
+}
+
+/// Orders the reasons by how close their kitchen came to serving the order. Of the closed kitchens, the one that opens first leads.
+fn rank_exclusion(why: &Exclusion) -> (u8, u64) {
+    match why {
+        Exclusion::FullyBooked => (0, 0),
+        Exclusion::Unreachable | Exclusion::OutOfOrder | Exclusion::Draining | Exclusion::Returned => (1, 0),
+        Exclusion::SoldOut(_) => (2, 0),
+        Exclusion::Refused => (3, 0),
+        Exclusion::Closed(opens_wall) => (4, opens_wall.unwrap_or(u64::MAX)),
+        Exclusion::UnknownOption(_) => (5, 0),
+        Exclusion::NotOffered(_) => (6, 0),
+        Exclusion::NotReported | Exclusion::TooOld | Exclusion::NoBookings => (7, 0),
+        Exclusion::NoLocation | Exclusion::OutOfReach => (8, 0),
+    }
+}
+
+/// Returns the error for an order that every kitchen is excluded from. `excluded` is sorted by `rank_exclusion`.
+fn explain_refusal(excluded: &[(&Id, Exclusion)]) -> PlaceError {
+    match excluded.first().map(|(_, why)| why.clone()) {
+        Some(why) => PlaceError::of(why, list_others(excluded).take(OTHERS_MAX).collect()),
+        None => PlaceError::NoKitchen(Vec::new()),
+    }
+}
+
+/// Lists the excluded kitchens for an explanation. Those in other towns would only be noise.
+fn list_others<'a>(excluded: &'a [(&Id, Exclusion)]) -> impl Iterator<Item = Other> + 'a {
+    let near = excluded.iter().filter(|(_, why)| *why != Exclusion::OutOfReach);
+    near.map(|(id, why)| Other::excluded(id, why.clone()))
+}
+
+impl PlaceError {
+    /// Returns the error for the reason that excludes the most promising kitchen.
+    pub(super) fn of(why: Exclusion, others: Vec<Other>) -> Self {
+        match why {
+            Exclusion::FullyBooked => Self::FullyBooked,
+            Exclusion::SoldOut(item) => Self::SoldOut(item),
+            Exclusion::Refused => Self::Refused,
+            Exclusion::Closed(opens_wall) => Self::Closed { opens_wall },
+            Exclusion::UnknownOption(item) => Self::UnknownOption(item),
+            Exclusion::NotOffered(recipe) => Self::UnknownRecipe(recipe),
+            Exclusion::NoLocation | Exclusion::OutOfReach => Self::OutOfReach,
+            Exclusion::Unreachable
+            | Exclusion::OutOfOrder
+            | Exclusion::Draining
+            | Exclusion::Returned
+            | Exclusion::NotReported
+            | Exclusion::TooOld
+            | Exclusion::NoBookings => Self::NoKitchen(others),
+        }
+    }
+}

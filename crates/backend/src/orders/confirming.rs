@@ -1,0 +1,124 @@
+//! Carries out a requested change in the database, once the order's kitchen has confirmed it, or while the order has no kitchen.
+
+use brigade_protocol::exchange::ItemReport;
+use brigade_protocol::{Id, item};
+use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
+use brigade_web::Timestamp;
+
+use super::amendment::{STALE, TOO_OLD};
+use super::new_order::{PROMISE_MS, PROMISE_MS_MAX};
+use super::order::State;
+use crate::Backend;
+use crate::input::make_printable;
+use crate::store::{self, Connection, Error, OrderRow};
+
+impl Backend {
+    /// Applies a pending change request to an unassigned order. No kitchen has to confirm the change. Returns the updated order.
+    pub(super) async fn amend_waiting_order(&self, row: OrderRow) -> Result<OrderRow, Error> {
+        if row.amendment.requested.is_none() {
+            return Ok(row);
+        }
+        let (wall, id) = (self.now().wall, row.id);
+        let row = self.store().write(move |c| Box::pin(amend_waiting_in(c, id, wall))).await?;
+        self.signals().signal_order(row.id.as_str());
+        Ok(row)
+    }
+}
+
+async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Result<OrderRow, Error> {
+    let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
+    let Some(change) = row.find_pending_change(wall).filter(|_| row.standing.state == State::Waiting) else {
+        return Ok(row);
+    };
+    (row.amendment.requested, row.amendment.requested_details) = (None, None);
+    let previous = std::mem::take(&mut row.amendment.previous);
+    let what = if previous.is_empty() || previous.iter().any(|list| are_same_items(list, &row.body.items)) {
+        let before = std::mem::replace(&mut row.body.items, change.items);
+        row.amendment.placed.get_or_insert(before);
+        let is_edited = change.details.is_some_and(|details| apply_details(&mut row, &details, wall));
+        if is_edited { "edited while waiting" } else { "items changed while waiting" }
+    } else {
+        row.amendment.refusal = Some(STALE.to_owned());
+        "change of items refused"
+    };
+    store::amend_order(connection, &mut row, what.to_owned(), wall).await?;
+    Ok(row)
+}
+
+/// Gives an order a new note, new labels and a new time. Returns false if it already has them.
+fn apply_details(row: &mut OrderRow, details: &OrderDetails, wall: u64) -> bool {
+    let before = row.body.to_details(details.promise_ms);
+    if before == *details {
+        return false;
+    }
+    if details.ready_wall != before.ready_wall {
+        let since_placed_ms =
+            wall.saturating_sub(row.placed_wall).saturating_add(details.promise_ms.min(PROMISE_MS_MAX));
+        row.body.promise_ms = if details.ready_wall.is_some() { PROMISE_MS } else { since_placed_ms };
+    }
+    let Ticket { display_number, guest_name, reference } = details.ticket.clone();
+    (row.body.display_number, row.body.guest_name, row.body.reference) = (display_number, guest_name, reference);
+    (row.body.note, row.body.ready_at) = (details.note.clone(), details.ready_wall.map(Timestamp));
+    row.amendment.placed_details.get_or_insert(before);
+    true
+}
+
+/// Stores the items and details that a kitchen reports. Returns false if the order is not assigned to that kitchen, or they are
+/// invalid.
+pub(crate) async fn record_items(
+    connection: &mut Connection,
+    kitchen: &Id,
+    (order, assignment): (&Id, u64),
+    report: &ItemReport,
+    wall: u64,
+) -> Result<bool, Error> {
+    let are_details_valid =
+        |details: &OrderDetails| item::check_note(&details.note).and(details.ticket.check()).is_ok();
+    let is_valid = !report.items.is_empty()
+        && item::check_order(&report.items, "").is_ok()
+        && report.details.as_deref().is_none_or(are_details_valid);
+    let row = store::lock_order(connection, order).await?;
+    let Some(mut row) = row.filter(|row| is_valid && row.standing.is_owned_by(kitchen, assignment)) else {
+        return Ok(false);
+    };
+    let refusal = report.refusal.as_deref().map(|why| make_printable(why, 1_000));
+    let is_edited = report.details.as_deref().is_some_and(|details| apply_details(&mut row, details, wall));
+    let what = match &refusal {
+        Some(why) => format!("{kitchen} refused to change the order: {why}"),
+        None if is_edited => format!("{kitchen} edited the order"),
+        None => format!("{kitchen} changed the items"),
+    };
+    if report.answered == row.amendment.number && row.amendment.requested.take().is_some() {
+        // A kitchen of an earlier release ignores the details.
+        let is_ignored = row.amendment.requested_details.take().is_some() && report.details.is_none();
+        row.amendment.refusal = refusal.or_else(|| is_ignored.then(|| TOO_OLD.to_owned()));
+    }
+    let before = std::mem::replace(&mut row.body.items, report.items.clone());
+    row.amendment.placed.get_or_insert(before);
+    store::amend_order(connection, &mut row, what, wall).await?;
+    Ok(true)
+}
+
+/// Resends item changes to a kitchen that was restored from a backup, because the backup may be older than those changes. Returns the IDs
+/// of the affected orders.
+pub(crate) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wall: u64) -> Result<Vec<Id>, Error> {
+    let mut open = store::list_open_orders(connection, kitchen).await?;
+    open.retain(|row| row.amendment.placed.is_some());
+    let mut repeated = Vec::new();
+    for listed in open {
+        let row = store::lock_order(connection, &listed.id).await?;
+        let Some(mut row) = row.filter(|row| row.standing.is_owned_by(kitchen, listed.standing.assignment)) else {
+            continue;
+        };
+        row.amendment.number += 1;
+        row.amendment.previous.clear();
+        row.amendment.requested.get_or_insert_with(|| row.body.items.clone());
+        if row.amendment.placed_details.is_some() {
+            row.amendment.requested_details.get_or_insert_with(|| row.body.to_details(0));
+        }
+        store::amend_order(connection, &mut row, format!("items requested again: {kitchen} was restored"), wall)
+            .await?;
+        repeated.push(row.id);
+    }
+    Ok(repeated)
+}

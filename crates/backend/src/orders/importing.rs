@@ -1,0 +1,156 @@
+//! Places an order that was translated from a platform in the kitchen of its location, or edits it if it has been imported before.
+
+use brigade_protocol::Id;
+
+use super::amendment::{ChangeError, OrderEdit};
+use super::new_order::NewOrder;
+use crate::import::{Mapping, Origin, Platform};
+use crate::input::make_printable;
+use crate::store::{self, AuditEntry, Error, OrderRow};
+use crate::{Backend, PlaceError};
+
+/// If a pre-order is due within this time, the kitchen starts it immediately. Platforms often send pre-orders only shortly before they are
+/// due.
+const IMMINENT_MS: u64 = 30 * 60_000;
+/// Minimum `promise_ms` for a pre-order that is started immediately. With a tighter deadline, the order could be refused because no kitchen
+/// can meet it.
+const PROMISE_MS_MIN: u64 = 10 * 60_000;
+
+/// The sender of an order.
+pub(crate) struct Source<'a> {
+    pub platform: Platform,
+    pub mapping: &'a Mapping,
+    /// See `Holder::owner`.
+    pub owner: &'a str,
+    pub origin: Origin,
+}
+
+pub(crate) enum Imported {
+    Placed(OrderRow),
+    /// The order existed. Any difference has been passed on as an edit.
+    Known(OrderRow),
+    /// The order has only ignored products.
+    Nothing,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ImportRefusal {
+    #[error("{0}")]
+    Invalid(String),
+    #[error("{0}")]
+    Unmapped(String),
+    #[error(transparent)]
+    Place(#[from] PlaceError),
+    #[error(transparent)]
+    Change(#[from] ChangeError),
+    #[error(transparent)]
+    Store(#[from] Error),
+}
+
+impl Source<'_> {
+    fn find_kitchen(&self) -> Option<&Id> {
+        let (location, locations) = (self.origin.location.as_ref()?, &self.mapping.locations);
+        locations.get(&format!("{}/{location}", self.owner)).or_else(|| locations.get(location))
+    }
+}
+
+impl Backend {
+    pub(crate) async fn import(
+        &self,
+        source: &Source<'_>,
+        id: Id,
+        body: NewOrder,
+        entry: AuditEntry,
+    ) -> Result<Imported, ImportRefusal> {
+        let known = self.store().order(&id).await?.filter(|row| row.client == source.owner);
+        if body.items.is_empty() && known.is_none() {
+            return Ok(Imported::Nothing);
+        }
+        if let Some(fault) = body.fault() {
+            return Err(ImportRefusal::Invalid(fault));
+        }
+        if let Some(row) = known {
+            return self.import_again(source, row, body, entry).await.map(Imported::Known);
+        }
+        let body = NewOrder { kitchen: self.locate(source).await?, ..body };
+        let (row, is_new) = self.place_import(id, body, source.owner, entry).await?;
+        self.note_revision(&row.id, source).await?;
+        Ok(if is_new { Imported::Placed(row) } else { Imported::Known(row) })
+    }
+
+    /// Returns the kitchen of the order's location. A location needs no mapping as long as there is only one kitchen.
+    async fn locate(&self, source: &Source<'_>) -> Result<Option<Id>, ImportRefusal> {
+        let (platform, kitchen) = (source.platform.as_str(), source.find_kitchen());
+        let problem = match kitchen {
+            Some(kitchen) if self.store().kitchen(kitchen).await?.is_none() => {
+                format!("is mapped to the unknown kitchen {kitchen}")
+            }
+            None if self.directory().rows().nth(1).is_some() => "is not mapped to a kitchen".to_owned(),
+            _ => return Ok(kitchen.cloned()),
+        };
+        let location = make_printable(source.origin.location.as_deref().unwrap_or_default(), 100);
+        let why = format!(
+            "The location \"{location}\" {problem}: correct imports.{platform}.locations, and import the order again"
+        );
+        let (detail, wall) = (why.clone(), self.now().wall);
+        self.store()
+            .write(move |c| Box::pin(async move { store::add_import_escalation(c, platform, &detail, wall).await }))
+            .await?;
+        Err(ImportRefusal::Unmapped(why))
+    }
+
+    /// Places an imminent pre-order as an order for now, unless the kitchen has yet to open.
+    async fn place_import(
+        &self,
+        id: Id,
+        body: NewOrder,
+        owner: &str,
+        entry: AuditEntry,
+    ) -> Result<(OrderRow, bool), PlaceError> {
+        let wall = self.now().wall;
+        let Some(ready_wall) = body.ready_wall().filter(|ready_wall| ready_wall.abs_diff(wall) <= IMMINENT_MS) else {
+            return self.place(id, body, owner, entry).await;
+        };
+        let promise_ms = ready_wall.saturating_sub(wall).max(PROMISE_MS_MIN);
+        match self
+            .place(id.clone(), NewOrder { ready_at: None, promise_ms, ..body.clone() }, owner, entry.clone())
+            .await
+        {
+            Err(PlaceError::Closed { .. }) if ready_wall > wall => self.place(id, body, owner, entry).await,
+            placed => placed,
+        }
+    }
+
+    async fn import_again(
+        &self,
+        source: &Source<'_>,
+        row: OrderRow,
+        body: NewOrder,
+        entry: AuditEntry,
+    ) -> Result<OrderRow, ImportRefusal> {
+        let (order, state) = (row.id.clone(), row.standing.state);
+        if row.body.kitchen.as_ref().zip(source.find_kitchen()).is_some_and(|(before, now)| before != now) {
+            return Err(PlaceError::Differs { order, state, field: "kitchen" }.into());
+        }
+        // Platforms deliver their messages in any order, and an older one must not undo an edit.
+        if !self.note_revision(&order, source).await? {
+            return Ok(row);
+        }
+        let (wall, before) = (self.now().wall, row.find_target().1.ready_wall);
+        // An order that was imminent was stored as an order for now. A new time that has already passed also means now.
+        let is_now = |ready_wall: &u64| {
+            before.map_or(*ready_wall <= wall + IMMINENT_MS, |b| b != *ready_wall && *ready_wall <= wall)
+        };
+        let (ticket, ready_wall) =
+            (Some(body.ticket()), Some(body.ready_wall().filter(|ready_wall| !is_now(ready_wall))));
+        let edit =
+            OrderEdit { items: Some(body.items), previous_items: None, note: Some(body.note), ticket, ready_wall };
+        Ok(self.edit_order(&row, edit, entry).await?)
+    }
+
+    /// Returns false if a later revision of the order has already been imported.
+    async fn note_revision(&self, order: &Id, source: &Source<'_>) -> Result<bool, Error> {
+        let (order, Some(revision)) = (order.clone(), source.origin.revision) else { return Ok(true) };
+        self.store().write(move |c| Box::pin(async move { store::note_import(c, &order, revision).await })).await
+    }
+}

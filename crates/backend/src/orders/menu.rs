@@ -1,0 +1,66 @@
+//! Builds the menu that shops see: of one kitchen, of the kitchens that deliver to a place, or of all.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use brigade_api::backend::menu::{MenuView, OfferView};
+use brigade_api::hours::HoursView;
+use brigade_protocol::Id;
+use brigade_protocol::offer::Offer;
+
+use super::new_order::{PROMISE_MS, Place};
+use super::offers::merge_offer;
+use super::serving::delivers_to;
+use crate::exchange::directory::Listing;
+use crate::{Backend, PlaceError};
+
+impl Backend {
+    /// Returns the menu of one kitchen, whatever its state, because it may take orders for later.
+    pub(crate) fn show_menu_of(&self, id: &Id) -> Result<MenuView, PlaceError> {
+        let (directory, now) = (self.directory(), self.now());
+        let kitchen = directory.find(id, self.options(), now).ok_or_else(|| PlaceError::UnknownKitchen(id.clone()))?;
+        let hours = kitchen.report.hours.as_ref().map(|hours| HoursView::of(Some(hours), now.wall));
+        Ok(MenuView { hours, ..merge_menus([kitchen], now.wall) })
+    }
+
+    /// Returns the combined menu of the kitchens that are working or closed, and deliver to `place`.
+    pub(crate) fn show_menu_at(&self, place: Option<Place>) -> MenuView {
+        let (directory, now) = (self.directory(), self.now());
+        let place = place.filter(|_| directory.has_locations());
+        let serves = |kitchen: &Listing<'_>| {
+            place.is_none_or(|place| delivers_to(kitchen, &place, PROMISE_MS, self.options()))
+                && (kitchen.is_working() || !kitchen.is_open_at(now.wall))
+        };
+        merge_menus(directory.list(self.options(), now).filter(serves), now.wall)
+    }
+}
+
+fn merge_menus<'a>(kitchens: impl IntoIterator<Item = Listing<'a>>, wall: u64) -> MenuView {
+    let (mut items, mut currencies) = (BTreeMap::<&Id, OfferView>::new(), BTreeSet::new());
+    for kitchen in kitchens {
+        let (report, is_cooking) = (kitchen.report, kitchen.is_working() && kitchen.is_open_at(wall));
+        let unlisted = report.quotes.keys().filter(|recipe| !report.menu.contains_key(*recipe));
+        for recipe in report.menu.keys().chain(unlisted) {
+            let offer = report.menu.get(recipe).cloned().unwrap_or_default();
+            currencies.extend(offer.price.as_ref().map(|price| price.currency.clone()));
+            let new = || OfferView { recipe: recipe.to_string(), kitchens: 0, ready_in_ms: None, offer: offer.clone() };
+            let item = items.entry(recipe).or_insert_with(new);
+            if offer.sold_out.is_none() {
+                let quote = report.quotes.get(recipe).filter(|_| is_cooking).map(|quote| quote.p95_ms);
+                item.kitchens += 1;
+                item.ready_in_ms = quote.into_iter().chain(item.ready_in_ms).min();
+            }
+            merge_offer(&mut item.offer, offer);
+        }
+    }
+    if currencies.len() > 1 {
+        items.values_mut().for_each(|item| remove_prices(&mut item.offer));
+        currencies.clear();
+    }
+    let (items, sold_out) = items.into_values().partition(|item| item.kitchens > 0);
+    MenuView { items, sold_out, currency: currencies.pop_first(), hours: None }
+}
+
+fn remove_prices(offer: &mut Offer) {
+    offer.price = None;
+    offer.sizes.values_mut().chain(offer.options.values_mut()).for_each(|option| option.surcharge = None);
+}

@@ -1,0 +1,164 @@
+//! The one test of whether a kitchen can serve an order. New orders, orders for later, quotes, imports, edits and orders that need another
+//! kitchen all pass it. The functions are pure. `capacity` then checks the stock and the bookings against the database.
+
+use brigade_protocol::{Id, Millis};
+use brigade_types::booking::needs_working_kitchen;
+
+use super::explain::Exclusion;
+use super::new_order::{NewOrder, PROMISE_MS, Place};
+use super::returns::Returns;
+use super::routing::{Candidate, KitchenState, Wanted};
+use crate::Options;
+use crate::exchange::directory::Listing;
+use crate::kitchens::REACH_M_MAX;
+use crate::store::OrderRow;
+
+/// A kitchen that has been silent for this long within its hours gets no more orders for later.
+const SILENCE_MS_MAX: Millis = 86_400_000;
+
+/// An order that needs a kitchen.
+#[derive(Clone, Copy)]
+pub(super) struct Demand<'a> {
+    /// None for a quote.
+    pub id: Option<&'a Id>,
+    pub body: &'a NewOrder,
+    pub placed_wall: u64,
+    /// True if the order has been promised already. It is then made even if it will be late, or its kitchen is fully booked.
+    pub is_accepted: bool,
+    pub returns: &'a Returns,
+    /// A kitchen to leave out for now, because it has just returned the order or lost its lease.
+    pub avoided: Option<&'a Id>,
+    /// True if the order should stay where it is, rather than go to a kitchen that can't be reached.
+    pub needs_contact: bool,
+}
+
+/// The facts, other than the kitchen and the order, that the test depends on.
+#[derive(Clone, Copy)]
+pub(super) struct Setting<'a> {
+    pub options: &'a Options,
+    pub wall: u64,
+    /// True if any kitchen has a location.
+    pub has_locations: bool,
+}
+
+impl<'a> Demand<'a> {
+    pub fn new(id: Option<&'a Id>, body: &'a NewOrder, wall: u64) -> Self {
+        let returns = Returns::NONE;
+        Self { id, body, placed_wall: wall, is_accepted: false, returns, avoided: None, needs_contact: false }
+    }
+
+    pub fn of(row: &'a OrderRow) -> Self {
+        Self { is_accepted: true, returns: &row.returns, ..Self::new(Some(&row.id), &row.body, row.placed_wall) }
+    }
+
+    pub fn due_wall(&self) -> u64 {
+        self.body.ready_wall().unwrap_or(self.placed_wall + self.body.promise_ms)
+    }
+
+    /// Returns the requirements for `choose_kitchen`. Only an order that is being placed is refused for being late.
+    pub fn to_wanted(self, setting: &Setting<'_>) -> Wanted<'a> {
+        Wanted {
+            items: &self.body.items,
+            note: &self.body.note,
+            due_wall: self.body.ready_wall(),
+            promise_ms: self.due_wall().saturating_sub(setting.wall),
+            late_ms_max: (self.id.is_some() && !self.is_accepted).then_some(setting.options.late_ms_max),
+            returned_by: None,
+        }
+    }
+}
+
+/// Returns the kitchen as a candidate for the order, or the reason why it can't serve the order. Lasting reasons are checked first, so that
+/// a passing one never hides them.
+pub(super) fn check_kitchen<'a>(
+    demand: &Demand<'_>,
+    kitchen: &Listing<'a>,
+    setting: &Setting<'_>,
+) -> Result<Candidate<'a>, Exclusion> {
+    let metres = check_reach(demand.body, kitchen, setting)?;
+    if kitchen.row.report.is_none() {
+        return Err(Exclusion::NotReported);
+    }
+    check_hours(demand, kitchen, setting.wall)?;
+    super::offers::check_offers(&demand.to_wanted(setting), kitchen)?;
+    if demand.returns.excludes(kitchen.id()) {
+        return Err(Exclusion::Refused);
+    }
+    check_state(demand, kitchen, setting.wall)?;
+    if demand.avoided == Some(kitchen.id()) {
+        return Err(Exclusion::Returned);
+    }
+    let travel_ms = metres.saturating_mul(setting.options.travel_ms_per_km) / 1_000;
+    let (id, state, report) = (kitchen.id(), kitchen.state, kitchen.report);
+    Ok(Candidate {
+        id,
+        state,
+        report,
+        unreported_pizzas: kitchen.unconfirmed,
+        recent_pizzas: kitchen.recent,
+        travel_ms,
+    })
+}
+
+/// Returns the distance to the guest in metres, if the kitchen delivers there.
+fn check_reach(body: &NewOrder, kitchen: &Listing<'_>, setting: &Setting<'_>) -> Result<u64, Exclusion> {
+    match (&body.place, &kitchen.row.registration.place) {
+        (None, _) => Ok(0),
+        (Some(_), None) if body.kitchen.is_some() || !setting.has_locations => Ok(0),
+        (Some(_), None) => Err(Exclusion::NoLocation),
+        (Some(guest), Some(own)) if delivers_to(kitchen, guest, body.promise_ms, setting.options) => {
+            Ok(own.metres_to(guest))
+        }
+        (Some(_), Some(_)) => Err(Exclusion::OutOfReach),
+    }
+}
+
+/// Returns true if the guest is in the kitchen's area. A kitchen without an area delivers as far as a courier gets before the order would
+/// be refused for being late.
+pub(super) fn delivers_to(kitchen: &Listing<'_>, guest: &Place, promise_ms: Millis, options: &Options) -> bool {
+    let Some(own) = &kitchen.row.registration.place else { return false };
+    if let Some(area) = &kitchen.profile.area {
+        return area.contains(own, guest);
+    }
+    let travel_ms = promise_ms.max(PROMISE_MS).saturating_add(options.late_ms_max);
+    let reach_m = travel_ms.saturating_mul(1_000).checked_div(options.travel_ms_per_km).unwrap_or(REACH_M_MAX);
+    own.metres_to(guest) <= reach_m.min(REACH_M_MAX)
+}
+
+pub(super) fn check_hours(demand: &Demand<'_>, kitchen: &Listing<'_>, wall: u64) -> Result<(), Exclusion> {
+    let Some(hours) = &kitchen.report.hours else { return Ok(()) };
+    hours
+        .admit(demand.placed_wall, demand.body.ready_wall(), wall)
+        .map_err(|closed| Exclusion::Closed(closed.opens_wall))
+}
+
+/// Checks the kitchen's present state. For an order that is due later, it matters little.
+fn check_state(demand: &Demand<'_>, kitchen: &Listing<'_>, wall: u64) -> Result<(), Exclusion> {
+    let is_open = || kitchen.is_open_at(wall);
+    let is_far = |due_wall: u64| !needs_working_kitchen(due_wall.saturating_sub(wall), is_open());
+    let is_later = demand.body.ready_wall().is_some_and(is_far);
+    let may_return = || !is_open() || wall.saturating_sub(kitchen.row.contact_wall) < SILENCE_MS_MAX;
+    match kitchen.state {
+        _ if demand.body.ready_at.is_some() && kitchen.report.bookings.is_none() => Err(Exclusion::NoBookings),
+        KitchenState::Normal | KitchenState::Degraded => Ok(()),
+        KitchenState::OutOfOrder if is_later => Ok(()),
+        // Under earlier rules, a draining kitchen would hand the order back.
+        KitchenState::Draining if is_later && kitchen.supports_due_times() => Ok(()),
+        KitchenState::Unreachable if is_later && !demand.needs_contact && may_return() => Ok(()),
+        KitchenState::OutOfOrder => Err(Exclusion::OutOfOrder),
+        KitchenState::Draining => Err(Exclusion::Draining),
+        KitchenState::Unreachable => Err(Exclusion::Unreachable),
+        KitchenState::Unknown | KitchenState::Closed => Err(Exclusion::NotReported),
+    }
+}
+
+impl Listing<'_> {
+    fn supports_due_times(&self) -> bool {
+        self.find_rules().judges_orders_by_due_time()
+    }
+
+    /// Returns the kitchen's rules version. A release that reports none counts as the oldest.
+    pub(crate) fn find_rules(&self) -> brigade_kitchen::Rules {
+        self.report.rules.map(brigade_kitchen::Rules).unwrap_or_default()
+    }
+}
