@@ -37,6 +37,8 @@ export const needsHands = () => isLost() || (says("headline.stop_robots") && !re
 /** An order is shown as late only once the headline agrees that something is wrong. */
 export const isLate = promisedInMs => promisedInMs < 0 && store.headline?.level !== "ok";
 
+export const isClosed = () => says("headline.closed", "headline.closed_today", "headline.closed_until");
+
 export const isStopped = () => isLost() || store.headline?.level === "alarm";
 
 export const isOld = () => !access.in || performance.now() - Math.min(store.readAt, store.headlineAt ?? Infinity) >= OLD_MS;

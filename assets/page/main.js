@@ -6,7 +6,7 @@ import { cluster, linked } from "./cluster.js";
 import { createCounter } from "./counter.js";
 import { demo } from "./demo.js";
 import { drawHeadline, h, patch } from "./dom.js";
-import { alertButton, headline, isLost, isOld, watch } from "./headline.js";
+import { alertButton, headline, isClosed, isLost, isOld, watch } from "./headline.js";
 import { history } from "./history.js";
 import { line } from "./line.js";
 import { ask, follow, link } from "./link.js";
@@ -64,6 +64,7 @@ function drawTop() {
   at("demo").hidden = !store.kitchen?.demo_url;
   if (store.kitchen?.demo_url) patch(at("demo"), demo());
   document.body.classList.toggle("lost", isLost());
+  document.body.classList.toggle("closed", isClosed() && !isLost());
   document.body.classList.toggle("old", isOld() && !isLost());
 }
 

@@ -25,6 +25,7 @@ def check_backend_page(program, folder):
 
 def place_order(browser, folder):
     browser.run("location.hash = 'counter'")
+    browser.click("a.choice")
     browser.click(".dish:enabled")
     browser.wait_for("the cart", "document.querySelector('.cart li') !== null")
     browser.run("document.querySelector('.counter .main').click()")

@@ -10,9 +10,23 @@ use crate::Backend;
 
 const INDEX: File = File { path: "/", text: include_str!("../../../../assets/backend.html") };
 
+const OFFICE: &[File] = brigade_web::assets![
+    "office.css",
+    "page/backend.js",
+    "page/office/api.js",
+    "page/office/area.js",
+    "page/office/compare.js",
+    "page/office/kitchen.js",
+    "page/office/lists.js",
+    "page/office/ordering.js",
+    "page/office/overview.js",
+    "page/office/rollouts.js",
+    "page/office/search.js",
+];
+
 /// Returns the routes of the static files. They are left out of the OpenAPI description, because no API client needs them.
 pub fn files() -> Router<Backend> {
-    route_files(&[DESIGN, ORDERING, brigade_web::assets!["page/backend.js"]], |_| String::new())
+    route_files(&[DESIGN, ORDERING, OFFICE], |_| String::new())
 }
 
 /// `GET /`: returns the operator's page. It contains no data; its script fetches the data with the operator's token.

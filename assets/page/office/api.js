@@ -1,0 +1,50 @@
+// Reads and writes the main backend's API for the views of head office.
+
+import { describeProblem, t } from "../text.js";
+import { request } from "../token.js";
+
+/** `redraw` shows the page's present state, and `reload` also reads the data again. The page's main loop provides both. */
+export const page = { redraw: () => {}, reload: () => {} };
+
+/**
+ * @param {string} path
+ * @param {object} [options] See `request`.
+ */
+export const ask = async (path, options) => ({ json: await (await request(`.${path}`, options)).json() });
+
+/**
+ * @template T
+ * @param {string} path
+ * @returns {Promise<T>}
+ */
+export const read = async path => (await ask(path)).json;
+
+/**
+ * Sends a change. Returns the response, or a message that says why the change failed.
+ * @template T
+ * @param {string} method
+ * @param {string} path
+ * @param {object} body
+ * @returns {Promise<{ json?: T, fault: string }>}
+ */
+export async function send(method, path, body) {
+  try {
+    return { ...await ask(path, { method, body, limitMs: 15_000 }), fault: "" };
+  } catch (error) {
+    const { problem } = /** @type {{ problem?: { type: string, status: number, detail: string } }} */ (error);
+    if (!problem) return { fault: t("dialog.no_response") };
+    return { fault: problem.status === 409 ? problem.detail : describeProblem(problem) };
+  } finally {
+    page.reload();
+  }
+}
+
+/**
+ * Stops the browser from submitting a form, and returns a function that reads its fields.
+ * @param {SubmitEvent} event
+ */
+export function readForm(event) {
+  event.preventDefault();
+  const fields = new FormData(/** @type {HTMLFormElement} */ (event.target));
+  return (/** @type {string} */ name) => String(fields.get(name) ?? "").trim();
+}

@@ -1,0 +1,47 @@
+// The order form of head office. It asks for the kitchen first, because the menu and its prices are that kitchen's.
+
+/** @import { KitchenView, MenuView, OverviewPage } from "backend-api" */
+
+import { createCounter } from "../counter.js";
+import { h } from "../dom.js";
+import { t } from "../text.js";
+import { formatTime } from "../words.js";
+import { ask, page, read } from "./api.js";
+import { drawStatus } from "./lists.js";
+import { KitchenSearch } from "./search.js";
+
+const search = new KitchenSearch();
+/** @type {{ id: string, draw: (menu: MenuView) => unknown } | null} */
+let counter = null;
+
+/**
+ * @param {string} id As it is in the address. Empty until a kitchen is chosen; a chain with one kitchen needs no choice.
+ * @returns {Promise<{ found: OverviewPage } | { kitchen: KitchenView, menu: MenuView, canChange: boolean }>}
+ */
+export async function load(id) {
+  const found = id ? null : await search.load({ sort: "name" });
+  if (found && found.counts.all !== 1) return { found };
+  const name = encodeURIComponent(found?.items[0]?.id ?? id);
+  return { kitchen: await read(`/v1/kitchens/${name}`), menu: await read(`/v1/menu?kitchen=${name}`), canChange: !found };
+}
+
+/** @param {Awaited<ReturnType<typeof load>>} data */
+export function draw(data) {
+  if ("found" in data) return drawChoice(data.found);
+  const { kitchen: { id, name }, menu, canChange } = data, opensAt = menu.hours?.opens_at;
+  if (counter?.id !== id) counter = { id, draw: createCounter(askFor(id), page.redraw) };
+  return [h("div.row.title", {}, h("h2", {}, t("office.order_for", { name })), canChange && h("a", { href: "#counter" }, t("office.other_kitchen"))),
+    opensAt && h("p.warn", {}, t("office.opens", { time: formatTime(opensAt) })), h("div", { key: "counter" }, counter.draw(menu))];
+}
+
+/**
+ * Returns a function like `ask`, which adds the kitchen to each order.
+ * @param {string} kitchen
+ */
+const askFor = kitchen => (/** @type {string} */ path, /** @type {{ body?: object }} */ options = {}) =>
+  ask(path, options.body ? { ...options, body: { ...options.body, kitchen } } : options);
+
+/** @param {OverviewPage} found */
+const drawChoice = found => [h("h2", {}, t("office.which_kitchen")), search.draw(found),
+  h("div.cards", { key: "cards" }, found.items.map(({ id, name, status, level }) =>
+    h("a.card.row.choice", { key: id, href: `#counter/${id}` }, h("b", {}, name), h("span.end", {}, drawStatus(status, level)))))];

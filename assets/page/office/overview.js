@@ -1,0 +1,64 @@
+// The first view of head office: one page of kitchens with the problems first, open escalations, and the latest orders.
+
+/** @import { EscalationView, KitchenSummary, MenuView, OrderPage, OverviewPage } from "backend-api" */
+
+import { h } from "../dom.js";
+import { t } from "../text.js";
+import { formatTime } from "../words.js";
+import { read } from "./api.js";
+import { drawEscalations, drawOrders, drawStatus, linkKitchen, say } from "./lists.js";
+import { KitchenSearch } from "./search.js";
+
+/** The menu is needed only for the titles of dishes, and the backend must merge it from all kitchens. */
+const MENU_KEEP_MS = 60_000;
+/** @type {Record<string, string>} */
+const TONES = { ok: "good", warning: "warn", alarm: "bad" };
+
+const search = new KitchenSearch();
+/** @type {{ readAt: number, titles: Map<string, string | undefined> }} */
+const menu = { readAt: 0, titles: new Map() };
+
+export async function load() {
+  const kitchens = await search.load();
+  /** @type {[OrderPage, { items: EscalationView[] }]} */
+  const [orders, escalations] = await Promise.all([read("/v1/orders?limit=20"), read("/v1/escalations?open=true&limit=10")]);
+  if (orders.items.length > 0 && Date.now() - menu.readAt > MENU_KEEP_MS) {
+    /** @type {MenuView} */
+    const { items, sold_out } = await read("/v1/menu");
+    Object.assign(menu, { readAt: Date.now(), titles: new Map([...items, ...sold_out].map(offer => [offer.recipe, offer.title])) });
+  }
+  return { kitchens, orders: orders.items, escalations: escalations.items };
+}
+
+/**
+ * Returns the level and the sentences of the headline for the whole chain.
+ * @param {OverviewPage} chain Its items are the kitchens with the worst problems.
+ */
+export function headline({ items, counts }) {
+  const describe = (/** @type {"alarm" | "warning"} */ level) => {
+    const names = items.filter(kitchen => kitchen.level === level).map(kitchen => kitchen.name), count = counts[level];
+    return count > 0 && (names.length === count ? t(`backend.${level}_in`, { kitchens: names.join(", ") }) : t(`backend.${level}_count`, { count }));
+  };
+  const problems = [describe("alarm"), describe("warning")].filter(Boolean);
+  if (problems.length > 0) return [counts.alarm > 0 ? "alarm" : "warning", ...problems];
+  if (counts.all === 0) return ["warning", t("backend.none")];
+  return ["ok", t(counts.closed === counts.all ? "backend.all_closed" : "headline.ok")];
+}
+
+/** @param {Awaited<ReturnType<typeof load>>} data */
+export const draw = ({ kitchens, orders, escalations }) => [
+  drawEscalations(escalations), h("h2", { key: "title" }, t("view.kitchens")), search.draw(kitchens),
+  h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)), drawOrders(orders, menu.titles)];
+
+/** @param {KitchenSummary} kitchen */
+function drawCard(kitchen) {
+  const { id, name, status, level, messages, next_order_at, last_contact_at, open_escalations } = kitchen;
+  const contact = last_contact_at ? t("backend.contact", { time: formatTime(last_contact_at) }) : t("backend.no_contact");
+  const isSilent = ["UNREACHABLE", "UNKNOWN"].includes(status), isResting = status === "CLOSED" && level === "ok";
+  return h("article.card", { key: id, "data-tone": isResting ? "" : TONES[level] },
+    h("div.row", {}, h("b", {}, linkKitchen(id, name)), h("span.end", {}, drawStatus(status, level))),
+    messages.length > 0 && h("p", {}, messages.map(message => say(message, next_order_at)).join(" ")),
+    open_escalations > 0 && h("p.warn", {}, t("office.escalations", { count: open_escalations })),
+    kitchen.configuration_rejected && h("p.warn", {}, t("office.rejected")),
+    h("p.soft", {}, isSilent ? contact : t("orders.summary", kitchen)));
+}

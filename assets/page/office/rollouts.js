@@ -1,0 +1,119 @@
+// Changes of recipes and settings: their difference, their way from a group to all kitchens, and who runs which version.
+
+/** @import { Difference, KitchenSummary, PreviewView, RolloutView } from "backend-api" */
+
+import { h } from "../dom.js";
+import { t, translate } from "../text.js";
+import { formatTime, table } from "../words.js";
+import { page, read, readForm, send } from "./api.js";
+import { drawCells, linkKitchen } from "./lists.js";
+import { KitchenSearch } from "./search.js";
+
+const EXAMPLE = JSON.stringify({ recipes: {}, settings: { promise_ms: 1_500_000 } });
+/** @type {Record<string, string>} */
+const TONES = { scheduled: "busy", trial: "warn", released: "good" };
+
+const search = new KitchenSearch();
+/** @type {{ started: number, fault: string, checked: { id: string, body: object, preview: PreviewView } | null }} */
+const draft = { started: 0, fault: "", checked: null };
+/** Why the last step of a rollout failed. */
+let refusal = { id: "", fault: "" };
+
+export async function load() {
+  /** @type {{ items: RolloutView[] }} */
+  const rollouts = await read("/v1/rollouts");
+  return { rollouts: rollouts.items, kitchens: await search.load({ sort: "name" }) };
+}
+
+/** @param {Awaited<ReturnType<typeof load>>} data */
+export const draw = ({ rollouts, kitchens }) => [
+  h("div.halves", { key: "halves" },
+    h("section", {}, h("h2", {}, t("rollout.new")), drawForm(kitchens.groups)),
+    h("section.rollouts", {}, h("h2", {}, t("view.changes")), rollouts.length > 0 ? rollouts.map(drawRollout) : h("p.soft", {}, t("rollout.none")))),
+  h("h2", {}, t("rollout.versions")), search.draw(kitchens),
+  h("div.panel.scroll", { key: "versions", tabindex: 0 }, table(["column.kitchen", "column.configuration", "column.software"], kitchens.items.map(drawVersions)))];
+
+/** @param {Partial<typeof draft>} change */
+function update(change) {
+  Object.assign(draft, change);
+  page.redraw();
+}
+
+/** @param {string[]} groups */
+function drawForm(groups) {
+  const field = (/** @type {string} */ name, /** @type {unknown} */ input) => h("label.field", {}, t(`rollout.${name}`), input);
+  const time = (/** @type {string} */ name) => field(name, h("input", { name, type: "datetime-local" }));
+  const { checked, fault } = draft;
+  // Any edit discards the preview, so that only a change whose difference was shown can start.
+  return h("form.panel", { key: draft.started, onsubmit: check, oninput: () => update({ checked: null, fault: "" }) },
+    field("change", h("textarea", { name: "change", required: true, rows: 6, spellcheck: "false", placeholder: EXAMPLE })),
+    field("group", h("select", { name: "group" }, groups.map(group => h("option", { key: group, value: group }, group)), h("option", { key: "", value: "" }, t("rollout.no_group")))),
+    h("div.pairs", {}, time("start_at"), time("release_at")),
+    fault && h("p.bad", { role: "alert" }, fault),
+    checked && h("div.preview", { key: "preview" }, drawDifferences(checked.preview.differences), checked.preview.warnings.map(warning => h("p.warn", {}, warning))),
+    checked ? h("button.main", { key: "start", type: "button", name: "start", onclick: start }, t("rollout.start", { count: checked.preview.kitchens }))
+      : h("button", { key: "check", type: "submit" }, t("rollout.check")));
+}
+
+/** @param {SubmitEvent} event */
+async function check(event) {
+  const get = readForm(event), time = (/** @type {string} */ name) => (get(name) ? new Date(get(name)).toISOString() : null);
+  let change;
+  try {
+    change = JSON.parse(get("change"));
+  } catch (error) {
+    return update({ fault: `${t("office.not_json")} ${/** @type {Error} */ (error).message}` });
+  }
+  const body = { ...change, group: get("group") || null, start_at: time("start_at"), release_at: time("release_at") };
+  /** @type {{ json?: PreviewView, fault: string }} */
+  const { json: preview, fault } = await send("POST", "/v1/rollout-previews", body);
+  // The ID is kept with the preview, so that a second click can't start a second rollout.
+  const id = `change-${new Date().toISOString().replace(/[-:]/g, "").replace(/[T.]/g, "-").slice(0, -1)}`;
+  return update({ fault, checked: preview ? { id, body, preview } : null });
+}
+
+async function start() {
+  if (!draft.checked) return;
+  const { fault } = await send("PUT", `/v1/rollouts/${draft.checked.id}`, draft.checked.body);
+  update(fault ? { fault } : { fault, checked: null, started: draft.started + 1 });
+}
+
+/** @param {Difference[]} differences */
+function drawDifferences(differences) {
+  if (differences.length === 0) return h("p.soft", {}, t("rollout.no_difference"));
+  const show = (/** @type {unknown} */ value, /** @type {string} */ absent) => (value === null ? h("span.soft", {}, t(absent)) : JSON.stringify(value));
+  const rows = differences.map(({ field, before, after }) => h("tr", {}, drawCells([field, show(before, "rollout.own"), show(after, "rollout.removed")])));
+  return h("div.scroll", { tabindex: 0 }, table(["column.field", "column.before", "column.after"], rows));
+}
+
+/** @param {RolloutView} rollout */
+function drawRollout(rollout) {
+  const { id, state, group, version, progress, held, differences } = rollout;
+  const nextAt = state === "scheduled" ? rollout.start_at : state === "trial" && rollout.release_at;
+  const button = (/** @type {string} */ step, /** @type {boolean} */ disabled) => h("button", { key: step, name: step, disabled, onclick: () => takeStep(id, step) }, t(`rollout.${step}`));
+  return h("article.card", { key: id, "data-tone": TONES[state] },
+    h("div.row", {}, h("b", {}, t(`rollout.${state}`, { group })), h("span.soft.end", { title: id }, `${rollout.added_by} · ${formatTime(rollout.changed_at)}`)),
+    version > 0 && h("p", {}, t("rollout.progress", { version, ...progress })),
+    nextAt && h("p", {}, t(state === "trial" ? "rollout.released_at" : "rollout.starts_at", { time: formatTime(nextAt) })),
+    progress.behind.filter(kitchen => kitchen.rejection).map(kitchen => h("p.bad", {}, linkKitchen(kitchen.id, kitchen.name), `: ${kitchen.rejection}`)),
+    h("details", { key: "details" }, h("summary", {}, t("rollout.differences", { count: differences.length })), drawDifferences(differences)),
+    refusal.id === id && refusal.fault && h("p.bad", { role: "alert" }, refusal.fault),
+    state !== "rolled_back" && h("div.row", { key: "steps" }, state === "trial" && button("release", Boolean(held)), button("rollback", false)));
+}
+
+/**
+ * @param {string} id
+ * @param {string} step
+ */
+async function takeStep(id, step) {
+  refusal = { id, fault: (await send("POST", `/v1/rollouts/${id}/${step}`, {})).fault };
+  page.redraw();
+}
+
+/** @param {KitchenSummary} kitchen */
+function drawVersions(kitchen) {
+  const { id, name, status, configuration, configuration_wanted, configuration_rejected } = kitchen;
+  const note = configuration_rejected ? t("office.rejected") : configuration < configuration_wanted && t("rollout.awaits", { version: configuration_wanted });
+  const software = kitchen.rules ? t("backend.version", kitchen) : status === "UNKNOWN" ? translate("kitchen", status) : t("backend.old_version");
+  return h("tr", { key: id }, drawCells([linkKitchen(id, name), [String(configuration), note && h("span.warn", {}, ` · ${note}`)], software]));
+}
