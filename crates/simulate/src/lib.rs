@@ -16,6 +16,7 @@ pub mod picture;
 pub mod plan;
 pub mod result;
 mod run;
+mod stepping;
 #[cfg(test)]
 mod tests;
 pub mod time_of_day;
@@ -26,3 +27,4 @@ pub mod worst;
 pub use plan::{BadPlan, LinePlan, Plan};
 pub use result::Outcome;
 pub use run::{run, run_while};
+pub use stepping::SteppedKitchen;

@@ -6,8 +6,8 @@ use std::ops::ControlFlow;
 
 use brigade_kitchen::rows::{self, InMemory};
 use brigade_kitchen::{
-    Applied, AttemptId, Command, Content, Decision, Entry, Instruction, InstructionId, Kitchen, Life, Millis, NewOrder,
-    Op, PizzaId, Question, Reply, Report,
+    Applied, AttemptId, Command, Content, Decision, DeviceKind, Entry, Instruction, InstructionId, Kitchen, Life,
+    Millis, NewOrder, Op, PizzaId, Question, Reply, Report,
 };
 
 use super::plan::Plan;
@@ -43,11 +43,13 @@ enum Event {
     Deadline,
 }
 
-struct Simulation<'a> {
+pub(super) struct Simulation<'a> {
     plan: &'a Plan,
-    kitchen: Kitchen,
+    /// Wall-clock time at the start of the run.
+    start_wall: u64,
+    pub kitchen: Kitchen,
     archive: InMemory,
-    world: World,
+    pub world: World,
     agenda: BinaryHeap<Reverse<(Millis, u64)>>,
     events: BTreeMap<u64, Event>,
     sequence: u64,
@@ -66,7 +68,7 @@ pub fn run(plan: &Plan) -> Outcome {
 
 /// Simulates a plan, and periodically passes the number of packed pizzas to `watch`. Returns None if `watch` cancels the run.
 pub fn run_while(plan: &Plan, watch: &mut dyn FnMut(u64) -> ControlFlow<()>) -> Option<Outcome> {
-    let mut sim = Simulation::new(plan);
+    let mut sim = Simulation::new(plan, 0);
     sim.open();
     let last = plan.arrivals.iter().map(|a| a.at).max().unwrap_or(0);
     let mut steps = 0u64;
@@ -81,9 +83,10 @@ pub fn run_while(plan: &Plan, watch: &mut dyn FnMut(u64) -> ControlFlow<()>) -> 
 }
 
 impl<'a> Simulation<'a> {
-    fn new(plan: &'a Plan) -> Self {
+    pub fn new(plan: &'a Plan, start_wall: u64) -> Self {
         Self {
             plan,
+            start_wall,
             kitchen: Kitchen::default(),
             archive: InMemory::default(),
             world: World::new(plan),
@@ -100,7 +103,7 @@ impl<'a> Simulation<'a> {
     }
 
     /// Takes charge of the kitchen, applies the settings and the menu, registers the devices, and schedules the orders.
-    fn open(&mut self) {
+    pub fn open(&mut self) {
         self.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         self.apply(Command::RaiseRules { to: self.plan.rules });
         // Simulated guests never leave, so nobody needs to be asked about an overdue order.
@@ -129,6 +132,24 @@ impl<'a> Simulation<'a> {
         self.sequence += 1;
         self.agenda.push(Reverse((at, self.sequence)));
         self.events.insert(self.sequence, event);
+    }
+
+    pub fn run_until(&mut self, until: Millis) {
+        while self.agenda.peek().is_some_and(|Reverse((at, _))| *at <= until) {
+            self.step();
+        }
+        self.now = self.now.max(until);
+    }
+
+    pub fn set_power(&mut self, kind: DeviceKind, is_on: bool) {
+        for number in 0..self.world.machines.len() {
+            let machine = &self.world.machines[number];
+            match (machine.facts.kind == kind && machine.is_up != is_on, is_on) {
+                (false, _) => {}
+                (true, true) => self.schedule(self.now, Event::Repaired(number)),
+                (true, false) => self.switch_off(number, machine.boot),
+            }
+        }
     }
 
     /// Processes the next event. Returns false if there is none.
@@ -179,7 +200,7 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    fn apply(&mut self, command: Command) -> Reply {
+    pub fn apply(&mut self, command: Command) -> Reply {
         self.index += 1;
         let of_tenure = matches!(
             command,
@@ -188,9 +209,11 @@ impl<'a> Simulation<'a> {
                 | Command::RecordReport { .. }
                 | Command::JudgeDevice { .. }
                 | Command::DeadlinesDue
+                | Command::FollowBackend(_)
+                | Command::TakeAssignment(_)
         );
         let epoch = of_tenure.then(|| self.kitchen.epoch());
-        let entry = Entry { at: self.now, wall: self.now, epoch, asked: None, command };
+        let entry = Entry { at: self.now, wall: self.start_wall + self.now, epoch, asked: None, command };
         let applied = self.kitchen.apply(self.index, &entry, &self.archive);
         #[cfg(test)]
         if self.index.is_multiple_of(100) {
@@ -246,7 +269,7 @@ impl<'a> Simulation<'a> {
         self.orders_to_come -= 1;
         let arrival = &self.plan.arrivals[n];
         let id = format!("order-{n}").parse().expect("`order-` plus a number is a valid ID");
-        let ready_wall = arrival.promise_ms.filter(|_| arrival.is_for_later).map(|ms| self.now + ms);
+        let ready_wall = arrival.promise_ms.filter(|_| arrival.is_for_later).map(|ms| self.start_wall + self.now + ms);
         let promise_ms = arrival.promise_ms.filter(|_| !arrival.is_for_later);
         let items = arrival.items.iter().cloned().map(Into::into).collect();
         let new = NewOrder { priority: arrival.priority, promise_ms, ready_wall, ..NewOrder::new(id, items) };
@@ -272,10 +295,14 @@ impl<'a> Simulation<'a> {
 
     fn fail_device(&mut self, number: usize, boot: u64) {
         self.tally.device_failures += 1;
-        self.world.fail(number, self.now);
-        self.schedule(self.now + LOST_MS, Event::Silent(number, boot));
+        self.switch_off(number, boot);
         let repaired_at = self.now + self.world.chance.span(self.plan.failures.mttr_ms.max(1));
         self.schedule(repaired_at, Event::Repaired(number));
+    }
+
+    fn switch_off(&mut self, number: usize, boot: u64) {
+        self.world.fail(number, self.now);
+        self.schedule(self.now + LOST_MS, Event::Silent(number, boot));
     }
 
     fn judge_silent_device(&mut self, number: usize, boot: u64) {

@@ -1,0 +1,43 @@
+//! A simulated kitchen that its caller moves through time, so that several of them can run beside one backend.
+
+use brigade_kitchen::{Command, DeviceKind, Kitchen, Millis, Reply};
+
+use super::plan::Plan;
+use super::result::Span;
+use super::run::Simulation;
+
+/// A kitchen with its devices. Times are in milliseconds since it was opened.
+pub struct SteppedKitchen<'a>(Simulation<'a>);
+
+impl<'a> SteppedKitchen<'a> {
+    /// Opens the kitchen at `start_wall`, in milliseconds since 1970.
+    pub fn open(plan: &'a Plan, start_wall: u64) -> Self {
+        let mut simulation = Simulation::new(plan, start_wall);
+        simulation.open();
+        Self(simulation)
+    }
+
+    /// Handles all events up to and including this time.
+    pub fn run_until(&mut self, at: Millis) {
+        self.0.run_until(at);
+    }
+
+    /// Applies a command at the present time.
+    pub fn apply(&mut self, command: Command) -> Reply {
+        self.0.apply(command)
+    }
+
+    /// Switches the devices of one kind on or off. A device that is switched on has lost its pizzas and tasks.
+    pub fn set_power(&mut self, kind: DeviceKind, is_on: bool) {
+        self.0.set_power(kind, is_on);
+    }
+
+    pub fn kitchen(&self) -> &Kitchen {
+        &self.0.kitchen
+    }
+
+    /// Returns the tasks that the devices have finished or abandoned. They are recorded without the kitchen's help.
+    pub fn spans(&self) -> &[Span] {
+        &self.0.world.spans
+    }
+}

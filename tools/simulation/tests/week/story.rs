@@ -1,0 +1,135 @@
+//! Draws a week's orders and faults from a seed. All times are whole minutes, in milliseconds since 1970.
+
+use std::ops::Range;
+
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
+use crate::towns::{DAY, HOUR, MINUTE, Point, SHOPS, START};
+
+const ORDERS: usize = 700;
+/// No order is placed after this time, and none is due more than a day later.
+pub const LAST_ORDER: u64 = START + 7 * DAY;
+
+#[derive(Clone, Copy, Debug)]
+pub enum Destination {
+    /// The guest collects the order from the kitchen with this index.
+    Pickup(usize),
+    Delivery(Point),
+}
+
+/// The size and the time of an order.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Wish {
+    pub pizzas: usize,
+    pub ready_at: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum Afterthought {
+    Edit(Wish),
+    Cancel,
+}
+
+#[derive(Debug)]
+pub struct GuestOrder {
+    pub id: String,
+    pub placed_at: u64,
+    pub destination: Destination,
+    pub wish: Wish,
+    pub afterthought: Option<(u64, Afterthought)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Trouble {
+    /// The kitchen can't reach the backend.
+    Cut,
+    OvensOff,
+    /// Only two doughs are left.
+    StockOut,
+}
+
+#[derive(Debug)]
+pub struct Fault {
+    pub shop: usize,
+    pub trouble: Trouble,
+    pub during: Range<u64>,
+}
+
+pub struct Story {
+    pub seed: u64,
+    pub orders: Vec<GuestOrder>,
+    pub faults: Vec<Fault>,
+}
+
+impl Story {
+    pub fn has_trouble(&self, shop: usize, trouble: Trouble, wall: u64) -> bool {
+        self.faults.iter().any(|fault| (fault.shop, fault.trouble) == (shop, trouble) && fault.during.contains(&wall))
+    }
+}
+
+pub fn draw_story(seed: u64) -> Story {
+    let mut rng = StdRng::seed_from_u64(seed);
+    let mut orders: Vec<GuestOrder> = (0..ORDERS).map(|_| draw_order(&mut rng, None)).collect();
+    let troubles = [Trouble::Cut, Trouble::OvensOff, Trouble::StockOut].into_iter().cycle();
+    let faults: Vec<Fault> = troubles.take(18).map(|trouble| draw_fault(&mut rng, trouble)).collect();
+    // A fault proves something only if it meets orders, so some are placed for its time.
+    for fault in &faults {
+        orders.extend((0..6).map(|_| draw_order(&mut rng, Some(fault))));
+    }
+    orders.sort_by_key(|order| order.placed_at);
+    orders.iter_mut().zip(1..).for_each(|(order, n)| order.id = format!("o{n}"));
+    Story { seed, orders, faults }
+}
+
+fn draw_time(rng: &mut StdRng, range: Range<u64>) -> u64 {
+    rng.random_range(range.start / MINUTE..range.end / MINUTE) * MINUTE
+}
+
+fn draw_fault(rng: &mut StdRng, trouble: Trouble) -> Fault {
+    let shop = rng.random_range(0..SHOPS.len());
+    let mut times = std::iter::repeat_with(|| draw_time(rng, START + 6 * HOUR..LAST_ORDER));
+    let start = times.find(|wall| SHOPS[shop].takes_orders_for_now(*wall)).unwrap();
+    Fault { shop, trouble, during: start..start + draw_time(rng, 30 * MINUTE..2 * HOUR) }
+}
+
+fn draw_order(rng: &mut StdRng, fault: Option<&Fault>) -> GuestOrder {
+    let shop = fault.map_or_else(|| rng.random_range(0..SHOPS.len()), |fault| fault.shop);
+    let (placed_at, ready_at) = match (fault, rng.random_bool(if fault.is_some() { 0.5 } else { 0.25 })) {
+        (Some(fault), true) => (fault.during.start - 2 * HOUR, Some(draw_time(rng, fault.during.clone()))),
+        (Some(fault), false) => (draw_time(rng, fault.during.clone()), None),
+        (None, is_for_later) => {
+            let placed_at = draw_time(rng, START + HOUR..LAST_ORDER);
+            (placed_at, is_for_later.then(|| placed_at + draw_time(rng, HOUR..20 * HOUR)))
+        }
+    };
+    let wish = Wish { pizzas: rng.random_range(1..=3), ready_at };
+    let afterthought = draw_afterthought(rng, wish).map(|thought| {
+        let until = ready_at.map_or(placed_at + 3 * MINUTE, |ready_at| ready_at - 20 * MINUTE);
+        (draw_time(rng, placed_at + MINUTE..until), thought)
+    });
+    // Guests who live close to a kitchen are often in its neighbour's area too.
+    let destination = draw_destination(rng, shop, if fault.is_some() { 0.3 } else { 1.0 });
+    GuestOrder { id: String::new(), placed_at, destination, wish, afterthought }
+}
+
+fn draw_destination(rng: &mut StdRng, shop: usize, spread: f64) -> Destination {
+    let Point { lat, lon } = SHOPS[shop].place;
+    match rng.random_range(0..100) {
+        0..35 => Destination::Pickup(shop),
+        35..38 => Destination::Delivery(Point { lat: 53.55, lon: 9.99 }),
+        _ => Destination::Delivery(Point {
+            lat: lat + spread * rng.random_range(-0.04..0.04),
+            lon: lon + spread * rng.random_range(-0.06..0.06),
+        }),
+    }
+}
+
+fn draw_afterthought(rng: &mut StdRng, wish: Wish) -> Option<Afterthought> {
+    match rng.random_range(0..100) {
+        0..4 => Some(Afterthought::Cancel),
+        4..12 => Some(Afterthought::Edit(Wish { pizzas: wish.pizzas % 3 + 1, ..wish })),
+        12..35 => Some(Afterthought::Edit(Wish { ready_at: Some(wish.ready_at? + 90 * MINUTE), ..wish })),
+        _ => None,
+    }
+}
