@@ -85,8 +85,9 @@ long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KI
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
 		$(TEST) --test chaos random -- --ignored --nocapture
 
-long-fleet: deps ## Run three kitchens with a main backend, and kill their processes: ORDERS=500 SEED=7 POLLED=true
+long-fleet: deps ## Run three kitchens with a main backend, kill their processes, and close one: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet random_kills -- --ignored --nocapture
+	BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test fleet pickup -- --ignored
 
 long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test fleet upgrade -- --ignored --nocapture
@@ -114,6 +115,7 @@ long-page: build ## Test the web pages in Chromium, and save screenshots in targ
 	npm install --silent --no-audit --ignore-scripts --prefix $(TARGET)/axe axe-core@4.14.1
 	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page $(TARGET)/axe/node_modules/axe-core/axe.min.js
 	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
+	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/office.py $(TARGET)/debug/brigade $(TARGET)/page
 	SCREENSHOTS=$(TARGET)/page $(ISOLATED) /usr/bin/python3 -B tests/install/run.py $(TARGET)/debug/brigade screens screen_stays_signed_in_until_it_is_revoked
 
 long-monitoring: deps ## Check the metrics, alerts and dashboard with promtool

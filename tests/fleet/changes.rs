@@ -9,11 +9,11 @@ use serde_json::{Value, json};
 use crate::fleet::{Fleet, Plan};
 
 /// Polls the backend until a field of the order has this value.
-async fn wait_for_field(fleet: &Fleet, order: &str, field: &str, value: Value) {
+pub async fn wait_for_field(fleet: &Fleet, order: &str, field: &str, value: Value) {
     retry(field, async || fleet.backend.order(order).await.is_ok_and(|order| order[field] == value)).await;
 }
 
-async fn retry(what: &str, attempt: impl AsyncFn() -> bool) {
+pub async fn retry(what: &str, attempt: impl AsyncFn() -> bool) {
     let mut ticks = tokio::time::interval(std::time::Duration::from_millis(100));
     for _ in 0..1_200 {
         ticks.tick().await;

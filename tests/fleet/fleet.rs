@@ -25,12 +25,14 @@ pub struct Plan {
     pub polled: bool,
     /// Whether to shorten assignment leases to 5 s, so that they can expire during a test.
     pub short_leases: bool,
+    /// URL of the backend's database. None means a new SQLite file.
+    pub database: Option<String>,
 }
 
 impl Plan {
     /// Returns a plan with the given number of kitchens. It uses the highest speed-up factor that a small machine can sustain.
     pub fn of(kitchens: usize) -> Self {
-        Self { kitchens, speed: 60, polled: false, short_leases: false }
+        Self { kitchens, speed: 60, polled: false, short_leases: false, database: None }
     }
 }
 
@@ -80,8 +82,9 @@ impl Fleet {
         processes::use_program(env!("CARGO_BIN_EXE_brigade").into());
         let dir =
             tempfile::Builder::new().prefix("brigade-fleet-").tempdir().expect("a temporary directory can be created");
-        let settings = if plan.short_leases { &SHORT_LEASES[..] } else { &[] };
-        let backend = Backend::start_with(dir.path(), settings).await.expect("the backend can be started");
+        let mut settings = if plan.short_leases { SHORT_LEASES.to_vec() } else { Vec::new() };
+        settings.extend(plan.database.as_deref().map(|url| ("BRIGADE_BACKEND_DATABASE", url)));
+        let backend = Backend::start_with(dir.path(), &settings).await.expect("the backend can be started");
         let (mut kitchens, mut links) = (Vec::new(), Vec::new());
         for n in 1..=plan.kitchens {
             let name = format!("kitchen{n}");
@@ -142,6 +145,19 @@ impl Fleet {
             self.restart_killed_processes().await;
         }
         self.placed.extend(new);
+    }
+
+    /// Places orders that name a kitchen, and returns their IDs.
+    pub async fn order_for_pickup(&mut self, orders: usize, kitchen: usize) -> Vec<String> {
+        let first = self.placed.len();
+        for order in (first..first + orders).map(|n| self.nth(n)).collect::<Vec<_>>() {
+            let path = format!("/v1/orders/{}", order.id);
+            let body = serde_json::json!({ "items": order.items, "kitchen": self.kitchens[kitchen].name });
+            let place = async || self.backend.request(reqwest::Method::PUT, &path, body.clone()).await.is_ok();
+            crate::changes::retry("the pickup to be accepted", place).await;
+            self.placed.push(order);
+        }
+        self.placed[first..].iter().map(|order| order.id.clone()).collect()
     }
 
     fn nth(&self, n: usize) -> Placed {

@@ -9,6 +9,7 @@ mod changes;
 mod fleet;
 mod killed;
 mod link;
+mod pickup;
 mod upgrade;
 mod verdict;
 
