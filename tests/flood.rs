@@ -108,7 +108,7 @@ async fn send_bad_request(client: &reqwest::Client, api: &str, n: usize) {
         1 => (put("/v1/orders/bad").body("{\"items\": 7}"), 422),
         2 => (put("/v1/orders/bad").body("{\"items\": [\"margherita\"], \"prioritty\": 1}"), 422),
         3 => (client.get(format!("{api}/v9/nothing")), 404),
-        4 => (client.patch(format!("{api}/v1/orders/bad")), 405),
+        4 => (client.patch(format!("{api}/v1/orders")), 405),
         5 => (client.put(format!("{api}/v1/orders/bad")).body("{}"), 415),
         6 => (client.get(format!("{api}/v1/orders?limit=-1")), 400),
         7 => (client.get(format!("{api}/v1/events")).header("last-event-id", "yesterday"), 400),
