@@ -86,6 +86,8 @@ impl Rules {
     pub const ORDER_EDITS: Self = Self(8);
     /// The kitchen keeps the recipes and settings that the backend has replaced (`backend::originals`).
     pub const ROLLBACKS: Self = Self(8);
+    /// A backend order keeps the receipt of its assignment (`backend::assignments`).
+    pub const RECEIPTS: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -243,6 +245,8 @@ predicates! {
     edits_orders: Self::ORDER_EDITS,
     /// The kitchen keeps the values that the backend's configuration replaces.
     keeps_originals: Self::ROLLBACKS,
+    /// A backend order keeps the receipt of its assignment.
+    keeps_receipts: Self::RECEIPTS,
 }
 
 impl Default for Rules {
@@ -267,6 +271,7 @@ impl Command {
             Self::RecordObservation { .. } => Rules::OBSERVATIONS,
             Self::RecordReport { report, .. } if report.chamber_c.is_some() => Rules::BAKE_TEMPERATURES,
             Self::TakeAssignment(assigned) if assigned.late_ms > 0 => Rules::OVERDUE_ORDERS,
+            Self::TakeAssignment(assigned) if !assigned.receipt.is_empty() => Rules::RECEIPTS,
             Self::PutHours { .. } | Self::LocalizeHours { .. } => Rules::OPENING_HOURS,
             Self::ChangeOriginals(_) => Rules::ROLLBACKS,
             Self::ChangeOrder { change: OrderChange::Edit(_) | OrderChange::BackendEdit { .. }, .. } => {

@@ -23,9 +23,14 @@ use brigade_types::{Item, Millis};
 use super::Id;
 use super::offer::{Offer, Stock};
 use super::overview::Overview;
+use super::recall::{Recall, RecallPage};
+use super::report_update::ReportUpdate;
 
 /// Version of the exchange protocol.
 pub const EXCHANGE_VERSION: u8 = 1;
+
+/// The `revision` of a kitchen that answers a `recall` and obeys `poll_after_ms`.
+pub const EXCHANGE_REVISION: u8 = 1;
 
 /// Maximum number of outcomes in one request. The same limit applies to log lines. Any remainder is sent in the next request.
 pub const EXCHANGE_ITEMS_MAX: usize = 500;
@@ -62,6 +67,40 @@ pub struct ExchangeRequest {
     /// Why the kitchen rejected part of the configuration. Absent if it accepted everything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration_refused: Option<String>,
+    /// 1 if the kitchen answers a `recall` and obeys `poll_after_ms`. Omitted by releases before 0.3.0.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub revision: u8,
+    /// Takes the place of `report`, once an answer has named a `catalogue`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub update: Option<Box<ReportUpdate>>,
+    /// The orders that the last answer's `recall` asked for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recalled: Option<RecallPage>,
+}
+
+fn is_zero(number: &u8) -> bool {
+    *number == 0
+}
+
+impl ExchangeRequest {
+    /// Creates a request that reports nothing.
+    pub fn new(series: Id, as_of: Millis, first: u64) -> Self {
+        Self {
+            v: EXCHANGE_VERSION,
+            series,
+            as_of,
+            held: Vec::new(),
+            first,
+            outcomes: Vec::new(),
+            report: None,
+            logs: Vec::new(),
+            configuration: 0,
+            configuration_refused: None,
+            revision: 0,
+            update: None,
+            recalled: None,
+        }
+    }
 }
 
 /// A backend order that is assigned to a kitchen, with its assignment number.
@@ -313,6 +352,15 @@ pub struct ExchangeAnswer {
     /// Recipes and settings. Sent only if the kitchen's configuration version is out of date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub configuration: Option<Configuration>,
+    /// ID under which the backend keeps the menu and hours of the last full report. While they are unchanged, an `update` is enough.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub catalogue: Option<String>,
+    /// Asks the kitchen to list its orders, because the backend may have forgotten some.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recall: Option<Recall>,
+    /// Time to wait before asking for instructions again, in milliseconds. Sent by a backend that holds no long polls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub poll_after_ms: Option<u64>,
 }
 
 /// An order assigned to a kitchen.
@@ -341,6 +389,9 @@ pub struct Assignment {
     /// Time since the order was due, in milliseconds. Omitted if the order is not late.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub late_ms: Option<u64>,
+    /// Opaque text of at most 1,024 bytes. The kitchen stores it with the order, and returns it after a `recall`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub receipt: String,
 }
 
 /// A client's request to replace the items of an order.

@@ -17,6 +17,8 @@ pub mod offer;
 pub mod overview;
 mod params;
 mod payload;
+pub mod recall;
+pub mod report_update;
 pub mod signature;
 mod state;
 mod topic;

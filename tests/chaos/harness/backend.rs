@@ -101,6 +101,7 @@ impl Backend {
             ticket: Default::default(),
             ready_wall: None,
             late_ms: None,
+            receipt: String::new(),
         });
     }
 

@@ -1,6 +1,7 @@
 //! Status of a node, including whether it is in charge of the devices. Used only for the API, metrics and logs.
 
 use brigade_kitchen::{Epoch, NodeId};
+use brigade_protocol::recall::Recall;
 
 pub use brigade_api::kitchen::status::BackendProblem;
 
@@ -47,4 +48,6 @@ pub struct BackendStatus {
     pub heard_ms: Option<u64>,
     /// Why the last request to the backend failed. None if it succeeded.
     pub error: Option<String>,
+    /// The orders that the backend's last response asked for.
+    pub recall: Option<Recall>,
 }

@@ -75,6 +75,9 @@ pub struct AssignedOrder {
     /// How late the order already is. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub late_ms: Millis,
+    /// Opaque text that the backend asks for if its database forgets the order. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub receipt: String,
 }
 
 /// The kitchen's view of the main backend.

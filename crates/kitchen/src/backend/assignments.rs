@@ -91,6 +91,7 @@ pub(crate) fn take_assignment(
     match orders::admit(kitchen, &new, Source::Backend) {
         Ok(()) => {
             orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
+            kitchen.orders.keep_receipt(&new.id, &assigned.receipt);
             orders::note_late_arrival(kitchen, &new.id, assigned.late_ms);
             Ok(Reply::Placed { number: kitchen.index(), created: true })
         }
@@ -118,6 +119,7 @@ fn known_assignment(
         // While the order was still open here, the backend reassigned it to another kitchen and then back to this one.
         let status = order.status;
         assign(kitchen, &assigned.id, Assignment::new(assigned.assignment));
+        kitchen.orders.keep_receipt(&assigned.id, &assigned.receipt);
         return Some((status, String::new()));
     }
     let known = archived_order(archive, &assigned.id)?.order;

@@ -114,6 +114,14 @@ impl Orders {
         }
     }
 
+    pub(crate) fn keep_receipt(&mut self, id: &OrderId, receipt: &str) {
+        if self.rows.get(id).is_some_and(|order| order.receipt != receipt)
+            && let Some(order) = self.rows.get_mut(id)
+        {
+            receipt.clone_into(&mut order.receipt);
+        }
+    }
+
     fn get_mut(&mut self, id: &OrderId) -> Option<&mut Order> {
         self.rows.get_mut(id)
     }

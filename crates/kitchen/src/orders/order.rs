@@ -6,6 +6,7 @@ use crate::Item;
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, Source};
 use crate::ids::{Millis, OrderId, PizzaId};
+use crate::message::{Message, OrderReason};
 use crate::pizza::{DiscardReason, Judgement, PastAttempt, Pizza, PizzaState};
 
 /// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. An archived order can still change from READY to
@@ -174,6 +175,9 @@ pub struct Order {
     /// Time that has passed for the order outside kitchen time, and the decisions about it. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub delay: crate::Delay,
+    /// The receipt of the backend's assignment. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub receipt: String,
 }
 
 impl Order {
@@ -191,6 +195,11 @@ impl Order {
     /// Returns true if the order's current assignment has this number.
     pub fn is_assigned(&self, number: u64) -> bool {
         self.assignment.is_some_and(|a| a.number == number)
+    }
+
+    /// Returns true if the order was closed because the backend revoked it.
+    pub fn was_revoked(&self) -> bool {
+        self.reason.as_deref().map(crate::render_text) == Some(Message::from(OrderReason::Revoked).to_string())
     }
 
     /// Returns the condition that must be met before the order's remaining pizzas can be started.

@@ -99,6 +99,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         changes: Default::default(),
         collected: None,
         delay: Default::default(),
+        receipt: String::new(),
     }
 }
 

@@ -253,6 +253,7 @@ impl Line {
             ticket: Default::default(),
             ready_wall: None,
             late_ms: 0,
+            receipt: String::new(),
         };
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, ..BackendAnswer::default() }));

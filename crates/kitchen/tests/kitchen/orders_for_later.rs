@@ -69,8 +69,18 @@ fn stopped_kitchen_hands_scheduled_order_back_to_backend_only_when_nearly_due() 
     let mut line = Line::new(1, 1, 2, 0);
     let NewOrder { id, items, note, priority, ticket, .. } = new_order("b1", &["plain"]);
     let (promise_ms, ready_wall) = (48 * HOUR, Some(wall(&line) + 48 * HOUR));
-    let assigned =
-        AssignedOrder { id, assignment: 1, items, note, priority, promise_ms, ticket, ready_wall, late_ms: 0 };
+    let assigned = AssignedOrder {
+        id,
+        assignment: 1,
+        items,
+        note,
+        priority,
+        promise_ms,
+        ticket,
+        ready_wall,
+        late_ms: 0,
+        receipt: String::new(),
+    };
     line.tenure(Command::TakeAssignment(assigned));
     line.direct("oven1", Directive::Maintain);
     for (ms, end) in [(47 * HOUR, None), (HOUR * 3 / 4, Some(OrderStatus::Returned))] {

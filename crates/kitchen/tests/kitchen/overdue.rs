@@ -156,7 +156,18 @@ fn order_that_arrives_overdue_from_backend_waits_for_decision() {
     let mut line = Line::new(1, 1, 2, 0);
     let NewOrder { id, items, note, priority, ticket, ready_wall, .. } = new_order("o1", &["plain"]);
     let (assignment, promise_ms, late_ms) = (1, 0, 14 * HOUR);
-    let assigned = AssignedOrder { id, assignment, items, note, priority, promise_ms, ticket, ready_wall, late_ms };
+    let assigned = AssignedOrder {
+        id,
+        assignment,
+        items,
+        note,
+        priority,
+        promise_ms,
+        ticket,
+        ready_wall,
+        late_ms,
+        receipt: String::new(),
+    };
     line.tenure(Command::TakeAssignment(assigned));
     line.pass(60_000);
     assert_eq!((list_asked(&line).len(), line.world.started.len()), (1, 0));

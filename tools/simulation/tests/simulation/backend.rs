@@ -122,6 +122,7 @@ impl Backend {
                 ticket: Default::default(),
                 ready_wall: None,
                 late_ms: None,
+                receipt: String::new(),
             });
         let cancellations =
             own.clone().filter(|(_, row)| row.standing.cancel_requested).map(|(order, row)| Cancellation {

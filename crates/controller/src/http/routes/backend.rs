@@ -12,8 +12,8 @@ use utoipa::IntoParams;
 
 use crate::leader::backend_sync::answer::Error as AnswerError;
 use crate::leader::backend_sync::request::{self, RequestContent};
-use crate::leader::backend_sync::{ChangeLimits, contact, follow_answer, lines, overview};
-use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, Report};
+use crate::leader::backend_sync::{ChangeLimits, contact, follow_answer, lines, overview, recall};
+use brigade_protocol::exchange::{EXCHANGE_REVISION, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, Report};
 
 use crate::http::access::Caller;
 use crate::http::extract::{Json, Query};
@@ -73,7 +73,8 @@ pub async fn ask(
     let _share = crate::http::state::shares::take(&api.0.shares, &caller)?;
     let until = Instant::now() + Duration::from_millis(wait.wait_ms.min(WAIT_MS_MAX));
     let mut applied = api.node().applied_watch();
-    while api.node().with_kitchen(|k| k.feed().next().is_none()) {
+    let recall = recall::find_pending(&api.0.status.borrow());
+    while recall.is_none() && api.node().with_kitchen(|k| k.feed().next().is_none()) {
         // Check again after each change. An error means that the replica is stopping.
         match timeout_at(until, applied.changed()).await {
             Ok(Ok(())) => {}
@@ -83,12 +84,13 @@ pub async fn ask(
     // If another leader has been elected in the meantime, this replica must not respond on behalf of the kitchen.
     api.node().read_barrier().await?;
     let now = api.node().now();
-    let logs = lines(api.node()).await;
+    let (logs, recalled) = (lines(api.node()).await, recall::answer(api.node(), recall).await);
     let headline = super::headline::read(&api, observe(&api, false)).body;
     let asked = api.node().with_kitchen(|kitchen| {
         let overview = Some(overview::describe_kitchen(kitchen, headline));
         let report = Some(Report { overview, ..request::report_with_forecasts(kitchen, now, &api.0.forecasts) });
-        ExchangeRequest { report, logs, ..request::of(kitchen, now, RequestContent::Outcomes) }
+        let request = request::of(kitchen, now, RequestContent::Outcomes);
+        ExchangeRequest { report, logs, recalled, revision: EXCHANGE_REVISION, ..request }
     });
     Ok(axum::Json(asked))
 }
@@ -112,8 +114,8 @@ pub async fn answer(
         let detail = format!("v is {}: this release supports version {EXCHANGE_VERSION}", answer.v);
         return Err(Problem::new(Kind::Invalid, detail));
     }
-    let epoch = api.node().with_kitchen(brigade_kitchen::Kitchen::epoch);
+    let (epoch, recall) = (api.node().with_kitchen(brigade_kitchen::Kitchen::epoch), answer.recall);
     follow_answer(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
-    api.0.status.send_modify(contact::note_exchange);
+    api.0.status.send_modify(|status| contact::note_answer(status, recall));
     Ok(StatusCode::NO_CONTENT)
 }

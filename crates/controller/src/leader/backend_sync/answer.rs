@@ -15,6 +15,7 @@ use brigade_kitchen::{
 };
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held, ItemChange};
+use brigade_protocol::recall::RECEIPT_BYTES_MAX;
 use brigade_replica::RaftNode;
 
 /// Commands to propose.
@@ -169,6 +170,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
                 ticket: if supports_changes(kitchen) { a.ticket.clone() } else { Default::default() },
                 ready_wall: a.ready_wall,
                 late_ms: a.late_ms.filter(|_| kitchen.rules().asks_about_overdue_orders()).unwrap_or(0),
+                receipt: Some(a.receipt.clone()).filter(|receipt| can_keep(receipt, kitchen)).unwrap_or_default(),
             })
         })
         .collect();
@@ -180,6 +182,10 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,
     }
+}
+
+fn can_keep(receipt: &str, kitchen: &Kitchen) -> bool {
+    kitchen.rules().keeps_receipts() && receipt.len() <= RECEIPT_BYTES_MAX
 }
 
 fn supports_changes(kitchen: &Kitchen) -> bool {

@@ -10,6 +10,7 @@ use tokio::time::{sleep, timeout};
 use brigade_kitchen::Millis;
 use brigade_net::clock::boottime_ms;
 use brigade_net::tls::{Dialer, PeerHttp};
+use brigade_protocol::recall::Recall;
 use brigade_replica::RaftNode;
 
 use crate::config::BackendConfig;
@@ -53,7 +54,12 @@ pub async fn follow(
 }
 
 /// Records that an exchange has succeeded, in either mode.
-pub fn note_exchange(status: &mut Status) {
+pub fn note_answer(status: &mut Status, recall: Option<Recall>) {
+    note_exchange(status);
+    status.backend.get_or_insert_default().recall = recall;
+}
+
+fn note_exchange(status: &mut Status) {
     let backend = status.backend.get_or_insert_default();
     (backend.heard_ms, backend.error) = (Some(boottime_ms()), None);
     status.backend_problem = None;

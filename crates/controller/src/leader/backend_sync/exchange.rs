@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
 use reqwest::StatusCode;
+use reqwest::header::RETRY_AFTER;
 
 use brigade_kitchen::Millis;
 use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
@@ -29,6 +30,8 @@ pub enum Error {
         status: StatusCode,
         /// Beginning of the response body.
         detail: String,
+        /// The pause that the backend asked for with `Retry-After`.
+        retry_after: Option<Duration>,
     },
     /// The response body is invalid.
     #[error("the response can't be read: {0}")]
@@ -36,6 +39,13 @@ pub enum Error {
 }
 
 impl Error {
+    pub fn retry_after(&self) -> Option<Duration> {
+        match self {
+            Self::Refused { retry_after, .. } => *retry_after,
+            Self::Unreachable(_) | Self::Unreadable(_) => None,
+        }
+    }
+
     /// Returns true if the backend refuses this kitchen, so that retrying can't help.
     pub fn is_rejection(&self) -> bool {
         let temporary = [StatusCode::REQUEST_TIMEOUT, StatusCode::TOO_MANY_REQUESTS];
@@ -83,10 +93,11 @@ impl BackendClient {
         if response.content_length().is_some_and(|bytes| bytes > ANSWER_BYTES_MAX as u64) {
             return Err(Error::Unreadable(format!("it is larger than {ANSWER_BYTES_MAX} bytes")));
         }
+        let seconds = response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
         let body = response.bytes().await.map_err(unreachable)?;
         if !status.is_success() {
             let detail = String::from_utf8_lossy(&body).chars().take(300).collect();
-            return Err(Error::Refused { status, detail });
+            return Err(Error::Refused { status, detail, retry_after: seconds.map(Duration::from_secs) });
         }
         let answer: ExchangeAnswer =
             serde_json::from_slice(&body).map_err(|error| Error::Unreadable(error.to_string()))?;

@@ -1,6 +1,8 @@
 //! Converts the kitchen's events into log lines for the backend. The cursor is part of the replicated state, so the
 //! next node in charge continues where this one stopped.
 
+use std::time::Duration;
+
 use serde_json::Value;
 use tokio::time::Instant;
 
@@ -9,22 +11,29 @@ use brigade_kitchen::Event;
 use brigade_protocol::exchange::{EXCHANGE_ITEMS_MAX, LogLine};
 use brigade_replica::{EventsError, Observed, RaftNode};
 
-use super::LOGS_EVERY;
+/// Log lines travel with outcomes, but not more often than this.
+const WITH_OUTCOMES: Duration = Duration::from_secs(2);
+/// Without an outcome, log lines wait for at most this long. Each batch costs the backend a transaction.
+const ALONE: Duration = Duration::from_secs(60);
 
 /// Tracks when the next batch of log lines should be sent to the backend.
 #[derive(Default)]
 pub struct Logs {
-    sent_at: Option<Instant>,
+    read_at: Option<Instant>,
+    /// True if the last batch was so large that more lines are probably waiting.
+    is_behind: bool,
 }
 
 impl Logs {
     /// Returns the next batch of lines, or an empty list if no batch is due.
-    pub async fn due(&mut self, shared: &Shared) -> Vec<LogLine> {
-        if self.sent_at.is_some_and(|at| at.elapsed() < LOGS_EVERY) {
+    pub async fn due(&mut self, shared: &Shared, has_outcomes: bool) -> Vec<LogLine> {
+        let interval = if has_outcomes || self.is_behind { WITH_OUTCOMES } else { ALONE };
+        if self.read_at.is_some_and(|at| at.elapsed() < interval) {
             return Vec::new();
         }
-        self.sent_at = Some(Instant::now());
-        lines(&shared.node).await
+        let lines = lines(&shared.node).await;
+        (self.read_at, self.is_behind) = (Some(Instant::now()), lines.len() > EXCHANGE_ITEMS_MAX / 2);
+        lines
     }
 }
 

@@ -14,6 +14,8 @@ pub(crate) mod contact;
 mod exchange;
 mod logs;
 pub(crate) mod overview;
+pub(crate) mod recall;
+mod reports;
 pub mod request;
 #[cfg(test)]
 mod tests;
@@ -27,14 +29,14 @@ use tracing::{info, warn};
 
 use brigade_kitchen::{AuditContext, Millis, Role};
 use brigade_net::tls::Dialer;
-use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest, Report};
+use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 
 use super::status::{BackendProblem, BackendStatus};
 use super::tenure::Shared;
-use crate::headline::Headline;
 
 use exchange::BackendClient;
 use logs::Logs;
+use reports::Reports;
 use request::RequestContent;
 
 pub use answer::{ChangeLimits, follow_answer};
@@ -67,13 +69,8 @@ impl std::fmt::Debug for Options {
 const RETRY_MS_MIN: Millis = 100;
 const RETRY_MS_MAX: Millis = 5_000;
 
-/// Minimum interval between the state reports that the kitchen sends to the backend. If the state is unchanged, `REPORT_UNCHANGED` applies
-/// instead.
-const REPORT_CHANGED: Duration = Duration::from_secs(1);
-const REPORT_UNCHANGED: Duration = Duration::from_secs(30);
-
-/// Interval between batches of log lines.
-const LOGS_EVERY: Duration = Duration::from_secs(2);
+/// Longest pause that the backend can ask for. A longer one would make the kitchen count as unreachable.
+const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Runs both loops until this future is dropped.
 pub(super) async fn run(shared: Arc<Shared>) {
@@ -103,9 +100,13 @@ async fn pull(shared: &Arc<Shared>, client: &BackendClient, wait_ms: Millis) {
         match answer {
             Ok(answer) => {
                 pause = Pause::default();
+                let rest = answer.poll_after_ms.map(|ms| Duration::from_millis(ms).min(PAUSE_MAX));
                 follow_matching_answer(shared, &request, answer).await;
+                if let Some(rest) = rest {
+                    sleep(rand::random_range(rest / 2..=rest)).await;
+                }
             }
-            Err(_) => pause.wait().await,
+            Err(error) => pause.wait(error.retry_after()).await,
         }
         if ended {
             client.next_url();
@@ -120,54 +121,29 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient) {
     loop {
         applied.borrow_and_update();
         let mut request = request::build(shared, RequestContent::Outcomes);
-        request.report = reports.due(shared);
-        request.logs = logs.due(shared).await;
-        if request.outcomes.is_empty() && request.report.is_none() && request.logs.is_empty() {
+        let recall = recall::find_pending(&shared.status.borrow());
+        request.recalled = recall::answer(&shared.node, recall).await;
+        request.logs = logs.due(shared, !request.outcomes.is_empty()).await;
+        reports.add_to(&mut request, shared);
+        let has_state = request.report.is_some() || request.update.is_some() || request.recalled.is_some();
+        if request.outcomes.is_empty() && request.logs.is_empty() && !has_state {
             // An error means that the replica has stopped. The tenure is then about to end.
-            let _ = timeout_at(Instant::now() + REPORT_CHANGED, applied.changed()).await;
+            let _ = timeout_at(Instant::now() + reports::COMPUTE_EVERY, applied.changed()).await;
             continue;
         }
         match client.exchange(&request, 0).await {
             Ok(answer) => {
                 pause = Pause::default();
-                reports.record_received(request.report.take());
+                reports.record_answer(&request, &answer);
+                if answer.recall != recall {
+                    shared.status.send_modify(|status| contact::note_answer(status, answer.recall));
+                }
                 follow_matching_answer(shared, &request, answer).await;
             }
-            Err(_) => pause.wait().await,
-        }
-    }
-}
-
-/// Tracks when to report the kitchen's state to the backend. A report is due after each change, and at least every `REPORT_UNCHANGED`.
-/// Reports are built at most once a second, because the kitchen's state must stay locked while their time estimates are computed.
-#[derive(Default)]
-struct Reports {
-    computed_at: Option<Instant>,
-    received: Option<(Report, Instant)>,
-}
-
-impl Reports {
-    /// Returns a report if one is due.
-    fn due(&mut self, shared: &Shared) -> Option<Report> {
-        if self.computed_at.is_some_and(|at| at.elapsed() < REPORT_CHANGED) {
-            return None;
-        }
-        self.computed_at = Some(Instant::now());
-        let now = shared.node.now();
-        let replica = shared.replica_facts.lock().clone();
-        let report = shared.node.with_kitchen(|kitchen| {
-            let headline = Headline::of(kitchen, now, replica, &shared.forecasts, &shared.options.site);
-            let overview = Some(overview::describe_kitchen(kitchen, headline));
-            Report { overview, ..request::report_with_forecasts(kitchen, now, &shared.forecasts) }
-        });
-        let is_known = |(received, at): &(Report, Instant)| *received == report && at.elapsed() < REPORT_UNCHANGED;
-        (!self.received.as_ref().is_some_and(is_known)).then_some(report)
-    }
-
-    /// Records that the backend has received this report.
-    fn record_received(&mut self, report: Option<Report>) {
-        if let Some(report) = report {
-            self.received = Some((report, Instant::now()));
+            Err(error) => {
+                reports.record_failure();
+                pause.wait(error.retry_after()).await;
+            }
         }
     }
 }
@@ -210,7 +186,7 @@ fn update_backend_status(
         let error = answer.as_ref().err().map(ToString::to_string);
         status.backend = Some(BackendStatus { url: client.url().to_owned(), error, ..before });
         match answer {
-            Ok(_) => contact::note_exchange(status),
+            Ok(answer) => contact::note_answer(status, answer.recall),
             Err(error) if error.is_rejection() => status.backend_problem = Some(BackendProblem::Rejected),
             // A single failure is not reported. If a problem is already reported, it becomes `Silent`.
             Err(_) => status.backend_problem = status.backend_problem.and(Some(BackendProblem::Silent)),
@@ -231,10 +207,12 @@ impl Default for Pause {
 }
 
 impl Pause {
-    async fn wait(&mut self) {
+    async fn wait(&mut self, retry_after: Option<Duration>) {
         // Add jitter, so that kitchens do not all reconnect at once after a backend outage.
         let ms = rand::rng().random_range(self.next_ms / 2..=self.next_ms);
         self.next_ms = (self.next_ms * 2).min(RETRY_MS_MAX);
-        sleep(Duration::from_millis(ms)).await;
+        let asked =
+            retry_after.map(|asked| asked.min(PAUSE_MAX)).map(|asked| rand::random_range(asked..=asked * 3 / 2));
+        sleep(Duration::from_millis(ms).max(asked.unwrap_or_default())).await;
     }
 }

@@ -8,7 +8,7 @@ use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_protocol::exchange::{
-    Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
+    Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_REVISION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
     Progress, QuoteMs, Report, UpOf,
 };
 use brigade_protocol::{Id, Millis};
@@ -32,7 +32,7 @@ pub enum RequestContent {
 pub(super) fn build(shared: &Shared, what: RequestContent) -> ExchangeRequest {
     // Read the time before the state, so that the state is never older than the request's `as_of` timestamp.
     let now = shared.node.now();
-    shared.node.with_kitchen(|kitchen| of(kitchen, now, what))
+    ExchangeRequest { revision: EXCHANGE_REVISION, ..shared.node.with_kitchen(|kitchen| of(kitchen, now, what)) }
 }
 
 /// Builds a request. `now` is the kitchen's time.
@@ -49,16 +49,11 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
     }
     let held = kitchen.orders().filter_map(|o| Some(Held { order: id(&o.id), assignment: o.assignment?.number }));
     ExchangeRequest {
-        v: EXCHANGE_VERSION,
-        series: series(kitchen),
-        as_of: now,
         held: held.collect(),
-        first: kitchen.feed().next().map_or(meta.feed_last + 1, |o| o.number),
         outcomes,
-        report: None,
-        logs: Vec::new(),
         configuration: meta.backend.configuration.version,
         configuration_refused: meta.backend.configuration.refused.clone(),
+        ..ExchangeRequest::new(series(kitchen), now, kitchen.feed().next().map_or(meta.feed_last + 1, |o| o.number))
     }
 }
 
@@ -69,7 +64,7 @@ fn series(kitchen: &Kitchen) -> Id {
     name.parse().expect("hexadecimal digits, a dash and a number form a valid ID")
 }
 
-fn id(order: &OrderId) -> Id {
+pub(super) fn id(order: &OrderId) -> Id {
     order.to_string().try_into().expect("every order ID is a valid ID")
 }
 
@@ -103,7 +98,7 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
     Outcome { number: outcome.number, wall: outcome.wall, news }
 }
 
-fn progress(status: OrderStatus) -> Progress {
+pub(super) fn progress(status: OrderStatus) -> Progress {
     match status {
         OrderStatus::Accepted => Progress::Accepted,
         OrderStatus::InProgress => Progress::InProgress,

@@ -50,6 +50,7 @@ fn assignment(order: &str, number: u64) -> Assignment {
         ticket: Default::default(),
         ready_wall: None,
         late_ms: None,
+        receipt: String::new(),
     }
 }
 

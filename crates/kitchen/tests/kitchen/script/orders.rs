@@ -167,7 +167,7 @@ pub fn sleep_through_night(line: &mut Line) {
     line.wall_offset += 12 * 3_600_000;
     line.take_charge(false);
     line.pass(60_000);
-    let late = json!({ "id": "late", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": 0, "late_ms": 9_000_000 });
+    let late = json!({ "id": "late", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": 0, "late_ms": 9_000_000, "receipt": "r1" });
     line.send_in_tenure(json!({ "take_assignment": late }));
     if let Some(incident) = line.questions().pop().filter(|_| line.supports(Rules::OVERDUE_ORDERS)) {
         line.decide(incident.id, Decision::GiveUp);

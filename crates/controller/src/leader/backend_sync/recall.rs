@@ -1,0 +1,88 @@
+//! Lists the kitchen's backend orders for a backend whose database has lost changes. The list is read in pages, and nothing is stored.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use brigade_kitchen::order::{archive_key, archive_number_key, number_of};
+use brigade_kitchen::{ArchivedOrder, Order, OrderId, OrderStatus};
+use brigade_protocol::exchange::Progress;
+use brigade_protocol::recall::{RECALLED_MAX, Recall, RecallPage, RecalledOrder};
+use brigade_replica::RaftNode;
+
+use super::request::{id, progress};
+use crate::leader::Status;
+
+/// Maximum size of a page. It shares a request of 2 MiB with outcomes, log lines and a report.
+const PAGE_BYTES_MAX: usize = 256 << 10;
+/// Orders that were closed longer ago than this are not listed: seven days.
+const AGE_MS_MAX: u64 = 7 * 86_400_000;
+
+/// Orders by number.
+type Found = BTreeMap<u64, RecalledOrder>;
+
+pub(crate) fn find_pending(status: &Status) -> Option<Recall> {
+    status.backend.as_ref()?.recall
+}
+
+/// Returns the page that the backend has asked for. If the archive can't be read, the backend asks again.
+pub(crate) async fn answer(node: &RaftNode, recall: Option<Recall>) -> Option<RecallPage> {
+    let (node, recall) = (node.clone(), recall?);
+    let page = tokio::task::spawn_blocking(move || read_page(&node, recall)).await.ok()?;
+    page.inspect_err(|error| tracing::warn!(%error, "Failed to list the orders for the backend: {error}")).ok()
+}
+
+fn read_page(node: &RaftNode, recall: Recall) -> io::Result<RecallPage> {
+    // Open orders come first. An order that is closed in between is then found twice, instead of not at all.
+    let mut found: Found = node.with_kitchen(|kitchen| kitchen.orders().filter_map(describe).collect());
+    let mut next = add_closed(node, recall, &mut found)?;
+    found.retain(|number, _| (next.unwrap_or(0)..recall.before).contains(number));
+    let (mut orders, mut bytes) = (Vec::new(), 0);
+    for (number, order) in found.into_iter().rev() {
+        if orders.len() == RECALLED_MAX || bytes > PAGE_BYTES_MAX {
+            next = Some(number + 1);
+            break;
+        }
+        bytes += serde_json::to_vec(&order)?.len();
+        orders.push(order);
+    }
+    Ok(RecallPage { recall, orders, next })
+}
+
+/// Adds one page of archived orders. Returns the lowest number that was read, unless no older order is wanted.
+fn add_closed(node: &RaftNode, recall: Recall, found: &mut Found) -> io::Result<Option<u64>> {
+    let oldest_wall = brigade_net::clock::wall_ms().saturating_sub(AGE_MS_MAX);
+    let rows = node.archive_page_back(Some(&archive_number_key(recall.before)), RECALLED_MAX)?;
+    let wanted = |(key, id): (Vec<u8>, Vec<u8>)| Some((number_of(&key).filter(|number| *number > recall.after)?, id));
+    let rows: Vec<(u64, Vec<u8>)> = rows.into_iter().map_while(wanted).collect();
+    let mut has_recent = false;
+    for (_, id) in &rows {
+        let order = read_archived(node, id)?.filter(|order| order.ended_wall >= Some(oldest_wall));
+        has_recent |= order.is_some();
+        found.extend(order.as_ref().and_then(describe));
+    }
+    Ok(rows.last().filter(|_| has_recent && rows.len() == RECALLED_MAX).map(|(number, _)| *number))
+}
+
+fn read_archived(node: &RaftNode, id: &[u8]) -> io::Result<Option<Order>> {
+    let id = OrderId::try_from(String::from_utf8_lossy(id).into_owned()).map_err(io::Error::other)?;
+    let decode = |row: Vec<u8>| brigade_kitchen::rows::decode(&row).map_err(io::Error::other);
+    Ok(node.archive_get(&archive_key(&id))?.map(decode).transpose()?.map(|archived: ArchivedOrder| archived.order))
+}
+
+fn describe(order: &Order) -> Option<(u64, RecalledOrder)> {
+    let assignment = order.assignment?;
+    let is_starting = order.status == OrderStatus::Accepted && assignment.cleared;
+    let recalled = RecalledOrder {
+        order: id(&order.id),
+        assignment: assignment.number,
+        receipt: order.receipt.clone(),
+        status: if is_starting { Progress::Starting } else { progress(order.status) },
+        revoked: order.was_revoked(),
+        reason: order.reason.as_deref().map(brigade_kitchen::render_text),
+        items: order.items.clone(),
+        details: order.describe_details(order.placed_at),
+        priority: order.priority,
+        answered: order.changes.answered,
+    };
+    Some((order.number, recalled))
+}
