@@ -15,17 +15,21 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("rumqttc", &["crates/mqtt"]),
     ("mqtt5", &["crates/mqtt"]),
     ("pbkdf2", &["crates/mqtt"]),
-    ("sqlx", &["crates/backend"]),
+    ("sqlx", &["crates/backend", "tools/bench"]),
     ("geo", &["crates/backend"]),
     ("geojson", &["crates/backend"]),
     ("rustls", &["crates/net"]),
-    ("ring", &["crates/protocol"]),
+    ("ring", &["crates/backend", "crates/protocol"]),
+    ("rstar", &["crates/backend"]),
     ("rcgen", &["crates/net"]),
     ("hyper", &["crates/web", "tools/bench"]),
     ("plotters", &["tools/bench"]),
     ("ratatui", &["."]),
     ("if-addrs", &["."]),
-    ("flate2", &[".", "crates/api", "crates/backend", "crates/kitchen", "crates/web", "tools/simulation"]),
+    (
+        "flate2",
+        &[".", "crates/api", "crates/backend", "crates/kitchen", "crates/web", "tools/bench", "tools/simulation"],
+    ),
 ];
 
 fn root() -> &'static Path {

@@ -1,4 +1,4 @@
-//! `brigade backend`: runs one instance of the main backend until SIGTERM. Subcommands manage tokens and register kitchens in its database.
+//! `brigade backend`: runs one instance of the main backend until SIGTERM. Subcommands manage its tokens, kitchens and backups.
 
 mod database;
 pub(super) mod invitation;
@@ -10,7 +10,6 @@ use std::process::ExitCode;
 use anyhow::{Context, Result};
 use clap::{Subcommand, ValueEnum};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use super::ctl::{Confirm, tokens};
@@ -26,8 +25,10 @@ use crate::{protocol, shutdown, telemetry};
 
 /// Exit code for an invalid configuration.
 const INVALID_CONFIGURATION: u8 = 2;
-/// Maximum number of connections. Each kitchen keeps one connection open, as does each client that is tracking an order.
-const CONNECTIONS_MAX: usize = 20_000;
+/// Maximum number of connections. Each kitchen keeps one or two open, and each client that is tracking an order keeps one.
+const CONNECTIONS_MAX: u64 = 100_000;
+/// Open files that are left for the database, webhooks and polled kitchens.
+const FILES_RESERVED: u64 = 500;
 
 /// Arguments of `brigade backend`. Arguments take precedence over environment variables, and environment variables take precedence over the
 /// configuration file.
@@ -98,6 +99,20 @@ enum Command {
         #[arg(long, value_name = "FILE")]
         token_file: Option<PathBuf>,
     },
+    /// Write a consistent copy of the SQLite database, even while it runs
+    Backup {
+        /// File to write
+        file: PathBuf,
+    },
+    /// Replace the SQLite database with a backup, even while it runs
+    ///
+    /// The previous contents are kept beside the database. The kitchens then bring back the orders that the backup lacks.
+    Restore {
+        /// Backup to restore
+        file: PathBuf,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -135,6 +150,8 @@ pub async fn run(args: Args) -> ExitCode {
         Some(Command::Tokens) => list_tokens(options).await,
         Some(Command::Revoke { id, confirm }) => revoke_token(options, id, &confirm).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,
+        Some(Command::Backup { file }) => database::back_up(&options, &file).await,
+        Some(Command::Restore { file, confirm }) => database::restore(&options, &file, &confirm).await,
     };
     super::exit_code(result)
 }
@@ -156,7 +173,8 @@ impl Args {
         }
         options.listen = self.listen.unwrap_or(options.listen);
         options.database = self.database.clone().unwrap_or(options.database);
-        if opens_database {
+        // A backup never creates a database.
+        if opens_database && !matches!(self.command, Some(Command::Backup { .. })) {
             database::refuse_second_database(&options, self.config.as_deref().or(installed.as_deref()))?;
         }
         match options.faults().first() {
@@ -183,7 +201,7 @@ pub(super) async fn serve_until_stopped(options: Options) -> Result<()> {
     let _recorder = telemetry::record();
     let stop = shutdown::on_signals()?;
     // Bind the port before opening the database, so that a second instance fails with a port conflict rather than a database lock error.
-    let listener = TcpListener::bind(options.listen).await;
+    let listener = brigade_net::listener::bind(options.listen);
     let listener = listener.with_context(|| format!("can't listen on {}", options.listen))?;
     let address = listener.local_addr()?;
     let dialer = Dialer::trusting_or_public(options.ca.as_deref())?;
@@ -191,7 +209,9 @@ pub(super) async fn serve_until_stopped(options: Options) -> Result<()> {
     let authority = invitation::route_authority(&options)?;
     tokio::spawn(invitation::renew_certificate(options.tls_authority.clone(), options.tls_cert.clone()));
     let backend = Backend::open(options, stop.clone()).await?;
-    let limits = Limits { connections_max: CONNECTIONS_MAX, ..Limits::default() };
+    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    let connections_max = files.saturating_sub(FILES_RESERVED).max(files / 2).min(CONNECTIONS_MAX) as usize;
+    let limits = Limits { connections_max, ..Limits::default() };
     let background = tokio::spawn(backend.clone().run(dialer, stop.clone()));
     println!("listens at {}://{address}", if acceptor.is_some() { "https" } else { "http" });
     serve_with(listener, backend.router().merge(authority), limits, acceptor, stop).await?;

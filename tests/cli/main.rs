@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 129] = [
+const COMMANDS: [&str; 131] = [
     "",
     "controller",
     "backend",
@@ -21,6 +21,8 @@ const COMMANDS: [&str; 129] = [
     "backend tokens",
     "backend revoke",
     "backend register",
+    "backend backup",
+    "backend restore",
     "robot",
     "device",
     "human",

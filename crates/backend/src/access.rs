@@ -1,5 +1,5 @@
-//! Identifies callers and tracks their usage against per-token limits. Tokens are never cached, so a revocation takes effect on all
-//! instances at once.
+//! Identifies callers and tracks their usage against per-token limits. Only the tokens of kitchens are cached (`token_cache`), so any
+//! other revocation takes effect on all instances at once.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -112,7 +112,7 @@ impl Backend {
     pub(crate) async fn identify(&self, secret: &str) -> Result<Option<Caller>, Error> {
         let hash = token::hash(secret);
         // Always query the database first, so that the response time does not reveal whether the configured token was guessed correctly.
-        let stored = self.store().token(&hash).await?;
+        let stored = self.find_token(&hash).await?;
         if self.options().operator_token.as_ref().is_some_and(|own| token::is_same(&token::hash(own), &hash)) {
             let holder = Holder { role: Role::Operator, name: CONFIGURED_OPERATOR.to_owned() };
             return Ok(Some(Caller {
@@ -125,7 +125,7 @@ impl Backend {
         }
         let Some(row) = stored else { return Ok(None) };
         let kitchens = match &row.group {
-            Some(group) => Some(Arc::new(self.store().members(group).await?)),
+            Some(group) => Some(Arc::new(Box::pin(self.store().members(group)).await?)),
             None => None,
         };
         let is_root = self.options().operator_token.is_none() && row.is_founding_operator();
@@ -144,7 +144,7 @@ impl Backend {
     /// Returns false if the caller's token has expired or been revoked.
     pub(crate) async fn is_still_valid(&self, caller: &Caller) -> Result<bool, Error> {
         let Some(token) = &caller.token else { return Ok(true) };
-        Ok(caller.is_unexpired(wall_ms()) && self.store().token(&token.hash).await?.is_some())
+        Ok(caller.is_unexpired(wall_ms()) && self.find_token(&token.hash).await?.is_some())
     }
 
     /// Looks up the token that is used to sign guest links. `key` is the value of `Caller::key`. Returns None if the token is unknown,
@@ -166,7 +166,7 @@ impl Backend {
         let Some(token) = caller.token.as_ref().filter(|token| token.used_hour < Some(hour)) else { return };
         let hash = token.hash.clone();
         let written = self.store().write(move |c| Box::pin(async move { store::record_use(c, &hash, hour).await }));
-        if let Err(error) = written.await {
+        if let Err(error) = Box::pin(written).await {
             tracing::debug!(%error, "Failed to record the use of token {}: {error}", token.id);
         }
     }

@@ -3,66 +3,73 @@
 //! - reassigns orders when their kitchen's lease has expired;
 //! - finds kitchens for waiting orders, and gives up those that no kitchen can serve;
 //! - takes the scheduled steps of rollouts;
-//! - handles orders that were started in a kitchen that is now unreachable;
-//! - deletes old data.
+//! - handles orders that were started in a kitchen that is now unreachable.
 //!
 //! Each backend instance runs one keeper. It is safe for several keepers to run at the same time, because every change is a
 //! compare-and-set, and an order is reassigned only if its kitchen has not contacted the backend since the lease expired.
 
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep, timeout};
+use rand::seq::SliceRandom;
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use brigade_net::tls::Dialer;
-use brigade_protocol::Id;
-use brigade_types::hours::DAY_MS;
 
 use super::Backend;
 use super::options::StartedPolicy;
-use super::signals::Tail;
-use super::store::{self, Error};
+use super::store::{self, Error, Silence};
 use crate::exchange::poll::Poller;
-use crate::kitchens::overview::DAYS_MAX;
 use crate::orders::order::State;
 
 /// Interval between rounds, unless the keeper is woken earlier.
 const ROUND: Duration = Duration::from_millis(1_000);
 /// Maximum number of waiting orders handled in one round.
 const WAITING_MAX: u32 = 500;
-/// If more rows than this, and more than half of all, are out of date, all kitchens are read at once.
-const STALE_ROWS_MAX: usize = 200;
-/// Interval at which old data is deleted.
-const PRUNE: Duration = Duration::from_secs(60);
-/// How long change notifications are kept so that other backend instances can read them, in milliseconds.
-const CHANGES_KEEP_MS: u64 = 300_000;
+/// Maximum number of silent kitchens whose orders are reviewed in one round.
+const SILENT_MAX: usize = 50;
+/// The time between two reads of all kitchens, for each kitchen. The cost of these reads therefore does not grow with the chain.
+const SCAN_PER_KITCHEN: Duration = Duration::from_millis(1);
 
 impl Backend {
-    /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode.
+    /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode. A serverless
+    /// instance does nothing here.
     pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
-        let (rounds, changes) = (self.clone().rounds(), self.clone().follow_changes());
+        if self.options().serverless {
+            return stop.cancelled().await;
+        }
+        if let Err(error) = self.wait_for_kitchens().await {
+            tracing::warn!(%error, "Failed to hold starts until the kitchens have reconnected: {}", error.explain());
+        }
         let webhooks = brigade_web::webhook::dispatch(self.store().clone(), self.0.webhook_sender.clone());
-        let poller = Poller::new(self, &dialer);
         tokio::select! {
             () = stop.cancelled() => {}
-            () = rounds => {}
-            () = changes => {}
+            () = self.clone().rounds() => {}
+            () = self.clone().follow_changes() => {}
+            () = self.clone().share_bulletins() => {}
+            () = self.clone().keep_house() => {}
             () = webhooks => {}
-            () = poller.run() => {}
+            () = Poller::new(self.clone(), &dialer).run() => {}
         }
     }
 
     async fn rounds(self) {
-        let mut prune_at = Instant::now();
+        let mut scanned_at = Instant::now();
         loop {
-            if let Err(error) = self.round().await {
-                tracing::warn!(%error, "Failed to move or assign orders, will retry: {error}");
-            }
-            if Instant::now() >= prune_at {
-                prune_at = Instant::now() + PRUNE;
-                if let Err(error) = self.prune().await {
-                    tracing::warn!(%error, "Failed to delete old log lines and changes: {error}");
+            self.note_pulse("keeper");
+            let interval = SCAN_PER_KITCHEN * self.directory().count() as u32;
+            let done = if scanned_at.elapsed() >= interval || self.stores_every_exchange() {
+                scanned_at = Instant::now();
+                self.round().await
+            } else {
+                async {
+                    self.refresh_totals().await?;
+                    self.attend_orders().await
                 }
+                .await
+            };
+            if let Err(error) = done {
+                tracing::warn!(%error, "Failed to move or assign orders, will retry: {}", error.explain());
             }
             // A wake-up and a timeout both start the next round, so the result does not matter.
             drop(timeout(ROUND, self.0.keeper.notified()).await);
@@ -72,63 +79,81 @@ impl Backend {
     /// Runs one round. Tests call this directly, with their own clock.
     pub async fn round(&self) -> Result<(), Error> {
         self.refresh().await?;
-        self.move_orders().await?;
-        self.assign_waiting_orders().await?;
-        self.advance_rollouts().await?;
-        self.apply_policy().await
+        self.attend_orders().await
     }
 
-    /// Updates the directory from the database.
-    pub(super) async fn refresh(&self) -> Result<(), Error> {
-        let beats = self.store().beats().await?;
-        // Read the clock only after the query has finished: see `Watch::record_beat`.
-        let stale = self.directory().record_beats(&beats, self.now());
-        if stale.len() > STALE_ROWS_MAX.max(beats.len() / 2) {
-            self.cache_all_kitchens().await?;
-        } else {
-            for kitchen in stale {
-                if let Some(row) = self.store().kitchen(&kitchen).await? {
-                    self.cache_kitchen(row).await?;
-                }
-            }
+    /// Lets the keeper look at the waiting orders soon. A serverless instance has no keeper, and does so at once.
+    pub(crate) async fn wake_keeper(&self) {
+        self.0.keeper.notify_one();
+        if self.options().serverless
+            && let Err(error) = Box::pin(self.assign_waiting_orders()).await
+        {
+            tracing::warn!(%error, "Failed to assign waiting orders: {}", error.explain());
         }
-        let unconfirmed = self.store().unconfirmed().await?;
-        let versions = self.store().configuration_versions().await?;
-        let mut directory = self.directory();
-        directory.set_unconfirmed(unconfirmed);
-        if directory.set_versions(versions) {
-            self.signals().signal_all();
+    }
+
+    async fn attend_orders(&self) -> Result<(), Error> {
+        let silent = self.list_silent().await?;
+        self.move_orders(&silent).await?;
+        self.assign_waiting_orders().await?;
+        self.advance_rollouts().await?;
+        self.apply_policy(&silent).await
+    }
+
+    async fn list_silent(&self) -> Result<Vec<Silence>, Error> {
+        let (options, now) = (self.options(), self.now());
+        if !options.serverless {
+            return Ok(self.directory().list_silent(options, now));
         }
-        Ok(())
+        let (quiet_wall, margin_ms) = (now.wall.saturating_sub(options.unreachable_ms), options.margin_ms);
+        self.store().write(move |c| Box::pin(store::sight_kitchens(c, quiet_wall, margin_ms))).await
+    }
+
+    /// While starts are held, a kitchen may still turn out to have made an order. The keeper then leaves all orders alone.
+    async fn is_on_hold(&self) -> Result<bool, Error> {
+        let (anchor, wall) = (self.find_anchor(), self.now().wall);
+        self.store().read_with(&(), |c, ()| Box::pin(store::is_on_hold(c, anchor, wall))).await
+    }
+
+    /// Returns some of the given kitchens that have an order in one of two states. A kitchen without such orders costs no query.
+    async fn select_busy<'s>(
+        &self,
+        mut kitchens: Vec<&'s Silence>,
+        states: [State; 2],
+    ) -> Result<Vec<&'s Silence>, Error> {
+        if kitchens.is_empty() || self.is_on_hold().await? {
+            return Ok(Vec::new());
+        }
+        let busy = self.store().kitchens_with(states).await?;
+        kitchens.retain(|silence| busy.contains(&silence.kitchen));
+        if kitchens.len() > SILENT_MAX {
+            kitchens.shuffle(&mut rand::rng());
+            kitchens.truncate(SILENT_MAX);
+        }
+        Ok(kitchens)
     }
 
     /// Reassigns the orders of kitchens whose leases have provably expired.
-    async fn move_orders(&self) -> Result<(), Error> {
-        for (kitchen, beat) in self.leases_over() {
-            for row in self.store().orders_of(&kitchen).await? {
-                match row.standing.state {
-                    State::Assigned | State::Accepted => self.move_order(&row, &kitchen, beat).await?,
-                    State::Waiting
-                    | State::Starting
-                    | State::InProgress
-                    | State::Ready
-                    | State::Collected
-                    | State::Cancelled
-                    | State::Failed => {}
+    async fn move_orders(&self, silent: &[Silence]) -> Result<(), Error> {
+        let (over, states) =
+            (silent.iter().filter(|silence| silence.is_lease_over).collect(), [State::Assigned, State::Accepted]);
+        for Silence { kitchen, beat, .. } in self.select_busy(over, states).await? {
+            for row in self.store().orders_of(kitchen).await? {
+                if states.contains(&row.standing.state) {
+                    self.move_order(&row, kitchen, *beat).await?;
                 }
             }
         }
         Ok(())
-    }
-
-    fn leases_over(&self) -> Vec<(Id, u64)> {
-        let (margin_ms, now) = (self.options().margin_ms, self.now());
-        self.directory().watch().leases_over(margin_ms, now.ms)
     }
 
     /// Assigns waiting orders to kitchens, oldest first.
     async fn assign_waiting_orders(&self) -> Result<(), Error> {
-        for row in self.store().orders_in(State::Waiting, WAITING_MAX).await? {
+        let waiting = self.store().orders_in(State::Waiting, WAITING_MAX).await?;
+        if waiting.is_empty() || self.is_on_hold().await? {
+            return Ok(());
+        }
+        for row in waiting {
             self.assign_waiting_order(row).await?;
         }
         Ok(())
@@ -136,75 +161,21 @@ impl Backend {
 
     /// Handles orders that were started in a kitchen that is now unreachable. Depending on the policy, these orders either wait for an
     /// operator's decision or fail once the kitchen has been unreachable for `started_fail_ms`.
-    async fn apply_policy(&self) -> Result<(), Error> {
+    async fn apply_policy(&self, silent: &[Silence]) -> Result<(), Error> {
         match self.options().started_policy {
             StartedPolicy::Wait => return Ok(()),
             StartedPolicy::Fail => {}
         }
-        let (after_ms, now) = (self.options().started_fail_ms, self.now());
-        let silent = self.directory().watch().silent_for(after_ms, now.ms);
-        for kitchen in silent {
-            for row in self.store().orders_of(&kitchen).await? {
-                if matches!(row.standing.state, State::Starting | State::InProgress) {
+        let (after_ms, states) = (self.options().started_fail_ms, [State::Starting, State::InProgress]);
+        let gone = silent.iter().filter(|silence| silence.silent_ms >= after_ms).collect();
+        for Silence { kitchen, .. } in self.select_busy(gone, states).await? {
+            for row in self.store().orders_of(kitchen).await? {
+                if states.contains(&row.standing.state) {
                     let reason = format!("kitchen {kitchen} has been unreachable for {} min", after_ms / 60_000);
                     self.fail(&row.id, &reason, None).await?;
                 }
             }
         }
-        Ok(())
-    }
-
-    async fn prune(&self) -> Result<(), Error> {
-        self.signals().sweep();
-        let wall = self.now().wall;
-        let (logs, changes) = (self.options().logs_keep_hours * 3_600_000, CHANGES_KEEP_MS);
-        self.store()
-            .write(move |c| {
-                Box::pin(async move {
-                    store::prune_logs(c, wall.saturating_sub(logs)).await?;
-                    store::prune_tallies(c, (wall / DAY_MS).saturating_sub(DAYS_MAX)).await?;
-                    store::expire_deliveries(c, wall).await?;
-                    store::prune_deliveries(c, wall.saturating_sub(logs)).await?;
-                    store::prune_changes(c, wall.saturating_sub(changes)).await
-                })
-            })
-            .await
-            .map(drop)
-    }
-
-    /// Wakes this instance's waiting tasks when another instance changes an order or a kitchen.
-    async fn follow_changes(self) {
-        let every = Duration::from_millis(self.store().poll_interval_ms());
-        let mut tail = None;
-        loop {
-            if let Err(error) = self.signal_changes(&mut tail).await {
-                tracing::debug!(%error, "Failed to read changes made by other instances: {error}");
-            }
-            sleep(every).await;
-        }
-    }
-
-    async fn signal_changes(&self, tail: &mut Option<Tail>) -> Result<(), Error> {
-        let Some(tail) = tail else {
-            *tail = Some(Tail::after(self.store().last_change().await?));
-            return Ok(());
-        };
-        for (seq, kitchen, order) in self.store().changes(tail.low).await? {
-            if !tail.is_new(seq) {
-                continue;
-            }
-            match kitchen.as_str() {
-                // The configuration has changed, or an order is waiting. The keeper's next round handles both.
-                "*" | "" => self.0.keeper.notify_one(),
-                // A token was revoked. Wake all waiting requests, so that each one rechecks its token.
-                store::REVOCATION => self.signals().signal_all(),
-                kitchen => self.signals().signal_kitchen(kitchen),
-            }
-            if !order.is_empty() {
-                self.signals().signal_order(&order);
-            }
-        }
-        tail.advance(self.now().ms);
         Ok(())
     }
 }

@@ -6,7 +6,9 @@
 //! - `orders` accepts, routes, changes and cancels orders.
 //! - `kitchens` keeps their places, areas and groups, and `configuration` their recipes and settings.
 //! - `exchange` talks to kitchens, and calls those that can't call the backend.
-//! - `keeper` does the periodic work.
+//! - `keeper` does the periodic work, `housekeeping` deletes old data, and `serverless` does both without background tasks.
+//! - `feed` follows the changes of other instances, and `recovery` acts when the database has lost changes.
+//! - `health` sheds load, and watches the background tasks.
 //! - `api` serves clients and operators.
 //! - `access` identifies callers, and `tokens` issues and revokes their tokens.
 //! - `store` accesses the database.
@@ -17,6 +19,9 @@ mod access;
 pub mod api;
 pub mod configuration;
 mod exchange;
+mod feed;
+mod health;
+mod housekeeping;
 pub mod import;
 mod input;
 mod invitations;
@@ -24,11 +29,13 @@ mod keeper;
 mod kitchens;
 mod options;
 mod orders;
+mod recovery;
+mod serverless;
 mod signals;
 pub mod store;
+mod token_cache;
 mod tokens;
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
@@ -36,17 +43,16 @@ use tokio::sync::{Notify, Semaphore};
 use tokio_util::sync::CancellationToken;
 
 use brigade_net::clock;
-use brigade_protocol::Id;
 
-use exchange::SentInstructions;
 use exchange::directory::{Directory, Now};
 use signals::ChangeSignals;
 use store::Store;
 
 pub use exchange::{ExchangeError, Waiting, watch};
+pub use health::Overloaded;
 pub use input::{ReservedId, check_new_id};
 pub use kitchens::RegisterError;
-pub use options::{Options, StartedPolicy, contains_password};
+pub use options::{BackupOptions, Options, StartedPolicy, contains_password};
 pub use orders::amendment::{ChangeError, OrderEdit};
 pub use orders::placing::{CancelError, PlaceError};
 pub use orders::{explain, new_order, order, routing};
@@ -70,8 +76,15 @@ struct Inner {
     wall_clock: Clock,
     directory: Mutex<Directory>,
     signals: ChangeSignals,
-    /// The instructions most recently sent to each kitchen. Used to avoid resending the same instructions immediately.
-    sent: Mutex<HashMap<Id, SentInstructions>>,
+    sessions: exchange::session::Sessions,
+    bulletins: exchange::bulletins::Outbox,
+    kitchen_tokens: token_cache::TokenCache,
+    feed: feed::Feed,
+    /// A copy of the row that all instances share.
+    state: Mutex<store::BackendState>,
+    pulses: health::Pulses,
+    /// Serverless: the wall-clock time at which this instance last caught up with the database.
+    caught_up_wall: tokio::sync::Mutex<Option<u64>>,
     /// Wakes the keeper before its next scheduled round.
     keeper: Notify,
     streams: Arc<Semaphore>,
@@ -111,13 +124,19 @@ impl Backend {
             wall_clock,
             directory: Mutex::default(),
             signals: ChangeSignals::default(),
-            sent: Mutex::default(),
+            sessions: Default::default(),
+            bulletins: Default::default(),
+            kitchen_tokens: Default::default(),
+            feed: Default::default(),
+            state: Mutex::default(),
+            pulses: Default::default(),
+            caught_up_wall: Default::default(),
             keeper: Notify::new(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             stop,
         }));
         backend.forget_configured_token().await?;
-        backend.refresh().await?;
+        backend.start_over().await?;
         Ok(backend)
     }
 

@@ -62,6 +62,16 @@ pub struct Options {
     pub started_fail_ms: Millis,
     /// How long log lines are kept, in hours.
     pub logs_keep_hours: u64,
+    /// Closed orders and their history are deleted after this many days. 0 keeps them for ever.
+    pub orders_keep_days: u64,
+    /// The guest's name, place and notes are erased from closed orders after this many days. 0 keeps them as long as the order.
+    pub guests_keep_days: u64,
+    /// Scheduled backups of a SQLite database.
+    pub backup: BackupOptions,
+    /// Longest time for a database call, including the wait for a connection: 1 s to 1 min.
+    pub database_timeout_ms: Millis,
+    /// If true, the instance may be frozen or discarded between any two requests. It then needs PostgreSQL and a scheduler.
+    pub serverless: bool,
     /// Maximum number of PostgreSQL connections, 2 to 200. Has no effect on SQLite, which uses one writer and four readers.
     pub connections: u32,
     /// Addresses that webhooks may connect to, and the CAs used to verify receivers.
@@ -72,6 +82,24 @@ pub struct Options {
     pub imports: BTreeMap<Platform, Mapping>,
     /// Options for the backend's own log.
     pub log: telemetry::Options,
+}
+
+/// Options for scheduled backups.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct BackupOptions {
+    /// Directory for the backups. If None, no backups are made.
+    pub dir: Option<PathBuf>,
+    /// Interval between backups, in hours.
+    pub every_h: u64,
+    /// Number of backups to keep.
+    pub keep: u64,
+}
+
+impl Default for BackupOptions {
+    fn default() -> Self {
+        Self { dir: None, every_h: 24, keep: 14 }
+    }
 }
 
 /// How to handle orders that have already been started when their kitchen becomes unreachable. These orders are never moved to another
@@ -109,6 +137,11 @@ impl Default for Options {
             started_policy: StartedPolicy::Wait,
             started_fail_ms: 3_600_000,
             logs_keep_hours: 168,
+            orders_keep_days: 0,
+            guests_keep_days: 0,
+            backup: BackupOptions::default(),
+            database_timeout_ms: 10_000,
+            serverless: false,
             connections: 16,
             webhooks: Default::default(),
             imports: BTreeMap::new(),
@@ -129,6 +162,11 @@ impl Options {
             ("travel_ms_per_km", self.travel_ms_per_km, 0, 3_600_000),
             ("started_fail_ms", self.started_fail_ms, 60_000, 604_800_000),
             ("logs_keep_hours", self.logs_keep_hours, 1, 87_600),
+            ("orders_keep_days", self.orders_keep_days, 0, 36_500),
+            ("guests_keep_days", self.guests_keep_days, 0, 36_500),
+            ("backup.every_h", self.backup.every_h, 1, 8_760),
+            ("backup.keep", self.backup.keep, 1, 10_000),
+            ("database_timeout_ms", self.database_timeout_ms, 1_000, 60_000),
             ("connections", self.connections.into(), 2, 200),
             ("requests_per_s", self.requests_per_s, 1, 1_000_000),
             ("failures_per_min", self.failures_per_min, 1, 1_000_000),
@@ -149,6 +187,12 @@ impl Options {
         faults.extend(wrong.map(|url| format!("urls contains {url:?}: use https://host:port")));
         if !self.database.starts_with("sqlite:") && !self.is_postgres() {
             faults.push("database must begin with sqlite:// or postgres://".to_owned());
+        }
+        if self.serverless && !self.is_postgres() {
+            faults.push("serverless needs PostgreSQL: set database to a postgres:// URL".to_owned());
+        }
+        if self.backup.dir.is_some() && self.is_postgres() {
+            faults.push("backup.dir is only for SQLite: remove it, and back up PostgreSQL with pg_dump".to_owned());
         }
         faults
     }

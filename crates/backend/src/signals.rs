@@ -44,6 +44,11 @@ impl ChangeSignals {
         signals.values().for_each(|signal| signal.send_modify(|count| *count += 1));
     }
 
+    /// Wakes all waiting tasks, without counting as a change to any kitchen or order.
+    pub fn wake_all(&self) {
+        self.0.lock().values().for_each(|signal| signal.send_modify(|_| {}));
+    }
+
     fn subscribe(&self, key: String) -> Subscription {
         let mut signals = self.0.lock();
         signals.entry(key).or_insert_with(|| watch::channel(0).0).subscribe()

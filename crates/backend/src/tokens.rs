@@ -105,11 +105,12 @@ impl Backend {
         if may_keep && !self.store().orders(&filter).await?.is_empty() { Ok(()) } else { Err(invalid.into()) }
     }
 
-    /// Revokes a token. All instances reject it immediately. Each instance closes the token's open streams once it is notified of the
+    /// Revokes a token. All instances reject a shop's or an operator's token immediately. Each instance closes the token's open streams once it is notified of the
     /// revocation.
     pub async fn revoke_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
         let token = id.clone();
         let removed = self.store().write(move |c| Box::pin(remove(c, token, entry))).await?;
+        self.forget_tokens(None);
         removed.ok_or_else(|| TokenError::Unknown(id.clone()))
     }
 
@@ -127,7 +128,11 @@ impl Backend {
         match self.identify(secret).await? {
             Some(known) if known.holder == row.holder => Ok(()),
             Some(_) => Err(TokenError::Taken),
-            None => Ok(self.store().write(move |c| Box::pin(replace(c, row, entry))).await?),
+            None => {
+                self.store().write(move |c| Box::pin(replace(c, row, entry))).await?;
+                self.forget_tokens(Some(kitchen.as_str()));
+                Ok(())
+            }
         }
     }
 }

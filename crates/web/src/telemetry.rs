@@ -78,14 +78,17 @@ const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Names and descriptions of the recorded metrics. A name ending in `_total` is a counter, and one ending in `_duration_seconds` is a
 /// histogram. All other metrics are gauges.
-const RECORDED: [(&str, &str); 13] = [
+const RECORDED: [(&str, &str); 16] = [
     ("brigade_backend_exchanges_total", "Exchanges with kitchens."),
     ("brigade_backend_http_request_duration_seconds", "Duration of requests to the backend, by kind and route."),
     ("brigade_backend_http_requests_total", "Requests to the backend, by kind, route and status."),
+    ("brigade_backend_orders_adopted_total", "Orders that the database had lost, and a kitchen has brought back."),
     ("brigade_backend_orders_given_up_total", "Accepted orders that no kitchen could serve, by failure."),
     ("brigade_backend_orders_moved_total", "Orders moved to another kitchen."),
     ("brigade_backend_outcomes_total", "Outcomes reported by kitchens, by result."),
     ("brigade_backend_polls_failed_total", "Failed polls of kitchens."),
+    ("brigade_backend_recoveries_total", "Times that the database was found to have lost changes."),
+    ("brigade_backend_requests_shed_total", "Requests refused because of overload, by kind."),
     ("brigade_backup_interval_seconds", "Configured interval between this replica's backups."),
     ("brigade_backup_last_success_timestamp_seconds", "Time of the last successful backup, in seconds since 1970."),
     ("brigade_certificate_expiry_timestamp_seconds", "Time when the certificate expires, in seconds since 1970."),

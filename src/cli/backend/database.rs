@@ -1,4 +1,4 @@
-//! Keeps a subcommand from creating a second SQLite database, whose tokens the running backend would not know.
+//! Backs up and restores the SQLite database. Also keeps a subcommand from creating a second SQLite database, whose tokens the running backend would not know.
 
 use std::io::ErrorKind;
 use std::net::TcpListener;
@@ -6,7 +6,8 @@ use std::path::Path;
 
 use anyhow::{Result, bail};
 
-use crate::backend::Options;
+use crate::backend::{Options, store};
+use crate::cli::ctl::Confirm;
 use crate::cli::setup::home::{Home, Server};
 
 /// Returns the SQLite file if its path is relative, and nothing is there.
@@ -29,5 +30,21 @@ pub fn refuse_second_database(options: &Options, config: Option<&Path>) -> Resul
         bail!("there is no {} here, but a server is running at {}. {advice}", file.display(), options.listen);
     }
     eprintln!("brigade: creating the database {}. Start the backend in this directory", file.display());
+    Ok(())
+}
+
+pub async fn back_up(options: &Options, file: &Path) -> Result<()> {
+    store::back_up(options, file).await?;
+    println!("Backed up the database to {}", file.display());
+    Ok(())
+}
+
+pub async fn restore(options: &Options, file: &Path, confirm: &Confirm) -> Result<()> {
+    confirm.ask(&format!("replace the database with {}", file.display()))?;
+    let kept = store::restore(options, file).await?;
+    println!("Restored {}. The kitchens bring back later orders when they next make contact.", file.display());
+    if let Some(kept) = kept {
+        println!("The previous database is in {}", kept.display());
+    }
     Ok(())
 }

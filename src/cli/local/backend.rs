@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use reqwest::{Method, StatusCode};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tokio::process::Child;
 use tokio::time::{Instant, sleep};
@@ -81,6 +82,16 @@ impl Backend {
             // The process may already have exited.
             let _ = child.kill().await;
         }
+    }
+
+    /// Freezes or thaws the process (SIGSTOP or SIGCONT).
+    pub fn set_frozen(&self, is_frozen: bool) -> Result<()> {
+        let pid = self
+            .child
+            .as_ref()
+            .and_then(|child| Pid::from_raw(child.id()?.cast_signed()))
+            .context("the backend is not running")?;
+        Ok(kill_process(pid, if is_frozen { Signal::STOP } else { Signal::CONT })?)
     }
 
     /// Stops the process gracefully.

@@ -77,7 +77,9 @@ impl Args {
         let text = format!(
             "# The main backend. See docs/reference/backend-configuration.md for all keys.\n\
              listen = \"{}\"\nurls = [\"https://{}\"]\ndatabase = {}\noperator_token = \"{}\"\n\n\
-             # The backend renews this certificate itself.\ntls_cert = {}\ntls_key = {}\ntls_authority = {}\n",
+             # The backend renews this certificate itself.\ntls_cert = {}\ntls_key = {}\ntls_authority = {}\n\n\
+             # Closed orders lose the guest's details, and are then deleted. 0 keeps them.\n\
+             guests_keep_days = 90\norders_keep_days = 730\n\n[backup]\ndir = {}\n",
             port.listen,
             port.address,
             quote(format!("sqlite://{}", database.replace('#', "%23"))),
@@ -85,6 +87,7 @@ impl Args {
             quote(keys.join(NODE)),
             quote(keys.join(NODE_KEY)),
             quote(&keys),
+            quote(home.data().join("backups")),
         );
         write_configuration(home, &text, files::PRIVATE)
     }

@@ -60,7 +60,7 @@ impl Description {
         let media = media.split(';').next().unwrap();
         let name = format!("{method} {described} {status} {media}");
         assert!(!response["content"][media].is_null(), "{name}: the media type is not documented");
-        if media.ends_with("json") {
+        if media.ends_with("json") && media != "application/x-ndjson" {
             let body: Value = serde_json::from_str(got.text).unwrap();
             let faults: Vec<String> =
                 validators[&name].iter_errors(&body).map(|e| format!("{}: {e}", e.instance_path())).collect();

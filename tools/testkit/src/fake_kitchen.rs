@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{
-    EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, Held, LogLine, News, Outcome, Progress, QuoteMs, Report, UpOf,
+    Assignment, ExchangeAnswer, ExchangeRequest, Held, LogLine, News, Outcome, Progress, QuoteMs, Report, UpOf,
 };
+use brigade_protocol::recall::{Recall, RecallPage, RecalledOrder};
+use brigade_types::ticket::OrderDetails;
 
 pub fn id(text: &str) -> Id {
     text.parse().unwrap()
@@ -31,6 +33,11 @@ pub struct FakeKitchen {
     /// Orders that the backend revoked.
     pub revoked: Vec<Held>,
     pub lease_until: u64,
+    /// 0, like a kitchen of release 0.2.0, unless the test wants a kitchen that answers recalls.
+    pub revision: u8,
+    /// Every order that the kitchen has ever accepted.
+    pub orders: BTreeMap<Id, RecalledOrder>,
+    recall: Option<Recall>,
 }
 
 #[derive(Clone, Debug)]
@@ -67,28 +74,34 @@ impl FakeKitchen {
             started: Vec::new(),
             revoked: Vec::new(),
             lease_until: 0,
+            revision: 0,
+            orders: BTreeMap::new(),
+            recall: None,
         }
     }
 
     pub fn request(&self) -> ExchangeRequest {
         let held = self.held.iter().map(|(order, mine)| Held { order: order.clone(), assignment: mine.assignment });
         ExchangeRequest {
-            v: EXCHANGE_VERSION,
-            series: self.series.clone(),
-            as_of: self.clock,
             held: held.collect(),
-            first: self.feed.first().map_or(self.next, |o| o.number),
             outcomes: self.feed.iter().take(500).cloned().collect(),
             report: Some(self.report.clone()),
             logs: self.logs.clone(),
             configuration: self.configuration,
-            configuration_refused: None,
+            revision: self.revision,
+            recalled: self.recall.map(|recall| RecallPage {
+                recall,
+                orders: self.orders.values().cloned().collect(),
+                next: None,
+            }),
+            ..ExchangeRequest::new(self.series.clone(), self.clock, self.feed.first().map_or(self.next, |o| o.number))
         }
     }
 
     /// Processes a response: starts the orders whose STARTING report was acknowledged, and accepts new orders.
     pub fn receive(&mut self, answer: &ExchangeAnswer) {
         self.lease_until = self.lease_until.max(answer.as_of + answer.lease_ms);
+        self.recall = answer.recall;
         self.feed.retain(|outcome| outcome.number > answer.acknowledged);
         self.logs.retain(|line| line.index > answer.logs_acknowledged.unwrap_or(0));
         for revoked in &answer.revoked {
@@ -96,6 +109,9 @@ impl FakeKitchen {
             let mine = self.held.get(&revoked.order).filter(|mine| mine.assignment == revoked.assignment);
             if mine.is_some_and(|mine| mine.progress != Progress::InProgress) {
                 self.held.remove(&revoked.order);
+                self.orders
+                    .entry(revoked.order.clone())
+                    .and_modify(|order| (order.status, order.revoked) = (Progress::Returned, true));
             }
         }
         self.begin(answer.acknowledged);
@@ -103,6 +119,7 @@ impl FakeKitchen {
             if !self.held.contains_key(&new.order) {
                 let mine = HeldOrder { assignment: new.assignment, progress: Progress::Accepted, starting: None };
                 self.held.insert(new.order.clone(), mine);
+                self.orders.insert(new.order.clone(), remember(new));
                 self.report_progress(&new.order.clone(), Progress::Accepted);
             }
         }
@@ -134,6 +151,9 @@ impl FakeKitchen {
             mine.starting = Some(number);
         }
         let assignment = mine.assignment;
+        if let Some(known) = self.orders.get_mut(order).filter(|_| status != Progress::Starting) {
+            known.status = status;
+        }
         match status {
             Progress::Accepted | Progress::Starting | Progress::InProgress => {}
             Progress::Ready | Progress::Collected | Progress::Cancelled | Progress::Failed | Progress::Returned => {
@@ -164,5 +184,23 @@ impl FakeKitchen {
                 | Progress::Returned => {}
             }
         }
+    }
+}
+
+fn remember(assignment: &Assignment) -> RecalledOrder {
+    let Assignment { order, assignment, items, note, priority, promise_ms, ticket, ready_wall, receipt, .. } =
+        assignment.clone();
+    let (details, status) = (OrderDetails { note, ticket, ready_wall, promise_ms }, Progress::Accepted);
+    RecalledOrder {
+        order,
+        assignment,
+        receipt,
+        status,
+        revoked: false,
+        reason: None,
+        items,
+        details,
+        priority,
+        answered: 0,
     }
 }

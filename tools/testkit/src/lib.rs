@@ -2,10 +2,12 @@
 
 pub mod described;
 pub mod fake_kitchen;
+pub mod link;
 pub mod mutation;
 pub mod pages;
 pub mod patience;
 pub mod postgres;
+pub mod postgres_server;
 pub mod process;
 pub mod python;
 pub mod receiver;

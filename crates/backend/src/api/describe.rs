@@ -18,7 +18,7 @@ fn problems(shape: &Shape) -> Vec<Kind> {
     let mut kinds = vec![Kind::TimeLimit];
     if !shape.is_open {
         // Authentication can also fail with a storage error, because the token is looked up in the database.
-        kinds.extend([Kind::Unauthenticated, Kind::Forbidden, Kind::TooManyRequests, Kind::Storage]);
+        kinds.extend([Kind::Unauthenticated, Kind::Forbidden, Kind::TooManyRequests, Kind::Storage, Kind::Overloaded]);
     }
     if !shape.is_read {
         // The request can be rejected because its actor header or its reason header is invalid.

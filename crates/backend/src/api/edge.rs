@@ -22,7 +22,7 @@ pub async fn edge(State(_): State<Backend>, request: Request, next: Next) -> Res
     let is_read = request.method().is_safe();
     let route = request.extensions().get::<MatchedPath>().map_or("none".to_owned(), |p| p.as_str().to_owned());
     let limit = match route.as_str() {
-        "/v1/kitchens/{id}/exchange" | "/v1/orders/{id}" => LONG_POLL_TIMEOUT,
+        "/v1/kitchens/{id}/exchange" | "/v1/orders/{id}" | "/v1/ticks" => LONG_POLL_TIMEOUT,
         _ => REQUEST_TIMEOUT,
     };
     // For a stream, the timeout applies only until the response headers are sent.

@@ -39,7 +39,8 @@ pub async fn wait_for(
     if place.is_none() && wait_s > 0 {
         return Err(Problem::new(Kind::TooManyStreams, "this token has too many waiting requests: poll without wait"));
     }
-    let until = Instant::now() + Duration::from_secs(wait_s);
+    let wait_ms_max = if backend.options().serverless { crate::serverless::WAIT_MS_MAX } else { u64::MAX };
+    let until = Instant::now() + Duration::from_millis(wait_ms_max.min(wait_s * 1_000));
     let mut signal = backend.signals().subscribe_to_order(id);
     loop {
         signal.mark_unchanged();
@@ -115,7 +116,8 @@ fn messages(
                 yield Ok(Message::default().id(after.to_string()).data(serde_json::to_string(&view).unwrap_or_default()));
             }
             // End the stream once the order is closed, even though a READY order may still become COLLECTED.
-            if backend.0.stop.is_cancelled() || lines.last().is_some_and(|line| !line.state.is_open()) {
+            // A serverless instance ends it at once, and the client reconnects.
+            if backend.0.stop.is_cancelled() || backend.options().serverless || lines.last().is_some_and(|line| !line.state.is_open()) {
                 return;
             }
             match backend.0.stop.run_until_cancelled(timeout(caller.limit_wait(IDLE), signal.changed())).await {

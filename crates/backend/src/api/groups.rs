@@ -12,13 +12,14 @@ const ON_ONE_KITCHEN: [&str; 5] =
     ["show_kitchen", "change_kitchen", "retire_kitchen", "show_kitchen_configuration", "put_kitchen_configuration"];
 
 /// Operations whose handlers keep to the group, or that reveal nothing about any kitchen.
-const FILTERED: [&str; 19] = [
+const FILTERED: [&str; 20] = [
     "acknowledge_escalation",
     "cancel_order",
     "change_order",
     "decide_order",
     "edit_order",
     "export_order",
+    "export_orders",
     "follow_order",
     "issue_guest_link",
     "list_escalations",

@@ -14,6 +14,7 @@ use brigade_web::{Peer, ProblemKind, bearer};
 
 use crate::Backend;
 use crate::access::Caller;
+use crate::health::Priority;
 use crate::store::AuditEntry;
 
 use super::problems::{Kind, Problem};
@@ -31,8 +32,13 @@ pub async fn guard(
     let Some(action) = action.filter(|_| route.as_str().starts_with("/v1/")) else {
         return Ok(next.run(request).await);
     };
+    // An exchange is judged again once its content is known.
+    backend.admit(if action == "exchange" { Priority::Outcome } else { Priority::Order })?;
     let (mut parts, body) = request.into_parts();
     let caller = authenticate(&backend, &parts).await?;
+    if backend.options().serverless {
+        Box::pin(backend.catch_up()).await?;
+    }
     parts.extensions.insert(caller.clone());
     let is_allowed = super::groups::check_operation(&caller, action, &mut parts).await;
     if parts.method.is_safe() {
@@ -48,7 +54,7 @@ pub async fn guard(
         Err(problem) => problem.into_response(),
     };
     if let Some(kind) = find_refusal(action, &response) {
-        record_refusal(&backend, &caller, AuditEntry { refusal: kind.spec().1.to_owned(), ..entry }).await;
+        Box::pin(record_refusal(&backend, &caller, AuditEntry { refusal: kind.spec().1.to_owned(), ..entry })).await;
     }
     Ok(response)
 }

@@ -1,18 +1,23 @@
-//! Endpoints for supervisors and monitoring. They don't require a token, and reveal nothing about individual orders.
+//! Endpoints for supervisors, schedulers and monitoring. Only a tick requires a token. They reveal nothing about individual orders.
 
 use std::fmt::Write;
 
 use axum::body::Bytes;
 use axum::extract::State;
-use axum::http::header;
+use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 
 use crate::Backend;
 use brigade_web::telemetry;
 
+use super::extract::Operator;
 use super::problems::{Kind, Problem};
 
-/// `GET /livez`: checks that the process is responding.
+/// A task counts as stalled, and then as dead, once it has made no progress for this many times `database_timeout_ms`.
+const STALLED_CALLS: u64 = 3;
+const DEAD_CALLS: u64 = 30;
+
+/// `GET /livez`: checks that the process is responding, and that no background task has stalled for good.
 #[utoipa::path(
     get,
     path = "/livez",
@@ -20,12 +25,18 @@ use super::problems::{Kind, Problem};
     tag = "operation",
     security(()),
     responses((status = 200, body = String, content_type = "text/plain")),
+    extensions(("x-problems" = json!([Kind::Stalled]))),
 )]
-pub async fn livez() -> &'static str {
-    "alive\n"
+pub async fn livez(State(backend): State<Backend>) -> Result<&'static str, Problem> {
+    check_tasks(&backend, DEAD_CALLS).map(|()| "alive\n")
 }
 
-/// `GET /readyz`: checks that the database is responding.
+fn check_tasks(backend: &Backend, calls: u64) -> Result<(), Problem> {
+    let stalled = |task| Problem::new(Kind::Stalled, format!("the {task} has stalled: restart this instance"));
+    backend.find_stalled_task(calls).map(stalled).map_or(Ok(()), Err)
+}
+
+/// `GET /readyz`: checks that the database accepts writes, and that the background tasks make progress.
 #[utoipa::path(
     get,
     path = "/readyz",
@@ -33,13 +44,21 @@ pub async fn livez() -> &'static str {
     tag = "operation",
     security(()),
     responses((status = 200, body = String, content_type = "text/plain")),
-    extensions(("x-problems" = json!([Kind::Storage]))),
+    extensions(("x-problems" = json!([Kind::Storage, Kind::Stalled]))),
 )]
 pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Problem> {
-    if backend.store().is_up().await {
-        return Ok("ready\n");
+    if let Err(error) = backend.store().check_health().await {
+        tracing::warn!(%error, "The backend is not ready: {}", error.explain());
+        return Err(Problem::new(Kind::Storage, "the database is not responding, or is read-only: see the log"));
     }
-    Err(Problem::new(Kind::Storage, "the database is not responding"))
+    check_tasks(&backend, STALLED_CALLS).map(|()| "ready\n")
+}
+
+/// `POST /v1/ticks`: does the periodic work once. A scheduler calls this for a serverless backend.
+#[utoipa::path(post, path = "/v1/ticks", operation_id = "tick", tag = "operation", responses((status = 204)))]
+pub async fn tick(State(backend): State<Backend>, Operator(_): Operator) -> Result<StatusCode, Problem> {
+    backend.tick().await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 /// `GET /metrics`: returns metrics in Prometheus' text format.
@@ -53,6 +72,9 @@ pub async fn readyz(State(backend): State<Backend>) -> Result<&'static str, Prob
     extensions(("x-problems" = json!([Kind::Storage]))),
 )]
 pub async fn metrics(State(backend): State<Backend>) -> Result<impl IntoResponse, Problem> {
+    if backend.options().serverless {
+        backend.catch_up().await?;
+    }
     let mut page = String::new();
     let orders = backend.store().orders_by_state().await?;
     page.push_str("# HELP brigade_backend_orders Number of orders, by status.\n# TYPE brigade_backend_orders gauge\n");

@@ -192,6 +192,7 @@ pub async fn retire(
                 let is_retired = store::retire_kitchen(c, &kitchen).await?;
                 if is_retired {
                     store::add_audit(c, &entry).await?;
+                    store::note_kitchen(c, &kitchen, brigade_net::clock::wall_ms()).await?;
                 }
                 Ok(is_retired)
             })
@@ -200,7 +201,8 @@ pub async fn retire(
     {
         return Err(unknown(&id));
     }
-    backend.refresh().await?;
+    backend.forget_tokens(Some(id.as_str()));
+    backend.reload_kitchen(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

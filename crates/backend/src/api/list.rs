@@ -1,15 +1,20 @@
-//! Lists orders in pages, newest first.
+//! Lists orders in pages, or exports them as one stream, newest first.
 
 use axum::Json as JsonBody;
+use axum::body::Body;
 use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use crate::Backend;
+use crate::access::Caller;
 use crate::orders::order::State as OrderState;
 use crate::store::{OrderFilter, OrderRow};
 use brigade_protocol as protocol;
 use brigade_web::page_limit;
+use brigade_web::timestamp::{Moment, parse_timestamp};
 
 use super::extract::{Client, Query};
 use super::problems::{Kind, Problem};
@@ -34,6 +39,12 @@ pub struct ListQuery {
     #[serde(default)]
     #[param(value_type = Option<protocol::Id>)]
     kitchen: Option<String>,
+    /// Only orders placed at or after this time. A date is interpreted in UTC.
+    #[param(value_type = Option<Moment>, inline)]
+    from: Option<String>,
+    /// Only orders placed before this time. A date is interpreted in UTC.
+    #[param(value_type = Option<Moment>, inline)]
+    to: Option<String>,
     /// Maximum number of orders, 1 to 500; the default is 50.
     #[serde(default)]
     #[param(minimum = 1, maximum = 500)]
@@ -59,17 +70,65 @@ pub async fn list(
     Query(query): Query<ListQuery>,
 ) -> Result<JsonBody<OrderPage>, Problem> {
     let limit = page_limit(query.limit, 50, LIMIT_MAX)?;
-    let filter = OrderFilter {
-        states: states(query.status.as_deref().unwrap_or("all"))?,
-        owner: client.holder.scope(),
-        group: client.group().map(|group| (group.clone(), client.holder.owner())),
-        kitchen: query.kitchen.map(|k| id(&k)).transpose()?,
-        before: query.cursor.map(|c| before(&c)).transpose()?,
-        limit: limit as u32,
-    };
+    let filter = query.to_filter(&client, limit)?;
     let rows = backend.store().orders(&filter).await?;
     let next = rows.last().filter(|_| rows.len() == limit).map(cursor);
     Ok(JsonBody(OrderPage { items: rows.iter().map(|row| OrderView::of(row, &backend)).collect(), next }))
+}
+
+/// `GET /v1/exports/orders`: streams all matching orders, newest first, with one JSON object per line.
+///
+/// It takes the same filters as the list, and ignores `limit`. If the export fails midway, the connection is aborted.
+#[utoipa::path(
+    get,
+    path = "/v1/exports/orders",
+    operation_id = "export_orders",
+    tag = "orders",
+    params(ListQuery),
+    responses((status = 200, body = String, content_type = "application/x-ndjson", description = "One order per line.")),
+    extensions(("x-problems" = json!([Kind::TooManyStreams]))),
+)]
+pub async fn export(
+    State(backend): State<Backend>,
+    Client(client): Client,
+    Query(query): Query<ListQuery>,
+) -> Result<Response, Problem> {
+    let mut filter = query.to_filter(&client, LIMIT_MAX)?;
+    let place = backend.0.limits.streams.take(client.key());
+    let place = place
+        .ok_or_else(|| Problem::new(Kind::TooManyStreams, "this token has too many streams: use the list instead"))?;
+    let mut rows = backend.store().orders(&filter).await?;
+    let pages = async_stream::stream! {
+        let _place = place;
+        while let Some(last) = rows.last() {
+            filter.before = Some((last.placed_wall, last.id.clone()));
+            let write_line = |row| serde_json::to_string(&OrderView::of(row, &backend)).unwrap_or_default() + "\n";
+            yield Ok(rows.iter().map(write_line).collect::<String>());
+            match (backend.store().orders(&filter).await, backend.is_still_valid(&client).await) {
+                (Ok(next), Ok(true)) => rows = next,
+                _ => {
+                    yield Err(std::io::Error::other("the export was interrupted"));
+                    return;
+                }
+            }
+        }
+    };
+    Ok(([(CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(pages)).into_response())
+}
+
+impl ListQuery {
+    fn to_filter(&self, client: &Caller, limit: usize) -> Result<OrderFilter, Problem> {
+        let (from, to) = (parse_timestamp("from", self.from.as_deref())?, parse_timestamp("to", self.to.as_deref())?);
+        Ok(OrderFilter {
+            states: states(self.status.as_deref().unwrap_or("all"))?,
+            owner: client.holder.scope(),
+            group: client.group().map(|group| (group.clone(), client.holder.owner())),
+            kitchen: self.kitchen.as_deref().map(id).transpose()?,
+            placed: Some(from.unwrap_or(0)..to.unwrap_or(u64::MAX)),
+            before: self.cursor.as_deref().map(before).transpose()?,
+            limit: limit as u32,
+        })
+    }
 }
 
 fn states(word: &str) -> Result<Vec<OrderState>, Problem> {

@@ -53,8 +53,8 @@ pub async fn statistics(
     let orders = backend.store().orders_by_state().await?;
     let mut kitchens = BTreeMap::new();
     let mut sum: BTreeMap<String, u64> = BTreeMap::new();
-    for row in backend.store().kitchens().await? {
-        let counts = row.report.map(|report| report.statistics).unwrap_or_default();
+    for row in backend.directory().rows() {
+        let counts = row.report.as_ref().map(|report| report.statistics.clone()).unwrap_or_default();
         for (name, count) in &counts {
             let total = sum.entry(name.clone()).or_default();
             *total = total.saturating_add(*count);

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::configuration::ConfigurationError;
 use crate::exchange::ExchangeError;
-use crate::{CancelError, ChangeError, Error, PlaceError, RegisterError, ReservedId, TokenError};
+use crate::{CancelError, ChangeError, Error, Overloaded, PlaceError, RegisterError, ReservedId, TokenError};
 use brigade_web::access::Denial;
 use brigade_web::{FieldError, problems};
 
@@ -88,7 +88,11 @@ problems! {
     TooManyStreams = 503 "too-many-streams" "Too many event streams",
     /// The request timed out.
     TimeLimit = 503 "time-limit" "Request timed out",
-    /// The database is not responding.
+    /// The backend has refused the request before doing any of its work.
+    Overloaded = 503 "overloaded" "Backend overloaded",
+    /// A background task of this instance has stopped making progress.
+    Stalled = 503 "stalled" "Background task stalled",
+    /// The database is not responding, or is read-only.
     Storage = 503 "storage" "Database unavailable",
 }
 
@@ -101,6 +105,12 @@ impl From<Denial> for Problem {
                 Self::new(Kind::TooManyRequests, denial).retry_after(wait_s)
             }
         }
+    }
+}
+
+impl From<Overloaded> for Problem {
+    fn from(error: Overloaded) -> Self {
+        Self::new(Kind::Overloaded, &error).retry_after(error.retry_after_s)
     }
 }
 
@@ -126,8 +136,7 @@ impl From<TokenError> for Problem {
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
-        let cause = std::error::Error::source(&error).map(|s| format!(": {s}")).unwrap_or_default();
-        tracing::warn!(%error, "A database operation failed: {error}{cause}");
+        tracing::warn!(%error, "A request failed: {}", error.explain());
         let detail = "the request may or may not have been applied. It is safe to repeat it with the same ID or key";
         Self::new(Kind::Storage, detail)
     }
@@ -236,6 +245,7 @@ impl From<ExchangeError> for Problem {
                 Self::new(Kind::UnknownKitchen, detail).with("kitchen", kitchen.as_str())
             }
             ExchangeError::Invalid(_) => Self::new(Kind::Invalid, detail),
+            ExchangeError::Overloaded(error) => error.into(),
             ExchangeError::Store(error) => error.into(),
         }
     }

@@ -34,7 +34,7 @@ impl Backend {
     ) -> Result<(Rollout, bool), ConfigurationError> {
         let wall = self.now().wall;
         let mut new = Rollout::new(id, body.clone(), entry.actor.clone(), wall);
-        if let Some(known) = store::rollout_in(&mut *self.store().connect().await?, &new.id).await? {
+        if let Some(known) = self.store().read_with(&new.id, |c, id| Box::pin(store::rollout_in(c, id))).await? {
             let is_same = (&known.change, &known.group, known.start_wall) == (&new.change, &new.group, new.start_wall);
             return if is_same { Ok((known, false)) } else { Err(ConfigurationError::Reused(new.id)) };
         }
@@ -73,7 +73,7 @@ impl Backend {
     }
 
     pub(crate) async fn find_rollout(&self, id: &Id) -> Result<Rollout, ConfigurationError> {
-        let found = store::rollout_in(&mut *self.store().connect().await?, id).await?;
+        let found = self.store().read_with(id, |c, id| Box::pin(store::rollout_in(c, id))).await?;
         found.ok_or_else(|| ConfigurationError::UnknownRollout(id.clone()))
     }
 

@@ -1,255 +1,247 @@
 //! Stores a kitchen's request in one transaction, which first increments the kitchen's exchange counter (`beat`).
 //!
-//! Outcomes are processed in order and without gaps; those already processed are skipped. An outcome takes effect only if the order is
-//! assigned to this kitchen under the given assignment number. Otherwise, the outcome is logged, and the response revokes the order.
+//! The steps are: notice what the database has forgotten (`recalling`), apply the outcomes (`outcomes`), and store log lines and report.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use brigade_protocol::Id;
-use brigade_protocol::exchange::{ExchangeRequest, Held, News, Outcome, Progress};
+use brigade_protocol::exchange::{ExchangeRequest, Held};
+use brigade_protocol::recall::Recall;
+use brigade_protocol::{Id, Millis};
 use brigade_types::hours::DAY_MS;
 
-use crate::input::make_printable;
-use crate::orders::order::{Input, State, Verdict, Why};
-use crate::orders::routing::KitchenState;
-use crate::store::{self, Change, Connection, Error, KitchenRow, Tally};
+use super::answer::{VERSION_STEP_MAX, as_held};
+use super::reports::{self, Weight};
+use super::session::Grant;
+use super::{ExchangeError, outcomes, recalling};
+use crate::Backend;
+use crate::health::Priority;
+use crate::signals::Subscription;
+use crate::store::{self, Connection, Error, Ledger, OrderRow, ReportRow, Tally};
 
-/// Maximum number of times to try applying an outcome if concurrent writes to the order cause a conflict.
-const TRIES_MAX: usize = 16;
-/// Maximum length of a reason given by a kitchen, in characters. The reason stays with the order even if the order is reassigned to another
-/// kitchen.
-const REASON_MAX: usize = 1_000;
+/// Forecasts and quotes are stored at most this often, for the benefit of a new instance.
+const STORE_PASSING_MS: Millis = 120_000;
 
-/// Result of storing a request.
-#[derive(Debug)]
-pub struct Absorbed {
-    /// The kitchen's row after the request has been stored.
-    pub row: KitchenRow,
-    /// Orders that changed.
+/// Result of taking in a request.
+#[derive(Debug, Default)]
+pub(super) struct Absorbed {
+    pub lease_ms: Millis,
+    pub acknowledged: u64,
+    pub logs_acknowledged: Option<u64>,
+    /// The kitchen's open orders, and the count of its signal before they were read.
+    pub own: Option<(Vec<OrderRow>, u64)>,
+    /// Assignments that the kitchen holds or has mentioned, but that are no longer valid.
+    pub revoked: BTreeSet<Held>,
+    /// While this is set, the kitchen gets no instructions, and its outcomes wait.
+    pub recall: Option<Recall>,
+    /// True if a start was left unacknowledged, because starts are on hold.
+    pub is_held_back: bool,
+}
+
+/// A request that is being stored.
+pub(super) struct Intake {
+    pub backend: Backend,
+    pub kitchen: Id,
+    pub request: ExchangeRequest,
+    pub wall: u64,
+    pub ledger: Ledger,
+    /// The kitchen's open orders, and those that the request mentions.
+    pub orders: BTreeMap<Id, OrderRow>,
     pub changed: BTreeSet<Id>,
-    /// Orders referenced by the outcomes, with their assignment numbers.
-    pub mentioned: BTreeSet<Held>,
-    /// True if the keeper (the backend's periodic task) should run immediately. Set when a kitchen returns an order, or when a kitchen may
-    /// now be able to accept a waiting order.
+    /// How much of the report has changed so far.
+    pub weight: Weight,
+    pub is_held_back: bool,
+    /// True if an order was returned, or the kitchen may now be able to accept a waiting order.
     pub wakes_keeper: bool,
 }
 
-impl Absorbed {
-    /// Returns a result indicating that nothing changed.
-    pub fn unchanged(row: KitchenRow) -> Self {
-        Self { row, changed: BTreeSet::new(), mentioned: BTreeSet::new(), wakes_keeper: false }
+/// The transaction changes the cached report before it commits. If it fails or is cancelled, this makes the next one read the row again.
+struct Undo<'a>(&'a Backend, &'a Id);
+
+impl Drop for Undo<'_> {
+    fn drop(&mut self) {
+        self.0.mark_stale(self.1);
+        self.0.0.sessions.end(self.1);
     }
 }
 
-/// Stores the request. Returns None if the kitchen is not registered.
-pub async fn absorb(
-    connection: &mut Connection,
-    kitchen: &Id,
-    request: &ExchangeRequest,
-    lease_ms: u64,
-    wall: u64,
-) -> Result<Option<Absorbed>, Error> {
-    let Some(row) = store::increment_beat(connection, kitchen, lease_ms, wall).await? else { return Ok(None) };
-    let before = row.clone();
-    let mut absorbed = Absorbed::unchanged(row);
-    begin_series(&mut absorbed.row, request);
-    if absorbed.row.series != before.series {
-        absorbed.changed.extend(crate::orders::confirming::repeat_changes(connection, kitchen, wall).await?);
-    }
-    skip_deleted_outcomes(&mut absorbed.row, request);
-    absorb_outcomes(connection, &mut absorbed, &request.outcomes, wall).await?;
-    absorb_report(&mut absorbed, request);
-    tally_day(connection, &before, &absorbed.row, wall).await?;
-    let upto = absorbed.row.logs_cursor;
-    let lines = request.logs.iter().filter(|line| line.index > upto);
-    store::add_logs(connection, kitchen, lines, wall).await?;
-    absorbed.row.logs_cursor = request.logs.iter().map(|line| line.index).max().unwrap_or(0).max(upto);
-    if differs(&absorbed.row, &before) {
-        store::save_kitchen(connection, &absorbed.row).await?;
-    }
-    Ok(Some(absorbed))
-}
-
-/// Records the kitchen's counters as they were before its first exchange of a day.
-async fn tally_day(
-    connection: &mut Connection,
-    before: &KitchenRow,
-    after: &KitchenRow,
-    wall: u64,
-) -> Result<(), Error> {
-    let day = wall / DAY_MS;
-    match before.report.as_ref().or(after.report.as_ref()).filter(|_| before.tallied_day < day) {
-        Some(report) => store::add_tally(connection, &before.registration.id, day, Tally::of(report)).await,
-        None => Ok(()),
-    }
-}
-
-fn differs(one: &KitchenRow, other: &KitchenRow) -> bool {
-    let key = |row: &KitchenRow| (row.stamp, row.cursor, row.logs_cursor, row.series.clone());
-    key(one) != key(other)
-}
-
-/// Starts a new series of outcomes if the kitchen's state was recreated or restored from a backup. The series is numbered from
-/// `request.first`.
-fn begin_series(row: &mut KitchenRow, request: &ExchangeRequest) {
-    if row.series == request.series.as_str() {
-        return;
-    }
-    let kitchen = &row.registration.id;
-    tracing::warn!(%kitchen, series = %request.series, "Kitchen {kitchen} started a new series of outcomes at number {}", request.first);
-    row.series = request.series.to_string();
-    (row.cursor, row.logs_cursor) = (request.first.saturating_sub(1), 0);
-}
-
-/// Skips outcomes that this backend can no longer receive. This happens if another party acknowledged the outcomes, and the kitchen then
-/// deleted them.
-///
-/// The results of the affected orders are not lost. If the backend considers an assignment open but the kitchen no longer holds it, the
-/// backend resends the assignment. The kitchen then reports the result again.
-fn skip_deleted_outcomes(row: &mut KitchenRow, request: &ExchangeRequest) {
-    let (kitchen, cursor, deleted) = (&row.registration.id, row.cursor, request.first.saturating_sub(1));
-    if deleted > cursor {
-        tracing::error!(%kitchen, "Kitchen {kitchen} deleted its outcomes up to {deleted}, but the backend only received those up to {cursor}: check for a stolen token");
-        metrics::counter!("brigade_backend_outcomes_total", "result" => "gap").increment(1);
-        row.cursor = deleted;
-    }
-}
-
-async fn absorb_outcomes(
-    connection: &mut Connection,
-    absorbed: &mut Absorbed,
-    outcomes: &[Outcome],
-    wall: u64,
-) -> Result<(), Error> {
-    for outcome in outcomes {
-        if let News::Order { order, assignment, .. } = &outcome.news {
-            absorbed.mentioned.insert(Held { order: order.clone(), assignment: *assignment });
+impl Backend {
+    pub(super) async fn absorb_durably(
+        &self,
+        kitchen: &Id,
+        request: &ExchangeRequest,
+        signal: &Subscription,
+    ) -> Result<Absorbed, ExchangeError> {
+        self.admit(prioritize(request))?;
+        let (since_ms, signals, undo) = (self.now().ms, *signal.borrow(), Undo(self, kitchen));
+        let (backend, id, copy) = (self.clone(), kitchen.clone(), request.clone());
+        let intake = self.store().write(move |c| Box::pin(absorb(c, backend, id, copy))).await?;
+        let intake = intake.ok_or_else(|| ExchangeError::Unknown(kitchen.clone()))?;
+        std::mem::forget(undo);
+        self.directory().note_beat(kitchen, intake.ledger.beat, intake.ledger.lease_ms, self.now());
+        self.announce(kitchen, intake.weight > Weight::Nothing);
+        match intake.ledger.recall {
+            Some(_) => self.0.sessions.end(kitchen),
+            None => {
+                let grant = Grant { since_ms, beat: intake.ledger.beat, series: request.series.clone() };
+                self.0.sessions.note_grant(kitchen, grant, signal);
+            }
         }
-        if outcome.number <= absorbed.row.cursor {
-            metrics::counter!("brigade_backend_outcomes_total", "result" => "replayed").increment(1);
-            continue;
+        intake.changed.iter().for_each(|order| self.signals().signal_order(order.as_str()));
+        if intake.wakes_keeper || intake.weight >= Weight::State {
+            self.wake_keeper().await;
         }
-        if outcome.number != absorbed.row.cursor + 1 {
-            let (kitchen, cursor) = (&absorbed.row.registration.id, absorbed.row.cursor);
-            tracing::error!(%kitchen, "Kitchen {kitchen} sent outcome {} after {cursor}, so the backend is requesting the missing outcomes", outcome.number);
-            metrics::counter!("brigade_backend_outcomes_total", "result" => "gap").increment(1);
+        Ok(intake.conclude(signals))
+    }
+
+    fn mark_stale(&self, kitchen: &Id) {
+        if let Some(row) = self.directory().row_mut(kitchen) {
+            row.stamp = 0;
+        }
+    }
+
+    /// Makes the cached row that of the ledger, if another instance has changed it.
+    async fn match_ledger(&self, connection: &mut Connection, kitchen: &Id, ledger: &Ledger) -> Result<(), Error> {
+        if self.directory().row(kitchen).is_some_and(|row| row.stamp == ledger.stamp) {
             return Ok(());
         }
-        record_news(connection, absorbed, &outcome.news, wall).await?;
-        absorbed.row.cursor = outcome.number;
-    }
-    Ok(())
-}
-
-async fn record_news(
-    connection: &mut Connection,
-    absorbed: &mut Absorbed,
-    news: &News,
-    wall: u64,
-) -> Result<(), Error> {
-    let kitchen = absorbed.row.registration.id.clone();
-    match news {
-        News::Order { order, assignment, change: Some(report), .. } => {
-            if crate::orders::confirming::record_items(connection, &kitchen, (order, *assignment), report, wall).await?
-            {
-                absorbed.changed.insert(order.clone());
-            }
-            Ok(())
-        }
-        News::Order { order, assignment, status, reason, change: None } => {
-            let reason = reason.as_deref().map(|reason| make_printable(reason, REASON_MAX));
-            let heard = (order, *assignment, *status, reason.as_deref());
-            record_progress(connection, absorbed, &kitchen, heard, wall).await
-        }
-        News::Kitchen { status } => {
-            tracing::info!(%kitchen, %status, "Kitchen {kitchen} is {status}");
-            // The kitchen's full report may not arrive until later. Update the status now, so that routing does not use an outdated status.
-            if let Some(report) = &mut absorbed.row.report {
-                report.state = status.split('(').next().unwrap_or_default().to_owned();
-                report.status.clone_from(status);
-                absorbed.row.stamp += 1;
-            }
-            absorbed.wakes_keeper = true;
-            Ok(())
-        }
-        News::Escalation { device, failures, within_ms } => {
-            tracing::warn!(%kitchen, %device, "Device {device} in kitchen {kitchen} failed {failures} times within {within_ms} ms");
-            store::add_escalation(connection, &kitchen, (device, *failures, *within_ms), wall).await
-        }
-    }
-}
-
-async fn record_progress(
-    connection: &mut Connection,
-    absorbed: &mut Absorbed,
-    kitchen: &Id,
-    (order, assignment, status, reason): (&Id, u64, Progress, Option<&str>),
-    wall: u64,
-) -> Result<(), Error> {
-    let input = Input::News(kitchen.clone(), assignment, status);
-    for _ in 0..TRIES_MAX {
-        let Some(row) = store::order_in(connection, order).await? else {
-            reject(kitchen, order, status, "the order does not exist");
-            return Ok(());
+        let row = store::kitchen_in(connection, kitchen).await?.ok_or(Error::Contention)?;
+        let profile = match row.profile_revision {
+            0 => Default::default(),
+            _ => store::profiles_in(connection, Some(kitchen)).await?.remove(kitchen).unwrap_or_default(),
         };
-        let standing = match row.standing.decide(&input) {
-            Verdict::Change(standing) => standing,
-            Verdict::Unchanged(why) => {
-                record_unchanged(kitchen, order, status, why);
-                return Ok(());
-            }
-        };
-        let returned = status == Progress::Returned;
-        let what = format!("{kitchen} reported {}", status.as_str());
-        let what = reason.map_or(what.clone(), |reason| format!("{what}: {reason}"));
-        let (reason, returned_by) = (reason.map(str::to_owned), returned.then(|| kitchen.clone()));
-        let change = Change { standing, what, reason, returned_by, why: None };
-        if store::change_order(connection, &row, &change, wall).await? {
-            if returned {
-                let state = absorbed.row.report.as_ref().map(|report| KitchenState::reported(&report.state));
-                let is_working = matches!(state, Some(KitchenState::Normal | KitchenState::Degraded));
-                let returns = row.returns.with_return(kitchen, is_working && row.standing.state == State::Assigned);
-                store::save_returns(connection, order, &returns).await?;
-            }
-            metrics::counter!("brigade_backend_outcomes_total", "result" => "taken").increment(1);
-            absorbed.changed.insert(order.clone());
-            absorbed.wakes_keeper |= returned;
+        self.mark_stale(kitchen);
+        self.directory().put(row, Some(profile), self.now());
+        Ok(())
+    }
+}
+
+fn prioritize(request: &ExchangeRequest) -> Priority {
+    match request.logs.is_empty() && request.report.is_none() && request.update.is_none() {
+        _ if !request.outcomes.is_empty() || request.recalled.is_some() => Priority::Outcome,
+        true => Priority::Order,
+        false => Priority::Report,
+    }
+}
+
+/// Returns None if the kitchen is not registered.
+async fn absorb(
+    connection: &mut Connection,
+    backend: Backend,
+    kitchen: Id,
+    request: ExchangeRequest,
+) -> Result<Option<Intake>, Error> {
+    let (wall, last_beat) = (backend.now().wall, backend.0.sessions.find_beat(&kitchen));
+    let Some(before) = store::open_ledger(connection, &kitchen, backend.options().lease_ms, wall).await? else {
+        return Ok(None);
+    };
+    if last_beat.is_some_and(|beat| beat >= before.beat) {
+        store::begin_recovery(connection, "it has gone back in time", Some(wall.saturating_sub(5_000)), wall).await?;
+    }
+    backend.match_ledger(connection, &kitchen, &before).await?;
+    let counted = backend.directory().row(&kitchen).and_then(|row| row.report.as_ref().map(Tally::of));
+    let (ledger, orders, changed) = (before.clone(), BTreeMap::new(), BTreeSet::new());
+    let (weight, is_held_back, wakes_keeper) = (Weight::Nothing, false, false);
+    let mut intake =
+        Intake { backend, kitchen, request, wall, ledger, orders, changed, weight, is_held_back, wakes_keeper };
+    recalling::reconcile(connection, &mut intake).await?;
+    if intake.ledger.recall.is_none() {
+        outcomes::apply_all(connection, &mut intake).await?;
+    }
+    intake.store_logs(connection).await?;
+    intake.tally_day(connection, counted).await?;
+    intake.note_configuration(connection).await?;
+    let report = intake.take_report();
+    if intake.ledger != before || report != ReportRow::Unchanged {
+        store::save_ledger(connection, &intake.kitchen, &intake.ledger, &report).await?;
+    }
+    Ok(Some(intake))
+}
+
+impl Intake {
+    async fn store_logs(&mut self, connection: &mut Connection) -> Result<(), Error> {
+        let upto = self.ledger.logs_cursor;
+        self.ledger.logs_cursor = self.request.logs.iter().map(|line| line.index).max().unwrap_or(0).max(upto);
+        let lines: Vec<_> = self.request.logs.iter().filter(|line| line.index > upto).collect();
+        store::add_logs(connection, &self.kitchen, lines.into_iter(), self.wall).await
+    }
+
+    /// Records the kitchen's counters as they were before its first exchange of a day.
+    async fn tally_day(&mut self, connection: &mut Connection, counted: Option<Tally>) -> Result<(), Error> {
+        let day = self.wall / DAY_MS;
+        if let Some(tally) =
+            counted.or(self.request.report.as_ref().map(Tally::of)).filter(|_| self.ledger.tallied_day < day)
+        {
+            store::add_tally(connection, &self.kitchen, day, tally).await?;
+            self.ledger.tallied_day = day;
+        }
+        Ok(())
+    }
+
+    async fn note_configuration(&mut self, connection: &mut Connection) -> Result<(), Error> {
+        let (version, refused) =
+            (self.request.configuration, self.request.configuration_refused.clone().unwrap_or_default());
+        if (self.ledger.configuration, &self.ledger.configuration_refused) == (version, &refused) {
             return Ok(());
         }
-    }
-    Err(Error::Contention)
-}
-
-fn record_unchanged(kitchen: &Id, order: &Id, status: Progress, why: Why) {
-    match why {
-        Why::NotAssigned | Why::Closed => reject(kitchen, order, status, why.as_str()),
-        Why::SameState | Why::Outdated | Why::NotWaiting | Why::Started | Why::NotStarted => {
-            metrics::counter!("brigade_backend_outcomes_total", "result" => "known").increment(1);
+        (self.ledger.configuration, self.ledger.configuration_refused) = (version, refused);
+        self.ledger.stamp += 1;
+        // The kitchen would ignore every version up to its own.
+        let newest = self.backend.directory().newest_version();
+        if version > newest {
+            store::raise_version_floor(connection, version.min(newest + VERSION_STEP_MAX)).await?;
         }
+        Ok(())
     }
-}
 
-fn reject(kitchen: &Id, order: &Id, status: Progress, why: &str) {
-    let status = status.as_str();
-    tracing::warn!(%kitchen, order.id = %order, "Ignored status {status} for order {order} from kitchen {kitchen}: {why}");
-    metrics::counter!("brigade_backend_outcomes_total", "result" => "refused").increment(1);
-}
-
-fn absorb_report(absorbed: &mut Absorbed, request: &ExchangeRequest) {
-    let row = &mut absorbed.row;
-    if let Some(report) = &request.report
-        && row.report.as_ref() != Some(report)
-    {
-        absorbed.wakes_keeper |= row.report.as_ref().is_none_or(|r| r.state != report.state || r.quotes.is_empty());
-        if !report.quotes.is_empty() {
-            row.menu = report.quotes.keys().cloned().collect();
+    /// Brings the cached row up to date. Returns what to store of the report.
+    fn take_report(&mut self) -> ReportRow {
+        let (stores_all, now_ms) = (self.backend.stores_every_exchange(), self.backend.now().ms);
+        let mut directory = self.backend.directory();
+        let Some(row) = directory.row_mut(&self.kitchen) else { return ReportRow::Unchanged };
+        let weight = reports::weigh(row, &self.request, !stores_all);
+        reports::apply(row, &self.request, weight);
+        self.weight = self.weight.max(weight);
+        let stored = match self.weight {
+            Weight::Nothing => Weight::Nothing,
+            _ if stores_all => Weight::Catalogue,
+            Weight::Passing if self.backend.0.sessions.take_report_turn(&self.kitchen, STORE_PASSING_MS, now_ms) => {
+                Weight::Promise
+            }
+            weight => weight,
+        };
+        if stored == Weight::Catalogue {
+            row.catalogue = if stores_all { String::new() } else { format!("{:016x}", rand::random::<u64>()) };
         }
-        row.report = Some(report.clone());
-        row.stamp += 1;
+        self.ledger.stamp += u64::from(stored >= Weight::State);
+        (row.stamp, row.tallied_day, row.configuration) =
+            (self.ledger.stamp, self.ledger.tallied_day, self.ledger.configuration);
+        row.configuration_refused.clone_from(&self.ledger.configuration_refused);
+        reports::encode(row, stored)
     }
-    let refused = request.configuration_refused.clone().unwrap_or_default();
-    if (row.configuration, &row.configuration_refused) != (request.configuration, &refused) {
-        (row.configuration, row.configuration_refused) = (request.configuration, refused);
-        row.stamp += 1;
+
+    fn conclude(self, signals: u64) -> Absorbed {
+        let find = |held: &Held| {
+            let is_it = |row: &&OrderRow| row.standing.kitchen.as_ref() == Some(&self.kitchen) && as_held(row) == *held;
+            self.orders.get(&held.order).filter(is_it)
+        };
+        // An order that this kitchen has closed needs no revocation, unless the kitchen still holds it.
+        let held =
+            self.request.held.iter().filter(|held| find(held).is_none_or(|row| !row.standing.state.is_open())).cloned();
+        let revoked = held
+            .chain(outcomes::list_mentioned(&self.request).map(|(held, _)| held).filter(|held| find(held).is_none()))
+            .collect();
+        let mut own: Vec<OrderRow> =
+            self.orders.into_values().filter(|row| row.standing.owner() == Some(&self.kitchen)).collect();
+        own.sort_by_key(|row| row.placed_wall);
+        Absorbed {
+            lease_ms: self.backend.options().lease_ms,
+            // During a recall, the answer revokes nothing, so it must not acknowledge a start either.
+            acknowledged: if self.ledger.recall.is_some() { self.request.first - 1 } else { self.ledger.cursor },
+            logs_acknowledged: (!self.request.logs.is_empty()).then_some(self.ledger.logs_cursor),
+            own: Some((own, signals)),
+            revoked,
+            recall: self.ledger.recall,
+            is_held_back: self.is_held_back,
+        }
     }
 }

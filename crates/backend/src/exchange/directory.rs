@@ -1,21 +1,22 @@
 //! An in-memory directory of the kitchens, so that routing needs no database access.
 //!
-//! The directory is only a hint. It is refreshed every second, and whenever this backend instance handles an exchange with a kitchen.
+//! The directory is only a hint. It follows this instance's exchanges, the bulletins of the others, and a periodic read of all kitchens.
 //! Anything that affects correctness is checked against the database. Stale data here may lead to a worse choice of kitchen, but never to a
 //! lost order.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Millis};
 
+use super::nearby::Nearby;
 use super::watch::Watch;
-use crate::Backend;
 use crate::kitchens::Profile;
 use crate::options::Options;
+use crate::orders::new_order::Place;
 use crate::orders::routing::KitchenState;
-use crate::store::{Beat, Error, KitchenRow, group_scope};
+use crate::store::{Beat, KitchenRow, Silence, group_scope};
 
 /// Half-life of the counter that tracks recently assigned pizzas, in milliseconds.
 const HALF_LIFE_MS: Millis = 60_000;
@@ -29,7 +30,10 @@ pub struct Directory {
     watch: Watch,
     /// Newest version of each configuration, keyed by kitchen ID; `""` is the configuration for all kitchens.
     versions: BTreeMap<String, u64>,
+    newest_version: u64,
     halved_ms: Millis,
+    /// Built on first use, and dropped when a kitchen's place or area changes.
+    nearby: OnceLock<Nearby>,
 }
 
 #[derive(Clone, Debug)]
@@ -41,6 +45,8 @@ struct Entry {
     unconfirmed: u64,
     /// Number of pizzas recently assigned to the kitchen, halved every `HALF_LIFE_MS`.
     recent: u64,
+    /// Time of the last exchange that this instance has handled, or read of in a bulletin.
+    heard_ms: Option<Millis>,
 }
 
 /// A kitchen as the directory knows it.
@@ -96,7 +102,7 @@ impl Directory {
     pub fn record_beats(&mut self, beats: &[Beat], now: Now) -> Vec<Id> {
         let all: BTreeSet<&Id> = beats.iter().map(|b| &b.id).collect();
         self.watch.keep_only(|id| all.contains(id));
-        let mut stale = Vec::new();
+        let (mut stale, count) = (Vec::new(), self.kitchens.len());
         for beat in beats {
             self.watch.record_beat(&beat.id, beat.beat, beat.lease_ms, now.ms);
             if beat.is_retired {
@@ -104,13 +110,16 @@ impl Directory {
                 continue;
             }
             match self.kitchens.get_mut(&beat.id) {
-                Some(entry) if entry.row.stamp == beat.stamp => {
+                Some(entry) if entry.row.stamp >= beat.stamp => {
                     entry.row.contact_wall = entry.row.contact_wall.max(beat.contact_wall);
                 }
                 Some(_) | None => stale.push(beat.id.clone()),
             }
         }
         self.kitchens.retain(|id, _| all.contains(id));
+        if self.kitchens.len() != count {
+            self.nearby.take();
+        }
         self.halve(now.ms);
         stale
     }
@@ -123,7 +132,7 @@ impl Directory {
     }
 
     /// Returns true if `put` needs the kitchen's profile along with this row.
-    fn needs_profile(&self, row: &KitchenRow) -> bool {
+    pub(super) fn needs_profile(&self, row: &KitchenRow) -> bool {
         row.profile_revision > self.row(&row.registration.id).map_or(0, |known| known.profile_revision)
     }
 
@@ -137,19 +146,66 @@ impl Directory {
             return false;
         }
         let Some(entry) = self.kitchens.get_mut(&id) else {
-            self.kitchens.insert(id, Entry { row, profile: profile.unwrap_or_default(), unconfirmed: 0, recent: 0 });
+            let profile = profile.unwrap_or_default();
+            self.kitchens.insert(id, Entry { row, profile, unconfirmed: 0, recent: 0, heard_ms: None });
+            self.nearby.take();
             return true;
         };
-        if row.beat < entry.row.beat || row.profile_revision < entry.row.profile_revision {
+        entry.row.contact_wall = entry.row.contact_wall.max(row.contact_wall);
+        // With the same stamp, the cached report is at least as new as the stored one.
+        if row.stamp <= entry.row.stamp {
             return false;
         }
         let state = |row: &KitchenRow| row.report.as_ref().map(|r| (r.state.clone(), r.quotes.len()));
         let changed = state(&row) != state(&entry.row);
-        entry.row = row;
+        if (row.registration.place, row.profile_revision) != (entry.row.registration.place, entry.row.profile_revision)
+        {
+            self.nearby.take();
+        }
+        entry.row = KitchenRow { contact_wall: entry.row.contact_wall, ..row };
         if let Some(profile) = profile {
             entry.profile = profile;
         }
         changed
+    }
+
+    /// Replaces all kitchens, even with older rows. Only the times of contact are kept.
+    pub(super) fn replace_all(&mut self, rows: Vec<(KitchenRow, Profile)>, now: Now) {
+        let old = std::mem::take(self);
+        rows.into_iter().for_each(|(row, profile)| _ = self.put(row, Some(profile), now));
+        for (id, entry) in &mut self.kitchens {
+            entry.heard_ms = old.kitchens.get(id).and_then(|old| old.heard_ms);
+        }
+    }
+
+    pub(crate) fn remove(&mut self, kitchen: &Id) {
+        if self.kitchens.remove(kitchen).is_some() {
+            self.nearby.take();
+        }
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.kitchens.len()
+    }
+
+    /// Records that a kitchen has made contact.
+    pub(crate) fn note_contact(&mut self, kitchen: &Id, now: Now) {
+        if let Some(entry) = self.kitchens.get_mut(kitchen) {
+            (entry.heard_ms, entry.row.contact_wall) = (Some(now.ms), entry.row.contact_wall.max(now.wall));
+        }
+    }
+
+    /// Records an exchange counter that has been committed.
+    pub(crate) fn note_beat(&mut self, kitchen: &Id, beat: u64, lease_ms: u64, now: Now) {
+        self.watch.record_beat(kitchen, beat, lease_ms, now.ms);
+        if let Some(row) = self.row_mut(kitchen) {
+            (row.beat, row.lease_ms) = (row.beat.max(beat), row.lease_ms.max(lease_ms));
+        }
+    }
+
+    /// Returns a row, in order to change its report.
+    pub(super) fn row_mut(&mut self, kitchen: &Id) -> Option<&mut KitchenRow> {
+        self.kitchens.get_mut(kitchen).map(|entry| &mut entry.row)
     }
 
     /// Replaces the counts of unconfirmed pizzas with those from the database.
@@ -176,10 +232,18 @@ impl Directory {
         }
     }
 
-    /// Stores the newest version of each configuration. Returns true if any version has changed.
-    pub fn set_versions(&mut self, versions: Vec<(String, u64)>) -> bool {
-        let before = std::mem::replace(&mut self.versions, versions.into_iter().collect());
-        before != self.versions
+    /// Adds the newest versions of configurations. Returns true if any version is new.
+    pub fn add_versions(&mut self, versions: Vec<(String, u64)>) -> bool {
+        let before = self.newest_version;
+        for (scope, version) in versions {
+            self.newest_version = self.newest_version.max(version);
+            self.versions.entry(scope).and_modify(|known| *known = version.max(*known)).or_insert(version);
+        }
+        self.newest_version > before
+    }
+
+    pub fn newest_version(&self) -> u64 {
+        self.newest_version
     }
 
     /// Returns the configuration version that a kitchen should use.
@@ -198,17 +262,25 @@ impl Directory {
         self.kitchens.get(kitchen).map(|entry| &entry.row)
     }
 
-    pub fn watch(&self) -> &Watch {
-        &self.watch
+    /// Returns the kitchens that this instance has not heard of for `unreachable_ms`, including retired ones.
+    pub(crate) fn list_silent(&self, options: &Options, now: Now) -> Vec<Silence> {
+        let describe = |(kitchen, beat): (&Id, u64)| {
+            let silent_ms = self
+                .watch
+                .silent_ms(kitchen, now.ms)
+                .filter(|ms| *ms >= options.unreachable_ms.min(options.lease_ms))?;
+            let heard_ms = self.kitchens.get(kitchen).and_then(|entry| entry.heard_ms).unwrap_or(0);
+            let silent_ms = silent_ms.min(now.ms.saturating_sub(heard_ms));
+            let is_lease_over = self.watch.lease_over(kitchen, options.margin_ms, now.ms).is_some();
+            let is_silent = silent_ms >= options.unreachable_ms.min(options.lease_ms);
+            is_silent.then(|| Silence { kitchen: kitchen.clone(), beat, silent_ms, is_lease_over })
+        };
+        self.watch.list_beats().filter_map(describe).collect()
     }
 
     /// Returns true if any kitchen currently offers the recipe, or if the recipe is on any kitchen's last known menu.
     pub fn knows(&self, recipe: &Id) -> bool {
-        let of = |entry: &Entry| {
-            let has_it = |report: &Report| report.quotes.contains_key(recipe) || report.menu.contains_key(recipe);
-            entry.row.menu.contains(recipe) || entry.row.report.as_ref().is_some_and(has_it)
-        };
-        self.kitchens.values().any(of)
+        self.rows().any(|row| row.knows(recipe))
     }
 
     /// Returns the state that a kitchen last reported, or `Unreachable` if it has not made contact recently.
@@ -221,13 +293,20 @@ impl Directory {
         }
     }
 
-    /// Returns true if a kitchen has made contact recently. A newly started backend instance has not heard from any kitchen yet, so it
-    /// relies on the wall-clock time stored in the kitchen's row. At worst, an inaccurate wall clock leads to a poorer choice of kitchen.
+    /// Returns true if a kitchen has made contact recently. A new or serverless instance relies on the wall-clock time in the kitchen's
+    /// row. At worst, an inaccurate wall clock leads to a poorer choice of kitchen.
     fn is_reachable(&self, row: &KitchenRow, options: &Options, now: Now) -> bool {
-        let id = &row.registration.id;
-        let silent_ms = self.watch.silent_ms(id, now.ms).unwrap_or(u64::MAX);
-        let known = self.watch.has_heard(id) || now.wall.abs_diff(row.contact_wall) < 2 * options.unreachable_ms;
-        known && silent_ms < options.unreachable_ms
+        let (id, age_ms) = (&row.registration.id, now.wall.abs_diff(row.contact_wall));
+        if options.serverless {
+            return age_ms < options.unreachable_ms;
+        }
+        let heard_ms = self.kitchens.get(id).and_then(|entry| entry.heard_ms);
+        if heard_ms.is_some_and(|ms| now.ms.saturating_sub(ms) < options.unreachable_ms) {
+            return true;
+        }
+        // Exchanges that renew no lease are not stored.
+        let known = self.watch.has_heard(id) || age_ms < 2 * options.unreachable_ms + options.lease_ms / 3;
+        known && self.watch.silent_ms(id, now.ms).is_some_and(|ms| ms < options.unreachable_ms)
     }
 
     /// Returns all kitchens, ordered by ID.
@@ -241,36 +320,33 @@ impl Directory {
 
     /// Returns true if any kitchen has a location. A chain without any ignores the places of its guests.
     pub(crate) fn has_locations(&self) -> bool {
-        self.rows().any(|row| row.registration.place.is_some())
+        self.nearby().has_locations()
+    }
+
+    /// Returns the kitchens that may deliver to a guest. `metres` is the reach of a kitchen without an area.
+    pub(crate) fn list_near(&self, guest: &Place, metres: u64, options: &Options, now: Now) -> Vec<Listing<'_>> {
+        self.nearby().find(guest, metres).into_iter().filter_map(|id| self.find(id, options, now)).collect()
+    }
+
+    fn nearby(&self) -> &Nearby {
+        let locate = |entry: &Entry| {
+            let place = entry.row.registration.place?;
+            Some((place, entry.profile.area.as_ref().map_or(0, |area| area.measure_reach_m(&place))))
+        };
+        self.nearby.get_or_init(|| Nearby::of(self.kitchens.iter().map(|(id, entry)| (id, locate(entry)))))
     }
 
     fn describe<'a>(&self, entry: &'a Entry, options: &Options, now: Now) -> Listing<'a> {
-        let Entry { row, profile, unconfirmed, recent } = entry;
+        let Entry { row, profile, unconfirmed, recent, heard_ms: _ } = entry;
         let (report, state) = (row.report.as_ref().unwrap_or(&NO_REPORT), self.state_of(row, options, now));
         Listing { row, profile, report, state, unconfirmed: *unconfirmed, recent: *recent }
     }
 }
 
-impl Backend {
-    /// Caches a kitchen's row, and reads its profile if that has changed. Returns the result of `Directory::put`.
-    pub(crate) async fn cache_kitchen(&self, row: KitchenRow) -> Result<bool, Error> {
-        let (id, needs_profile) = (&row.registration.id, self.directory().needs_profile(&row));
-        let profile = match needs_profile {
-            true => Some(self.store().profiles(Some(id)).await?.remove(id).unwrap_or_default()),
-            false => None,
-        };
-        Ok(self.directory().put(row, profile, self.now()))
-    }
-
-    /// Caches all kitchens with three queries.
-    pub(crate) async fn cache_all_kitchens(&self) -> Result<(), Error> {
-        let rows = self.store().kitchens().await?;
-        let mut profiles = self.store().profiles(None).await?;
-        let (mut directory, now) = (self.directory(), self.now());
-        for row in rows {
-            let profile = profiles.remove(&row.registration.id).unwrap_or_default();
-            directory.put(row, Some(profile), now);
-        }
-        Ok(())
+impl KitchenRow {
+    /// Returns true if the kitchen offers the recipe now, or did so in its last known menu.
+    pub(crate) fn knows(&self, recipe: &Id) -> bool {
+        let has_it = |report: &Report| report.quotes.contains_key(recipe) || report.menu.contains_key(recipe);
+        self.menu.contains(recipe) || self.report.as_ref().is_some_and(has_it)
     }
 }

@@ -72,8 +72,9 @@ impl Poller {
     /// Claims kitchens and polls them until the future is dropped.
     pub(crate) async fn run(mut self) {
         loop {
+            self.backend.note_pulse("poller");
             if let Err(error) = self.claim().await {
-                tracing::warn!(%error, "Failed to claim kitchens for polling, will retry: {error}");
+                tracing::warn!(%error, "Failed to claim kitchens for polling, will retry: {}", error.explain());
             }
             sleep(RENEW).await;
         }
@@ -148,8 +149,22 @@ impl Backend {
         polled.map(|row| row.registration.id.clone()).collect()
     }
 
+    /// Performs one exchange with each polled kitchen, without waiting for news.
+    pub(crate) async fn poll_once(&self, client: &reqwest::Client) {
+        let visit = |kitchen: Id| async move {
+            let replicas = self.registration(&kitchen).map_or(0, |registration| registration.urls.len());
+            for tries in 0..replicas {
+                match turn(self, client, &kitchen, tries, &mut None).await {
+                    Ok(()) => return,
+                    Err(error) => tracing::debug!(%kitchen, %error, "Failed to poll kitchen {kitchen}: {error}"),
+                }
+            }
+        };
+        futures::future::join_all(self.poll_kitchens().into_iter().map(visit)).await;
+    }
+
     fn registration(&self, kitchen: &Id) -> Option<Registration> {
-        self.directory().rows().find(|row| row.registration.id == *kitchen).map(|row| row.registration.clone())
+        self.directory().row(kitchen).map(|row| row.registration.clone())
     }
 }
 
@@ -196,9 +211,9 @@ async fn turn(
     };
     let mut signal = backend.signals().subscribe_to_kitchen(kitchen);
     let request = loop {
-        signal.mark_unchanged();
+        let signals = *signal.borrow_and_update();
         let news = match last.as_ref() {
-            Some(request) => backend.has_news(kitchen, request).await?,
+            Some(request) => backend.has_news(kitchen, request, signals).await?,
             None => true,
         };
         let wait_ms = if news { 0 } else { backend.options().wait_ms_max() };

@@ -1,6 +1,6 @@
 //! Proves that a kitchen's assignment lease has expired, so that its orders can be reassigned.
 //!
-//! Each exchange first increments the exchange counter (`beat`) in the kitchen's row, and each backend instance watches this counter. A
+//! Each exchange that renews the lease first increments the exchange counter (`beat`) in the kitchen's row, and each backend instance watches this counter. A
 //! lease begins before the counter is incremented, and lasts at most `lease_ms`. Suppose that an instance sees the same value for
 //! `lease_ms` plus a margin, measured by its own monotonic clock. Then every lease granted so far has expired, and the kitchen can't start
 //! any more backend orders. This holds only as long as the counter is unchanged, so the transaction that moves an order locks the kitchen's
@@ -69,6 +69,11 @@ impl Watch {
     pub fn silent_for(&self, span_ms: u64, now_ms: u64) -> Vec<Id> {
         let silent = |seen: &Seen| now_ms.saturating_sub(seen.since_ms) >= span_ms;
         self.seen.iter().filter(|(_, seen)| silent(seen)).map(|(kitchen, _)| kitchen.clone()).collect()
+    }
+
+    /// Returns the kitchens with their exchange counters.
+    pub(crate) fn list_beats(&self) -> impl Iterator<Item = (&Id, u64)> {
+        self.seen.iter().map(|(kitchen, seen)| (kitchen, seen.beat))
     }
 
     /// Returns the time since this instance last observed contact from the kitchen, in milliseconds.

@@ -69,9 +69,7 @@ impl Area {
     pub fn check_kitchen(&self, kitchen: Option<&Place>) -> Result<(), FieldError> {
         let missing = || FieldError::new("place", "a kitchen with an area needs a place: set one, or remove the area");
         let kitchen = kitchen.ok_or_else(missing)?;
-        let Shape::Polygons(polygons, _) = &self.shape else { return Ok(()) };
-        let farthest_m =
-            polygons.coords_iter().map(|c| kitchen.metres_to(&Place { lat: c.y, lon: c.x })).max().unwrap_or(0);
+        let farthest_m = self.measure_reach_m(kitchen);
         if farthest_m <= REACH_M_MAX {
             return Ok(());
         }
@@ -79,6 +77,16 @@ impl Area {
         Err(refuse(format!(
             "it reaches {km} km from the kitchen: use at most {km_max} km. GeoJSON gives the longitude first"
         )))
+    }
+
+    /// Returns the distance from the kitchen to the farthest point of the area, in metres.
+    pub fn measure_reach_m(&self, kitchen: &Place) -> u64 {
+        match &self.shape {
+            Shape::RadiusM(radius_m) => *radius_m,
+            Shape::Polygons(polygons, _) => {
+                polygons.coords_iter().map(|c| kitchen.metres_to(&Place { lat: c.y, lon: c.x })).max().unwrap_or(0)
+            }
+        }
     }
 
     /// Returns the area as the operator sent it.

@@ -91,9 +91,8 @@ impl Backend {
             .store()
             .write(move |c| Box::pin(store_in(c, registration, profile, resynchronizes, entry, wall)))
             .await?;
-        if let Some(row) = self.store().kitchen(&id).await? {
-            self.cache_kitchen(row).await?;
-        }
+        self.0.sessions.end(&id);
+        self.reload_kitchen(&id).await?;
         self.0.keeper.notify_one();
         Ok(is_new)
     }
@@ -118,6 +117,7 @@ async fn store_in(
     if let Some(groups) = &profile.groups {
         store::put_groups(connection, &registration.id, groups, wall).await?;
     }
+    store::note_kitchen(connection, &registration.id, wall).await?;
     Ok(is_new)
 }
 

@@ -1,12 +1,13 @@
 //! Finds the best kitchen that can serve an order, or the reason why there is none.
 
-use brigade_protocol::Id;
+use brigade_protocol::{Id, Item, Millis};
 
 use super::capacity::Claim;
 use super::explain::{Exclusion, Other};
+use super::new_order::Place;
 use super::placing::check_recipes;
 use super::routing::{Candidate, Choice, NoKitchen, OTHERS_MAX, choose_kitchen};
-use super::serving::{Demand, Setting, check_kitchen};
+use super::serving::{Demand, Setting, check_kitchen, compute_reach_m};
 use crate::exchange::directory::{Directory, Listing};
 use crate::{Backend, PlaceError};
 
@@ -26,7 +27,8 @@ impl Backend {
         loop {
             let pick = self.pick_kitchen(&demand, &full)?;
             let Some(claim) = &pick.claim else { return Ok(pick) };
-            let checked = claim.check(&mut *self.store().connect().await?, self.now().wall).await;
+            let wall = self.now().wall;
+            let checked = self.store().read_with(claim, |c, claim| Box::pin(claim.check(c, wall))).await;
             if !matches!(checked, Ok(Ok(()))) {
                 self.withdraw_pick(&pick);
             }
@@ -68,7 +70,7 @@ impl Backend {
         Ok(Pick { choice, claim, load })
     }
 
-    /// Returns the kitchen that the order names, or else all kitchens.
+    /// Returns the kitchen that the order names, or else those near the guest.
     fn list_considered<'a>(
         &'a self,
         directory: &'a Directory,
@@ -78,10 +80,31 @@ impl Backend {
             Some(id) => vec![
                 directory.find(id, self.options(), self.now()).ok_or_else(|| PlaceError::UnknownKitchen(id.clone()))?,
             ],
-            None => directory.list(self.options(), self.now()).collect(),
+            None => self.list_at(directory, demand.body.place, demand.body.promise_ms),
         };
-        check_recipes(directory, &demand.body.items)?;
+        let is_offered = |item: &Item| kitchens.iter().any(|kitchen| kitchen.row.knows(&Id::from(&item.recipe)));
+        if !demand.body.items.iter().all(is_offered) {
+            check_recipes(directory, &demand.body.items)?;
+        }
+        if kitchens.is_empty() && demand.body.place.is_some() && directory.has_locations() {
+            return Err(PlaceError::OutOfReach);
+        }
         Ok(kitchens)
+    }
+
+    /// Returns the kitchens that may deliver to a place in time, or all kitchens if the place says nothing.
+    pub(super) fn list_at<'a>(
+        &'a self,
+        directory: &'a Directory,
+        place: Option<Place>,
+        promise_ms: Millis,
+    ) -> Vec<Listing<'a>> {
+        match place.filter(|_| directory.has_locations()) {
+            Some(guest) => {
+                directory.list_near(&guest, compute_reach_m(promise_ms, self.options()), self.options(), self.now())
+            }
+            None => directory.list(self.options(), self.now()).collect(),
+        }
     }
 }
 

@@ -94,7 +94,7 @@ impl Backend {
         );
         let (detail, wall) = (why.clone(), self.now().wall);
         self.store()
-            .write(move |c| Box::pin(async move { store::add_import_escalation(c, platform, &detail, wall).await }))
+            .write(move |c| Box::pin(async move { store::add_own_escalation(c, platform, &detail, wall).await }))
             .await?;
         Err(ImportRefusal::Unmapped(why))
     }

@@ -30,7 +30,7 @@ impl Backend {
             place.is_none_or(|place| delivers_to(kitchen, &place, PROMISE_MS, self.options()))
                 && (kitchen.is_working() || !kitchen.is_open_at(now.wall))
         };
-        merge_menus(directory.list(self.options(), now).filter(serves), now.wall)
+        merge_menus(self.list_at(&directory, place, PROMISE_MS).into_iter().filter(serves), now.wall)
     }
 }
 

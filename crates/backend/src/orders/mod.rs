@@ -1,5 +1,6 @@
 //! The backend's orders: their state machine, the choice of a kitchen, and the requests that place, change and cancel them.
 
+pub(crate) mod adopting;
 pub mod amendment;
 mod capacity;
 mod choosing;
@@ -15,6 +16,7 @@ pub mod offers;
 pub mod order;
 pub mod placing;
 mod reassigning;
+pub(crate) mod receipt;
 pub(crate) mod returns;
 pub mod routing;
 mod serving;

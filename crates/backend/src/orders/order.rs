@@ -224,7 +224,7 @@ impl Standing {
 }
 
 /// Returns the order state that corresponds to a kitchen's progress report, or None if the kitchen returned the order.
-fn state_of(progress: Progress) -> Option<State> {
+pub(super) fn state_of(progress: Progress) -> Option<State> {
     match progress {
         Progress::Accepted => Some(State::Accepted),
         Progress::Starting => Some(State::Starting),

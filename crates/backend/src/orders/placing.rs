@@ -7,7 +7,7 @@ use brigade_web::guest::Failure;
 use super::capacity::Claim;
 use super::explain::{Explanation, Other};
 use super::new_order::NewOrder;
-use super::order::{Input, State, Verdict, Why};
+use super::order::{Input, Standing, State, Verdict, Why};
 use super::routing::Choice;
 use super::serving::Demand;
 use crate::Backend;
@@ -131,6 +131,7 @@ impl Backend {
         for _ in 0..TRIES_MAX {
             // A concurrent request may have placed the same order.
             if let Some(row) = self.store().order(&id).await? {
+                let row = self.claim_orphan(row, &body, client).await?;
                 return Ok((self.check_retry(row, &body, client)?, false));
             }
             check_new_id(&id)?;
@@ -242,15 +243,14 @@ async fn insert_in(
         return Ok(None);
     }
     let cancellation = store::find_early_cancellation(connection, &new.client, &new.id, wall).await?;
-    if !store::insert_order(connection, &new, wall).await? {
+    let row = OrderRow::new(new.id, new.body, new.client, Standing::new(new.kitchen), wall);
+    let Some(row) = store::add_order(connection, row, "placed".to_owned(), new.why, wall).await? else {
         return Ok(None);
-    }
+    };
     store::add_audit(connection, &entry).await?;
-    if let Some(reason) = cancellation {
-        let note = Note::of_ending("cancelled before it arrived", &reason, None);
-        decide_in(connection, new.id.clone(), None, Input::Cancel, note, wall).await?;
-    }
-    store::order_in(connection, &new.id).await
+    let Some(reason) = cancellation else { return Ok(Some(row)) };
+    let note = Note::of_ending("cancelled before it arrived", &reason, None);
+    Ok(decide_in(connection, row.id, None, Input::Cancel, note, wall).await?.map(|(_, after, _)| after))
 }
 
 /// Returns true if there is no claim, or if the kitchen still has the stock and the room for it.
@@ -290,7 +290,7 @@ async fn decide_in(
             }
             if let Some(failure) = failure {
                 let last = row.standing.kitchen.clone().or_else(|| row.returned_by.clone());
-                store::save_failure(connection, &id, failure, &last).await?;
+                store::save_failure(connection, &id, Some(failure), &last).await?;
             }
             let after = OrderRow { failure, ..changed(row.clone(), change, wall) };
             return Ok(Some((row, after, Verdict::Change(standing))));

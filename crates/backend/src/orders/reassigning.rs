@@ -24,6 +24,10 @@ impl Backend {
         if self.is_past_hope(&row) {
             return self.give_up(&row, None, Failure::NoKitchen, "no kitchen could take it in time").await;
         }
+        // An order that was adopted without its items waits for its shop to send it again.
+        if row.body.items.is_empty() {
+            return Ok(());
+        }
         let avoided = row.returned_by.as_ref().filter(|_| waited_ms < REOFFER_MS);
         let found = match self.find_kitchen(Demand { avoided, ..Demand::of(&row) }).await {
             Err(PlaceError::Refused) => Err(self.find_cause_of_refusal(&row).await),
@@ -62,7 +66,7 @@ impl Backend {
         if self.is_past_hope(row) {
             return self.give_up(row, expected, Failure::NoKitchen, &format!("kitchen {from} can't be reached")).await;
         }
-        if self.awaits_opening(row, from) {
+        if self.awaits_opening(row, from) || row.body.items.is_empty() {
             return Ok(());
         }
         let demand = Demand { avoided: Some(from), needs_contact: true, ..Demand::of(row) };

@@ -120,9 +120,12 @@ pub(super) fn delivers_to(kitchen: &Listing<'_>, guest: &Place, promise_ms: Mill
     if let Some(area) = &kitchen.profile.area {
         return area.contains(own, guest);
     }
+    own.metres_to(guest) <= compute_reach_m(promise_ms, options)
+}
+
+pub(super) fn compute_reach_m(promise_ms: Millis, options: &Options) -> u64 {
     let travel_ms = promise_ms.max(PROMISE_MS).saturating_add(options.late_ms_max);
-    let reach_m = travel_ms.saturating_mul(1_000).checked_div(options.travel_ms_per_km).unwrap_or(REACH_M_MAX);
-    own.metres_to(guest) <= reach_m.min(REACH_M_MAX)
+    travel_ms.saturating_mul(1_000).checked_div(options.travel_ms_per_km).unwrap_or(REACH_M_MAX).min(REACH_M_MAX)
 }
 
 pub(super) fn check_hours(demand: &Demand<'_>, kitchen: &Listing<'_>, wall: u64) -> Result<(), Exclusion> {

@@ -1,11 +1,12 @@
 //! The audit log. A change and its record are written in the same transaction. Records are never deleted, so a flood of requests can't push
 //! out older records.
 
-use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
+use sqlx::{AnyConnection, AssertSqlSafe};
 
 use brigade_net::clock::wall_ms;
 
+use super::selection::select_range;
 use super::{Error, Role, Store, int, number, text};
 use crate::input::make_printable;
 
@@ -64,15 +65,40 @@ pub struct AuditFilter {
     pub limit: u64,
 }
 
+impl AuditFilter {
+    /// The period becomes a range of sequence numbers, with a minute to spare for the clocks of different instances.
+    fn write_query(&self) -> String {
+        let after = "COALESCE((SELECT seq FROM audit WHERE wall < $4 - 60000 ORDER BY wall DESC LIMIT 1), 0)";
+        let before = "COALESCE((SELECT seq FROM (SELECT seq FROM audit WHERE wall > $8 ORDER BY wall LIMIT 1) AS later WHERE seq < $6), $6)";
+        let outcome = self
+            .is_refused
+            .map_or("", |is_refused| if is_refused { "refusal <> '' AND " } else { "refusal = '' AND " });
+        let select = |column: &str, condition: &str| {
+            let filters =
+                [("object", "$3", &*self.object), (column, "$1", &self.actor), ("action", "$2", &self.action)];
+            let range = select_range(&filters, (after, before), "DESC");
+            format!(
+                "SELECT * FROM (SELECT * FROM audit WHERE {condition}{outcome}wall + 0 >= $4 AND wall + 0 < $5 AND {range} LIMIT $7) AS part"
+            )
+        };
+        match self.actor.is_empty() {
+            true => format!("{} ORDER BY seq DESC", select("name", "")),
+            false => format!(
+                "{} UNION ALL {} ORDER BY seq DESC LIMIT $7",
+                select("name", ""),
+                select("actor", "actor <> name AND ")
+            ),
+        }
+    }
+}
+
 impl Store {
     /// Returns one page of records, newest first.
     pub async fn audit(&self, filter: &AuditFilter) -> Result<Vec<AuditRow>, Error> {
-        let sql = "SELECT * FROM audit WHERE ($1 = '' OR name = $1 OR actor = $1) AND ($2 = '' OR action = $2) \
-                   AND ($3 = '' OR object = $3) AND ($4 < 0 OR ($4 = 1) = (refusal <> '')) \
-                   AND wall >= $5 AND wall < $6 AND seq < $7 ORDER BY seq DESC LIMIT $8";
-        let query = sqlx::query(sql).bind(&filter.actor).bind(&filter.action).bind(&filter.object);
-        let query = query.bind(filter.is_refused.map_or(-1, i64::from));
-        let numbers = [filter.wall.start, filter.wall.end, filter.before, filter.limit];
+        let query = sqlx::query(AssertSqlSafe(filter.write_query()));
+        let query = query.bind(&filter.actor).bind(&filter.action).bind(&filter.object);
+        let numbers =
+            [filter.wall.start, filter.wall.end, filter.before, filter.limit, filter.wall.end.saturating_add(60_000)];
         let query = numbers.into_iter().fold(query, |query, number| query.bind(int(number)));
         query.fetch_all(&self.read).await?.iter().map(record_of).collect()
     }

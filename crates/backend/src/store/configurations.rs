@@ -38,7 +38,7 @@ fn configuration_of(row: &AnyRow) -> Result<StoredConfiguration, Error> {
 impl Store {
     /// Returns the document for one kitchen, or for all kitchens if `kitchen` is empty.
     pub async fn configuration(&self, kitchen: &str) -> Result<StoredConfiguration, Error> {
-        configuration_in(&mut *self.read.acquire().await?, kitchen).await
+        self.read_with(kitchen, |c, kitchen| Box::pin(configuration_in(c, kitchen))).await
     }
 
     /// Returns all documents by kitchen ID. The key is `""` for the global document.
@@ -49,7 +49,13 @@ impl Store {
 
     /// Returns the kitchen ID and version of each document. The kitchen ID is `""` for the global document, and `@NAME` for a group.
     pub async fn configuration_versions(&self) -> Result<Vec<(String, u64)>, Error> {
-        let rows = sqlx::query("SELECT kitchen, version FROM configurations").fetch_all(&self.read).await?;
+        self.versions_from(0).await
+    }
+
+    /// Like `configuration_versions`, but omits versions below `lowest`.
+    pub(crate) async fn versions_from(&self, lowest: u64) -> Result<Vec<(String, u64)>, Error> {
+        let query = sqlx::query("SELECT kitchen, version FROM configurations WHERE version >= $1 ORDER BY version");
+        let rows = query.bind(int(lowest)).fetch_all(&self.read).await?;
         rows.iter().map(|row| Ok((text(row, "kitchen")?, number(row, "version")?))).collect()
     }
 
@@ -89,8 +95,15 @@ pub(crate) async fn configuration_in(
 pub(crate) async fn lock_configurations(connection: &mut AnyConnection) -> Result<u64, Error> {
     // Every writer locks the global row, so two documents never get the same version.
     sqlx::query("UPDATE configurations SET version = version WHERE kitchen = ''").execute(&mut *connection).await?;
-    let sql = "SELECT CAST(MAX(version) AS BIGINT) AS newest FROM configurations";
-    Ok(number(&sqlx::query(sql).fetch_one(connection).await?, "newest")? + 1)
+    Ok(find_newest_version(connection).await? + 1)
+}
+
+/// Returns the highest version that a kitchen may have received.
+pub(super) async fn find_newest_version(connection: &mut AnyConnection) -> Result<u64, Error> {
+    let sql =
+        "SELECT (SELECT CAST(MAX(version) AS BIGINT) FROM configurations) AS newest, version_floor FROM backend_state";
+    let row = sqlx::query(sql).fetch_one(connection).await?;
+    Ok(number(&row, "newest")?.max(number(&row, "version_floor")?))
 }
 
 /// Stores a document, and notifies other instances. The caller must hold the lock.

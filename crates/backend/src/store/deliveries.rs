@@ -3,18 +3,16 @@
 //! Any backend instance can send messages. To claim a message, an instance postpones the message's next delivery attempt, so that other
 //! instances skip the message. If the claiming instance dies, another instance sends the message once it is due again.
 
-use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
+use sqlx::{AnyConnection, AssertSqlSafe};
 
 use brigade_net::clock::wall_ms;
-use brigade_protocol::Id;
-use brigade_types::webhook::{Delivery, DeliveryState, Notice, SendResult};
+use brigade_types::webhook::{Delivery, DeliveryState, SendResult};
 use brigade_web::webhook::api::DeliveryQuery;
 use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue};
 
 use super::webhooks::webhook_of;
-use super::{AuditEntry, Change, Error, Store, add_audit, int, json, number, text, to_json};
-use crate::orders::new_order::NewOrder;
+use super::{AuditEntry, Error, Store, add_audit, int, json, number, text, to_json};
 
 /// Duration of a claim: twice the timeout for a delivery attempt.
 const CLAIM_MS: u64 = 30_000;
@@ -31,32 +29,6 @@ fn delivery_of(row: &AnyRow) -> Result<Delivery, Error> {
         due_at: number(row, "due_wall")?,
         last: json(&text(row, "result")?, "a delivery's result")?,
     })
-}
-
-/// Queues a status update for each webhook that is allowed to see the order. The caller must have locked the order's row, so that
-/// deliveries are numbered in sequence.
-pub(super) async fn queue_deliveries(
-    connection: &mut AnyConnection,
-    order: &Id,
-    body: &NewOrder,
-    client: &str,
-    change: &Change,
-    wall: u64,
-) -> Result<(), Error> {
-    let notice = Notice {
-        order: order.to_string(),
-        status: change.standing.state.to_string(),
-        wall,
-        reason: change.reason.clone().filter(|reason| !reason.is_empty()),
-        kitchen: change.standing.kitchen.as_ref().map(Id::to_string),
-        display_number: body.display_number.clone(),
-        reference: body.reference.clone(),
-    };
-    let sql = "INSERT INTO deliveries (webhook, shop, order_id, notice, queued_wall) \
-               SELECT id, shop, $1, $2, $4 FROM webhooks WHERE shop IN ('', $3)";
-    let query = sqlx::query(sql).bind(order.as_str()).bind(to_json(&notice)).bind(client);
-    query.bind(int(wall)).execute(connection).await?;
-    Ok(())
 }
 
 /// Requeues one delivery, or all pending and failed deliveries. Returns false if the delivery number is unknown.
@@ -103,9 +75,17 @@ impl Store {
         filter: &DeliveryQuery,
         limit: usize,
     ) -> Result<Vec<Delivery>, Error> {
-        let sql = "SELECT * FROM deliveries WHERE webhook = $1 AND $2 IN ('', state) AND $3 IN ('', order_id) AND seq < $4 \
-                   ORDER BY seq DESC LIMIT $5";
-        let query = sqlx::query(sql).bind(id).bind(filter.state.map_or("", DeliveryState::as_str));
+        // One query per state lets the database read an index in order.
+        let order = if filter.order.is_some() { "order_id = $3" } else { "$3 = ''" };
+        let select = |state: DeliveryState| {
+            let state = state.as_str();
+            format!(
+                "SELECT * FROM (SELECT * FROM deliveries WHERE webhook = $1 AND state = '{state}' AND $2 IN ('', '{state}') AND {order} \
+                 AND seq < $4 ORDER BY seq DESC LIMIT $5) AS part"
+            )
+        };
+        let sql = format!("{} ORDER BY seq DESC LIMIT $5", DeliveryState::ALL.map(select).join(" UNION ALL "));
+        let query = sqlx::query(AssertSqlSafe(sql)).bind(id).bind(filter.state.map_or("", DeliveryState::as_str));
         let query = query.bind(filter.order.as_ref().map_or("", |order| order.as_str()));
         let query = query.bind(filter.before.map_or(i64::MAX, int)).bind(int(limit as u64));
         query.fetch_all(&self.read).await?.iter().map(delivery_of).collect()

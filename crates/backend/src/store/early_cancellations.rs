@@ -42,7 +42,7 @@ pub async fn find_early_cancellation(
 /// Locks an order ID, so that an order and its cancellation can't be stored concurrently. Otherwise, each transaction could miss the
 /// other's write. SQLite needs no lock, because it has only one writer.
 async fn lock_order_id(connection: &mut AnyConnection, order: &Id) -> Result<(), Error> {
-    if connection.backend_name() == "PostgreSQL" {
+    if super::is_postgres(connection) {
         let sql = "SELECT 1 AS one FROM pg_advisory_xact_lock(hashtext($1))";
         sqlx::query(sql).bind(order.as_str()).execute(connection).await?;
     }

@@ -30,6 +30,11 @@ pub enum Error {
 }
 
 impl Error {
+    /// Returns the message together with its cause.
+    pub(crate) fn explain(&self) -> String {
+        std::error::Error::source(self).map_or_else(|| self.to_string(), |cause| format!("{self}: {cause}"))
+    }
+
     pub(super) fn open(error: sqlx::Error) -> Self {
         Self::Open(error)
     }

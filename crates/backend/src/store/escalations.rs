@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
+use sqlx::{AnyConnection, AssertSqlSafe};
 
 use brigade_protocol::Id;
 
 use super::orders::word;
 use super::{AuditEntry, Error, Store, add_audit, id, int, number, text};
 
-/// The `kitchen` of an escalation about imports. It has the form of an ID, because the previous release reads these rows too.
+/// The `kitchen` of the backend's own escalations. It has the form of an ID, because the previous release reads these rows too.
 pub(crate) const IMPORTS: &str = ":imports";
 /// Maximum number of open escalations about imports, so that a client can't fill the table with made-up locations.
 const OPEN_IMPORTS_MAX: u64 = 100;
@@ -31,7 +31,7 @@ pub struct Escalation {
     pub wall: u64,
     /// Name of the person who acknowledged the escalation; empty if open.
     pub acknowledged_by: String,
-    /// Why imports were refused, and what to do. Empty for a device.
+    /// The backend's own problem, and what to do. Empty for a device.
     pub detail: String,
 }
 
@@ -69,10 +69,25 @@ impl Store {
         filter: &EscalationFilter,
         limit: u32,
     ) -> Result<Vec<Escalation>, Error> {
-        let sql = "SELECT * FROM escalations WHERE seq IN (SELECT seq FROM escalations WHERE ($2 = '' OR kitchen = $2) \
-                   AND ($3 = '' OR kitchen IN (SELECT kitchen FROM memberships WHERE name = $3)) AND ($4 = 0 OR acknowledged_by = '') \
-                   ORDER BY ROW_NUMBER() OVER (PARTITION BY kitchen ORDER BY seq DESC), seq DESC LIMIT $1) ORDER BY seq DESC";
-        let query = sqlx::query(sql).bind(i64::from(limit)).bind(word(&filter.kitchen)).bind(word(&filter.group));
+        // Acknowledged escalations are never deleted, so the list of all kitchens considers only the latest of them.
+        let considered = match filter.kitchen {
+            Some(_) => {
+                "SELECT * FROM escalations WHERE kitchen = $2 AND ($4 = 0 OR acknowledged_by = '') ORDER BY seq DESC LIMIT $1"
+            }
+            None => {
+                "SELECT * FROM escalations WHERE acknowledged_by = '' AND $2 = '' \
+                 UNION SELECT * FROM (SELECT * FROM escalations WHERE $4 = 0 ORDER BY seq DESC LIMIT 1000) AS latest"
+            }
+        };
+        let sql = format!(
+            "SELECT * FROM (SELECT * FROM ({considered}) AS considered \
+             WHERE $3 = '' OR kitchen IN (SELECT kitchen FROM memberships WHERE name = $3) \
+             ORDER BY ROW_NUMBER() OVER (PARTITION BY kitchen ORDER BY seq DESC), seq DESC LIMIT $1) AS shared ORDER BY seq DESC"
+        );
+        let query = sqlx::query(AssertSqlSafe(sql))
+            .bind(i64::from(limit))
+            .bind(word(&filter.kitchen))
+            .bind(word(&filter.group));
         query.bind(i64::from(filter.is_open_only)).fetch_all(&self.read).await?.iter().map(escalation_of).collect()
     }
 
@@ -89,10 +104,10 @@ impl Store {
     }
 }
 
-/// Records a refused import. If an escalation with the same text is still open, only its count grows.
-pub(crate) async fn add_import_escalation(
+/// Records a problem of the backend itself, such as a refused import. If an escalation with the same text is still open, only its count grows.
+pub(crate) async fn add_own_escalation(
     connection: &mut AnyConnection,
-    platform: &str,
+    source: &str,
     detail: &str,
     wall: u64,
 ) -> Result<(), Error> {
@@ -104,7 +119,7 @@ pub(crate) async fn add_import_escalation(
     }
     let sql = "INSERT INTO escalations (wall, kitchen, detail, device, failures, within_ms, acknowledged_by, acknowledged_wall) \
                SELECT $1, $2, $3, $4, 1, 0, '', 0 WHERE (SELECT COUNT(*) FROM escalations WHERE acknowledged_by = '' AND kitchen = $2) < $5";
-    let query = sqlx::query(sql).bind(int(wall)).bind(IMPORTS).bind(detail).bind(platform);
+    let query = sqlx::query(sql).bind(int(wall)).bind(IMPORTS).bind(detail).bind(source);
     query.bind(int(OPEN_IMPORTS_MAX)).execute(connection).await?;
     Ok(())
 }

@@ -6,9 +6,9 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use sqlx::AnyPool;
 use sqlx::any::AnyConnectOptions;
 use sqlx::sqlite::SqliteConnectOptions;
+use sqlx::{AnyConnection, Connection};
 
 use brigade_net::files::{self, PRIVATE};
 
@@ -31,24 +31,27 @@ pub(super) fn make_private(url: &str) -> Result<(), sqlx::Error> {
     Ok(())
 }
 
-fn find_path(url: &str) -> Result<PathBuf, sqlx::Error> {
+pub(super) fn find_path(url: &str) -> Result<PathBuf, sqlx::Error> {
     Ok(SqliteConnectOptions::try_from(&url.parse::<AnyConnectOptions>()?)?.get_filename().to_owned())
 }
 
 /// Copies the database to `FILE.schema-N.backup`. An older release can't open the database after a migration, but it can open this copy.
-pub(super) async fn back_up(pool: &AnyPool, url: &str, schema: usize) -> Result<(), Error> {
+pub(super) async fn back_up(url: &str, schema: usize) -> Result<(), Error> {
     let path = find_path(url).map_err(Error::open)?.with_added_extension(format!("schema-{schema}.backup"));
-    copy_database(pool, &path).await.map_err(|source| Error::Backup { path: path.clone(), source })?;
+    copy_database(url, &path).await.map_err(|source| Error::Backup { path: path.clone(), source })?;
     let path = path.display();
     tracing::info!(%path, "Copied the database to {path} before upgrading it from schema {schema}");
     Ok(())
 }
 
-async fn copy_database(pool: &AnyPool, path: &Path) -> Result<(), sqlx::Error> {
+/// Writes a consistent copy of the database at `url`, while others may be writing to it.
+pub(super) async fn copy_database(url: &str, path: &Path) -> Result<(), sqlx::Error> {
+    let mut source = AnyConnection::connect(url).await?;
     let partial = path.with_added_extension("partial");
     // SQLite accepts an empty file as the target, and keeps its mode.
     let file = OpenOptions::new().write(true).create(true).truncate(true).mode(PRIVATE).open(&partial)?;
-    let copied = sqlx::query("VACUUM INTO $1").bind(partial.to_string_lossy().into_owned()).execute(pool).await;
+    let copied = sqlx::query("VACUUM INTO $1").bind(partial.to_string_lossy().into_owned()).execute(&mut source).await;
+    source.close().await?;
     copied.inspect_err(|_| drop(fs::remove_file(&partial)))?;
     file.sync_all()?;
     Ok(files::rename(&partial, path)?)

@@ -6,9 +6,9 @@ use sqlx::any::AnyRow;
 use crate::orders::explain::Explanation;
 use crate::orders::order::State;
 use brigade_protocol::Id;
+use brigade_protocol::exchange::Held;
 
-use super::orders::{Change, word};
-use super::{Error, Store, int, json, maybe_id, number, text, to_json};
+use super::{Error, Store, int, json, maybe_id, number, text};
 
 /// A row of an order's history.
 #[derive(Clone, Debug)]
@@ -51,19 +51,9 @@ fn history_of(row: &AnyRow) -> Result<HistoryRow, Error> {
     })
 }
 
-pub(super) async fn add_history(
-    connection: &mut AnyConnection,
-    order: &Id,
-    revision: u64,
-    change: &Change,
-    wall: u64,
-) -> Result<(), Error> {
-    let sql = "INSERT INTO history (order_id, revision, wall, state, kitchen, assignment, what, why) \
-               VALUES ($1, $2, $3, $4, $5, $6, $7, $8)";
-    let why = change.why.as_ref().map(to_json).unwrap_or_default();
-    let query = sqlx::query(sql).bind(order.as_str()).bind(int(revision)).bind(int(wall));
-    let query = query.bind(change.standing.state.as_str()).bind(word(&change.standing.kitchen));
-    let query = query.bind(int(change.standing.assignment)).bind(&change.what).bind(why);
-    query.execute(connection).await?;
-    Ok(())
+/// Returns true if the order has ever been assigned to this kitchen under this number.
+pub(crate) async fn knows_assignment(connection: &mut AnyConnection, kitchen: &Id, held: &Held) -> Result<bool, Error> {
+    let sql = "SELECT revision FROM history WHERE order_id = $1 AND kitchen = $2 AND assignment = $3 LIMIT 1";
+    let query = sqlx::query(sql).bind(held.order.as_str()).bind(kitchen.as_str()).bind(int(held.assignment));
+    Ok(query.fetch_optional(connection).await?.is_some())
 }

@@ -14,6 +14,8 @@ pub use brigade_api::backend::kitchen::Mode;
 /// Sentinel value for an unknown location. No valid coordinate is this large.
 const UNKNOWN_COORDINATE_E6: i64 = 200_000_000;
 
+const PAGE_ROWS: usize = 500;
+
 /// Registration of a kitchen, as entered by an operator.
 #[derive(Clone, PartialEq)]
 pub struct Registration {
@@ -40,12 +42,12 @@ impl std::fmt::Debug for Registration {
 #[derive(Clone, Debug)]
 pub struct KitchenRow {
     pub registration: Registration,
-    /// Incremented by every exchange.
+    /// Incremented by every exchange that is stored.
     pub beat: u64,
     /// Longest lease ever granted to the kitchen, in milliseconds.
     pub lease_ms: u64,
     /// Change counter, used to detect a stale cached row. Incremented when the kitchen is registered, updated or retired, and when
-    /// `report`, `menu`, `configuration` or `configuration_refused` changes.
+    /// its state, menu, hours or configuration changes.
     pub stamp: u64,
     /// ID of the kitchen's current outcome series. Sequence numbers are scoped to a series.
     pub series: String,
@@ -67,13 +69,15 @@ pub struct KitchenRow {
     pub(crate) profile_revision: u64,
     /// The last day for which the kitchen's counters were recorded, in days since 1970.
     pub(crate) tallied_day: u64,
+    /// ID of the report's catalogue. Empty if the kitchen must send full reports.
+    pub(crate) catalogue: String,
 }
 
 /// The part of a kitchen's row that the `keeper` task reads every second.
 #[derive(Clone, Debug)]
 pub struct Beat {
     pub id: Id,
-    /// Incremented by every exchange.
+    /// Incremented by every exchange that is stored.
     pub beat: u64,
     /// Longest lease ever granted to the kitchen, in milliseconds.
     pub lease_ms: u64,
@@ -97,8 +101,19 @@ pub fn place_of(lat_e6: i64, lon_e6: i64) -> Option<Place> {
     (lat_e6 != UNKNOWN_COORDINATE_E6).then(|| Place { lat: lat_e6 as f64 / 1e6, lon: lon_e6 as f64 / 1e6 })
 }
 
+fn report_of(row: &AnyRow) -> Result<Option<Report>, Error> {
+    let (report, update) = (text(row, "report")?, text(row, "report_update")?);
+    if report.is_empty() {
+        return Ok(None);
+    }
+    let mut report: Report = json(&report, "a kitchen's report")?;
+    if !update.is_empty() {
+        report.apply_update(json(&update, "a kitchen's update")?);
+    }
+    Ok(Some(report))
+}
+
 fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
-    let report = text(row, "report")?;
     let e6 = |column| sqlx::Row::try_get::<i64, _>(row, column);
     let registration = Registration {
         id: id(&text(row, "id")?)?,
@@ -116,7 +131,8 @@ fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
         series: text(row, "series")?,
         cursor: number(row, "cursor")?,
         logs_cursor: number(row, "logs_cursor")?,
-        report: if report.is_empty() { None } else { Some(json(&report, "a kitchen's report")?) },
+        report: report_of(row)?,
+        catalogue: text(row, "catalogue")?,
         menu: json(&text(row, "menu")?, "a kitchen's menu")?,
         contact_wall: number(row, "contact_wall")?,
         configuration: number(row, "configuration")?,
@@ -129,13 +145,28 @@ fn kitchen_of(row: &AnyRow) -> Result<KitchenRow, Error> {
 impl Store {
     /// Returns all kitchens that are not retired.
     pub async fn kitchens(&self) -> Result<Vec<KitchenRow>, Error> {
-        let rows = sqlx::query("SELECT * FROM kitchens WHERE retired = 0 ORDER BY id").fetch_all(&self.read).await?;
-        rows.iter().map(kitchen_of).collect()
+        // Reports are large, so they are read in pages.
+        let (sql, mut all) =
+            ("SELECT * FROM kitchens WHERE id > $1 AND retired = 0 ORDER BY id LIMIT $2", Vec::<KitchenRow>::new());
+        loop {
+            let after = all.last().map_or("", |row| row.registration.id.as_str());
+            let rows = sqlx::query(sql).bind(after).bind(PAGE_ROWS as i64).fetch_all(&self.read).await?;
+            all.extend(rows.iter().map(kitchen_of).collect::<Result<Vec<_>, _>>()?);
+            if rows.len() < PAGE_ROWS {
+                return Ok(all);
+            }
+        }
     }
 
     /// Returns one kitchen, unless it is retired.
     pub async fn kitchen(&self, kitchen: &Id) -> Result<Option<KitchenRow>, Error> {
-        kitchen_in(&mut *self.read.acquire().await?, kitchen).await
+        self.read_with(kitchen, |c, kitchen| Box::pin(kitchen_in(c, kitchen))).await
+    }
+
+    /// Returns the time of the last stored exchange with any kitchen, or 0.
+    pub(crate) async fn last_contact_wall(&self) -> Result<u64, Error> {
+        let sql = "SELECT CAST(COALESCE(MAX(contact_wall), 0) AS BIGINT) AS wall FROM kitchens WHERE retired = 0";
+        number(&sqlx::query(sql).fetch_one(&self.read).await?, "wall")
     }
 
     /// Returns the exchange counters of all kitchens, including retired ones.
@@ -178,8 +209,7 @@ pub(crate) async fn rename_kitchen(connection: &mut AnyConnection, new: &Registr
 
 /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new or had been retired.
 ///
-/// An existing kitchen keeps its report and its orders, but its next request starts a new series of outcomes. Registering a kitchen again
-/// therefore resynchronizes it with the backend after either of them has been restored from a backup.
+/// An existing kitchen keeps its report and its orders, but its next request starts a new series of outcomes.
 pub async fn put_kitchen(connection: &mut AnyConnection, new: &Registration) -> Result<bool, Error> {
     let known = sqlx::query("SELECT retired FROM kitchens WHERE id = $1").bind(new.id.as_str());
     let known = known.fetch_optional(&mut *connection).await?;
@@ -202,24 +232,17 @@ pub async fn retire_kitchen(connection: &mut AnyConnection, kitchen: &Id) -> Res
     Ok(sqlx::query(sql).bind(kitchen.as_str()).execute(connection).await?.rows_affected() == 1)
 }
 
-/// Increments the kitchen's exchange counter and returns the kitchen's row, which stays locked until the transaction ends. Every exchange
-/// begins with this call. A concurrent transaction that tries to reassign the kitchen's orders will see that the counter has changed, and
-/// will give up.
+/// Increments the kitchen's exchange counter and returns the kitchen's row, which stays locked until the transaction ends.
 pub async fn increment_beat(
     connection: &mut AnyConnection,
     kitchen: &Id,
     lease_ms: u64,
     wall: u64,
 ) -> Result<Option<KitchenRow>, Error> {
-    // Never shorten the recorded lease, because the response that granted a longer one may still be on its way to the kitchen.
-    let sql = "UPDATE kitchens SET beat = beat + 1, lease_ms = CASE WHEN lease_ms < $1 THEN $1 ELSE lease_ms END, contact_wall = $2 \
-               WHERE id = $3 AND retired = 0";
-    let query = sqlx::query(sql).bind(int(lease_ms)).bind(int(wall)).bind(kitchen.as_str());
-    if query.execute(&mut *connection).await?.rows_affected() == 0 {
+    if super::open_ledger(connection, kitchen, lease_ms, wall).await?.is_none() {
         return Ok(None);
     }
-    let row = sqlx::query("SELECT * FROM kitchens WHERE id = $1").bind(kitchen.as_str()).fetch_one(connection).await?;
-    kitchen_of(&row).map(Some)
+    kitchen_in(connection, kitchen).await
 }
 
 /// Locks the kitchen's row if the exchange counter is still `beat`. Returns false if the kitchen has made contact since.
@@ -232,7 +255,7 @@ pub async fn lock_at_beat(connection: &mut AnyConnection, kitchen: &Id, beat: u6
 /// Stores the results of an exchange: cursors, report and configuration. The row is already locked by `increment_beat`.
 pub async fn save_kitchen(connection: &mut AnyConnection, row: &KitchenRow) -> Result<(), Error> {
     let sql = "UPDATE kitchens SET stamp = $1, series = $2, cursor = $3, logs_cursor = $4, report = $5, menu = $6, \
-               configuration = $7, configuration_refused = $8 WHERE id = $9";
+               configuration = $7, configuration_refused = $8, catalogue = '', report_update = '' WHERE id = $9";
     let report = row.report.as_ref().map(to_json).unwrap_or_default();
     let query =
         sqlx::query(sql).bind(int(row.stamp)).bind(&row.series).bind(int(row.cursor)).bind(int(row.logs_cursor));

@@ -7,6 +7,7 @@ use sqlx::{AnyConnection, AssertSqlSafe};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::LogLine;
 
+use super::selection::select_range;
 use super::{Error, Store, id, int, number, text};
 
 /// Filter for log lines, which are returned oldest first.
@@ -60,13 +61,12 @@ fn line_of(row: &AnyRow) -> Result<StoredLine, Error> {
 impl Store {
     /// Returns log lines, oldest first.
     pub async fn logs(&self, filter: &LogFilter) -> Result<Vec<StoredLine>, Error> {
-        // The condition is chosen here, because an OR in the SQL would keep the database from using its index on the kitchen.
-        let kitchen = if filter.kitchen.is_empty() { "$2 = ''" } else { "kitchen = $2" };
-        let direction = if filter.latest { "DESC" } else { "ASC" };
-        let sql = format!(
-            "SELECT * FROM logs WHERE seq > $1 AND {kitchen} AND ($3 = '' OR order_id = $3) AND ($4 = '' OR device = $4) \
-             ORDER BY seq {direction} LIMIT $5"
-        );
+        let filters =
+            [("order_id", "$3", &*filter.order), ("kitchen", "$2", &filter.kitchen), ("device", "$4", &filter.device)];
+        let range = select_range(&filters, ("$1", &i64::MAX.to_string()), if filter.latest { "DESC" } else { "ASC" });
+        // The index of devices leaves out the other lines.
+        let has_device = if filter.device.is_empty() { "" } else { "device <> '' AND " };
+        let sql = format!("SELECT * FROM logs WHERE {has_device}{range} LIMIT $5");
         let query = sqlx::query(AssertSqlSafe(sql)).bind(int(filter.after)).bind(&filter.kitchen).bind(&filter.order);
         let query = query.bind(&filter.device).bind(i64::from(filter.limit.unwrap_or(100)));
         let mut lines = query.fetch_all(&self.read).await?.iter().map(line_of).collect::<Result<Vec<_>, _>>()?;
@@ -85,6 +85,17 @@ pub async fn add_logs(
     wall: u64,
 ) -> Result<(), Error> {
     let lines: Vec<&LogLine> = lines.collect();
+    if super::is_postgres(connection) && !lines.is_empty() {
+        // One statement serves any number of lines, so each connection prepares it only once.
+        let sql = "INSERT INTO logs (kitchen, received_wall, position, wall, event, order_id, device, line) \
+                   SELECT $1, $2, index, wall, event, COALESCE(\"order\", ''), COALESCE(device, ''), text FROM json_to_recordset(CAST($3 AS json)) \
+                   AS line (index BIGINT, wall BIGINT, event TEXT, \"order\" TEXT, device TEXT, text TEXT)";
+        let clamp =
+            |line: &&LogLine| LogLine { index: int(line.index) as u64, wall: int(line.wall) as u64, ..(*line).clone() };
+        let lines = super::to_json(&lines.iter().map(clamp).collect::<Vec<_>>());
+        sqlx::query(sql).bind(kitchen.as_str()).bind(int(wall)).bind(lines).execute(connection).await?;
+        return Ok(());
+    }
     for chunk in lines.chunks(LINES) {
         let one = |n: usize| {
             let numbers: Vec<String> = (1..=8).map(|i| format!("${}", n * 8 + i)).collect();

@@ -1,29 +1,35 @@
 //! Brings the database's schema up to date.
 
 use sqlx::migrate::{Migration, MigrationType, Migrator};
-use sqlx::{AnyPool, AssertSqlSafe, SqlSafeStr};
+use sqlx::{AnyConnection, AnyPool, AssertSqlSafe, SqlSafeStr};
 
 use super::Error;
 use super::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 5] = [
+const MIGRATIONS: [(&str, &str); 6] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
     ("webhooks", include_str!("webhooks.sql")),
     ("areas, groups and rollouts", include_str!("chain.sql")),
+    ("recovery, retention and scale", include_str!("scale.sql")),
 ];
 
 /// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.
 const DELETE_OPERATORS: &str = "DELETE FROM tokens WHERE role = 'operator' AND name = 'operator';";
 
-/// Applies the missing migrations. `serial` is the database's column type for a key that counts up.
-pub(super) async fn migrate(pool: &AnyPool, serial: &str) -> Result<(), Error> {
-    let migrations = (1..)
-        .zip(MIGRATIONS)
-        .map(|(version, (name, sql))| build_migration(version, name, &sql.replace("{serial}", serial)));
-    Migrator::with_migrations(migrations.collect::<Vec<_>>()).run(pool).await.map_err(Error::Migrate)
+/// Applies the missing migrations. The caller keeps other instances from migrating at the same time.
+pub(super) async fn migrate(connection: &mut AnyConnection) -> Result<(), Error> {
+    let (serial, counting) = match super::is_postgres(connection) {
+        true => ("BIGSERIAL PRIMARY KEY", include_str!("counting_postgres.sql")),
+        false => ("INTEGER PRIMARY KEY AUTOINCREMENT", include_str!("counting_sqlite.sql")),
+    };
+    let translate = |sql: &str| sql.replace("{serial}", serial).replace("{counting}", counting);
+    let migrations =
+        (1..).zip(MIGRATIONS).map(|(version, (name, sql))| build_migration(version, name, &translate(sql)));
+    let mut migrator = Migrator::with_migrations(migrations.collect::<Vec<_>>());
+    migrator.set_locking(false).run_direct(None, connection, false).await.map_err(Error::Migrate)
 }
 
 /// Builds a migration with the checksum of its released text, which existing databases have recorded.

@@ -4,6 +4,9 @@
 //! compare-and-set on revision numbers, and a lock on the kitchen's row. This module makes no decisions about orders.
 
 mod audit;
+mod backlog;
+mod backup;
+mod bulletins;
 mod changes;
 mod claims;
 mod configurations;
@@ -14,23 +17,37 @@ mod escalations;
 mod file;
 mod history;
 mod kitchens;
+mod ledger;
 mod logs;
 mod migrations;
+mod order_lists;
 mod orders;
+mod pool;
+mod postgres;
 mod profiles;
+mod recovery;
+mod retention;
+mod revisions;
 mod rollouts;
+mod selection;
 mod tallies;
 mod tokens;
 mod webhooks;
 mod writer;
+
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use sqlx::any::{AnyPoolOptions, AnyRow};
 use sqlx::{AnyConnection, AnyPool, Executor, Row};
 
 use super::options::Options;
+use backlog::Backlog;
+use pool::Pool;
+use postgres::Postgres;
 
 pub use audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
+pub use backup::{BackupError, back_up, restore};
 pub use changes::{REVOCATION, prune_changes};
 pub use claims::{Claim, claim, renew_claims};
 pub use configurations::{StoredConfiguration, put_configuration};
@@ -43,31 +60,45 @@ pub use kitchens::{
     Beat, KitchenRow, Mode, Registration, increment_beat, lock_at_beat, put_kitchen, retire_kitchen, save_kitchen,
 };
 pub use logs::{LogFilter, StoredLine, add_logs, prune_logs};
+pub use order_lists::OrderFilter;
 pub use orders::{
-    Change, NewOrder, OrderFilter, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order,
-    order_in,
+    Change, NewOrder, OrderRow, amend_order, change_order, insert_order, list_open_orders, lock_order, order_in,
 };
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in};
 pub use webhooks::{put_webhook, remove_webhook};
 
+pub(crate) use bulletins::{add_bulletin, prune_bulletins};
+pub(crate) use changes::{Anchor, CHANGES_MAX, Notification, RECOVERY, UNHEARD, note_kitchen};
 pub(crate) use configurations::{
     configuration_in, group_scope, lock_configurations, raise_group_version, write_configuration,
 };
-pub(crate) use escalations::{EscalationFilter, IMPORTS, add_import_escalation};
+pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
+pub(crate) use history::knows_assignment;
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
-pub(crate) use orders::{note_import, save_failure, save_returns};
-pub(crate) use profiles::{put_area, put_groups};
+pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
+pub(crate) use orders::{add_order, change_own_order, claim_order, note_import, save_failure, save_returns};
+pub(crate) use profiles::{profiles_in, put_area, put_groups};
+pub(crate) use recovery::{
+    BackendState, begin_recovery, create_receipt_key, hold_starts, is_on_hold, raise_version_floor, state_in,
+};
+pub(crate) use retention::{delete_old_logs, delete_old_orders, erase_guests, merge_counts};
 pub(crate) use rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
 pub(crate) use tallies::{Tally, add_tally, prune_tallies};
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;
 
+/// `synchronous = FULL` ensures that an acknowledged order survives a power cut. WAL mode lets readers proceed without waiting for the
+/// writer.
+const PRAGMAS: &str = "PRAGMA busy_timeout = 10000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;";
+const SQLITE_READERS: u32 = 4;
+
 /// The database. Clones share its connections.
 #[derive(Clone)]
 pub struct Store {
-    read: AnyPool,
+    read: Pool,
     write: Write,
+    backlog: Backlog,
 }
 
 #[derive(Clone)]
@@ -76,28 +107,21 @@ enum Write {
     /// statements combined.
     Grouped(writer::Writer),
     /// A connection pool. PostgreSQL has its own group commit.
-    Pool(AnyPool),
+    Pool(Postgres),
 }
 
 impl Store {
     /// Opens the database and migrates its schema.
     pub async fn open(options: &Options) -> Result<Self, Error> {
         sqlx::any::install_default_drivers();
+        let (backlog, timeout) = (Backlog::default(), Duration::from_millis(options.database_timeout_ms));
         if options.is_postgres() {
-            let pool = AnyPoolOptions::new().max_connections(options.connections);
-            let pool = pool.connect(&options.database).await.map_err(Error::open)?;
-            migrations::migrate(&pool, "BIGSERIAL PRIMARY KEY").await?;
-            return Ok(Self { read: pool.clone(), write: Write::Pool(pool) });
+            let postgres = Postgres::open(options, backlog.clone()).await?;
+            return Ok(Self { read: postgres.pool.clone(), write: Write::Pool(postgres), backlog });
         }
         let url = with_mode(&options.database);
-        file::make_private(&url).map_err(Error::open)?;
-        let one = sqlite_pool(1).connect(&url).await.map_err(Error::open)?;
-        if let Some(schema) = migrations::find_outdated_schema(&one).await? {
-            file::back_up(&one, &url, schema).await?;
-        }
-        migrations::migrate(&one, "INTEGER PRIMARY KEY AUTOINCREMENT").await?;
-        let read = sqlite_pool(4).connect(&url).await.map_err(Error::open)?;
-        Ok(Self { read, write: Write::Grouped(writer::Writer::start(one)) })
+        let write = Write::Grouped(writer::Writer::start(open_sqlite(&url).await?, timeout));
+        Ok(Self { read: Pool::new(&url, PRAGMAS.to_owned(), SQLITE_READERS, timeout, backlog.clone()), write, backlog })
     }
 
     /// Runs the job inside a transaction, and returns once its changes are durable. If the job fails, its changes are rolled back.
@@ -107,30 +131,43 @@ impl Store {
         F: for<'c> FnOnce(&'c mut AnyConnection) -> BoxFuture<'c, Result<T, Error>> + Send + 'static,
     {
         match &self.write {
-            Write::Grouped(writer) => writer.write(job).await,
-            Write::Pool(pool) => {
-                let mut transaction = pool.begin().await?;
-                let result = job(&mut transaction).await;
-                if result.is_ok() {
-                    transaction.commit().await?;
-                } else {
-                    // If the rollback fails, the connection is closed, which also aborts the transaction.
-                    drop(transaction.rollback().await);
-                }
-                result
+            Write::Grouped(writer) => {
+                let _ticket = self.backlog.enter();
+                writer.write(job).await
             }
+            Write::Pool(postgres) => postgres.write(job).await,
         }
     }
 
-    /// Returns a connection for reading, outside any transaction.
-    pub(crate) async fn connect(&self) -> Result<sqlx::pool::PoolConnection<sqlx::Any>, Error> {
-        Ok(self.read.acquire().await?)
+    /// Runs a job that only reads, outside any transaction. The job receives `argument`, because it can't borrow anything else.
+    pub(crate) async fn read_with<A: ?Sized, T, F>(&self, argument: &A, job: F) -> Result<T, Error>
+    where
+        F: for<'c> FnOnce(&'c mut AnyConnection, &'c A) -> BoxFuture<'c, Result<T, Error>>,
+    {
+        let mut lease = self.read.lease().await?;
+        let result = lease.deadline.limit(job(&mut lease.connection, argument)).await;
+        lease.end(result.as_ref().err().and_then(Error::as_sqlx));
+        result
     }
 
     /// Returns true if the database can serve reads and writes.
     pub async fn is_up(&self) -> bool {
-        let reads = sqlx::query("SELECT 1 AS one").fetch_one(&self.read).await.is_ok();
-        reads && self.write(|_| Box::pin(async { Ok(()) })).await.is_ok()
+        self.check_health().await.is_ok()
+    }
+
+    /// Fails unless the database can serve reads and writes.
+    pub(crate) async fn check_health(&self) -> Result<(), Error> {
+        // This changes no row, but a read-only database refuses it.
+        let write = sqlx::query("UPDATE backend_state SET hold_wall = hold_wall WHERE hold_wall < 0");
+        sqlx::query("SELECT hold_wall FROM backend_state").fetch_one(&self.read).await?;
+        let written = self.write(|c| Box::pin(async { Ok(write.execute(c).await.map(drop)?) })).await;
+        // Reads must not stay with a server that is no longer the primary.
+        written.inspect_err(|_| self.read.clear())
+    }
+
+    /// Returns how long calls currently wait because the database has more work than it can do.
+    pub(crate) fn measure_delay(&self) -> Duration {
+        self.backlog.measure_delay()
     }
 
     /// Returns how often to poll for changes made by other backend instances, as an interval in milliseconds. The interval is longer for
@@ -143,16 +180,22 @@ impl Store {
     }
 }
 
-fn sqlite_pool(connections: u32) -> AnyPoolOptions {
-    // `synchronous = FULL` ensures that an acknowledged order survives a power cut. WAL mode lets readers proceed without waiting for the
-    // writer.
-    const PRAGMAS: &str = "PRAGMA busy_timeout = 10000; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;";
-    AnyPoolOptions::new().max_connections(connections).after_connect(|connection, _| {
-        Box::pin(async move {
-            connection.execute(PRAGMAS).await?;
-            Ok(())
-        })
-    })
+/// Opens and migrates a SQLite file. Returns its connection for writing.
+async fn open_sqlite(url: &str) -> Result<AnyPool, Error> {
+    file::make_private(url).map_err(Error::open)?;
+    let one = AnyPoolOptions::new()
+        .max_connections(1)
+        .after_connect(|connection, _| Box::pin(async move { connection.execute(PRAGMAS).await.map(drop) }));
+    let one = one.connect(url).await.map_err(Error::open)?;
+    if let Some(schema) = migrations::find_outdated_schema(&one).await? {
+        file::back_up(url, schema).await?;
+    }
+    migrations::migrate(&mut *one.acquire().await?).await?;
+    Ok(one)
+}
+
+fn is_postgres(connection: &AnyConnection) -> bool {
+    connection.backend_name() == "PostgreSQL"
 }
 
 fn with_mode(url: &str) -> String {

@@ -1,18 +1,17 @@
 //! Reads and writes orders. `order.rs` decides on each change, and this module stores it with a compare-and-set.
 
+use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
-use sqlx::{AnyConnection, AssertSqlSafe};
 
 use crate::orders::explain::Explanation;
 use crate::orders::new_order::NewOrder as Body;
-use crate::orders::order::{Standing, State};
+use crate::orders::order::Standing;
 use crate::orders::returns::Returns;
 use brigade_protocol::Id;
 use brigade_web::guest::Failure;
 
-use super::changes::note;
-use super::deliveries::queue_deliveries;
-use super::history::add_history;
+use super::changes::UNHEARD;
+use super::revisions::{INSERT, Revision, UPDATE};
 use super::{Error, Store, flag, id, int, json, maybe_id, number, text, to_json};
 
 /// A row of the `orders` table.
@@ -22,7 +21,7 @@ pub struct OrderRow {
     pub id: Id,
     /// The client's request.
     pub body: Body,
-    /// Owner of the order: see `Holder::owner`.
+    /// Owner of the order: see `Holder::owner`. Empty if the order was adopted from a kitchen that had no receipt for it.
     pub client: String,
     pub standing: Standing,
     pub(crate) amendment: crate::orders::amendment::Amendment,
@@ -71,24 +70,27 @@ pub struct Change {
     pub why: Option<Explanation>,
 }
 
-/// Selects the orders for one page, newest first.
-#[derive(Clone, Debug, Default)]
-pub struct OrderFilter {
-    /// States to include; empty for all.
-    pub states: Vec<State>,
-    /// Only this owner's orders.
-    pub owner: Option<String>,
-    /// Only this kitchen's orders.
-    pub kitchen: Option<Id>,
-    /// Only the orders that this group's kitchens have or had last, and those of this owner.
-    pub group: Option<(Id, String)>,
-    /// Pagination cursor, as (wall-clock placement time, ID). Only orders that sort before this pair are returned.
-    pub before: Option<(u64, Id)>,
-    /// Maximum number of orders.
-    pub limit: u32,
+impl OrderRow {
+    /// Returns the row of an order that is not stored yet.
+    pub(crate) fn new(id: Id, body: Body, client: String, standing: Standing, placed_wall: u64) -> Self {
+        Self {
+            id,
+            body,
+            client,
+            standing,
+            amendment: Default::default(),
+            reason: String::new(),
+            returned_by: None,
+            returns: Returns::default(),
+            failure: None,
+            revision: 0,
+            placed_wall,
+            changed_wall: placed_wall,
+        }
+    }
 }
 
-fn order_of(row: &AnyRow) -> Result<OrderRow, Error> {
+pub(super) fn order_of(row: &AnyRow) -> Result<OrderRow, Error> {
     let state = text(row, "state")?.parse().map_err(Error::Content)?;
     let standing = Standing {
         state,
@@ -118,64 +120,12 @@ pub(super) fn word(kitchen: &Option<Id>) -> &str {
 
 impl Store {
     pub async fn order(&self, order: &Id) -> Result<Option<OrderRow>, Error> {
-        order_in(&mut *self.read.acquire().await?, order).await
+        self.read_with(order, |c, order| Box::pin(order_in(c, order))).await
     }
 
     /// Returns the open orders of a kitchen, oldest first.
     pub async fn orders_of(&self, kitchen: &Id) -> Result<Vec<OrderRow>, Error> {
-        let mut connection = self.read.acquire().await?;
-        list_open_orders(&mut connection, kitchen).await
-    }
-
-    /// Returns the oldest orders in a state.
-    pub async fn orders_in(&self, state: State, limit: u32) -> Result<Vec<OrderRow>, Error> {
-        let sql = "SELECT * FROM orders WHERE state = $1 ORDER BY placed_wall, id LIMIT $2";
-        let rows = sqlx::query(sql).bind(state.as_str()).bind(i64::from(limit)).fetch_all(&self.read).await?;
-        rows.iter().map(order_of).collect()
-    }
-
-    /// Returns, for each kitchen, the number of assigned pizzas that the kitchen has not confirmed yet.
-    pub async fn unconfirmed(&self) -> Result<Vec<(Id, u64)>, Error> {
-        let sql = "SELECT kitchen, CAST(SUM(pizzas) AS BIGINT) AS pizzas FROM orders WHERE state = 'ASSIGNED' GROUP BY kitchen";
-        let rows = sqlx::query(sql).fetch_all(&self.read).await?;
-        rows.iter().map(|row| Ok((id(&text(row, "kitchen")?)?, number(row, "pizzas")?))).collect()
-    }
-
-    /// Returns the number of orders in each state.
-    pub async fn orders_by_state(&self) -> Result<Vec<(State, u64)>, Error> {
-        let sql = "SELECT state, CAST(COUNT(*) AS BIGINT) AS orders FROM orders GROUP BY state";
-        let rows = sqlx::query(sql).fetch_all(&self.read).await?;
-        let one = |row: &AnyRow| Ok((text(row, "state")?.parse().map_err(Error::Content)?, number(row, "orders")?));
-        rows.iter().map(one).collect()
-    }
-
-    /// Returns one page of orders, newest first.
-    pub async fn orders(&self, filter: &OrderFilter) -> Result<Vec<OrderRow>, Error> {
-        let mut sql = "SELECT * FROM orders WHERE 1 = 1".to_owned();
-        if !filter.states.is_empty() {
-            // The state names are compile-time constants, so it is safe to interpolate them into the SQL.
-            let words: Vec<String> = filter.states.iter().map(|s| format!("'{s}'")).collect();
-            sql += &format!(" AND state IN ({})", words.join(", "));
-        }
-        let (wall, before) = filter.before.clone().map_or((0, String::new()), |(w, id)| (w, id.to_string()));
-        let kitchen = word(&filter.kitchen);
-        // Every variant of the statement uses all parameters, so the bindings are always the same.
-        sql += " AND ($1 = '' OR kitchen = $1) AND ($2 = '' OR placed_wall < $3 OR (placed_wall = $3 AND id < $2))";
-        // Choose the owner filter in Rust instead of using OR in the SQL. This lets the database use its index on the owner column.
-        sql += if filter.owner.is_some() { " AND client = $5" } else { " AND $5 = ''" };
-        sql += match filter.group {
-            Some(_) => {
-                " AND (client = $7 OR EXISTS (SELECT 1 FROM memberships m WHERE m.name = $6 \
-                        AND m.kitchen = CASE WHEN orders.kitchen = '' THEN orders.returned_by ELSE orders.kitchen END))"
-            }
-            None => " AND $6 = '' AND $7 = ''",
-        };
-        sql += " ORDER BY placed_wall DESC, id DESC LIMIT $4";
-        let query =
-            sqlx::query(AssertSqlSafe(sql)).bind(kitchen).bind(&before).bind(int(wall)).bind(i64::from(filter.limit));
-        let (group, own) = filter.group.as_ref().map_or(("", ""), |(group, own)| (group.as_str(), own));
-        let query = query.bind(filter.owner.as_deref().unwrap_or("")).bind(group).bind(own);
-        query.fetch_all(&self.read).await?.iter().map(order_of).collect()
+        self.read_with(kitchen, |c, kitchen| Box::pin(list_open_orders(c, kitchen))).await
     }
 }
 
@@ -195,21 +145,24 @@ pub async fn list_open_orders(connection: &mut AnyConnection, kitchen: &Id) -> R
 
 /// Inserts an order. Returns false if its ID already exists.
 pub async fn insert_order(connection: &mut AnyConnection, new: &NewOrder, wall: u64) -> Result<bool, Error> {
-    let standing = Standing::new(new.kitchen.clone());
-    let sql = "INSERT INTO orders (id, body, client, pizzas, state, kitchen, assignment, cancel_requested, reason, returned_by, \
-               revision, placed_wall, changed_wall) VALUES ($1, $2, $3, $4, $5, $6, $7, 0, '', '', 1, $8, $8) \
-               ON CONFLICT (id) DO NOTHING";
-    let query = sqlx::query(sql).bind(new.id.as_str()).bind(to_json(&new.body)).bind(&new.client);
-    let query = query.bind(int(new.body.items.len() as u64)).bind(standing.state.as_str());
-    let query = query.bind(word(&standing.kitchen)).bind(int(standing.assignment)).bind(int(wall));
-    if query.execute(&mut *connection).await?.rows_affected() == 0 {
-        return Ok(false);
-    }
-    let change = Change { standing, what: "placed".to_owned(), reason: None, returned_by: None, why: new.why.clone() };
-    add_history(connection, &new.id, 1, &change, wall).await?;
-    queue_deliveries(connection, &new.id, &new.body, &new.client, &change, wall).await?;
-    note(connection, new.kitchen.iter(), &new.id, wall).await?;
-    Ok(true)
+    let row =
+        OrderRow::new(new.id.clone(), new.body.clone(), new.client.clone(), Standing::new(new.kitchen.clone()), wall);
+    Ok(add_order(connection, row, "placed".to_owned(), new.why.clone(), wall).await?.is_some())
+}
+
+/// Inserts a row from `OrderRow::new`, and returns it as stored. Returns None if its ID already exists.
+pub(crate) async fn add_order(
+    connection: &mut AnyConnection,
+    row: OrderRow,
+    what: String,
+    why: Option<Explanation>,
+    wall: u64,
+) -> Result<Option<OrderRow>, Error> {
+    let change =
+        Change { standing: row.standing.clone(), what, reason: Some(row.reason.clone()), returned_by: None, why };
+    let notified = [word(&row.standing.kitchen), ""];
+    let is_new = Revision { statement: INSERT, row: &row, change: &change, notified, wall }.write(connection).await?;
+    Ok(is_new.then_some(OrderRow { revision: 1, changed_wall: wall, ..row }))
 }
 
 /// Updates an order if its revision still matches `row`. Returns false on a conflict.
@@ -219,25 +172,39 @@ pub async fn change_order(
     change: &Change,
     wall: u64,
 ) -> Result<bool, Error> {
-    let sql = "UPDATE orders SET state = $1, kitchen = $2, assignment = $3, cancel_requested = $4, reason = $5, \
-               returned_by = $6, revision = revision + 1, changed_wall = $7 WHERE id = $8 AND revision = $9";
-    let standing = &change.standing;
-    let reason = change.reason.as_ref().unwrap_or(&row.reason);
-    let returned_by = change.returned_by.as_ref().or(row.returned_by.as_ref()).map_or("", Id::as_str);
-    let query = sqlx::query(sql).bind(standing.state.as_str()).bind(word(&standing.kitchen));
-    let query = query.bind(int(standing.assignment)).bind(i64::from(standing.cancel_requested)).bind(reason);
-    let query = query.bind(returned_by).bind(int(wall)).bind(row.id.as_str()).bind(int(row.revision));
-    if query.execute(&mut *connection).await?.rows_affected() == 0 {
-        return Ok(false);
-    }
-    add_history(connection, &row.id, row.revision + 1, change, wall).await?;
-    if (standing.state, &standing.kitchen) != (row.standing.state, &row.standing.kitchen) {
-        queue_deliveries(connection, &row.id, &row.body, &row.client, change, wall).await?;
-    }
-    let (before, after) = (row.standing.kitchen.iter(), standing.kitchen.iter());
-    let after = after.filter(|kitchen| row.standing.kitchen.as_ref() != Some(kitchen));
-    note(connection, before.chain(after), &row.id, wall).await?;
-    Ok(true)
+    let notified = match (word(&row.standing.kitchen), word(&change.standing.kitchen)) {
+        (before, after) if before.is_empty() || before == after => [after, ""],
+        (before, after) => [before, after],
+    };
+    Revision { statement: UPDATE, row, change, notified, wall }.write(connection).await
+}
+
+/// Like `change_order`, for a change that the order's kitchen has reported. The kitchen's long poll is left to wait.
+pub(crate) async fn change_own_order(
+    connection: &mut AnyConnection,
+    row: &OrderRow,
+    change: &Change,
+    wall: u64,
+) -> Result<bool, Error> {
+    Revision { statement: UPDATE, row, change, notified: [UNHEARD, ""], wall }.write(connection).await
+}
+
+/// Gives an order that was adopted without an owner to `client`.
+pub(crate) async fn claim_order(
+    connection: &mut AnyConnection,
+    order: &Id,
+    client: &str,
+    body: Body,
+    wall: u64,
+) -> Result<(), Error> {
+    let Some(mut row) = lock_order(connection, order).await?.filter(|row| row.client.is_empty()) else { return Ok(()) };
+    sqlx::query("UPDATE orders SET client = $1 WHERE id = $2")
+        .bind(client)
+        .bind(order.as_str())
+        .execute(&mut *connection)
+        .await?;
+    row.body = body;
+    amend_order(connection, &mut row, format!("sent again by {client}"), wall).await
 }
 
 /// Reads an order, and locks its row until the transaction ends.
@@ -276,10 +243,11 @@ pub(crate) async fn save_returns(connection: &mut AnyConnection, order: &Id, ret
 pub(crate) async fn save_failure(
     connection: &mut AnyConnection,
     order: &Id,
-    failure: Failure,
+    failure: Option<Failure>,
     kitchen: &Option<Id>,
 ) -> Result<(), Error> {
-    let query = sqlx::query("UPDATE orders SET failure = $1, returned_by = $2 WHERE id = $3").bind(failure.as_str());
+    let query = sqlx::query("UPDATE orders SET failure = $1, returned_by = $2 WHERE id = $3")
+        .bind(failure.map_or("", |failure| failure.as_str()));
     query.bind(word(kitchen)).bind(order.as_str()).execute(connection).await?;
     Ok(())
 }

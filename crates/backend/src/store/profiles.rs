@@ -15,18 +15,7 @@ use crate::kitchens::{Area, Profile};
 impl Store {
     /// Returns the profile of one kitchen, or of all kitchens. A kitchen without an area or a group is omitted.
     pub(crate) async fn profiles(&self, kitchen: Option<&Id>) -> Result<BTreeMap<Id, Profile>, Error> {
-        let read = async |all: &'static str, one: &'static str| match kitchen {
-            Some(kitchen) => sqlx::query(one).bind(kitchen.as_str()).fetch_all(&self.read).await,
-            None => sqlx::query(all).fetch_all(&self.read).await,
-        };
-        let mut profiles = BTreeMap::<Id, Profile>::new();
-        for row in read("SELECT * FROM areas", "SELECT * FROM areas WHERE kitchen = $1").await? {
-            profiles.entry(id(&text(&row, "kitchen")?)?).or_default().area = Some(area_of(&row)?);
-        }
-        for row in read("SELECT * FROM memberships", "SELECT * FROM memberships WHERE kitchen = $1").await? {
-            profiles.entry(id(&text(&row, "kitchen")?)?).or_default().groups.insert(id(&text(&row, "name")?)?);
-        }
-        Ok(profiles)
+        self.read_with(&kitchen, |c, kitchen| Box::pin(profiles_in(c, *kitchen))).await
     }
 
     /// Returns the kitchens in a group, including retired ones.
@@ -34,6 +23,29 @@ impl Store {
         let query = sqlx::query("SELECT kitchen FROM memberships WHERE name = $1").bind(group.as_str());
         query.fetch_all(&self.read).await?.iter().map(|row| id(&text(row, "kitchen")?)).collect()
     }
+}
+
+pub(crate) async fn profiles_in(
+    connection: &mut AnyConnection,
+    kitchen: Option<&Id>,
+) -> Result<BTreeMap<Id, Profile>, Error> {
+    let select = |all: &'static str, one: &'static str| match kitchen {
+        Some(kitchen) => sqlx::query(one).bind(kitchen.as_str()),
+        None => sqlx::query(all),
+    };
+    let mut profiles = BTreeMap::<Id, Profile>::new();
+    for row in
+        select("SELECT * FROM areas", "SELECT * FROM areas WHERE kitchen = $1").fetch_all(&mut *connection).await?
+    {
+        profiles.entry(id(&text(&row, "kitchen")?)?).or_default().area = Some(area_of(&row)?);
+    }
+    for row in select("SELECT * FROM memberships", "SELECT * FROM memberships WHERE kitchen = $1")
+        .fetch_all(connection)
+        .await?
+    {
+        profiles.entry(id(&text(&row, "kitchen")?)?).or_default().groups.insert(id(&text(&row, "name")?)?);
+    }
+    Ok(profiles)
 }
 
 fn area_of(row: &AnyRow) -> Result<Area, Error> {

@@ -96,7 +96,7 @@ impl Store {
     }
 
     pub async fn token_by_id(&self, id: &str) -> Result<Option<TokenRow>, Error> {
-        token_in(&mut *self.read.acquire().await?, id).await
+        self.read_with(id, |c, id| Box::pin(token_in(c, id))).await
     }
 
     /// Returns all tokens, oldest first.
@@ -138,9 +138,9 @@ pub async fn take_token(connection: &mut AnyConnection, id: &str) -> Result<bool
     Ok(sqlx::query("DELETE FROM tokens WHERE id = $1").bind(id).execute(connection).await?.rows_affected() == 1)
 }
 
-/// Deletes all tokens of a holder.
+/// Deletes all tokens of a holder, and notifies all instances.
 pub async fn remove_tokens(connection: &mut AnyConnection, holder: &Holder) -> Result<(), Error> {
     let query = sqlx::query("DELETE FROM tokens WHERE role = $1 AND name = $2");
-    query.bind(holder.role.as_str()).bind(&holder.name).execute(connection).await?;
-    Ok(())
+    let done = query.bind(holder.role.as_str()).bind(&holder.name).execute(&mut *connection).await?;
+    if done.rows_affected() == 0 { Ok(()) } else { add_change(connection, REVOCATION, &holder.name, wall_ms()).await }
 }

@@ -22,9 +22,10 @@ impl Store {
         row.as_ref().map(webhook_of).transpose()
     }
 
-    /// Returns the number of deliveries in each state, in the order of `DeliveryState::ALL`.
+    /// Returns the number of deliveries in each state, in the order of `DeliveryState::ALL`. Counting stops at 100,000.
     pub async fn count_deliveries(&self, id: &str) -> Result<[u64; 3], Error> {
-        let sql = "SELECT CAST(COUNT(*) AS BIGINT) AS total FROM deliveries WHERE webhook = $1 AND state = $2";
+        let sql = "SELECT CAST(COUNT(*) AS BIGINT) AS total FROM \
+                   (SELECT 1 AS one FROM deliveries WHERE webhook = $1 AND state = $2 LIMIT 100000) AS counted";
         let mut counts = [0; 3];
         for state in DeliveryState::ALL {
             let row = sqlx::query(sql).bind(id).bind(state.as_str()).fetch_one(&self.read).await?;

@@ -2,6 +2,8 @@
 //!
 //! Each job has its own savepoint, so a failed job does not affect the others. A caller gets its job's result only after the commit.
 
+use std::time::Duration;
+
 use futures::future::BoxFuture;
 use sqlx::AnyConnection;
 use sqlx::AnyPool;
@@ -22,13 +24,13 @@ type Job = Box<dyn for<'c> FnOnce(&'c mut AnyConnection) -> BoxFuture<'c, Done> 
 
 /// Sends jobs to the writer task. Clones share the task, which ends when the last clone is dropped.
 #[derive(Clone)]
-pub(super) struct Writer(mpsc::Sender<Job>);
+pub(super) struct Writer(mpsc::Sender<Job>, Duration);
 
 impl Writer {
-    pub(super) fn start(pool: AnyPool) -> Self {
+    pub(super) fn start(pool: AnyPool, timeout: Duration) -> Self {
         let (sender, jobs) = mpsc::channel(QUEUE_MAX);
         tokio::spawn(run(pool, jobs));
-        Self(sender)
+        Self(sender, timeout)
     }
 
     pub(super) async fn write<T, F>(&self, job: F) -> Result<T, Error>
@@ -39,18 +41,25 @@ impl Writer {
         let (sender, receiver) = oneshot::channel();
         let boxed: Job = Box::new(move |connection| {
             Box::pin(async move {
-                let result = job(connection).await;
+                let result = if sender.is_closed() { Err(timeout_error()) } else { job(connection).await };
                 let keep = result.is_ok();
                 let reply = move |commit: Result<(), Error>| {
-                    // The caller may have stopped waiting. The job is committed anyway.
+                    // The caller may have stopped waiting since the job began. The job is committed anyway.
                     let _ = sender.send(commit.and(result));
                 };
                 (keep, Box::new(reply) as Reply)
             })
         });
-        self.0.send(boxed).await.map_err(|_| writer_stopped_error())?;
-        receiver.await.map_err(|_| writer_stopped_error())?
+        let written = async {
+            self.0.send(boxed).await.map_err(|_| writer_stopped_error())?;
+            receiver.await.map_err(|_| writer_stopped_error())?
+        };
+        tokio::time::timeout(self.1, written).await.map_err(|_| timeout_error())?
     }
+}
+
+fn timeout_error() -> Error {
+    Error::Database(sqlx::Error::PoolTimedOut)
 }
 
 fn writer_stopped_error() -> Error {

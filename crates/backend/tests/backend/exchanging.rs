@@ -99,7 +99,7 @@ both! {
         line.kitchen.clock = 77;
         site.first.place("o1").await;
         let answer = line.turn(0).await;
-        assert_eq!((answer.as_of, answer.lease_ms), (77, 300_000));
+        assert!(answer.as_of == 77 && (200_000..=300_000).contains(&answer.lease_ms));
         assert!(answer.assignments[0].promise_ms > 1_790_000);
         for _ in 0..4 {
             line.kitchen.work();

@@ -102,6 +102,16 @@ impl Site {
         Some(Self { options, first, _dir: dir })
     }
 
+    /// Opens a site on a given database.
+    pub async fn on(database: String, options: Options) -> Self {
+        let options = Options { database, requests_per_s: 1_000_000, ..options };
+        Self { first: Instance::start(options.clone()).await, options, _dir: tempfile::tempdir().unwrap() }
+    }
+
+    pub fn path(&self, name: &str) -> std::path::PathBuf {
+        self._dir.path().join(name)
+    }
+
     /// Starts another backend instance that shares the same database.
     pub async fn another(&self) -> Instance {
         Instance::start(self.options.clone()).await
@@ -109,6 +119,19 @@ impl Site {
 }
 
 impl Instance {
+    /// Runs a statement in the instance's database.
+    pub async fn execute(&self, sql: &'static str) {
+        self.backend
+            .store()
+            .write(move |c| Box::pin(async move { Ok(sqlx::raw_sql(sql).execute(c).await?) }))
+            .await
+            .unwrap();
+    }
+
+    pub async fn count_beats(&self, kitchen: &str) -> u64 {
+        self.backend.store().kitchen(&kitchen.parse().unwrap()).await.unwrap().unwrap().beat
+    }
+
     pub async fn start(mut options: Options) -> Self {
         let root = options.operator_token.get_or_insert_with(|| "r".repeat(40)).clone();
         let (stop, ahead_ms) = (CancellationToken::new(), Arc::new(AtomicU64::new(0)));
@@ -237,6 +260,15 @@ pub struct Line {
 }
 
 impl Line {
+    /// Works and exchanges until the kitchen has nothing left to do.
+    pub async fn finish(&mut self) {
+        self.turn(0).await;
+        while !self.kitchen.held.is_empty() || !self.kitchen.feed.is_empty() {
+            self.kitchen.work();
+            self.turn(0).await;
+        }
+    }
+
     /// Performs one exchange with the backend.
     pub async fn turn(&mut self, wait_ms: u64) -> ExchangeAnswer {
         let answer = self.send(&self.kitchen.request(), wait_ms).await;

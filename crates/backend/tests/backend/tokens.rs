@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use brigade_backend::Options;
+use brigade_protocol::exchange::ExchangeRequest;
 use reqwest::Method;
 use serde_json::json;
 
@@ -58,7 +59,8 @@ both! {
     async fn waiting_exchange_with_replaced_token_gets_no_orders(site: Site) {
         let (api, kitchen) = (&site.first, id("k1"));
         let line = api.register("k1").await;
-        let request = serde_json::to_value(line.kitchen.request()).unwrap();
+        // A new configuration version makes the exchange a stored one, which the test can wait for.
+        let request = serde_json::to_value(ExchangeRequest { configuration: 1, ..line.kitchen.request() }).unwrap();
         let ((status, _), _) = tokio::join!(line.try_send(&kitchen, &request, 30_000), async {
             wait_for("the exchange", || async { api.backend.store().beats().await.unwrap()[0].beat == 2 }).await;
             api.post("/v1/kitchens/k1/token", &json!({})).await;

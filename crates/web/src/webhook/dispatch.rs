@@ -64,6 +64,13 @@ pub async fn dispatch(queue: impl Queue, sender: Arc<Sender>) {
     }
 }
 
+/// Sends deliveries until none is due, for a process that can't keep a task running. Dropping the future ends all requests.
+pub async fn send_due(queue: impl Queue, sender: Arc<Sender>) {
+    while let Some(due) = queue.list_due().await.ok().filter(|due| !due.is_empty()) {
+        due.into_iter().map(|job| run_job(queue.clone(), sender.clone(), job)).collect::<JoinSet<_>>().join_all().await;
+    }
+}
+
 async fn run_job(queue: impl Queue, sender: Arc<Sender>, job: Job) -> Job {
     if let Err(error) = try_job(&queue, &sender, &job).await {
         debug!("Failed to update delivery {} of webhook {}, will retry: {error}", job.delivery.number, job.webhook.id);

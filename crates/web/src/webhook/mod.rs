@@ -11,7 +11,7 @@ mod sender;
 mod targets;
 
 pub use brigade_types::webhook::Secret;
-pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch};
+pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
 pub use message::sign_message;
 pub use sender::Sender;
 pub use targets::{Network, Options, TargetError};

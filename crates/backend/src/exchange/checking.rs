@@ -1,0 +1,43 @@
+//! Checks a kitchen's request against the limits of the protocol.
+
+use brigade_protocol::exchange::{EXCHANGE_ITEMS_MAX, EXCHANGE_VERSION, ExchangeRequest, Report};
+use brigade_protocol::offer::Stock;
+use brigade_protocol::recall::RECALLED_MAX;
+use brigade_types::hours::Hours;
+
+/// Maximum number of orders that a kitchen may report holding. This is far more than any kitchen can handle.
+const HELD_MAX: usize = 10_000;
+/// Maximum length of each text field in a log line, in bytes.
+const TEXT_MAX: usize = 4_096;
+
+/// Rejects a request that violates the protocol.
+pub(super) fn check(request: &ExchangeRequest) -> Result<(), String> {
+    if request.v != EXCHANGE_VERSION {
+        return Err(format!("v is {}: this backend supports version {EXCHANGE_VERSION}", request.v));
+    }
+    let counts = [
+        ("outcomes", request.outcomes.len(), EXCHANGE_ITEMS_MAX),
+        ("logs", request.logs.len(), EXCHANGE_ITEMS_MAX),
+        ("recalled.orders", request.recalled.as_ref().map_or(0, |page| page.orders.len()), RECALLED_MAX),
+        ("held", request.held.len(), HELD_MAX),
+    ];
+    if let Some((name, count, max)) = counts.into_iter().find(|(_, count, max)| count > max) {
+        return Err(format!("{name} has {count} entries: send at most {max}"));
+    }
+    if request.first == 0 || request.outcomes.first().is_some_and(|o| o.number != request.first) {
+        return Err("`first` must be the number of the first outcome, starting at 1".to_owned());
+    }
+    if let Some(Report { hours, stock, .. }) =
+        request.report.as_ref().or(request.update.as_ref().map(|update| &update.report))
+        && !(hours.iter().all(Hours::is_within_limits) && stock.iter().all(Stock::is_within_limits))
+    {
+        return Err("the hours or the stock in the report exceed a limit".to_owned());
+    }
+    let too_long = |line: &brigade_protocol::exchange::LogLine| {
+        [&line.event, &line.text].into_iter().chain(&line.order).chain(&line.device).any(|text| text.len() > TEXT_MAX)
+    };
+    if request.logs.iter().any(too_long) {
+        return Err(format!("a log line has a field longer than {TEXT_MAX} bytes: shorten it"));
+    }
+    Ok(())
+}

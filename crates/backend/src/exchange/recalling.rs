@@ -1,0 +1,147 @@
+//! Compares a kitchen's request with the database, and gets back the orders that the database has forgotten.
+//!
+//! A loss leaves one of two traces. Either the kitchen has dropped outcomes that the database lacks, or it names an assignment that the
+//! database has never made. The backend then asks the kitchen for its orders, page by page. A kitchen of an earlier release can't answer, so
+//! only the orders in its request are adopted.
+
+use std::collections::BTreeMap;
+
+use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, Progress};
+use brigade_protocol::recall::{Recall, RecalledOrder};
+
+use super::absorb::Intake;
+use super::answer::as_held;
+use super::outcomes::list_mentioned;
+use crate::orders::adopting::adopt;
+use crate::recovery::RECOVERY_MS;
+use crate::store::{self, Connection, Error};
+
+/// Maximum number of assignments in one request that are looked up one by one.
+const SUSPECTS_MAX: usize = 1_000;
+
+/// Fills `intake.orders`, and leaves `intake.ledger.recall` set if the kitchen must list more orders first.
+pub(super) async fn reconcile(connection: &mut Connection, intake: &mut Intake) -> Result<(), Error> {
+    let can_recall = intake.request.revision >= EXCHANGE_REVISION;
+    let (was_recalling, stored_upto) = (intake.ledger.recall.is_some(), intake.ledger.logs_cursor);
+    let is_new_series = begin_series(connection, intake).await?;
+    let has_gap = skip_deleted_outcomes(connection, intake).await?;
+    take_page(connection, intake).await?;
+    let forgotten = read_orders(connection, intake).await?;
+    // The request that completes a recall starts no new one, whatever it mentions.
+    let is_suspect = has_gap || is_new_series || (!forgotten.is_empty() && !was_recalling);
+    if !can_recall {
+        intake.ledger.recall = None;
+        return adopt_all(connection, intake, &forgotten.into_iter().map(sketch_order).collect::<Vec<_>>()).await;
+    }
+    if is_suspect && intake.ledger.recall.is_none() {
+        // An order's number is a log index, so any order that the database has missed has a higher number than the last stored log line.
+        intake.ledger.recall =
+            Some(Recall { after: if is_new_series { 0 } else { stored_upto }, before: i64::MAX as u64 });
+    }
+    Ok(())
+}
+
+/// Starts a new series of outcomes if the kitchen's state was recreated or restored from a backup. Returns true if the new series has
+/// outcomes that this database has never seen.
+async fn begin_series(connection: &mut Connection, intake: &mut Intake) -> Result<bool, Error> {
+    let Intake { kitchen, request, ledger, .. } = intake;
+    if ledger.series == request.series.as_str() {
+        return Ok(false);
+    }
+    tracing::warn!(%kitchen, series = %request.series, "Kitchen {kitchen} started a new series of outcomes at number {}", request.first);
+    (ledger.series, ledger.cursor, ledger.logs_cursor, ledger.recall) =
+        (request.series.to_string(), request.first - 1, 0, None);
+    intake.changed.extend(crate::orders::confirming::repeat_changes(connection, kitchen, intake.wall).await?);
+    Ok(request.first > 1)
+}
+
+/// Skips outcomes that the kitchen has deleted, because they were acknowledged, although the database lacks them. Returns true if there
+/// were any.
+async fn skip_deleted_outcomes(connection: &mut Connection, intake: &mut Intake) -> Result<bool, Error> {
+    let (kitchen, cursor, deleted) = (&intake.kitchen, intake.ledger.cursor, intake.request.first - 1);
+    if deleted <= cursor {
+        return Ok(false);
+    }
+    tracing::warn!(%kitchen, "Kitchen {kitchen} has had its outcomes up to {deleted} acknowledged, but the database has only those up to {cursor}. Unless the database was restored or has failed over, check for a stolen token");
+    metrics::counter!("brigade_backend_outcomes_total", "result" => "gap").increment(1);
+    intake.ledger.cursor = deleted;
+    report_loss(connection, intake).await.map(|()| true)
+}
+
+/// One loss shows in many kitchens, and a stolen token could feign one. Kitchens therefore cause at most one recovery a day.
+async fn report_loss(connection: &mut Connection, intake: &Intake) -> Result<(), Error> {
+    let cause = format!("kitchen {} is ahead of it", intake.kitchen);
+    store::begin_recovery(connection, &cause, Some(intake.wall.saturating_sub(RECOVERY_MS)), intake.wall).await
+}
+
+async fn take_page(connection: &mut Connection, intake: &mut Intake) -> Result<(), Error> {
+    let Some(page) = intake.request.recalled.take().filter(|page| Some(page.recall) == intake.ledger.recall) else {
+        return Ok(());
+    };
+    let next = page.next.filter(|before| (1..page.recall.before).contains(before));
+    intake.ledger.recall = next.map(|before| Recall { before, ..page.recall });
+    adopt_all(connection, intake, &page.orders).await
+}
+
+/// Reads the kitchen's open orders, and any others that it names. Returns the assignments that the database has never made.
+async fn read_orders(connection: &mut Connection, intake: &mut Intake) -> Result<BTreeMap<Held, Progress>, Error> {
+    let open = store::list_open_orders(connection, &intake.kitchen).await?;
+    intake.orders = open.into_iter().map(|row| (row.id.clone(), row)).collect();
+    // A held order may have been started, so it must never move.
+    let held = intake.request.held.iter().map(|held| (held.clone(), Progress::Starting));
+    let mut named: BTreeMap<Held, Progress> = held.chain(list_mentioned(&intake.request)).collect();
+    named.retain(|held, _| !intake.has_assignment(held));
+    let mut forgotten = BTreeMap::new();
+    for (held, status) in named.into_iter().take(SUSPECTS_MAX) {
+        intake.read_order(connection, &held.order).await?;
+        if !intake.has_assignment(&held) && !store::knows_assignment(connection, &intake.kitchen, &held).await? {
+            forgotten.insert(held, status);
+        }
+    }
+    Ok(forgotten)
+}
+
+async fn adopt_all(connection: &mut Connection, intake: &mut Intake, orders: &[RecalledOrder]) -> Result<(), Error> {
+    if orders.is_empty() {
+        return Ok(());
+    }
+    let state = store::state_in(connection).await?;
+    // A receipt proves that the backend made the assignment. Without one, the kitchen is believed only after a known loss.
+    let mut is_believed = state.recovered_wall > 0 && intake.wall.saturating_sub(state.recovered_wall) < RECOVERY_MS;
+    for order in orders {
+        let origin = crate::orders::receipt::open(&state.receipt_key, &intake.kitchen, order);
+        let adoption = adopt(connection, &intake.kitchen, order, origin, is_believed, intake.wall).await?;
+        if adoption.was_forgotten && !std::mem::replace(&mut is_believed, true) {
+            report_loss(connection, intake).await?;
+        }
+        if adoption.is_changed {
+            intake.read_order(connection, &order.order).await?;
+            intake.changed.insert(order.order.clone());
+        }
+    }
+    Ok(())
+}
+
+/// Describes an order of which only the ID is known.
+fn sketch_order((Held { order, assignment }, status): (Held, Progress)) -> RecalledOrder {
+    let (receipt, items, details) = Default::default();
+    RecalledOrder {
+        order,
+        assignment,
+        receipt,
+        status,
+        revoked: false,
+        reason: None,
+        items,
+        details,
+        priority: 0,
+        answered: 0,
+    }
+}
+
+impl Intake {
+    fn has_assignment(&self, held: &Held) -> bool {
+        let row = self.orders.get(&held.order);
+        row.is_some_and(|row| row.standing.kitchen.as_ref() == Some(&self.kitchen) && as_held(row) == *held)
+    }
+}

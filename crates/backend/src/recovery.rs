@@ -1,0 +1,60 @@
+//! Acts when the database has gone back in time, after a restore or a failover to a lagging standby.
+//!
+//! A running instance notices the loss in its `feed`, and any instance notices it in a kitchen's request (`exchange::recalling`). Shops can
+//! order throughout, but starts are held until the kitchens have said what they have. An order that was sent again is therefore still
+//! unstarted when its first kitchen claims it.
+
+use crate::Backend;
+use crate::orders::receipt;
+use crate::store::{self, Error};
+
+/// For this long after a loss, kitchens are believed without a receipt: one day.
+pub(crate) const RECOVERY_MS: u64 = 86_400_000;
+/// For this long after a migration, instances of the previous release may still be running: one hour.
+const UPGRADE_MS: u64 = 3_600_000;
+/// If no kitchen has made contact for this long when an instance starts, the database may have been restored in the meantime.
+const UNATTENDED_MS: u64 = 10_000;
+/// Starts are then held for at most this long. A kitchen tries to reconnect every five seconds.
+const RECONNECT_MS: u64 = 6_000;
+
+impl Backend {
+    pub(crate) async fn load_state(&self) -> Result<(), Error> {
+        let mut state = self.store().state().await?;
+        if state.receipt_key.is_empty() {
+            state = self.store().write(|c| Box::pin(store::create_receipt_key(c, receipt::draw_key()))).await?;
+        }
+        *self.0.state.lock() = state;
+        Ok(())
+    }
+
+    /// Returns true if the database must know of every exchange: either this instance may vanish, or other instances read no bulletins.
+    pub(crate) fn stores_every_exchange(&self) -> bool {
+        self.options().serverless || self.may_have_older_peers()
+    }
+
+    fn may_have_older_peers(&self) -> bool {
+        self.options().is_postgres() && self.now().wall < self.0.state.lock().upgraded_wall + UPGRADE_MS
+    }
+
+    /// Holds starts for a moment if the database has been unattended. Called when an instance begins to serve.
+    pub(crate) async fn wait_for_kitchens(&self) -> Result<(), Error> {
+        let (contact_wall, wall) = (self.store().last_contact_wall().await?, self.now().wall);
+        if contact_wall == 0 || wall < contact_wall + UNATTENDED_MS {
+            return Ok(());
+        }
+        self.store().write(move |c| Box::pin(store::hold_starts(c, RECONNECT_MS, wall))).await
+    }
+
+    /// An old anchor may simply have been deleted, but this release deletes it only once it has a successor.
+    pub(crate) async fn recover_from_lost_anchor(&self, is_young: bool, has_successor: bool) -> Result<(), Error> {
+        let wall = self.now().wall;
+        if is_young || !(has_successor || self.may_have_older_peers()) {
+            // `brigade backend restore`, or another instance, may have just begun the recovery.
+            let unless_since = Some(wall.saturating_sub(3_000));
+            self.store()
+                .write(move |c| Box::pin(store::begin_recovery(c, "it has gone back in time", unless_since, wall)))
+                .await?;
+        }
+        self.start_over().await
+    }
+}

@@ -1,0 +1,69 @@
+//! Deletes old data in batches, so that no transaction holds up the orders for long. Each function returns true if more may be due.
+
+use sqlx::{AnyConnection, AssertSqlSafe};
+
+use super::orders::order_of;
+use super::{Error, int, number, text, to_json};
+
+const ORDERS_MAX: usize = 200;
+const LINES_MAX: u64 = 5_000;
+
+/// Deletes orders that were closed before the given time, with their history.
+pub(crate) async fn delete_old_orders(connection: &mut AnyConnection, before_wall: u64) -> Result<bool, Error> {
+    let sql = format!("DELETE FROM orders WHERE id IN (SELECT id FROM orders WHERE {}) RETURNING id", select_closed());
+    let rows = sqlx::query(AssertSqlSafe(sql)).bind(int(before_wall)).fetch_all(&mut *connection).await?;
+    for row in &rows {
+        sqlx::query("DELETE FROM history WHERE order_id = $1").bind(text(row, "id")?).execute(&mut *connection).await?;
+    }
+    Ok(rows.len() == ORDERS_MAX)
+}
+
+/// Erases the guest's name, place and notes from orders that were closed before the given time.
+pub(crate) async fn erase_guests(connection: &mut AnyConnection, before_wall: u64) -> Result<bool, Error> {
+    let sql = format!("SELECT * FROM orders WHERE has_guest = 1 AND {}", select_closed());
+    let rows = sqlx::query(AssertSqlSafe(sql)).bind(int(before_wall)).fetch_all(&mut *connection).await?;
+    for row in &rows {
+        let mut order = order_of(row)?;
+        (order.body.guest_name, order.body.place, order.body.note) = Default::default();
+        order.body.items.iter_mut().for_each(|item| item.note.clear());
+        let query = sqlx::query("UPDATE orders SET body = $1, amendment = '{}', has_guest = 0 WHERE id = $2");
+        query.bind(to_json(&order.body)).bind(order.id.as_str()).execute(&mut *connection).await?;
+    }
+    Ok(rows.len() == ORDERS_MAX)
+}
+
+/// The concatenation hides the indexes on the state, which would have to be read to their end.
+fn select_closed() -> String {
+    format!(
+        "placed_wall < $1 AND changed_wall < $1 AND state || '' IN ('READY', 'COLLECTED', 'CANCELLED', 'FAILED') \
+         ORDER BY placed_wall LIMIT {ORDERS_MAX}"
+    )
+}
+
+/// Deletes log lines that were received before the given time. Lines are numbered as they arrive, so only the oldest are read.
+pub(crate) async fn delete_old_logs(connection: &mut AnyConnection, before_wall: u64) -> Result<bool, Error> {
+    let sql = "DELETE FROM logs WHERE seq IN (SELECT seq FROM logs ORDER BY seq LIMIT $2) AND received_wall < $1";
+    let done = sqlx::query(sql).bind(int(before_wall)).bind(int(LINES_MAX)).execute(connection).await?;
+    Ok(done.rows_affected() == LINES_MAX)
+}
+
+/// Merges the rows of `order_counts` into one per state.
+pub(crate) async fn merge_counts(connection: &mut AnyConnection) -> Result<(), Error> {
+    let all =
+        sqlx::query("SELECT CAST(COUNT(*) AS BIGINT) AS total FROM order_counts").fetch_one(&mut *connection).await?;
+    if number(&all, "total")? < ORDERS_MAX as u64 {
+        return Ok(());
+    }
+    let mut sums = std::collections::BTreeMap::<String, i64>::new();
+    for row in sqlx::query("DELETE FROM order_counts RETURNING state, orders").fetch_all(&mut *connection).await? {
+        *sums.entry(text(&row, "state")?).or_default() += sqlx::Row::try_get::<i64, _>(&row, "orders")?;
+    }
+    for (state, orders) in sums {
+        sqlx::query("INSERT INTO order_counts VALUES ($1, $2)")
+            .bind(state)
+            .bind(orders)
+            .execute(&mut *connection)
+            .await?;
+    }
+    Ok(())
+}
