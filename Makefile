@@ -16,7 +16,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-chaos long-fleet long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
+	long long-ci long-simulate long-chaos long-fleet long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
 	bench bench-schedule bench-system bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -72,6 +72,8 @@ long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 long: long-ci ## Run all long tests, with fixed seeds
 	$(MAKE) long-adapter SEED=7
 	$(MAKE) long-day
+	$(MAKE) long-pooler
+	$(MAKE) long-recording
 	$(MAKE) long-conform
 	$(MAKE) long-api PHASES=examples,coverage SEED=7
 	$(MAKE) long-page
@@ -85,9 +87,16 @@ long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KI
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
 		$(TEST) --test chaos random -- --ignored --nocapture
 
-long-fleet: deps ## Run three kitchens with a main backend, kill their processes, and close one: ORDERS=500 SEED=7 POLLED=true
+long-fleet: deps ## Run three kitchens with a main backend, and make processes and the database fail: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet random_kills -- --ignored --nocapture
-	BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test fleet pickup -- --ignored
+	BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test fleet -- --ignored pickup:: database:: serverless::
+
+long-pooler: deps ## Run two backend instances behind PgBouncer in transaction mode
+	PGBOUNCER=$$(scripts/find-pgbouncer) && export PGBOUNCER && BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test backend pgbouncer -- --ignored
+
+long-recording: build ## Check that the backend benchmark's kitchens behave like a real one; UPDATE_GOLDEN=1 records it again
+	$(TEST) --bin brigade-bench -- --ignored --nocapture recording
+	old=$$(scripts/build-release $(LAST_RELEASE)) && BENCH_OLD_PROGRAM=$$old $(TEST) --bin brigade-bench -- --ignored --nocapture recording
 
 long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test fleet upgrade -- --ignored --nocapture

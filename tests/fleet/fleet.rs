@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use brigade::cli::local::{Backend, Client, Placed, Plan as SitePlan, Processes, Site, processes, wait_until_open};
 use brigade::config::BackendConfig;
+use brigade_testkit::link::Link;
 use rand::Rng;
 use rand::rngs::StdRng;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::link::Link;
 use crate::verdict::Verdict;
 
 /// How long to wait for all orders to close after the last fault.
@@ -27,17 +27,18 @@ pub struct Plan {
     pub short_leases: bool,
     /// URL of the backend's database. None means a new SQLite file.
     pub database: Option<String>,
+    pub serverless: bool,
 }
 
 impl Plan {
     /// Returns a plan with the given number of kitchens. It uses the highest speed-up factor that a small machine can sustain.
     pub fn of(kitchens: usize) -> Self {
-        Self { kitchens, speed: 60, polled: false, short_leases: false, database: None }
+        Self { kitchens, speed: 60, polled: false, short_leases: false, database: None, serverless: false }
     }
 }
 
 /// Backend settings for short leases. `backend_config` contains the matching settings for the kitchens.
-const SHORT_LEASES: [(&str, &str); 3] = [
+pub const SHORT_LEASES: [(&str, &str); 3] = [
     ("BRIGADE_BACKEND_LEASE_MS", "5000"),
     ("BRIGADE_BACKEND_MARGIN_MS", "1000"),
     ("BRIGADE_BACKEND_UNREACHABLE_MS", "2000"),
@@ -84,6 +85,7 @@ impl Fleet {
             tempfile::Builder::new().prefix("brigade-fleet-").tempdir().expect("a temporary directory can be created");
         let mut settings = if plan.short_leases { SHORT_LEASES.to_vec() } else { Vec::new() };
         settings.extend(plan.database.as_deref().map(|url| ("BRIGADE_BACKEND_DATABASE", url)));
+        settings.extend(plan.serverless.then_some(("BRIGADE_BACKEND_SERVERLESS", "true")));
         let backend = Backend::start_with(dir.path(), &settings).await.expect("the backend can be started");
         let (mut kitchens, mut links) = (Vec::new(), Vec::new());
         for n in 1..=plan.kitchens {
@@ -145,6 +147,22 @@ impl Fleet {
             self.restart_killed_processes().await;
         }
         self.placed.extend(new);
+    }
+
+    /// Sends the last orders again, newest first, as a shop does when the backend no longer knows them.
+    pub async fn resend(&mut self, orders: usize) {
+        for order in self.placed.iter().rev().take(orders) {
+            self.backend.place(order).await.expect("ordering resumes within 30 s");
+        }
+    }
+
+    /// Waits until every order has been accepted by a kitchen.
+    pub async fn wait_until_accepted(&self) {
+        for order in &self.placed {
+            let is_accepted =
+                async || self.backend.order(&order.id).await.is_ok_and(|shown| shown["status"] != "ASSIGNED");
+            crate::changes::retry("a kitchen to accept the order", is_accepted).await;
+        }
     }
 
     /// Places orders that name a kitchen, and returns their IDs.

@@ -6,10 +6,11 @@
 //! each pizza was packed.
 
 mod changes;
+mod database;
 mod fleet;
 mod killed;
-mod link;
 mod pickup;
+mod serverless;
 mod upgrade;
 mod verdict;
 
