@@ -23,7 +23,6 @@ mod load;
 mod machine;
 mod memory;
 mod plot;
-mod pool;
 mod process;
 mod raw;
 mod rivals;
@@ -61,12 +60,15 @@ enum Part {
     /// Run one replica of the bare log, which serves as a baseline
     #[command(hide = true)]
     BareReplica(bare::node::Args),
+    /// Run some of the kitchens of the backend benchmark
+    #[command(hide = true)]
+    Kitchens(backend::kitchens::Args),
 }
 
 /// Benchmark selection and options.
 #[derive(clap::Args, Clone, Debug)]
 struct Args {
-    /// Benchmarks to run; `raw` is always included [default: all except `memory`, `backend` and `signed`]
+    /// Benchmarks to run; `raw` is always included [default: all except `memory`, `signed` and those of the backend]
     #[arg(value_enum)]
     what: Vec<What>,
     /// Trials per failover scenario; etcd gets one fifth as many (minimum five)
@@ -81,7 +83,13 @@ struct Args {
     /// Number of archived orders for the `memory` measurement
     #[arg(long, default_value_t = 100_000)]
     archived: u32,
-    /// Dedicated PostgreSQL database for the `backend` benchmark [default: a SQLite file]
+    /// Sizes of the chain for the `backend` benchmark
+    #[arg(long, value_delimiter = ',', default_value = "10,1000", value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    kitchens: Vec<u32>,
+    /// Let the kitchens of the backend benchmarks behave like those of release 0.2.0
+    #[arg(long)]
+    older_kitchens: bool,
+    /// Dedicated PostgreSQL server on this machine, for the backend benchmarks [default: a SQLite file]
     #[arg(long, value_name = "URL")]
     database: Option<String>,
     /// Keep the files and logs of `failover` in this directory, which must not exist yet
@@ -116,8 +124,12 @@ enum What {
     Rivals,
     /// Replica memory usage with many archived orders
     Memory,
-    /// The main backend with 10, 100 and 1,000 kitchens
+    /// The main backend with kitchens that each make 15 orders an hour
     Backend,
+    /// The main backend at up to three times its capacity
+    Overload,
+    /// The main backend's lists, with 10,000 and 100,000 past orders
+    Lists,
     /// Time to sign and to verify one instruction
     Signature,
     /// Latency and failover, with and without signatures
@@ -150,6 +162,10 @@ struct Figures {
     #[serde(skip_serializing_if = "Option::is_none")]
     backend: Option<backend::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    overload: Option<backend::overload::Figures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lists: Option<backend::lists::Figures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     signature: Option<signatures::Cost>,
     #[serde(skip_serializing_if = "Option::is_none")]
     signed: Option<signatures::Comparison>,
@@ -167,6 +183,7 @@ async fn main() -> ExitCode {
     let cli = Cli::parse();
     let done = match cli.part {
         Some(Part::BareReplica(args)) => bare::node::run(args).await,
+        Some(Part::Kitchens(args)) => backend::kitchens::run(args).await,
         None => run(cli.args).await,
     };
     match done {
@@ -216,7 +233,8 @@ async fn run(args: Args) -> Result<()> {
 
 impl Args {
     fn wants(&self, what: What) -> bool {
-        let is_default = self.what.is_empty() && !matches!(what, What::Memory | What::Backend | What::Signed);
+        let is_default = self.what.is_empty()
+            && !matches!(what, What::Memory | What::Backend | What::Overload | What::Lists | What::Signed);
         self.what.contains(&what) || is_default
     }
 }
@@ -249,7 +267,9 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
             .await,
         boxes: groups.measure(What::Boxes, "failed boxes", boxes::measure(args.trials)).await,
         memory: groups.measure(What::Memory, "memory", memory::measure(args.archived, stop)).await,
-        backend: groups.measure(What::Backend, "backend", backend::measure(args.database.as_deref(), stop)).await,
+        backend: groups.measure(What::Backend, "backend", backend::measure(args)).await,
+        overload: groups.measure(What::Overload, "overload", backend::overload::measure(args)).await,
+        lists: groups.measure(What::Lists, "lists", backend::lists::measure(args)).await,
         signature: groups.measure(What::Signature, "one signature", async { signatures::measure_cost() }).await,
         signed: groups
             .measure(What::Signed, "signed and unsigned kitchens", signatures::compare_kitchens(args.trials, stop))
@@ -309,6 +329,8 @@ impl Figures {
         goals::print(&self.goals);
         self.memory.iter().for_each(memory::Figures::print);
         self.backend.iter().for_each(backend::Figures::print);
+        self.overload.iter().for_each(backend::overload::Figures::print);
+        self.lists.iter().for_each(backend::lists::Figures::print);
         self.signature.iter().for_each(signatures::Cost::print);
         self.signed.iter().for_each(signatures::Comparison::print);
     }
