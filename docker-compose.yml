@@ -176,6 +176,7 @@ services:
     <<: *hardened
     image: postgres:15-bookworm
     user: "999:999"
+    command: [postgres, -c, ssl=on, -c, ssl_cert_file=/run/brigade/node.pem, -c, ssl_key_file=/run/brigade/node.key]
     depends_on: { site: { condition: service_completed_successfully } }
     environment:
       POSTGRES_USER: brigade
