@@ -78,6 +78,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
             matches!(entry.command, Command::RecordObservation { .. })
                 && step.emits(|event| matches!(event, Event::PizzaDiscarded { .. }))
         }
+        "RECEIPTS" => after.orders().any(|order| !order.receipt.is_empty()),
         "OUTAGE_TIME" => after.orders().any(|order| order.delay.outage_ms > 0),
         "OVERDUE_ORDERS" => step.asks(|question| matches!(question, Question::OrderOverdue { .. })),
         "STRANDED_ORDERS" => step.asks(|question| matches!(question, Question::NoOven(_))),

@@ -67,6 +67,8 @@ both! {
         api.put("/v1/rollouts/r2", &json!({ "settings": { "promise_ms": 1_500_000 }, "start_at": in_hours(5) })).await;
         let is_in = async |state: &str| api.get("/v1/rollouts/r1").await["state"] == state;
         wait_for("the trial", || is_in("trial")).await;
+        // The instance reads the new version just after the step is committed.
+        api.backend.round().await.unwrap();
         assert!(pilot.turn(0).await.configuration.unwrap().settings.is_empty());
         let mut request = pilot.kitchen.request();
         request.configuration_refused = Some("no oven can bake it".to_owned());
