@@ -88,7 +88,7 @@ async fn kitchens_cook_and_leases_expire_while_instances_are_frozen_and_replaced
         Default::default(),
         Default::default(),
     )));
-    // From here on, the fleet's own instance serves only the shop.
+    // The kitchens move to the platform. The fleet's own instance then serves only the shop.
     fleet.links.iter().for_each(|link| link.redirect(&address.to_string()));
     fleet.backend.kill().await;
     fleet.backend.run().unwrap();

@@ -1,4 +1,4 @@
-//! What this instance remembers of each kitchen's last exchanges, so that most of the next ones need no database.
+//! This instance's memory of each kitchen's last exchanges, so that most of the next ones need no database.
 //!
 //! An exchange that is answered from memory acknowledges nothing new, and grants only the rest of the last stored lease. Losing a session,
 //! or keeping an outdated one, can therefore delay an order, but never let two kitchens start it.

@@ -24,7 +24,7 @@ pub(crate) struct Ledger {
     pub recall: Option<Recall>,
 }
 
-/// What to store of a kitchen's report. The texts are JSON.
+/// The part of a kitchen's report to store. The texts are JSON.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ReportRow {
     Unchanged,

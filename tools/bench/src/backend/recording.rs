@@ -1,4 +1,4 @@
-//! What a real kitchen sends to the backend for one order of two pizzas, recorded at real speed. The benchmark's kitchens replay it.
+//! The requests of a real kitchen for one order of two pizzas, recorded at real speed. The benchmark's kitchens replay them.
 //!
 //! `make long-recording` compares each recording with its real kitchen.
 
