@@ -30,7 +30,9 @@ impl Postgres {
              set_config('idle_in_transaction_session_timeout', '{idle_ms}', true)"
         );
         // Reads run outside transactions. Generic plans save planning each statement again, and all statements are written for one index.
-        let setup = format!("SET statement_timeout = {statement_ms}; SET plan_cache_mode = force_generic_plan");
+        // The JIT compiler would spend 25 ms on a statement whose cost is only overestimated.
+        let setup =
+            format!("SET statement_timeout = {statement_ms}; SET plan_cache_mode = force_generic_plan; SET jit = off");
         let timeout = Duration::from_millis(options.database_timeout_ms);
         let pool = Pool::new(&options.database, setup, options.connections, timeout, backlog);
         let mut lease = pool.lease().await.map_err(Error::open)?;
