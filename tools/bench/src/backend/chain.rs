@@ -21,9 +21,10 @@ use brigade_web::access::token::hash;
 
 use super::database::Database;
 use super::kitchens::Counters;
+use super::{ORDERS_PER_S, recording::Recording};
 
 /// Kitchens connect at this rate when a run begins.
-pub(super) const STARTS_PER_S: u32 = 400;
+pub(super) const STARTS_PER_S: u32 = 200;
 pub(super) const SHOP: &str = "bench-shop";
 pub(super) const OPERATOR: &str = "bench-operator";
 const TOWN: u32 = 10;
@@ -71,8 +72,9 @@ impl Chain {
         let store = Store::open(&Options { database: database.url.clone(), ..Options::default() }).await?;
         let shop = new_token(SHOP, Role::Client, "shop".to_owned());
         store.write(move |c| Box::pin(async move { store::add_token(c, &shop).await })).await?;
+        let under_way = Recording::read(false)?.span_ms() as f64 / 1_000.0 * ORDERS_PER_S;
         for first in (0..kitchens).step_by(500) {
-            store.write(move |c| Box::pin(register(c, first..kitchens.min(first + 500)))).await?;
+            store.write(move |c| Box::pin(register(c, first..kitchens.min(first + 500), under_way))).await?;
         }
         // A kitchen's second connection is closed while it is idle.
         let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(100_000);
@@ -159,21 +161,28 @@ fn new_token(secret: &str, role: Role, name: String) -> TokenRow {
     }
 }
 
-/// Adds kitchens, each with a token and with one order.
-async fn register(connection: &mut Connection, kitchens: std::ops::Range<u32>) -> Result<(), store::Error> {
+/// Adds kitchens, each with a token, and with `under_way` orders on average.
+async fn register(
+    connection: &mut Connection,
+    kitchens: std::ops::Range<u32>,
+    under_way: f64,
+) -> Result<(), store::Error> {
     for number in kitchens {
-        let [id, order] =
-            [format!("k{number}"), format!("early-{number}")].map(|id| id.parse().expect("the ID is valid"));
+        let id = format!("k{number}").parse().expect("the ID is valid");
         let (name, place, urls, api_token) = (format!("k{number}"), Some(locate(number)), Vec::new(), String::new());
         let token = new_token(&name_token(number), Role::Kitchen, name.clone());
         let kitchen = Registration { id, name, place, mode: Mode::Pull, urls, api_token };
         store::put_kitchen(connection, &kitchen).await?;
         store::add_token(connection, &token).await?;
         store::record_use(connection, &token.hash, wall_ms() / 3_600_000).await?;
-        let body = serde_json::from_value(draw_order(1)).expect("the order is valid");
-        let early =
-            store::NewOrder { id: order, body, client: "shop".to_owned(), kitchen: Some(kitchen.id), why: None };
-        store::insert_order(connection, &early, wall_ms()).await?;
+        let [first, end] = [number, number + 1].map(|kitchens| (f64::from(kitchens) * under_way) as u32);
+        for order in first..end {
+            let id = format!("early-{order}").parse().expect("the ID is valid");
+            let (body, kitchen) =
+                (serde_json::from_value(draw_order(1)).expect("the order is valid"), Some(kitchen.id.clone()));
+            let early = store::NewOrder { id, body, client: "shop".to_owned(), kitchen, why: None };
+            store::insert_order(connection, &early, wall_ms()).await?;
+        }
     }
     Ok(())
 }

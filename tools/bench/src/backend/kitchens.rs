@@ -246,7 +246,7 @@ impl Kitchen {
     }
 }
 
-/// Each kitchen begins with one order at a random point of the recording, so that the load is steady from the start.
+/// Each kitchen begins with orders at random points of the recording, so that the load is steady from the start.
 fn is_under_way(order: &Id) -> bool {
     order.as_str().starts_with("early-")
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 use serde::Serialize;
 
-use super::chain::{Chain, Offered};
+use super::chain::{Chain, Offered, STARTS_PER_S};
 use crate::{Args, Distribution};
 
 const KITCHENS: u32 = 1_000;
@@ -33,16 +33,21 @@ struct Step {
 }
 
 pub async fn measure(args: &Args) -> Result<Figures> {
-    let (mut chain, span) =
-        (Chain::open(args.database.as_deref(), KITCHENS).await?, Duration::from_secs(2 * args.span));
-    chain.start_kitchens(KITCHENS, SPEED, args.older_kitchens)?;
+    let (mut chain, span) = (start_chain(args).await?, Duration::from_secs(3 * args.span));
     let mut steps = vec![measure_step(&mut chain, FIRST_PER_S, span).await?];
     while let Some(last) = steps.last().filter(|last| last.ready_per_s > 0.9 * last.offered_per_s) {
-        steps.push(measure_step(&mut chain, last.offered_per_s * 1.6, span).await?);
+        steps.push(measure_step(&mut chain, last.offered_per_s * 1.3, span).await?);
     }
     let peak = steps.iter().map(|step| step.ready_per_s).fold(0.0, f64::max);
-    steps.push(measure_step(&mut chain, 3.0 * peak, span).await?);
+    steps.push(measure_step(&mut chain, 3.0 * peak, 3 * span).await?);
     Ok(Figures { database: chain.database.name(), steps })
+}
+
+async fn start_chain(args: &Args) -> Result<Chain> {
+    let mut chain = Chain::open(args.database.as_deref(), KITCHENS).await?;
+    chain.start_kitchens(KITCHENS, SPEED, args.older_kitchens)?;
+    tokio::time::sleep(Duration::from_secs(1) * KITCHENS / STARTS_PER_S).await;
+    Ok(chain)
 }
 
 async fn measure_step(chain: &mut Chain, offered_per_s: f64, span: Duration) -> Result<Step> {
