@@ -23,6 +23,8 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("rstar", &["crates/backend"]),
     ("rcgen", &["crates/net"]),
     ("hyper", &["crates/web", "tools/bench"]),
+    ("calamine", &["crates/menu"]),
+    ("rust_xlsxwriter", &["crates/menu"]),
     ("plotters", &["tools/bench"]),
     ("ratatui", &["."]),
     ("if-addrs", &["."]),

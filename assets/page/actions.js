@@ -2,9 +2,9 @@
 
 import { confirm, describeFailure } from "./dialog.js";
 import { ask, askAny } from "./link.js";
-import { left, nameDish, store } from "./store.js";
+import { left, listItems, nameDish, store } from "./store.js";
 import { capital, t, translate } from "./text.js";
-import { clock, formatTime, listAllergens, nameOrder } from "./words.js";
+import { clock, describeChoice, formatTime, listAllergens, nameOrder } from "./words.js";
 
 /** Returns a choice for the dialog. Its texts are `action.NAME` and `action.NAME.note`. */
 export const choice = (name, path, more = {}) => ({ label: t(`action.${name}`), note: t(`action.${name}.note`), path, ...more });
@@ -60,20 +60,29 @@ async function explainDevice(id) {
 export async function aboutDevice(d) {
   const stands = (...standings) => standings.includes(d.standing), limit = findHoldLimit(d), why = await explainDevice(d.id);
   const fits = { adopt: stands("PENDING", "RETIRED"), release: d.quarantine, resume: d.held || stands("DRAINING", "MAINTENANCE"), hold: !stands("RETIRED"),
-    drain: stands("ADOPTED"), maintenance: stands("ADOPTED", "DRAINING", "MAINTENANCE"), retire: !stands("RETIRED") };
-  const choices = Object.keys(fits).filter(action => fits[action]).map(action => choice(action, `/v1/devices/${d.id}/${action}`, { danger: action === "retire" }));
+    drain: stands("ADOPTED"), cleaning: d.cleaning_due_in_ms !== undefined, maintenance: stands("ADOPTED", "DRAINING", "MAINTENANCE"), retire: !stands("RETIRED") };
+  const choices = Object.keys(fits).filter(action => fits[action]).map(action => choice(action, `/v1/devices/${d.id}/${action}`, { danger: action === "retire", signed: action === "cleaning", reason: action === "cleaning" && t("decision.cleaned") }));
   const facts = [t("device.facts", { ...d, state: capital(translate("state", d.state)) }), why, limit !== null && t("hold.limit", { time: clock(limit) }),
-    ...d.holds.map(describeHold), d.errors.length > 0 && t("device.errors", { errors: d.errors.join(", ") })];
+    d.cleaning_due_in_ms > 0 && t("device.cleaning_at", { time: formatTime(Date.now() + d.cleaning_due_in_ms) }), ...d.holds.map(describeHold), d.errors.length > 0 && t("device.errors", { errors: d.errors.join(", ") })];
   confirm(d.id, choices, facts.filter(Boolean));
 }
 
-/** Returns a pizza's size, options and note. */
-export const describeWishes = p => [p.extras, p.note && `“${p.note}”`].filter(Boolean).join(" · ");
+const describeExtras = item => [item.size, ...item.options.map((option, n) => describeChoice(item.optionNames[n] ?? option.id, option))].filter(Boolean).join(", ");
 
-/** Returns a line for each pizza, and one for the order's note. A guest's text always comes last. */
+/** Returns the size, options and note of one of `listItems`. */
+export const describeWishes = item => [describeExtras(item), item.note && `“${item.note}”`].filter(Boolean).join(" · ");
+
+/** Returns each distinct text once, with its number: "2 × Cola". */
+export const countTexts = texts => [...new Set(texts)].map(text => `${texts.filter(other => other === text).length} × ${text}`);
+
+/** Returns the sides that staff must add to an order. */
+export const listSides = o => countTexts(listItems(o).filter(item => item.side).map(item => [item.title, describeExtras(item)].filter(Boolean).join(" ")));
+
+/** Returns a line for each pizza, one for each kind of side, and one for the order's note. A guest's text always comes last. */
 export function listWishes(o) {
-  const describe = p => [nameDish(p.recipe), p.allergens?.length && t("menu.contains", { allergens: listAllergens(p.allergens) }), describeWishes(p)];
-  return [...o.pizzas.map(p => describe(p).filter(Boolean).join(" · ")), o.note && `“${o.note}”`].filter(Boolean);
+  const describe = item => [item.title, item.allergens.length && t("menu.contains", { allergens: listAllergens(item.allergens) }), describeWishes(item)].filter(Boolean).join(" · ");
+  const items = listItems(o), sides = countTexts(items.filter(item => item.side).map(describe));
+  return [...items.filter(item => !item.side).map(describe), ...sides, o.note && `“${o.note}”`].filter(Boolean);
 }
 
 const titleOrder = o => t("orders.one", { order: nameOrder(o) });
@@ -105,7 +114,18 @@ export const changePizza = (p, o) => confirm(titlePizza(p, o), [
   ...(p.state === "QUEUED" ? offerRecipes(o, o.items.filter((_, n) => o.pizzas[n] !== p), "orders.replace_dish") : [])], listWishes(o), t("dialog.close"));
 
 /** Reports a bad pizza, so that it is made again. The new pizza has a new ID, so repeating the request has no further effect. */
-export const remake = (p, o) => confirm(titlePizza(p, o), [choice("remake", `/v1/pizzas/${p.id}/remake`, { danger: true })]);
+export const remake = (p, o) => confirm(titlePizza(p, o), [choice("remake", `/v1/pizzas/${p.id}/remake`, { danger: true, signed: true })]);
+
+/** Offers to remake or write off each pizza of an order that is ready. */
+export function rejectReady(o) {
+  const offer = (action, p, n) => ({ ...choice(action.replace("-", "_"), `/v1/pizzas/${p.id}/${action}`, { danger: true, signed: true }),
+    label: `${n + 1}. ${listItems(o)[n].title}: ${t(`action.${action.replace("-", "_")}`)}` });
+  confirm(titleOrder(o), o.pizzas.flatMap((p, n) => [offer("remake", p, n), offer("write-off", p, n)]), listWishes(o), t("dialog.close"));
+}
+
+/** Offers to take the item at position `at` out of an order. */
+export const removeSide = (o, at) => confirm(titleOrder(o), [{ label: t("orders.remove_dish", { dish: listItems(o)[at].title }), method: "PUT",
+  path: `/v1/orders/${o.id}/items`, body: { items: o.items.filter((_, n) => n !== at), previous_items: o.items } }], listWishes(o), t("dialog.close"));
 
 export function decide(incident, decision) {
   const label = translate("decision", decision), danger = decision === "take_over";

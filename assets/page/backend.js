@@ -4,6 +4,7 @@ import { drawHeadline, h, patch } from "./dom.js";
 import { page, read } from "./office/api.js";
 import * as compare from "./office/compare.js";
 import * as kitchen from "./office/kitchen.js";
+import * as menu from "./office/menu.js";
 import * as counter from "./office/ordering.js";
 import * as kitchens from "./office/overview.js";
 import * as changes from "./office/rollouts.js";
@@ -12,7 +13,7 @@ import { askForToken, closeTokenDialog, describeRefusal, signOutButton } from ".
 import { formatTime, header } from "./words.js";
 
 const at = id => document.getElementById(id);
-const VIEWS = { kitchens, kitchen, compare, changes, counter };
+const VIEWS = { kitchens, kitchen, compare, menu, changes, counter };
 
 /** `chain` has the totals for the headline. `shown` is the view that `data` or `fault` belongs to. */
 let chain = null, shown = null, lostAt = null, wake = () => {};
@@ -25,7 +26,7 @@ function findRoute() {
 
 function draw() {
   const { name, key } = findRoute(), current = chain && shown?.key === key ? shown : null;
-  patch(at("head"), header("Brigade", ["kitchens", "compare", "changes", "counter"], name === "kitchen" ? "kitchens" : name, chain && signOutButton()));
+  patch(at("head"), header("Brigade", ["kitchens", "compare", "menu", "changes", "counter"], name === "kitchen" ? "kitchens" : name, chain && signOutButton()));
   drawHeadline(headline(name, current));
   patch(at("main"), current ? [h("div", { key }, current.fault ? h("p.bad", { role: "alert" }, current.fault) : VIEWS[name].draw(current.data))] : []);
 }

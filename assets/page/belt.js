@@ -13,7 +13,7 @@ export const isRiding = l => l.falls_in_ms !== undefined && !l.incident && l.con
 export function riders(d, pizzas) {
   return d.lanes.filter(isRiding).map(l => {
     const falls = left(l.falls_in_ms, "devices"), pizza = pizzas.get(l.content);
-    return { key: l.lane, name: pizza ? nameDish(pizza.recipe) : l.content, falls, arrives: falls - d.conveyor.exit_ms };
+    return { key: l.lane, name: pizza ? nameDish(pizza.recipe) : "", falls, arrives: falls - d.conveyor.exit_ms };
   }).sort((a, b) => a.falls - b.falls);
 }
 

@@ -33,9 +33,14 @@ function listEvents() {
   return [...store.failovers.map(f => [f.at, t("cluster.took_charge", f)]), ...failed.map(e => [e.at, t("cluster.escalation", e)])].sort().reverse();
 }
 
-function member(m) {
+/** Returns the colour and the state of a replica. */
+export function judgeMember(m) {
   const ready = store.ready.get(m.node), lag = store.led?.members?.find(other => other.node === m.node)?.lag;
-  const [level, state] = ready ? (lag > LAG_MAX ? ["warn", "behind"] : ["good", "ready"]) : ready === false ? ["warn", "not_ready"] : ready === null && isMember() && isReplicaMissing() ? ["bad", "silent"] : ["soft", "unknown"];
+  return ready ? (lag > LAG_MAX ? ["warn", "behind"] : ["good", "ready"]) : ready === false ? ["warn", "not_ready"] : ready === null && isMember() && isReplicaMissing() ? ["bad", "silent"] : ["soft", "unknown"];
+}
+
+function member(m) {
+  const ready = store.ready.get(m.node), [level, state] = judgeMember(m);
   return h("tr", { key: m.node }, h("td", {}, h("b", {}, String(m.node)), " ", h("small.soft", {}, m.api ?? "")),
     h("td", {}, h("div.row", {}, h("span", { class: level }, t(`cluster.${state}`)),
       store.cluster.leader !== m.node && ready && may("/v1/cluster/transfer") && h("button.quiet.end", { onclick: () => transfer(m.node) }, t("action.transfer")))));

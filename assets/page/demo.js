@@ -1,11 +1,11 @@
 // The buttons of `brigade demo`, and its verdict. The verdict comes from the simulated devices' own record, not from the kitchen.
 
-import { drawOrderId } from "./counter.js";
 import { describeFailure } from "./dialog.js";
 import { h } from "./dom.js";
 import { ask } from "./link.js";
 import { nameDish, store } from "./store.js";
 import { t } from "./text.js";
+import { drawOrderId } from "./token.js";
 
 let verdict = null, news = "";
 
@@ -18,7 +18,7 @@ async function askDemo(path, method = "GET") {
 setInterval(async () => { if (store.kitchen?.demo_url) verdict = await askDemo("").catch(() => null); }, 1_000);
 
 async function orderPizza() {
-  const offers = store.menu.items.filter(offer => !offer.sold_out), { recipe } = offers[Math.floor(Math.random() * offers.length)];
+  const offers = store.menu.items.filter(offer => !offer.sold_out && !offer.kind), { recipe } = offers[Math.floor(Math.random() * offers.length)];
   await ask(`/v1/orders/${drawOrderId()}`, { method: "PUT", body: { items: [recipe], guest_name: t("demo.guest"), priority: 1 } });
   return { dish: nameDish(recipe) };
 }

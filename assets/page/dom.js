@@ -15,6 +15,9 @@ export function h(name, props, ...children) {
 export function patch(parent, wanted) {
   const keyed = new Map();
   for (const node of parent.childNodes) if (node.made?.props.key !== undefined) keyed.set(node.made.props.key, node);
+  // Unwanted nodes go first. Otherwise, their successors would be moved, which ends a transition and takes the focus away.
+  const keys = new Set(keyed.size ? wanted.map(want => want.props?.key) : []);
+  for (const [key, node] of keyed) if (!keys.has(key)) node.remove();
   let place = parent.firstChild;
   for (const want of wanted) {
     const node = fitting(want, place, keyed) ?? create(want, parent);
@@ -28,6 +31,11 @@ export function patch(parent, wanted) {
     gone.remove();
   }
 }
+
+/** Adds a style sheet that only one view needs. Returns once it is loaded, so that the view never appears without it. */
+export const loadStyles = name => new Promise((onload, onerror) => {
+  document.head.append(Object.assign(document.createElement("link"), { rel: "stylesheet", href: new URL(`../${name}`, import.meta.url), onload, onerror }));
+});
 
 /** Shows a headline in the page's banner: the first sentence in large type, and the others below it. */
 export function drawHeadline([level, first, ...others]) {

@@ -4,7 +4,7 @@ import { aboutDevice, describeHold, findHoldLimit } from "./actions.js";
 import { belt, isRiding } from "./belt.js";
 import { h } from "./dom.js";
 import { isLost, isOld, needsHands } from "./headline.js";
-import { ahead, idPizzas, left, nameDish, store } from "./store.js";
+import { ahead, findRecipe, idPizzas, left, nameDish, store } from "./store.js";
 import { t, translate } from "./text.js";
 import { clock, formatTime, nameOrder, tone } from "./words.js";
 
@@ -52,6 +52,7 @@ function findProblem(d) {
   if (d.quarantine && store.incidents?.some(i => i.device === d.id && i.message.key === "question.twin_devices")) return ["bad", t("line.twin")];
   if (d.holds.length) return ["warn", d.holds.map(describeHold).join(" · ")];
   if (d.quarantine) return ["bad", ends === null ? t("line.quarantine") : t("line.quarantine_until", { time: formatTime(Date.now() + left(ends, "devices")) })];
+  if (d.cleaning_due_in_ms === 0) return ["warn", t("line.cleaning")];
   return d.recovery === "READY" ? null : ["warn", t("line.recovering")];
 }
 
@@ -69,7 +70,7 @@ function lane(d, l, pizzas) {
 function content(l, pizza) {
   if (!pizza) return l.content && h("p.warn", {}, t("line.occupied"));
   const order = store.open?.find(o => o.id === pizza.order);
-  return h("p.one-line", { title: pizza.id }, h("b", {}, nameDish(pizza.recipe)), " ", h("small.soft", {}, order ? nameOrder(order) : pizza.order));
+  return h("p.one-line", { title: pizza.id }, h("b", {}, nameDish(pizza.recipe)), " ", h("small.soft", {}, order && nameOrder(order)));
 }
 
 /** Returns a robot's current step. During a hold, returns the time until its pizza is lost. */
@@ -80,7 +81,7 @@ function work(d, step) {
 
 /** Returns the colour, the time and the label for a pizza in an oven, and the filled share of its bar. The label says who takes the pizza out. */
 function describeBake(pizza) {
-  const window = store.recipes?.find(r => r.id === pizza.recipe)?.window_ms ?? 1;
+  const window = findRecipe(pizza.recipe)?.window_ms ?? 1;
   const done = ahead(pizza, pizza.baked_in_ms), burns = ahead(pizza, pizza.burns_in_ms ?? pizza.baked_in_ms + window);
   if (done > 0) return [needsHands() ? "warn" : "busy", clock(done), t(needsHands() ? "line.take_later" : "line.until_done"), 1 - done / Math.max(1, pizza.since_ms + pizza.baked_in_ms)];
   if (needsHands()) return ["bad act", t("line.now"), t(burns > 0 ? "line.take_out" : "line.take_burnt"), 1];

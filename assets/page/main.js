@@ -3,11 +3,11 @@
 import { access, may, who } from "./access.js";
 import { aboutKitchen, aboutZones, holdAll } from "./actions.js";
 import { cluster, linked } from "./cluster.js";
-import { createCounter } from "./counter.js";
 import { demo } from "./demo.js";
 import { drawHeadline, h, patch } from "./dom.js";
 import { alertButton, headline, isClosed, isLost, isOld, watch } from "./headline.js";
 import { history } from "./history.js";
+import { lazy } from "./lazy.js";
 import { line } from "./line.js";
 import { ask, follow, link } from "./link.js";
 import { menu } from "./menu.js";
@@ -17,6 +17,7 @@ import { beginSession } from "./session.js";
 import { handleEntry, listeners, pump, startIndex, store } from "./store.js";
 import { t } from "./text.js";
 import { checklist, count, questions, tickets, undoable } from "./todo.js";
+import { request } from "./token.js";
 import { wall } from "./wall.js";
 import { header } from "./words.js";
 
@@ -26,12 +27,19 @@ const DRAW_MS = 100;
 /** Figures for tests and troubleshooting: events, redraws, and the delay of the latest event according to the kitchen's clock. */
 const counts = (globalThis.brigade = { link, store, draws: 0, behindMs: 0, drawMs: 0 });
 
-const counter = createCounter(ask, changed);
+const counter = lazy(async () => (await import("./counter/form.js")).createCounter(ask, changed));
+const picture = lazy(async () => (await import("./picture/scene.js")).drawPicture);
+const editor = lazy(async () => (await import("./editor/view.js")).createEditor({ request: (path, options) => request(link.at + path, options), changed }));
+const setup = lazy(async () => (await import("./setup/view.js")).drawSetup);
 const summary = () => (store.kitchen ? [t("orders.summary", store.kitchen)] : []);
 const TABLET = { checklist, incidents: questions, ready: tickets, undo: undoable, menu };
 
 /** For each view, the IDs of its elements, and the functions that return their content. */
-const VIEWS = { whole: { ...TABLET, count, line, summary, orders, later, history, cluster, ended }, counter: { counter: () => counter(store.menu) }, tablet: TABLET, wall: { wall }, people: { people } };
+const VIEWS = {
+  whole: { ...TABLET, count, picture: () => picture("picture"), line, summary, orders, later, history, cluster, ended },
+  counter: { counter: () => counter(store.menu) }, tablet: TABLET, wall: { wall: () => wall(picture) },
+  menu: { editor: () => (access.in ? editor() : []) }, setup: { setup: () => (access.in ? setup() : []) }, people: { people },
+};
 
 /** Returns the current view. `?view=wall` is for screens that can't open an address with a #. */
 const view = () => [location.hash.slice(1), new URLSearchParams(location.search).get("view")].find(name => Object.hasOwn(VIEWS, name)) ?? "whole";
@@ -57,7 +65,8 @@ function draw() {
 }
 
 function drawTop() {
-  const views = Object.keys(VIEWS).filter(name => ({ counter: may("/v1/orders"), people: !access.open && may("/v1/tokens", "GET") })[name] ?? true);
+  const permitted = { counter: may("/v1/orders"), menu: may("/v1/menu/document", "PUT"), setup: may("/v1/ingredients/counts"), people: !access.open && may("/v1/tokens", "GET") };
+  const views = Object.keys(VIEWS).filter(name => permitted[name] ?? true);
   patch(at("head"), header(store.kitchen?.title ?? "Brigade", views, view(), [linked(), who(), alertButton()]));
   drawHeadline(headline());
   patch(at("controls"), store.kitchen && may("/v1/kitchen/hold") && !isLost() ? controls(store.kitchen) : []);

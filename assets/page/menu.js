@@ -4,21 +4,39 @@ import { choice } from "./actions.js";
 import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
 import { link } from "./link.js";
-import { left, store } from "./store.js";
+import { findRecipe, left, listeners, store } from "./store.js";
 import { t } from "./text.js";
-import { formatTime, listAllergens, table } from "./words.js";
+import { formatTime, listAllergens, matches, table } from "./words.js";
 
 const findMark = (kind, id) => store.menu?.marks.find(mark => mark.kind === kind && mark.id === id);
 const describeLack = (lack, id) => (lack.until ? t("menu.sold_out_until", { time: formatTime(lack.until) }) : t("menu.sold_out")) + (lack.id === id ? "" : ` (${lack.id})`);
 const button = (kind, id, title) => h("td", {}, h("button.quiet", { onclick: () => aboutArticle(kind, id, title || id), "data-id": `${kind}/${id}` }, title || id));
 
+/** Number of rows in each table. The search finds the others. */
+const ROWS_MAX = 60;
+let search = "", found = null;
+
+/** Returns the rows that match the search. They are kept until the data changes, because a menu can have thousands. */
+function findRows() {
+  const inputs = [store.menu, store.ingredients, search];
+  if (!found?.inputs.every((input, n) => input === inputs[n])) {
+    found = { inputs, offers: store.menu.items.filter(o => matches(search, o.title || o.recipe, o.category)),
+      options: listOptions().filter(([id, offers]) => matches(search, offers[0].title || id)), stock: (store.ingredients ?? []).filter(i => matches(search, nameIngredient(i.id))) };
+  }
+  return found;
+}
+
 export function menu() {
   if (!store.menu) return [];
-  const stock = store.ingredients ?? [], options = listOptions();
-  return [table(["column.recipe", "column.status", "column.allergens"], store.menu.items.map(offerRow)),
-    options.length > 0 && table(["column.option", "column.status", "column.allergens"], options.map(optionRow)),
-    stock.length > 0 && table(["column.ingredient", "column.status", "column.level", "column.reserved", "column.hoppers"], stock.map(stockRow))].filter(Boolean);
+  const { offers, options, stock } = findRows();
+  const part = (heads, rows, draw) => rows.length > 0 && [table(heads, rows.slice(0, ROWS_MAX).map(draw)), rows.length > ROWS_MAX && h("p.soft", {}, t("page.more", { count: rows.length - ROWS_MAX }))];
+  return [store.menu.items.length > 12 && h("input", { key: "search", type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search"), value: search, oninput(event) { search = event.target.value; listeners.changed(); } }),
+    part(["column.recipe", "column.status", "column.allergens"], offers, offerRow), part(["column.option", "column.status", "column.allergens"], options, optionRow),
+    part(["column.ingredient", "column.status", "column.level", "column.reserved", "column.hoppers"], stock, stockRow)].flat().filter(Boolean);
 }
+
+/** A side is counted under its own ID, so it goes by its title. */
+export const nameIngredient = id => (findRecipe(id)?.kind === "side" && findRecipe(id).title) || id;
 
 const status = (lack, id, otherwise) => h("td", { class: lack && "bad" }, lack ? describeLack(lack, id) : otherwise || t("menu.available"));
 
@@ -26,21 +44,22 @@ const offerRow = o => h("tr", { key: o.recipe }, button("recipe", o.recipe, o.ti
   status(o.sold_out, o.recipe, o.left !== undefined && t("menu.left", { count: o.left })), h("td", {}, listAllergens(o.allergens) || t("menu.undeclared")));
 
 function listOptions() {
-  const all = store.menu.items.flatMap(o => [...Object.entries(o.sizes), ...Object.entries(o.options)]);
-  return [...new Set(all.map(([id]) => id))].map(id => [id, all.filter(([other]) => other === id).map(([, offer]) => offer)]);
+  const byId = new Map();
+  for (const [id, offer] of store.menu.items.flatMap(o => [...Object.entries(o.sizes), ...Object.entries(o.options)])) (byId.get(id) ?? byId.set(id, []).get(id)).push(offer);
+  return [...byId].map(([id, offers]) => [id, offers, listAllergens(offers.flatMap(o => o.allergens))]);
 }
 
-const optionRow = ([id, offers]) => h("tr", { key: id }, button("option", id, offers[0].title),
-  status(findMark("option", id) ?? (offers.every(o => o.sold_out) && offers[0].sold_out), id), h("td", {}, listAllergens(offers.flatMap(o => o.allergens))));
+const optionRow = ([id, offers, allergens]) => h("tr", { key: id }, button("option", id, offers[0].title),
+  status(findMark("option", id) ?? (offers.every(o => o.sold_out) && offers[0].sold_out), id), h("td", {}, allergens));
 
 function stockRow(i) {
   const forecast = (ms, key) => ms !== null && t(key, { time: formatTime(Date.now() + left(ms, "ingredients")) });
   const warning = forecast(i.runs_out_in_ms, "menu.runs_out") || forecast(i.hoppers_empty_in_ms, "menu.hoppers_empty") || (i.level !== null && i.level - i.reserved < i.low && t("menu.low"));
-  return h("tr", { key: i.id }, button("ingredient", i.id), status(findMark("ingredient", i.id), i.id, warning && h("span.warn", {}, warning)),
-    h("td", {}, i.level ?? t("menu.uncounted")), h("td", {}, i.reserved), h("td", {}, Object.entries(i.hoppers).map(([device, level]) => `${device}: ${level}`).join(", ")));
+  return h("tr", { key: i.id }, button("ingredient", i.id, nameIngredient(i.id)), status(findMark("ingredient", i.id), i.id, warning && h("span.warn", {}, warning)),
+    h("td", {}, i.level === null ? t("menu.uncounted") : `${i.level} ${i.unit ?? ""}`), h("td", {}, i.reserved), h("td", {}, Object.entries(i.hoppers).map(([device, level]) => `${device}: ${level}`).join(", ")));
 }
 
-export function aboutArticle(kind, id, title = id) {
+export function aboutArticle(kind, id, title = nameIngredient(id)) {
   const body = { kind, id }, isStock = kind === "ingredient";
   const amount = (name, min) => ({ name, label: t("menu.amount"), input: { type: "number", min }, read: Number });
   const minutes = { name: "until", label: t("menu.minutes"), input: { type: "number", min: 1, max: 500_000 }, read: n => new Date(Date.now() + link.skew + n * 60_000).toISOString() };

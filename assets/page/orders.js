@@ -1,10 +1,10 @@
 // Open orders with the time at which they will be ready, orders for later, and recently closed orders.
 
 import { may } from "./access.js";
-import { addPizza, cancelOrder, changePizza, describeWishes, remake } from "./actions.js";
+import { addPizza, cancelOrder, changePizza, describeWishes, remake, removeSide } from "./actions.js";
 import { h } from "./dom.js";
 import { isLate, isStopped } from "./headline.js";
-import { left, nameDish, store } from "./store.js";
+import { left, listItems, store } from "./store.js";
 import { t, translate } from "./text.js";
 import { formatTime, minutes, nameOrder, table, tone } from "./words.js";
 
@@ -22,7 +22,7 @@ function order(o) {
     h("div.row", {}, h("b.one-line", { title: [o.id, o.reference].filter(Boolean).join(" · ") }, nameOrder(o)), o.priority > 0 && h("small.warn", {}, t("orders.urgent")),
       h("span.promise.end", { title: t("orders.promised", { time: formatTime(o.promised_at) }) }, time),
       may(`/v1/orders/${o.id}/cancellation`) && h("button.quiet", { onclick: () => cancelOrder(o) }, t("orders.cancel"))),
-    h("ul.chips", {}, o.pizzas.map(p => chip(p, o)),
+    h("ul.chips", {}, listItems(o).map((item, n) => (o.pizzas[n] ? chip(o.pizzas[n], item, o) : sideChip(item, n, o))),
       may(`/v1/orders/${o.id}/items`, "PUT") && h("li.chip", { key: "add" }, h("button.edit", { onclick: () => addPizza(o) }, t("orders.add")))),
     o.note && h("p.wish", {}, `“${o.note}”`),
     remade.length > 0 && h("small.warn", {}, t("orders.remade", { reasons: [...new Set(remade)].join(", ") })));
@@ -38,10 +38,13 @@ function describeTime(o) {
 }
 
 /** Returns the element for a pizza. If the pizza has been started and the role permits it, its name is a button that reports it as bad. */
-const chip = (p, o) => h("li.chip", { key: p.id, "data-tone": tone(p.state), "data-id": p.id },
-  p.state !== "QUEUED" && may(`/v1/pizzas/${p.id}/remake`) ? h("button.name", { onclick: () => remake(p, o), title: t("action.remake") }, nameDish(p.recipe)) : h("b", {}, nameDish(p.recipe)),
-  p.state !== "QUEUED" && ` ${translate("pizza", p.state)}`, describeWishes(p) && h("i.wish", {}, ` · ${describeWishes(p)}`),
+const chip = (p, item, o) => h("li.chip", { key: p.id, "data-tone": tone(p.state), "data-id": p.id },
+  p.state !== "QUEUED" && may(`/v1/pizzas/${p.id}/remake`) ? h("button.name", { onclick: () => remake(p, o), title: t("action.remake") }, item.title) : h("b", {}, item.title),
+  p.state !== "QUEUED" && ` ${translate("pizza", p.state)}`, describeWishes(item) && h("i.wish", {}, ` · ${describeWishes(item)}`),
   may(`/v1/pizzas/${p.id}/cancellation`) && h("button.edit", { onclick: () => changePizza(p, o), title: t("orders.change") }, "…"));
+
+const sideChip = (item, at, o) => h("li.chip.side", { key: at }, item.title, describeWishes(item) && h("i.wish", {}, ` · ${describeWishes(item)}`),
+  o.items.length > 1 && may(`/v1/orders/${o.id}/items`, "PUT") && h("button.edit", { onclick: () => removeSide(o, at), title: t("orders.remove_dish", { dish: item.title }) }, "…"));
 
 export function later() {
   const next = [...(store.later ?? [])].sort((a, b) => a.promised_in_ms - b.promised_in_ms).slice(0, 40);

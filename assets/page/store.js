@@ -10,7 +10,8 @@ export const store = { pizzas: new Map(), ready: new Map(), failovers: [], last:
 export const listeners = { changed: () => {} };
 
 const STALE = "consistency=stale";
-/** The reads. `gap` is the minimum interval, and `idle` the interval without events, in ms. `wakes` matches the events that trigger the read. */
+/** The reads. `gap` is the minimum interval, and `idle` the interval without events, in ms. `wakes` matches the events that trigger the read.
+ * A read that `grows` with the menu takes at most a twentieth of the replica's time. */
 const READS = [
   { name: "kitchen", path: `/v1/kitchen?${STALE}`, gap: 500, idle: 2_000, wakes: /order|pizza|device|kitchen|charge|incident/ },
   { name: "headline", path: "/v1/headline", gap: 400, idle: 1_000, wakes: /order|device|kitchen|charge|incident/ },
@@ -25,12 +26,13 @@ const READS = [
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },
   { name: "statistics", path: `/v1/statistics?${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
   { name: "production", path: `/v1/production?by=quarter_hour&${STALE}`, gap: 10_000, idle: 60_000, wakes: /order_changed/, whole: true },
-  { name: "recipes", path: `/v1/recipes?${STALE}`, gap: 500, idle: 60_000, wakes: /recipe/ },
-  { name: "menu", path: `/v1/menu?${STALE}`, gap: 1_000, idle: 10_000, wakes: /recipe|menu|order|incident/, whole: true },
+  { name: "recipes", path: `/v1/recipes?${STALE}`, gap: 500, idle: 60_000, wakes: /recipe|menu/, grows: true },
+  { name: "settings", path: `/v1/kitchen/settings?${STALE}`, gap: 1_000, idle: 30_000, wakes: /$^/ },
+  { name: "menu", path: `/v1/menu?${STALE}`, gap: 1_000, idle: 10_000, wakes: /recipe|menu|order|incident/, whole: true, grows: true },
   { name: "ingredients", path: `/v1/ingredients?${STALE}`, gap: 1_000, idle: 5_000, wakes: /recipe|menu|order|incident/ },
   { name: "cluster", read: readCluster, gap: 300, idle: 2_000, wakes: /charge/ },
   { name: "strays", read: findStrays, gap: 500, idle: 1_500, wakes: /$^/ },
-].map(read => ({ ...read, asked: -Infinity, waits: true, runs: false }));
+].map(read => ({ ...read, asked: -Infinity, waits: true, runs: false, tookMs: 0 }));
 
 /** `left` returns the time until an event, and `since` the time since an event, in ms. Both take into account how long ago the value was read. */
 export const left = (ms, name) => ms - (performance.now() - (store[`${name}At`] ?? performance.now()));
@@ -68,7 +70,7 @@ export function pump() {
   const now = performance.now();
   for (const read of READS) {
     const age = now - read.asked;
-    if (!read.runs && ((read.waits && age >= read.gap) || age >= read.idle)) start(read, now);
+    if (!read.runs && age >= 20 * read.tookMs && ((read.waits && age >= read.gap) || age >= read.idle)) start(read, now);
   }
 }
 
@@ -79,6 +81,8 @@ async function start(read, now) {
     else {
       const asked = performance.now();
       const { json, node } = await ask(read.path);
+      if (read.grows && json.items.length > 200) read.tookMs = performance.now() - asked;
+      if (read.name === "recipes") recipes = new Map(json.items.map(recipe => [recipe.id, recipe]));
       // The replica read its state about halfway through the round trip. Countdowns start at that time.
       store[`${read.name}At`] = (asked + performance.now()) / 2;
       if (read.name === "headline" && store.headline && json.level !== store.headline.level) readAll();
@@ -150,8 +154,18 @@ async function readCollected() {
 
 export const canUndo = o => Date.parse(o.undo_until) > Date.now() + link.skew;
 
-/** Returns the title of a recipe, or its ID if it has none. */
-export const nameDish = id => store.recipes?.find(recipe => recipe.id === id)?.title || id;
+let recipes = new Map();
+
+export const findRecipe = id => recipes.get(id);
+
+/** Returns the title of a dish, or its ID if it has none. A dish that has left the menu is still named in its orders. */
+export const nameDish = id => (findRecipe(id)?.title ?? listItems(store.open?.find(o => o.pizzas.some(p => p.recipe === id))).find(item => item.recipe === id)?.title) || id;
+
+/** Returns the items of an order, each with its names and allergens. `options` has the choices, and `optionNames` their titles. */
+export const listItems = o => (o?.items ?? []).map((item, n) => {
+  const { options: optionNames = [], ...line } = o.lines?.[n] ?? {}, fields = typeof item === "string" ? { recipe: item } : item;
+  return { title: fields.recipe, allergens: [], options: [], ...fields, ...line, optionNames };
+});
 
 /** Returns all known pizzas by ID: the pizzas in open orders, and those that were read separately. */
 export const idPizzas = () => new Map([...store.pizzas, ...(store.open ?? []).flatMap(o => o.pizzas.map(p => [p.id, p]))]);

@@ -1,14 +1,14 @@
 // Everything that needs a person: the ovens to empty by hand, the kitchen's questions, and the orders that are ready to be handed out.
 
 import { may } from "./access.js";
-import { decide, handOut, listWishes, undoHandOut } from "./actions.js";
+import { countTexts, decide, handOut, listSides, listWishes, rejectReady, undoHandOut } from "./actions.js";
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
 import { needsHands } from "./headline.js";
 import { labelButton } from "./labels.js";
 import { describeSlot, isInUse, readLane } from "./line.js";
 import { aboutArticle } from "./menu.js";
-import { ahead, canUndo, idPizzas, left, nameDish, store } from "./store.js";
+import { ahead, canUndo, idPizzas, left, listItems, store } from "./store.js";
 import { t, translate } from "./text.js";
 import { clock, formatTime, listAllergens, nameOrder } from "./words.js";
 
@@ -52,17 +52,17 @@ export const questions = () => listQuestions().map(i => h("article.card.question
     i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, translate("decision", d))),
     h("small.soft", {}, i.decides_itself_in_ms === undefined ? t("todo.since", { time: formatTime(i.raised_at) }) : t("todo.automatic", { time: clock(left(i.decides_itself_in_ms, "incidents")) })))));
 
-export const tickets = () => (store.handout ?? []).map(o => h("article.card.ticket", { key: o.id, "data-tone": "good" },
+export const tickets = () => (store.handout ?? []).map(o => h("article.card.ticket", { key: o.id, "data-tone": "good", class: listSides(o).length > 2 && "long" },
   h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o), title: listWishes(o).join("\n") },
-    h("b.one-line", {}, nameOrder(o)), h("small.good", {}, t("todo.hand_out")),
+    h("b.one-line", {}, nameOrder(o)), listSides(o).length > 0 ? h("small.sides", {}, t("todo.add_sides", { sides: listSides(o).join(", ") })) : h("small.good", {}, t("todo.hand_out")),
     summarize(o).map(line => h("small.one-line.brief", {}, line)), [o.reference, ...listWishes(o)].filter(Boolean).map(line => h("small.wish", {}, line))),
-  h("div.row", {}, h("small.soft.one-line", {}, t("todo.since", { time: formatTime(o.ended_at) })), labelButton(o))));
+  h("div.row", {}, h("small.soft.one-line", {}, t("todo.since", { time: formatTime(o.ended_at) })), o.pizzas.length > 0 && labelButton(o),
+    o.pizzas.length > 0 && may(`/v1/pizzas/${o.pizzas[0].id}/remake`) && h("button.quiet.reject", { onclick: () => rejectReady(o), title: t("todo.reject"), "aria-label": t("todo.reject") }, "…"))));
 
 /** Returns two lines for the full page, where a ticket has no room for each pizza: the allergens of the whole order, and its dishes. */
 function summarize(o) {
-  const allergens = listAllergens(o.pizzas.flatMap(p => p.allergens));
-  const dishes = o.pizzas.map(p => nameDish(p.recipe)), countDish = dish => `${dishes.filter(other => other === dish).length} ${dish}`;
-  return [allergens && t("menu.contains", { allergens }), [...new Set(dishes)].map(countDish).join(", ")].filter(Boolean);
+  const items = listItems(o), allergens = listAllergens(items.flatMap(item => item.allergens));
+  return [allergens && t("menu.contains", { allergens }), countTexts(items.filter(item => !item.side).map(item => item.title)).join(", ")].filter(Boolean);
 }
 
 export const undoable = () => (store.collected ?? []).filter(o => canUndo(o) && may(`/v1/orders/${o.id}/collection/undo`))

@@ -58,10 +58,13 @@ dialog.addEventListener("cancel", event => event.preventDefault());
 
 export const signOutButton = () => h("button.quiet", { key: "out", onclick() { sessionStorage.removeItem(KEY); localStorage.removeItem(KEY); location.reload(); } }, t("token.sign_out"));
 
+export const drawOrderId = () => `counter-${Array.from(crypto.getRandomValues(new Uint8Array(8)), byte => byte.toString(16).padStart(2, "0")).join("")}`;
+
 /** Sends a request with the token. Throws an Error with the `status` and the `problem` document if the request is refused. */
 export async function request(url, { body, method = "POST", limitMs = 5_000, more = {} } = {}) {
   const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
-  if (body) Object.assign(options, { method, headers: headers({ ...more, "content-type": "application/json" }), body: JSON.stringify(body) });
+  const isFile = body instanceof Blob, type = isFile ? "application/octet-stream" : "application/json";
+  if (body) Object.assign(options, { method, headers: headers({ ...more, "content-type": type }), body: isFile ? body : JSON.stringify(body) });
   const answer = await fetch(url, options);
   if (answer.ok) return answer;
   const problem = await answer.json().catch(() => ({}));

@@ -1,60 +1,31 @@
-// The wall screen: devices and orders, readable from two metres, without buttons. If some do not fit, it shows how many more there are.
+// The wall screen: the live picture, and the orders in letters that can be read from two metres, without buttons. If some do not fit, it shows how many more there are.
 
-import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
-import { describeSlot, findState, isInUse, readLane } from "./line.js";
-import { idPizzas, left, nameDish, store } from "./store.js";
-import { formatHour, t, translate } from "./text.js";
+import { left, store } from "./store.js";
+import { formatHour, t } from "./text.js";
 import { listSteps } from "./todo.js";
-import { nameBriefly, tone } from "./words.js";
+import { nameBriefly } from "./words.js";
 
-const KINDS = ["robot.before_oven", "oven", "robot.after_oven", "human", "camera"];
 const TILES_MAX = 20, READY_MAX = 4;
 /** Number of text lines that fit into the orders column on a screen with 1280 x 800 pixels. */
 const LINES = 7;
 
-export function wall() {
+/** While staff must empty the ovens by hand, their steps replace the picture. */
+export function wall(drawPicture) {
   if (!store.devices) return [];
-  const pizzas = idPizzas();
-  const here = store.devices.filter(d => d.standing !== "RETIRED").sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
-  // Cameras are shown only if they are not working.
-  const shown = here.filter(d => d.kind !== "camera" || ["bad", "warn"].includes(tone(d.state)));
-  const tiles = needsHands() ? listSteps().map(stepTile) : shown.map(d => tile(d, pizzas));
-  const columns = tiles.length > 12 ? 4 : tiles.length > (needsHands() ? 6 : 4) ? 3 : 2;
-  return [
-    h("section.wall-line", { "aria-label": t("line.title"), class: `columns-${columns}` }, tiles.slice(0, TILES_MAX),
-      tiles.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: tiles.length - TILES_MAX }))),
-    h("section.wall-orders", { "aria-label": t("orders.title") }, ready(), !isLost() && next()),
-  ];
+  return [needsHands() ? steps() : h("div.picture", { key: "picture", id: "wall-picture" }, drawPicture("wall-picture")),
+    h("section.wall-orders", { key: "orders", "aria-label": t("orders.title") }, ready(), !isLost() && next())];
 }
 
-function tile(d, pizzas) {
-  const state = findState(d), [first] = riders(d, pizzas), slots = d.lanes.filter(isInUse).slice(0, 2);
-  // An oven keeps baking during a hold, so its countdown matters more than its state.
-  const showsState = ["bad", "warn"].includes(tone(state)) && !(state === "HELD" && d.kind === "oven" && slots.length);
-  return h("article.tile", { key: d.id, class: tone(state) }, h("span.tile-name", {}, d.id),
-    showsState ? h("b.tile-word", { key: "state" }, translate("state", state)) : first ? arrival(first)
-      : slots.length ? slots.map(l => doing(d, l, pizzas)) : h("b.tile-word.soft", { key: "state" }, translate("state", "IDLE")));
+function steps() {
+  const tiles = listSteps().map(stepTile), columns = tiles.length > 12 ? 4 : tiles.length > 6 ? 3 : 2;
+  return h("section.wall-line", { key: "steps", "aria-label": t("line.title"), class: `columns-${columns}` }, tiles.slice(0, TILES_MAX),
+    tiles.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: tiles.length - TILES_MAX })));
 }
 
-const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), fact(key, level, "count", time, text));
-
-const fact = (key, level, kind, big, small) => h("div", { key, class: level }, h(`b.tile-${kind}`, {}, big), h("span.tile-what", {}, small));
-
-function arrival(rider) {
-  const [level, time, text] = describeRider(rider);
-  return fact("belt", level, "count", time, level === "busy" ? rider.name : text);
-}
-
-function doing(d, l, pizzas) {
-  const { pizza, step } = readLane(l, pizzas), dish = pizza ? nameDish(pizza.recipe) : "";
-  if (l.incident) return fact(l.lane, "bad", "word", t("wall.check"), dish);
-  const bake = d.kind === "oven" && describeSlot(l, pizza);
-  if (!bake) return fact(l.lane, "", "word", step, dish);
-  const [level, time, text] = bake;
-  return fact(l.lane, level, "count", time, level === "busy" ? dish : text);
-}
+const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name),
+  h("div", { class: level }, h("b.tile-count", {}, time), h("span.tile-what", {}, text)));
 
 function ready() {
   const all = store.handout ?? [];

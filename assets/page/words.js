@@ -16,11 +16,27 @@ const DAY = new Intl.DateTimeFormat(locale, { ...HOUR.resolvedOptions(), weekday
 /** Formats a time of day, with the date if it is more than 12 hours away. */
 export const formatTime = time => (Math.abs(new Date(time) - Date.now()) < 43_200_000 ? HOUR : DAY).format(new Date(time));
 
+const MINOR_DIGITS = { 0: "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF", 3: "BHD IQD JOD KWD LYD OMR TND", 4: "CLF UYW" };
+
+/** Returns the decimal places of a currency's minor unit according to ISO 4217. Browsers use other numbers for some currencies. */
+export const countMinorDigits = currency => Number(Object.keys(MINOR_DIGITS).find(digits => MINOR_DIGITS[digits].split(" ").includes(currency)) ?? 2);
+
+const priceFormats = new Map();
+
 /** Formats an amount that is given in the currency's minor unit. */
 export function formatPrice(amount, currency) {
-  const format = new Intl.NumberFormat(locale, { style: "currency", currency });
-  return format.format(amount / 10 ** format.resolvedOptions().maximumFractionDigits);
+  const digits = countMinorDigits(currency);
+  if (!priceFormats.has(currency)) priceFormats.set(currency, new Intl.NumberFormat(locale, { style: "currency", currency, maximumFractionDigits: digits }));
+  return priceFormats.get(currency).format(amount / 10 ** digits);
 }
+
+/** Returns a text without capitals and accents, for searching. */
+export const fold = text => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
+
+/** Returns true if the texts contain each word of a search. */
+export const matches = (search, ...texts) => !search || fold(search).split(/\s+/).every(word => fold(texts.join(" ")).includes(word));
+
+export const compareNames = new Intl.Collator(locale, { numeric: true }).compare;
 
 const TONES = { good: "NORMAL READY COLLECTED PACKED", busy: "BUSY PREPPING PREPPED UNLOADING UNLOADED SHELVED FINISHING FINISHED IN_PROGRESS",
   warn: "DEGRADED DRAINING HELD PREHEATING SUSPENDED SUSPECT PENDING MAINTENANCE LOADING BAKING BAKED RETURNED WAITING",
@@ -32,10 +48,19 @@ export const tone = state => TONE.get(state) ?? "";
 
 export const listAllergens = tags => [...new Set(tags)].filter(Boolean).map(tag => translate("allergen", tag)).join(", ");
 
-export const nameOrder = o => (o.guest_name ? [o.display_number, o.guest_name].filter(Boolean).join(" · ") : nameBriefly(o));
+/** Returns the number that staff call out: the shop's own, or else the kitchen's daily number. */
+const findNumber = o => o.display_number ?? o.daily_number?.toString();
+
+export const nameOrder = o => (o.guest_name ? [findNumber(o), o.guest_name].filter(Boolean).join(" · ") : nameBriefly(o));
 
 /** Returns an order's shortest name. A bare number would read as a count. */
-export const nameBriefly = o => o.display_number?.replace(/^\d+$/, "#$&") ?? o.guest_name ?? o.id;
+export const nameBriefly = o => findNumber(o)?.replace(/^\d+$/, "#$&") ?? o.guest_name ?? o.id;
+
+/** Returns an option as it was chosen, such as "2 × Olives (left half)". */
+export function describeChoice(name, { quantity = 1, part = "whole" }) {
+  const amount = quantity === 0 ? t("item.without", { name }) : quantity === 1 ? name : `${quantity} × ${name}`;
+  return part === "whole" ? amount : t(`item.${part}`, { name: amount });
+}
 
 /** Returns a table. `heads` are keys of texts. */
 export const table = (heads, rows) => h("table", {}, h("thead", {}, h("tr", {}, heads.map(key => h("th", { scope: "col" }, t(key))))), h("tbody", {}, rows));

@@ -11,6 +11,8 @@ import sys
 import tempfile
 
 GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "golden")
+# The Python generator skips a response whose media type it does not know.
+OVERRIDES = {"application/x-x509-ca-cert": "text/plain", "application/x-ndjson": "text/plain"}
 
 
 def run(*command):
@@ -33,7 +35,10 @@ def check(name, folder):
     run("openapi-typescript", path, "--output", f"{folder}/types.ts")
     run("openapi-ts", "--input", path, "--output", f"{folder}/client", "--no-log-file")
     run("tsc", "--strict", "--noEmit", "--target", "es2022", "--module", "preserve", f"{folder}/types.ts", f"{folder}/client/index.ts")
-    run("openapi-python-client", "generate", "--fail-on-warning", "--meta", "none", "--path", path, "--output-path", f"{folder}/python")
+    with open(f"{folder}/config.json", "w", encoding="utf-8") as file:
+        json.dump({"content_type_overrides": OVERRIDES}, file)
+    run("openapi-python-client", "generate", "--fail-on-warning", "--meta", "none", "--path", path, "--output-path", f"{folder}/python",
+        "--config", f"{folder}/config.json")
     with open(path, encoding="utf-8") as file:
         check_error_answers(json.load(file), f"{folder}/python")
     print(f"{name}: three clients were generated without warnings")

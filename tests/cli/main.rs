@@ -13,7 +13,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 131] = [
+const COMMANDS: [&str; 135] = [
     "",
     "controller",
     "backend",
@@ -54,6 +54,7 @@ const COMMANDS: [&str; 131] = [
     "ctl hours remove",
     "ctl orders collect",
     "ctl orders remake",
+    "ctl orders write-off",
     "ctl orders add",
     "ctl orders change",
     "ctl orders cancel-pizza",
@@ -70,6 +71,7 @@ const COMMANDS: [&str; 131] = [
     "ctl devices resume",
     "ctl devices maintenance",
     "ctl devices release",
+    "ctl devices cleaned",
     "ctl devices retire",
     "ctl devices enrol",
     "ctl devices unenrol",
@@ -82,6 +84,8 @@ const COMMANDS: [&str; 131] = [
     "ctl menu show",
     "ctl menu sold-out",
     "ctl menu available",
+    "ctl menu import",
+    "ctl menu export",
     "ctl ingredients",
     "ctl ingredients list",
     "ctl ingredients deliver",

@@ -23,3 +23,16 @@ fn replay_uses_kitchen_time_zone_and_preserves_order_sequence() {
     let about = day["about"]["orders"].as_str().unwrap();
     assert!(about.ends_with(&format!("{} from {} (Asia/Tokyo)", &local[..10], &local[11..16])), "{about}");
 }
+
+#[test]
+fn menu_spreadsheet_gives_recipes_and_sides_are_left_out() {
+    let dir = tempfile::tempdir().unwrap();
+    let (menu, orders) = (dir.path().join("menu.csv"), dir.path().join("orders.csv"));
+    std::fs::write(&menu, "Name;Kind;Price;Bake\nPizza Roma;pizza;9,50;3 min\nCola;side;2,50;\n").unwrap();
+    std::fs::write(&orders, "Order,Time,Item\n1,2026-07-03 19:00,Pizza Roma\n1,2026-07-03 19:00,Cola\n").unwrap();
+    let ended =
+        run(brigade(&["simulate", "--json", "--menu", menu.to_str().unwrap(), "--orders", orders.to_str().unwrap()]));
+    assert_eq!(ended.code(), 0, "{}", ended.stderr);
+    let report: Value = serde_json::from_str(&ended.stdout).unwrap();
+    assert_eq!(report["runs"][0]["order_results"][0]["pizzas"], 1);
+}

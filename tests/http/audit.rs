@@ -33,7 +33,11 @@ pub fn body(method: &str, path: &str, settings: &Value) -> Value {
         }
         "/v1/kitchen/hours" if method == "PUT" => json!({ "weekly": {} }),
         "/v1/kitchen/settings" => settings.clone(),
-        "/v1/pizzas/{id}/remake" => json!({ "actor": "ann", "reason": "seen" }),
+        "/v1/menu/document" => {
+            json!({ "revision": 0, "menu": { "dishes": { "7": { "kind": "side", "title": "Cola" } } } })
+        }
+        "/v1/ingredients/counts" => json!({ "counts": { "7": { "level": 7 } } }),
+        "/v1/pizzas/{id}/remake" | "/v1/pizzas/{id}/write-off" => json!({ "actor": "ann", "reason": "seen" }),
         "/v1/incidents/{id}/decision" => json!({ "decision": "good", "actor": "ann", "reason": "seen" }),
         "/v1/tokens" => json!({ "name": "ann", "role": "viewer" }),
         "/v1/invitations" => json!({ "kind": "person", "name": "Ann Lee", "role": "viewer" }),
@@ -93,7 +97,10 @@ async fn write_attempts_are_audited_but_reads_are_not() {
     let settings = call(&router, "GET", "/v1/kitchen/settings", None).await;
     let (mut known, mut changes, mut secrets) = (0, 0, vec![ADMIN.to_owned()]);
     for (method, path, _) in RULES {
-        let body = (method != "GET").then(|| body(method, path, &settings));
+        let mut body = (method != "GET").then(|| body(method, path, &settings));
+        if let Some(revision) = body.as_mut().and_then(|body| body.get_mut("revision")) {
+            *revision = call(&router, "GET", path, None).await["revision"].take();
+        }
         let answer = call(&router, method, path, body).await;
         secrets.extend(answer["token"].as_str().map(str::to_owned));
         secrets.extend(answer["code"].as_str().and_then(|link| Some(link.split_once("#code=")?.1.to_owned())));
@@ -104,8 +111,10 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         // one assigns none. Cancelling a pizza is audited as an action on its order, and the pizza used here does not belong to any order.
         // A connection needs a real backend, so tests/install checks its record.
         let unrecorded = ["/v1/quotes", "/v1/backend/exchange", "/v1/pizzas/{id}/cancellation"];
-        let is_read =
-            method == "GET" || unrecorded.contains(&path) || (method, path) == ("POST", "/v1/backend/connection");
+        let is_read = method == "GET"
+            || path.ends_with("previews")
+            || unrecorded.contains(&path)
+            || (method, path) == ("POST", "/v1/backend/connection");
         assert_eq!(new.is_empty(), is_read, "{method} {path}: {new:?} for {answer}");
         let Some(first) = new.last() else { continue };
         let operation = match &*operations[&(method.to_owned(), path.to_owned())] {
@@ -120,12 +129,13 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         assert_eq!(first["action"], operation, "{method} {path}");
         let object = path.trim_start_matches("/v1/").replace("{id}", id_in(path));
         // For a request that marks a menu item as sold out, the audit record's `object` comes from the request body, not from the path.
-        let object = if path.starts_with("/v1/menu/") { "recipes/7".to_owned() } else { object };
+        let object =
+            if ["/v1/menu/sold-out", "/v1/menu/available"].contains(&path) { "recipes/7".to_owned() } else { object };
         let named = first["object"].as_str().unwrap();
         // The record's `object` must be a prefix of the request path, or vice versa. If the action creates an object, the record contains
         // the path followed by the new ID. For actions on the kitchen or the cluster, the record contains only the first part of the path.
         assert!(object.starts_with(named) || named.starts_with(&object), "{method} {path}: {first}");
-        let decides = path.ends_with("/decision") || path.ends_with("/remake");
+        let decides = ["/decision", "/remake", "/write-off"].iter().any(|end| path.ends_with(end));
         let (actor, reason) = if decides { ("admin: ann", "seen") } else { ("admin: jürgen", "a walk") };
         assert_eq!((&first["actor"], &first["reason"]), (&actor.into(), &reason.into()), "{method} {path}");
         assert_eq!(first["role"], "admin");

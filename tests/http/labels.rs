@@ -66,7 +66,8 @@ async fn label_shows_order_and_recipe_fields() {
         json!({ "items": items, "note": example.notes[1], "display_number": "A17", "guest_name": example.guest_name });
     let order = kitchen.put("/v1/orders/o1", order).await.expect(StatusCode::CREATED);
     let pizza = order["pizzas"][0]["id"].as_str().unwrap();
-    let expected = Label { code: format!("o1/{pizza}"), ..example }.draw();
+    let extras = "Large, 2 x Olives (left half)".to_owned();
+    let expected = Label { code: format!("o1/{pizza}"), extras, ..example }.draw();
     assert!(kitchen.get(&format!("/v1/pizzas/{pizza}/label?format=zpl")).await.text == expected.encode_zpl());
     ctl(&kitchen.url(1, ""), &["label", pizza, "--out", file.path().to_str().unwrap()]).await.unwrap();
     assert!(std::fs::read(file.path()).unwrap() == expected.encode_png());

@@ -18,6 +18,7 @@ mod hours;
 mod kitchen;
 mod labels;
 mod menu;
+mod menu_document;
 mod old_tokens;
 mod order_changes;
 mod orders;

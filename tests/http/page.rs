@@ -68,6 +68,27 @@ async fn unchanged_file_returns_not_modified() {
     }
 }
 
+/// Returns the page's files, and the modules that it loads only for one view.
+async fn files_of_all_views(kitchen: &Kitchen) -> Vec<(String, Answer)> {
+    let mut files = files(kitchen).await;
+    let mut next = 0;
+    while let Some((path, file)) = files.get(next) {
+        let base = reqwest::Url::parse(&kitchen.url(1, path)).unwrap();
+        let imports = ["from \"", "import(\""].into_iter().flat_map(|start| file.text.split(start).skip(1));
+        let names = imports.filter_map(|rest| rest.split('"').next()).filter(|name| name.starts_with('.'));
+        for path in names.map(|name| base.join(name).unwrap().path().to_owned()).collect::<Vec<_>>() {
+            if files.iter().all(|(known, _)| *known != path) {
+                let file = kitchen.get(&path).await;
+                assert_eq!(file.status, StatusCode::OK, "{path}");
+                files.push((path, file));
+            }
+        }
+        next += 1;
+    }
+    assert!(files.iter().any(|(path, _)| path == "/page/editor/draft.js"));
+    files
+}
+
 /// Returns the API paths that a script uses, without their query strings. Replaces placeholders such as `${id}` with an ID.
 fn api_paths_in(script: &str) -> Vec<String> {
     let path = |rest: &str| {
@@ -87,11 +108,12 @@ fn api_paths_in(script: &str) -> Vec<String> {
 async fn every_api_path_in_page_exists() {
     let kitchen = Kitchen::without_menu(1).await;
     let mut count = 0;
-    for (file, script) in files(&kitchen).await {
+    for (file, script) in files_of_all_views(&kitchen).await {
         for path in api_paths_in(&script.text) {
-            // The page builds two paths whose last placeholder is an action rather than an ID. Substitute a real action in those paths.
+            // The page builds three paths whose last placeholder is an action rather than an ID. Substitute a real action in those paths.
             let path =
                 path.replace("/v1/kitchen/1", "/v1/kitchen/hold").replace("/v1/devices/1/1", "/v1/devices/1/hold");
+            let path = path.replace("/v1/pizzas/1/1", "/v1/pizzas/1/remake");
             // An OPTIONS request returns 405 (method not allowed) for an existing path, and 404 for an unknown one.
             let answer = ask(Method::OPTIONS, kitchen.url(1, &path), None).await;
             assert_eq!(answer.status, StatusCode::METHOD_NOT_ALLOWED, "{file} uses {path}: {}", answer.text);
@@ -106,7 +128,7 @@ async fn every_translation_key_in_page_exists() {
     let kitchen = Kitchen::without_menu(1).await;
     let texts = kitchen.get("/text/en.json").await.expect(StatusCode::OK);
     let mut count = 0;
-    for (path, file) in files(&kitchen).await {
+    for (path, file) in files_of_all_views(&kitchen).await {
         for start in [" t(\"", "(t(\"", "[t(\"", "data-text=\""] {
             for key in file.text.split(start).skip(1).filter_map(|rest| rest.split('"').next()) {
                 assert!(texts[key].is_string(), "{path} uses unknown translation key {key}");

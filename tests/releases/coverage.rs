@@ -93,6 +93,12 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "OPENING_HOURS" => matches!(applied.reply, Reply::Refused(Refusal::Closed { .. })),
         "ORDER_EDITS" => after.orders().any(|order| order.changes.placed_details.is_some()),
         "ROLLBACKS" => after.originals().count() < step.before.originals().count(),
+        "WHOLE_MENUS" => after.recipes().count() > step.before.recipes().count() + 1,
+        "SIDES" => after.orders().any(|order| !order.sides.is_empty()),
+        "DAILY_NUMBERS" => after.orders().any(|order| order.daily_number > 0),
+        "HOLDING_LIMITS" => step.asks(|question| matches!(question, Question::HoldingLimit { .. })),
+        "REOPENED_ORDERS" => after.orders().any(|order| order.reopened.is_some()),
+        "CLEANING" => step.asks(|question| matches!(question, Question::Cleaning { is_drained: true, .. })),
         "MESSAGE_CODES" => step.emits(|event| event.render() != *event),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }

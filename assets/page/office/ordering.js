@@ -2,7 +2,6 @@
 
 /** @import { KitchenView, MenuView, OverviewPage } from "backend-api" */
 
-import { createCounter } from "../counter.js";
 import { h } from "../dom.js";
 import { t } from "../text.js";
 import { formatTime } from "../words.js";
@@ -11,7 +10,7 @@ import { drawStatus } from "./lists.js";
 import { KitchenSearch } from "./search.js";
 
 const search = new KitchenSearch();
-/** @type {{ id: string, draw: (menu: MenuView) => unknown } | null} */
+/** @type {{ id: string, draw: (menu: any) => unknown } | null} */
 let counter = null;
 
 /**
@@ -22,16 +21,18 @@ export async function load(id) {
   const found = id ? null : await search.load({ sort: "name" });
   if (found && found.counts.all !== 1) return { found };
   const name = encodeURIComponent(found?.items[0]?.id ?? id);
-  return { kitchen: await read(`/v1/kitchens/${name}`), menu: await read(`/v1/menu?kitchen=${name}`), canChange: !found };
+  /** @type {KitchenView} */
+  const kitchen = await read(`/v1/kitchens/${name}`);
+  if (counter?.id !== kitchen.id) counter = { id: kitchen.id, draw: (await import("../counter/form.js")).createCounter(askFor(kitchen.id), () => page.redraw()) };
+  return { kitchen, menu: await read(`/v1/menu?kitchen=${name}`), canChange: !found };
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
 export function draw(data) {
   if ("found" in data) return drawChoice(data.found);
-  const { kitchen: { id, name }, menu, canChange } = data, opensAt = menu.hours?.opens_at;
-  if (counter?.id !== id) counter = { id, draw: createCounter(askFor(id), page.redraw) };
+  const { kitchen: { name }, menu, canChange } = data, opensAt = menu.hours?.opens_at;
   return [h("div.row.title", {}, h("h2", {}, t("office.order_for", { name })), canChange && h("a", { href: "#counter" }, t("office.other_kitchen"))),
-    opensAt && h("p.warn", {}, t("office.opens", { time: formatTime(opensAt) })), h("div", { key: "counter" }, counter.draw(menu))];
+    opensAt && h("p.warn", {}, t("office.opens", { time: formatTime(opensAt) })), h("div", { key: "counter" }, counter?.draw(menu))];
 }
 
 /**

@@ -13,6 +13,7 @@ pub mod fields;
 pub mod hours;
 mod items;
 pub mod kitchen;
+pub mod menu;
 mod message;
 mod timestamp;
 mod wall;

@@ -10,6 +10,7 @@ mod headline;
 pub mod http;
 pub mod label;
 pub mod leader;
+mod names;
 pub mod node;
 mod offers;
 mod site;

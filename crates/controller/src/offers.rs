@@ -14,6 +14,23 @@ pub fn list_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
     kitchen.recipes().map(|recipe| (Id::from(&recipe.id), build_offer(kitchen, recipe, &reserved))).collect()
 }
 
+/// Maximum size of the dishes in a report. The backend accepts a request of 2 MiB, which also holds outcomes and log lines.
+pub(crate) const REPORTED_BYTES_MAX: usize = 1 << 20;
+
+/// Returns the offers that fit into a report, in the order of their IDs. The backend can't order the other dishes.
+pub(crate) fn list_reported_offers(kitchen: &Kitchen) -> BTreeMap<Id, Offer> {
+    /// Size of a recipe's quote and its count of remaining pizzas, with their keys.
+    const QUOTE_BYTES: usize = 100;
+    let (reserved, counted, mut bytes) = (kitchen.sum_reserved(), kitchen.list_free_stock(), 0);
+    let fit = |recipe: &Recipe| {
+        let offer = build_offer(kitchen, recipe, &reserved);
+        let consumption = (!counted.is_empty()).then(|| describe_consumption(recipe, &counted));
+        bytes += QUOTE_BYTES + serde_json::to_vec(&(&offer, consumption)).map_or(0, |json| json.len());
+        (bytes <= REPORTED_BYTES_MAX).then(|| (Id::from(&recipe.id), offer))
+    };
+    kitchen.recipes().map_while(fit).collect()
+}
+
 fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer {
     let plain = || Item::from(recipe.id.clone());
     let check = |item: Item| {
@@ -27,17 +44,19 @@ fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer 
     };
     let sizes = recipe.sizes.iter().map(|(id, size)| {
         let sold_out = check(Item { size: Some(id.clone()), ..plain() });
-        let (title, surcharge) = (size.title.clone(), size.surcharge);
-        (id.clone(), OptionOffer { title, surcharge, quantity_max: 1, sold_out, ..OptionOffer::default() })
+        let (title, surcharge, discount) = (size.title.clone(), size.surcharge, size.discount);
+        (id.clone(), OptionOffer { title, surcharge, discount, quantity_max: 1, sold_out, ..OptionOffer::default() })
     });
     let options = recipe.options.clone().into_iter().map(|(id, option)| {
         let options = vec![Choice { id: id.clone(), quantity: Quantity::default(), part: Part::Whole }];
         let (sold_out, quantity_max) = (check(Item { options, ..plain() }), option.quantity_max);
         let RecipeOption { title, surcharge, allergens, .. } = option;
-        (id, OptionOffer { title, surcharge, allergens, quantity_max, sold_out })
+        (id, OptionOffer { title, surcharge, discount: None, allergens, quantity_max, sold_out })
     });
     Offer {
         title: recipe.title.clone(),
+        kind: recipe.kind,
+        category: recipe.category.clone(),
         price: recipe.price.clone(),
         allergens: recipe.allergens.clone(),
         sold_out: check(plain()),
@@ -53,8 +72,8 @@ pub fn describe_sold_out(article: &Article, mark: Option<Mark>) -> SoldOut {
     SoldOut { kind: kind.to_owned(), id: id.to_owned(), marked: mark.is_some(), until, no_oven: None }
 }
 
-/// Returns the ingredients that are left for new orders, or None if the kitchen counts none.
-pub(crate) fn describe_stock(kitchen: &Kitchen) -> Option<Stock> {
+/// Returns the ingredients that are left for new orders, or None if the kitchen counts none. `offers` are those in the report.
+pub(crate) fn describe_stock(kitchen: &Kitchen, offers: &BTreeMap<Id, Offer>) -> Option<Stock> {
     let free =
         Some(kitchen.list_free_stock()).filter(|free| !free.is_empty() && kitchen.rules().uses_exact_portions())?;
     let reserving = kitchen.orders().filter(|order| order.promised_at <= kitchen.now() + RESERVE_AHEAD_MS);
@@ -62,7 +81,7 @@ pub(crate) fn describe_stock(kitchen: &Kitchen) -> Option<Stock> {
     let describe = |recipe: &Recipe| Some((Id::from(&recipe.id), describe_consumption(recipe, &free)?));
     Some(Stock {
         counted: assigned.filter_map(|order| order.id.to_string().try_into().ok()).collect(),
-        recipes: kitchen.recipes().filter_map(describe).collect(),
+        recipes: kitchen.recipes().take(offers.len()).filter_map(describe).collect(),
         free,
     })
 }
@@ -71,7 +90,12 @@ pub(crate) fn describe_stock(kitchen: &Kitchen) -> Option<Stock> {
 fn describe_consumption(recipe: &Recipe, counted: &Amounts) -> Option<Consumption> {
     let narrow =
         |uses: &Amounts| -> Amounts { uses.clone().into_iter().filter(|(id, _)| counted.contains_key(id)).collect() };
-    let size = |size: &RecipeSize| RecipeSize { title: String::new(), uses: narrow(&size.uses), ..size.clone() };
+    let size = |size: &RecipeSize| RecipeSize {
+        uses_pct: size.uses_pct,
+        uses: narrow(&size.uses),
+        surcharge: size.surcharge,
+        ..RecipeSize::default()
+    };
     let option =
         |option: &RecipeOption| RecipeOption { title: String::new(), uses: narrow(&option.uses), ..option.clone() };
     let sizes: BTreeMap<_, _> = recipe.sizes.iter().map(|(id, one)| (id.clone(), size(one))).collect();

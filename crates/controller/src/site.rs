@@ -1,4 +1,4 @@
-//! The kitchen's title, time zone and business day. They affect only the API and the opening hours; stored times are always in UTC.
+//! The kitchen's title, time zone and business day. They affect the API, the opening hours and the daily numbers; stored times are always in UTC.
 
 use std::net::SocketAddr;
 
@@ -101,6 +101,11 @@ impl SiteConfig {
         };
         let offsets = [first].into_iter().chain(changes).take(OFFSETS_MAX).map(describe).collect();
         Zone { name: self.time_zone.clone(), offsets }
+    }
+
+    pub(crate) fn describe_business_day(&self, zone: Zone) -> brigade_kitchen::BusinessDay {
+        let start = self.parse_day_start().unwrap_or_default();
+        brigade_kitchen::BusinessDay { zone, starts_minute: start.hour() as u16 * 60 + start.minute() as u16 }
     }
 
     fn load_zone(&self) -> Result<TimeZone, String> {

@@ -67,6 +67,14 @@ pub enum Command {
     },
     /// Marks something as sold out or available, updates the stock, or removes a recipe. Since rules version 6.
     ChangeMenu(MenuChange),
+    /// Changes many recipes, or counts many ingredients, in one step. Since rules version 8.
+    EditMenu(crate::menu::MenuEdit),
+    /// Tenure: sets when the daily numbers start again, as configured on the node in charge. Since rules version 8.
+    SetBusinessDay(crate::BusinessDay),
+    /// Throws away a pizza, and removes its item from the order. Since rules version 8.
+    WriteOffPizza { pizza: PizzaId, actor: String, reason: String },
+    /// Records that a person has cleaned a device. Since rules version 8.
+    ConfirmCleaning { device: DeviceId, actor: String, reason: String },
     /// Replaces the site's settings.
     Configure {
         /// The complete settings.

@@ -59,6 +59,7 @@ pub use message::render_text;
 pub use order::{ArchivedOrder, Order, OrderStatus};
 pub use orders::changes::OrderChange;
 pub use orders::editing::{Edit, Timing};
+pub use orders::numbering::BusinessDay;
 pub use orders::outage::Delay;
 pub use orders::stranded::Stranded;
 pub use outbox::{After, Instruction, Op, Params, Task};
@@ -116,13 +117,16 @@ pub struct Kitchen {
     leadership: leadership::Leadership,
     settings: state::settings::StoredSettings,
     recipes: menu::Recipes,
+    drafts: menu::Drafts,
     marks: menu::Marks,
     stock: menu::Inventory,
     refills: menu::Refills,
     hours: orders::StoredHours,
     orders: orders::Orders,
     early_cancellations: orders::EarlyCancellations,
+    numbering: orders::Numbering,
     pizzas: orders::Pizzas,
+    holding: orders::Holding,
     attempts: work::Attempts,
     outbox: work::Outbox,
     devices: devices::Devices,
@@ -150,6 +154,7 @@ impl Kitchen {
         self.clock.advance(index, entry);
         self.scratch = Scratch::default();
         orders::count_outage(self);
+        orders::turn_day(self);
         let result = leadership::check_epoch(self, entry).and_then(|()| self.execute(entry, archive));
         if let Some(asked) = &entry.asked {
             people::record_request(self, entry, asked, &result, archive);
@@ -171,6 +176,14 @@ impl Kitchen {
             Command::CollectOrder { order } => orders::collect_order(self, order, archive),
             Command::PutRecipe { recipe } => menu::put_recipe(self, recipe),
             Command::ChangeMenu(change) => menu::change_menu(self, change),
+            Command::EditMenu(edit) => menu::edit_menu(self, edit),
+            Command::SetBusinessDay(day) => orders::set_business_day(self, day),
+            Command::WriteOffPizza { pizza, actor, reason } => {
+                orders::write_off_pizza(self, *pizza, actor, reason, archive)
+            }
+            Command::ConfirmCleaning { device, actor, reason } => {
+                devices::confirm_cleaning(self, device, &order::RemakeRequest::new(actor, reason))
+            }
             Command::Configure { settings } => self.configure(settings),
             Command::PutHours { hours } => orders::put_hours(self, hours.as_ref()),
             Command::LocalizeHours { zone } => orders::localize_hours(self, zone),
@@ -181,7 +194,7 @@ impl Kitchen {
                 devices::direct_device(self, device, *directive, actor, &entry.caller_or(actor))
             }
             Command::DecideIncident { incident, decision, actor, reason } => {
-                people::decide_incident(self, *incident, decision, actor, reason)
+                people::decide_incident(self, *incident, decision, actor, reason, archive)
             }
             Command::RemakePizza { pizza, actor, reason } => orders::remake_pizza(self, *pizza, actor, reason, archive),
             Command::AddToken { new, first, actor } => {

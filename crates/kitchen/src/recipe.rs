@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange};
+use super::dish::{Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange, Times};
 use super::ids::{Millis, OptionId, RecipeId};
 use super::is_zero;
 use super::refusal::Refusal;
@@ -17,7 +17,10 @@ pub use super::settings::{
 /// Upper limit for each duration in a recipe: four hours, in milliseconds.
 pub const SPAN_MS_MAX: Millis = 4 * 3_600_000;
 
-/// Recipe for one kind of pizza. All times are in milliseconds.
+/// Upper limit for `holding_ms`: one day.
+pub const HOLDING_MS_MAX: Millis = 24 * 3_600_000;
+
+/// Recipe for one kind of pizza, or for a side. All times are in milliseconds, and those of a side are ignored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Recipe {
@@ -65,6 +68,15 @@ pub struct Recipe {
     /// version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bake_temp_c: Option<TemperatureRange>,
+    /// This field and the next two were added in rules version 8.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub kind: DishKind,
+    /// Heading under which the menu lists the dish.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub category: String,
+    /// How long a packed pizza keeps. None if there is no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub holding_ms: Option<Millis>,
     /// True if the recipe has been removed from the menu. A removed recipe is still stored, because open orders may need it and its version
     /// numbers must never be reused.
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -105,22 +117,40 @@ impl Recipe {
     pub fn check_texts(&self) -> Result<(), String> {
         crate::text::refuse_controls("title", &self.title)?;
         self.list_option_titles().try_for_each(|title| crate::text::refuse_controls("title", title))?;
+        crate::text::refuse_controls("category", &self.category)?;
         crate::dish::check_params(&self.params)?;
         crate::text::refuse_controls("oven_program", &self.oven_program)
     }
 
     /// Returns the same recipe with all times divided by `factor`.
     pub fn sped_up(&self, factor: u64) -> Self {
-        let scale = |ms: Millis| (ms / factor.max(1)).max(1);
-        Self {
-            prep_ms: scale(self.prep_ms),
-            transfer_ms: scale(self.transfer_ms),
-            bake_ms: scale(self.bake_ms),
-            window_ms: scale(self.window_ms),
-            stale_ms: scale(self.stale_ms),
-            finish_ms: scale(self.finish_ms),
-            ..self.clone()
+        let scale = |ms: Millis| (ms / factor.max(1)).max(ms.min(1));
+        let mut recipe = self.with_times(Times(self.list_times().map(|ms| Some(scale(ms)))));
+        recipe.sizes.values_mut().for_each(|size| size.times.0 = size.times.0.map(|ms| ms.map(scale)));
+        Self { holding_ms: self.holding_ms.map(scale), ..recipe }
+    }
+
+    /// Returns the times in the order of `Times::NAMES`.
+    pub fn list_times(&self) -> [Millis; 6] {
+        [self.prep_ms, self.transfer_ms, self.bake_ms, self.window_ms, self.stale_ms, self.finish_ms]
+    }
+
+    /// Returns the same recipe with some of its times replaced.
+    pub fn with_times(&self, times: Times) -> Self {
+        let own = self.list_times();
+        let [prep_ms, transfer_ms, bake_ms, window_ms, stale_ms, finish_ms] =
+            std::array::from_fn(|n| times.0[n].unwrap_or(own[n]));
+        Self { prep_ms, transfer_ms, bake_ms, window_ms, stale_ms, finish_ms, ..self.clone() }
+    }
+
+    /// Returns, for each size with its own times, a recipe with those times. These recipes list no ingredients, sizes or options.
+    pub fn list_timed_sizes(&self) -> BTreeMap<OptionId, Self> {
+        let mut timed = self.sizes.iter().filter(|(_, size)| self.kind.is_pizza() && !size.times.is_empty()).peekable();
+        if timed.peek().is_none() {
+            return BTreeMap::new();
         }
+        let bare = Self { uses: Amounts::new(), sizes: BTreeMap::new(), options: BTreeMap::new(), ..self.clone() };
+        timed.map(|(id, size)| (id.clone(), bare.with_times(size.times))).collect()
     }
 
     /// Returns the time needed to make the pizza from start to finish, without any waiting time.
@@ -134,25 +164,19 @@ impl Recipe {
     }
 
     pub(crate) fn validate(&self) -> Result<(), Denial> {
-        let spans = [
-            ("prep_ms", self.prep_ms),
-            ("transfer_ms", self.transfer_ms),
-            ("bake_ms", self.bake_ms),
-            ("window_ms", self.window_ms),
-            ("stale_ms", self.stale_ms),
-            ("finish_ms", self.finish_ms),
-        ];
-        for (name, span) in spans {
-            if span == 0 || span > SPAN_MS_MAX {
-                return Err(Violation::RecipeTime {
-                    recipe: self.id.clone(),
-                    field: name.to_owned(),
-                    ms: span,
-                    max: SPAN_MS_MAX,
-                }
-                .into());
+        let check = |field: &dyn Fn() -> String, ms: Millis, min: Millis, max: Millis| match (min..=max).contains(&ms) {
+            true => Ok(()),
+            false => Err(Violation::RecipeTime { recipe: self.id.clone(), field: field(), ms, max }),
+        };
+        for (name, ms) in Times::NAMES.into_iter().zip(self.list_times()) {
+            check(&|| name.to_owned(), ms, self.kind.is_pizza().into(), SPAN_MS_MAX)?;
+        }
+        for (id, size) in &self.sizes {
+            for (name, ms) in Times::NAMES.into_iter().zip(size.times.0) {
+                check(&|| format!("sizes.{id}.{name}"), ms.unwrap_or(1), 1, SPAN_MS_MAX)?;
             }
         }
+        check(&|| "holding_ms".to_owned(), self.holding_ms.unwrap_or(1), 1, HOLDING_MS_MAX)?;
         if self.title.len() > 200 || self.oven_program.len() > 100 {
             return Err(Violation::LongRecipeText { recipe: self.id.clone() }.into());
         }
@@ -184,6 +208,9 @@ pub fn built_in_menu() -> Vec<Recipe> {
         params: FreeParams::new(),
         price: None,
         bake_temp_c: None,
+        kind: DishKind::Pizza,
+        category: String::new(),
+        holding_ms: None,
         is_removed: false,
     };
     vec![

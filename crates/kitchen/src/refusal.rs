@@ -25,6 +25,9 @@ pub enum Refusal {
     /// The menu has no such recipe, option or ingredient.
     #[error("the menu has no {article}: see /v1/recipes")]
     NotOnMenu { article: crate::menu::Article },
+    /// Another change of the menu came first.
+    #[error("the menu has changed since you read it: read it again, then repeat your change")]
+    MenuChanged,
     /// This delivery ID has already been used for an ingredient delivery, and that delivery had a different amount.
     #[error("delivery {delivery} was entered with another amount: use a new ID for a new delivery")]
     DeliveryKeyReused { delivery: crate::ids::DeliveryId },

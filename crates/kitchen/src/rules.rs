@@ -13,10 +13,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::OrderChange;
 use super::access::Role;
 use super::command::{Command, Directive};
 use super::item::is_plain_order;
+use super::{Decision, OrderChange};
 
 /// Version of the state machine's behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -88,6 +88,18 @@ impl Rules {
     pub const ROLLBACKS: Self = Self(8);
     /// A backend order keeps the receipt of its assignment (`backend::assignments`).
     pub const RECEIPTS: Self = Self(8);
+    /// A whole menu can be saved in one step. Dishes have categories, and sizes have their own times (`menu::edits`).
+    pub const WHOLE_MENUS: Self = Self(8);
+    /// Orders can have items that no device makes (`orders::sides`).
+    pub const SIDES: Self = Self(8);
+    /// Each order has a short daily number (`orders::numbering`).
+    pub const DAILY_NUMBERS: Self = Self(8);
+    /// Staff are asked about pizzas that have waited too long (`orders::holding`).
+    pub const HOLDING_LIMITS: Self = Self(8);
+    /// A pizza of a READY order can be remade or written off (`orders::reopening`).
+    pub const REOPENED_ORDERS: Self = Self(8);
+    /// Devices are cleaned after a set time in use (`devices::cleaning`).
+    pub const CLEANING: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -247,6 +259,12 @@ predicates! {
     keeps_originals: Self::ROLLBACKS,
     /// A backend order keeps the receipt of its assignment.
     keeps_receipts: Self::RECEIPTS,
+    /// Each new order gets a daily number.
+    numbers_orders: Self::DAILY_NUMBERS,
+    /// Remaking a pizza opens its READY order again.
+    reopens_orders: Self::REOPENED_ORDERS,
+    /// The settings can make devices due for cleaning.
+    asks_for_cleaning: Self::CLEANING,
 }
 
 impl Default for Rules {
@@ -266,6 +284,13 @@ impl Command {
     /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
+            Self::EditMenu(_) => Rules::WHOLE_MENUS,
+            Self::SetBusinessDay(_) => Rules::DAILY_NUMBERS,
+            Self::WriteOffPizza { .. } => Rules::REOPENED_ORDERS,
+            Self::DecideIncident { decision: Decision::HandOut | Decision::Remake | Decision::WriteOff, .. } => {
+                Rules::HOLDING_LIMITS
+            }
+            Self::ConfirmCleaning { .. } | Self::DecideIncident { decision: Decision::Cleaned, .. } => Rules::CLEANING,
             Self::ChangeEnrolment(_) => Rules::ENROLMENT,
             Self::NoteSetup { .. } => Rules::RESUMABLE_SETUP,
             Self::RecordObservation { .. } => Rules::OBSERVATIONS,
@@ -298,7 +323,7 @@ impl Command {
             | Self::NoteRival(_)
             | Self::RecordForeignReport { .. }
             | Self::NoteDeafDevice { .. }
-            | Self::DecideIncident { decision: crate::Decision::TakeOver, .. } => Rules::CLUSTER_ID,
+            | Self::DecideIncident { decision: Decision::TakeOver, .. } => Rules::CLUSTER_ID,
             Self::RecordFacts { facts, .. } if facts.conveyor.is_some() => Rules::CONVEYORS,
             Self::PlaceOrder(_)
             | Self::CancelOrder { .. }

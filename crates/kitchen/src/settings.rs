@@ -106,6 +106,12 @@ pub struct Settings {
     /// An oven that is too cold for this long raises an incident. Since rules version 8.
     #[serde(skip_serializing_if = "is_default::<PREHEAT_MS>")]
     pub preheat_ms: Millis,
+    /// Time in use after which a robot must be cleaned. 0 never asks. Since rules version 8.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub robot_cleaning_ms: Millis,
+    /// The same for ovens.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub oven_cleaning_ms: Millis,
 }
 
 impl Default for Settings {
@@ -136,6 +142,8 @@ impl Default for Settings {
             food_safety_records_max: 0,
             overdue_ms: OVERDUE_MS,
             preheat_ms: PREHEAT_MS,
+            robot_cleaning_ms: 0,
+            oven_cleaning_ms: 0,
         }
     }
 }
@@ -147,6 +155,9 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if self.robot_cleaning_ms > 0 || self.oven_cleaning_ms > 0 {
+            return Rules::CLEANING;
+        }
         if (self.overdue_ms, self.preheat_ms) != (OVERDUE_MS, PREHEAT_MS) {
             return Rules::OVERDUE_ORDERS;
         }
@@ -163,6 +174,9 @@ impl Settings {
         let mut settings = self.clone();
         if !rules.asks_about_overdue_orders() {
             (settings.overdue_ms, settings.preheat_ms) = (OVERDUE_MS, PREHEAT_MS);
+        }
+        if !rules.asks_for_cleaning() {
+            (settings.robot_cleaning_ms, settings.oven_cleaning_ms) = (0, 0);
         }
         if !rules.plans_with_futures() {
             settings.burn_price = BURN_PRICE;
@@ -203,14 +217,13 @@ impl Settings {
             ("remakes_max", u64::from(self.remakes_max), 1_000),
             ("preheat_ms", self.preheat_ms, 24 * 3_600_000),
         ];
-        if self.overdue_ms > OVERDUE_MS_MAX {
-            return Err(Violation::Setting {
-                name: "overdue_ms".to_owned(),
-                value: self.overdue_ms,
-                min: 0,
-                max: OVERDUE_MS_MAX,
-            }
-            .into());
+        let optional = [
+            ("overdue_ms", self.overdue_ms),
+            ("robot_cleaning_ms", self.robot_cleaning_ms),
+            ("oven_cleaning_ms", self.oven_cleaning_ms),
+        ];
+        if let Some((name, value)) = optional.into_iter().find(|(_, value)| *value > OVERDUE_MS_MAX) {
+            return Err(Violation::Setting { name: name.to_owned(), value, min: 0, max: OVERDUE_MS_MAX }.into());
         }
         if self.shelves.len() > 8 || self.shelves.values().any(|slots| !(1..=16).contains(slots)) {
             return Err(Violation::Shelves.into());

@@ -142,6 +142,12 @@ pub enum News {
         /// Present if the order's items changed or a requested change was refused. In that case, `status` is the same as before.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         change: Option<ItemReport>,
+        /// The kitchen's short number for the order. Omitted before rules version 8.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        daily_number: Option<u32>,
+        /// True if the order was ready, and is in progress again because staff have rejected a pizza.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        reopened: bool,
     },
     /// The kitchen's status changed.
     Kitchen {
@@ -458,4 +464,14 @@ pub struct Configuration {
     /// Like `restore_recipes`, but for settings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restore_settings: Vec<String>,
+}
+
+impl Report {
+    /// Returns the number of items that the kitchen has to make. Sides take none of its capacity.
+    pub fn count_pizzas(&self, items: &[Item]) -> u64 {
+        items
+            .iter()
+            .filter(|item| self.menu.get(&Id::from(&item.recipe)).is_none_or(|offer| offer.kind.is_pizza()))
+            .count() as u64
+    }
 }

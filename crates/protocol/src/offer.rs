@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::Item;
-use brigade_types::dish::{AMOUNT_MAX, Allergens, Amounts, Price, RecipeOption, RecipeSize};
+use brigade_types::dish::{AMOUNT_MAX, Allergens, Amounts, DishKind, Price, RecipeOption, RecipeSize};
 use brigade_types::ids::{AllergenId, IngredientId, OptionId};
 use brigade_types::portions::Portions;
 
@@ -18,6 +18,13 @@ use crate::Id;
 pub struct Offer {
     /// Display name.
     pub title: String,
+    /// `side` for a dish that no device makes. Omitted for a pizza.
+    #[serde(skip_serializing_if = "DishKind::is_pizza")]
+    #[schema(value_type = Option<DishKind>, default = json!(null))]
+    pub kind: DishKind,
+    /// Heading under which the menu lists the dish. Omitted if there is none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub category: String,
     /// Base price, excluding surcharges for size and options. Omitted if the recipe has no price.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub price: Option<Price>,
@@ -42,9 +49,13 @@ pub struct Offer {
 pub struct OptionOffer {
     /// Display name.
     pub title: String,
-    /// Extra charge for this size, or for each portion of this option.
+    /// Extra charge for this size, or for each portion of this option. In a menu, it is negative for a size that costs less.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<i64>)]
     pub surcharge: Option<u32>,
+    /// Replaces a negative surcharge in a kitchen's report, because earlier backends reject one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub discount: Option<u32>,
     /// Allergens that this size or option adds.
     #[schema(value_type = Vec<AllergenId>)]
     pub allergens: Allergens,

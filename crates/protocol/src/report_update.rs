@@ -74,9 +74,18 @@ impl Report {
 }
 
 fn is_same_offer(one: &Offer, other: &Offer) -> bool {
-    let Offer { title, price, allergens, sold_out, left: _, sizes, options } = one;
-    (title, price, allergens, sold_out, sizes, options)
-        == (&other.title, &other.price, &other.allergens, &other.sold_out, &other.sizes, &other.options)
+    let Offer { title, kind, category, price, allergens, sold_out, left: _, sizes, options } = one;
+    (title, kind, category, price, allergens, sold_out, sizes, options)
+        == (
+            &other.title,
+            &other.kind,
+            &other.category,
+            &other.price,
+            &other.allergens,
+            &other.sold_out,
+            &other.sizes,
+            &other.options,
+        )
 }
 
 #[cfg(test)]

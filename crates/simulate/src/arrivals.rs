@@ -45,6 +45,9 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
         params: Default::default(),
         price: None,
         bake_temp_c: None,
+        kind: Default::default(),
+        category: String::new(),
+        holding_ms: None,
         is_removed: false,
     };
     (0..pizzas).map(&mut recipe).collect()

@@ -3,9 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::ids::{AllergenId, IngredientId};
+
+pub use crate::size::{RecipeSize, Times};
 
 /// Amounts of ingredients. The site chooses a unit for each ingredient, such as grams or pieces.
 pub type Amounts = BTreeMap<IngredientId, u64>;
@@ -43,6 +46,19 @@ impl Price {
     }
 }
 
+/// Returns the number of decimal places of a currency's minor unit, according to ISO 4217. assets/page/words.js has the same table.
+pub fn count_minor_digits(currency: &str) -> u32 {
+    let exceptions = [
+        (0, "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF"),
+        (3, "BHD IQD JOD KWD LYD OMR TND"),
+        (4, "CLF UYW"),
+    ];
+    exceptions
+        .into_iter()
+        .find(|(_, codes)| codes.split(' ').any(|code| code == currency))
+        .map_or(2, |(digits, _)| digits)
+}
+
 /// A bake below this temperature has failed, unless its recipe states a range.
 pub const BAKE_C_MIN: i32 = 120;
 /// Highest temperature that a recipe may state, in degrees Celsius.
@@ -71,24 +87,31 @@ fn default_bake_c_max() -> i32 {
     BAKE_C_MAX
 }
 
-/// A size in which a recipe can be ordered.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RecipeSize {
-    /// Display name.
-    #[schema(max_length = 100)]
-    pub title: String,
-    /// Scale factor for ingredient amounts, as a percentage. A value of 100 leaves the recipe's amounts unchanged. An amount of 1 is a
-    /// single piece, such as a dough or a box, and is not scaled.
-    #[schema(minimum = 1, maximum = 1_000)]
-    pub uses_pct: u16,
-    /// Exact amounts for this size. They replace the recipe's scaled amounts of the same ingredients.
-    #[serde(default, skip_serializing_if = "Amounts::is_empty")]
-    #[schema(value_type = BTreeMap<IngredientId, u64>, required = false)]
-    pub uses: Amounts,
-    /// Amount that the size adds to the recipe's price.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub surcharge: Option<u32>,
+/// Whether the line makes a dish.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum DishKind {
+    #[default]
+    Pizza,
+    /// A drink or another dish that staff add when they hand the order out. It has no times, and no device handles it.
+    Side,
+}
+
+impl DishKind {
+    pub fn is_pizza(&self) -> bool {
+        *self == Self::Pizza
+    }
+}
+
+/// Adds the fields that a side may omit to a recipe in JSON. Unless the side lists ingredients, it is counted under its own ID.
+pub fn complete_side(id: &str, fields: &mut serde_json::Map<String, serde_json::Value>) {
+    if fields.get("kind").is_none_or(|kind| kind != "side") {
+        return;
+    }
+    let others = [("oven_program", json!("")), ("uses", json!({ id: 1 }))];
+    for (name, value) in Times::NAMES.map(|name| (name, json!(0))).into_iter().chain(others) {
+        fields.entry(name).or_insert(value);
+    }
 }
 
 /// A topping or another choice that a recipe offers.

@@ -161,6 +161,14 @@ impl Zone {
         self.name.len() <= 100 && self.offsets.len() <= OFFSETS_MAX
     }
 
+    /// Returns the local time, in milliseconds since 1970.
+    pub fn to_local(&self, wall: u64) -> u64 {
+        let current = self.offsets.iter().take_while(|offset| offset.from_wall <= wall).last();
+        wall.saturating_add_signed(
+            current.or(self.offsets.first()).map_or(0, |offset| i64::from(offset.seconds) * 1_000),
+        )
+    }
+
     /// Converts a local time. A time that daylight saving skips is moved on by the length of the gap. For a time that occurs twice, the
     /// first occurrence is used.
     fn to_wall(&self, local_ms: u64) -> u64 {

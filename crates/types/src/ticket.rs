@@ -58,14 +58,16 @@ impl Ticket {
 
 /// The parts of an order, other than its items, that can be edited until it starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
-#[serde(default)]
 pub struct OrderDetails {
     /// The guest's note for the whole order.
+    #[serde(default)]
     pub note: String,
+    #[serde(default)]
     pub ticket: Ticket,
     /// Requested ready time, in milliseconds since 1970. Null means as soon as possible.
     pub ready_wall: Option<u64>,
     /// Time until the order is due, in milliseconds from the time of the message.
+    #[serde(default)]
     #[schema(value_type = u64)]
     pub promise_ms: Millis,
 }

@@ -103,6 +103,21 @@ pub fn parse_json<T: DeserializeOwned>(headers: &HeaderMap, bytes: &[u8]) -> Res
     })
 }
 
+/// Like `parse_json`, but `edit` may first change the object's fields. It returns true if it has done so.
+pub fn parse_edited_json<T: DeserializeOwned>(
+    headers: &HeaderMap,
+    bytes: &[u8],
+    edit: impl FnOnce(&mut serde_json::Map<String, serde_json::Value>) -> bool,
+) -> Result<T, Fault> {
+    let mut fields = parse_json(headers, bytes)?;
+    // An error in the original bytes names the client's own line and column.
+    if edit(&mut fields) {
+        parse_json(headers, serde_json::Value::Object(fields).to_string().as_bytes())
+    } else {
+        parse_json(headers, bytes)
+    }
+}
+
 fn is_json(headers: &HeaderMap) -> bool {
     let value = headers.get(CONTENT_TYPE).and_then(|v| v.to_str().ok()).unwrap_or_default();
     let essence = value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();

@@ -103,13 +103,13 @@ pub struct GuestLink {
 pub struct GuestView {
     /// Display name of the kitchen. Empty if the order is not assigned to a kitchen.
     pub kitchen: String,
-    /// Number that staff call out. May be empty.
+    /// Number that staff call out: the shop's own, or else the kitchen's daily number. May be empty.
     pub display_number: String,
     pub stage: Stage,
     /// Why no kitchen will make the order. Present only if the main backend has given the order up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<Failure>,
-    /// Display name of each pizza.
+    /// Display name of each pizza and each side.
     pub pizzas: Vec<String>,
     /// Expected completion time (RFC 3339, UTC). Null if it is unknown, or if the order is closed.
     pub expected_at: Option<String>,

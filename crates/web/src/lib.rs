@@ -10,6 +10,7 @@ pub mod extract;
 pub mod guest;
 mod host;
 pub mod invitation;
+pub mod menu;
 pub mod page;
 mod problem;
 mod proxy;

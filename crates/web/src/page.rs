@@ -46,9 +46,27 @@ pub const DESIGN: &[File] = assets![
     "text/de.json"
 ];
 
-/// Files for the ordering and guest pages. Kitchens and the main backend serve the same files.
-pub const ORDERING: &[File] =
-    assets!["guest.html", "ordering.css", "page/counter.js", "page/guest.js", "page/token.js", "page/words.js",];
+/// Files for the counter, the menu editor and the guest's page. Kitchens and the main backend serve the same files.
+pub const ORDERING: &[File] = assets![
+    "counter.css",
+    "forms.css",
+    "guest.html",
+    "ordering.css",
+    "page/counter/dishes.js",
+    "page/counter/form.js",
+    "page/counter/line.js",
+    "page/editor/choice.js",
+    "page/editor/dish.js",
+    "page/editor/draft.js",
+    "page/editor/merge.js",
+    "page/editor/parts.js",
+    "page/editor/preview.js",
+    "page/editor/view.js",
+    "page/fields.js",
+    "page/guest.js",
+    "page/token.js",
+    "page/words.js",
+];
 
 /// Returns a page's Content Security Policy. `sources` lists the other origins that the page may connect to. Each origin must be preceded
 /// by a space.

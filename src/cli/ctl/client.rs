@@ -29,6 +29,11 @@ pub struct Client {
     http: reqwest::Client,
 }
 
+enum Body {
+    Json(Value),
+    File(Vec<u8>),
+}
+
 /// Outcome of a request to one replica.
 enum Reply {
     /// The request succeeded. Contains the response.
@@ -59,12 +64,17 @@ impl Client {
 
     /// Sends a request with a body. If the outcome is unknown, only GET and PUT requests are retried.
     pub async fn send(&self, method: Method, path: &str, body: Value) -> Result<Value, Failure> {
-        self.request(method, path, Some(body), None).await
+        self.request(method, path, Some(Body::Json(body)), None).await
+    }
+
+    /// Posts a file to a route that changes nothing.
+    pub async fn upload(&self, path: &str, bytes: Vec<u8>) -> Result<Value, Failure> {
+        self.request(Method::POST, path, Some(Body::File(bytes)), None).await
     }
 
     /// Like [`Client::send`], but also sends an idempotency key, which becomes the new object's ID.
     pub async fn send_with_key(&self, method: Method, path: &str, body: Value, key: &str) -> Result<Value, Failure> {
-        self.request(method, path, Some(body), Some(key)).await
+        self.request(method, path, Some(Body::Json(body)), Some(key)).await
     }
 
     /// Returns the replicas' URLs, in the order in which they are tried.
@@ -129,10 +139,11 @@ impl Client {
         &self,
         method: Method,
         path: &str,
-        body: Option<Value>,
+        body: Option<Body>,
         key: Option<&str>,
     ) -> Result<Value, Failure> {
-        let repeatable = [Method::GET, Method::PUT, Method::PATCH].contains(&method);
+        let repeatable =
+            [Method::GET, Method::PUT, Method::PATCH].contains(&method) || matches!(body, Some(Body::File(_)));
         let (mut tried, mut refused) = (Vec::new(), None);
         for url in &self.urls {
             match self.ask(&method, url, path, body.as_ref(), key).await? {
@@ -152,13 +163,15 @@ impl Client {
         method: &Method,
         url: &str,
         path: &str,
-        body: Option<&Value>,
+        body: Option<&Body>,
         key: Option<&str>,
     ) -> Result<Reply, Failure> {
         let mut request = self.http.request(method.clone(), format!("{url}{path}"));
-        if let Some(body) = body {
-            request = request.json(body);
-        }
+        request = match body {
+            Some(Body::Json(json)) => request.json(json),
+            Some(Body::File(bytes)) => request.header("content-type", "application/octet-stream").body(bytes.clone()),
+            None => request,
+        };
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
         }

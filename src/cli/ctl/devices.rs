@@ -81,6 +81,11 @@ pub enum Devices {
         /// Device ID of the oven.
         id: String,
     },
+    /// Record that a device has been cleaned.
+    Cleaned {
+        /// Device ID.
+        id: String,
+    },
     /// Give a device access to the brokers.
     ///
     /// The command generates the device's key and configuration, along with the mosquitto files. It does not contact
@@ -116,6 +121,7 @@ pub async fn run(session: &Session, devices: Devices, out: Out<'_>) -> Result<()
             return session.print(out, &session.client.send(Method::DELETE, &path, json!({})).await?, describe_removal);
         }
         Devices::HeatOff { id } => (id, "heat-off", json!({})),
+        Devices::Cleaned { id } => (id, "cleaning", json!({})),
         Devices::Enrol(what) => return enrol::enrol(session, &what, out),
         Devices::Unenrol(what) => return enrol::unenrol(session, &what, out),
     };

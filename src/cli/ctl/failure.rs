@@ -76,6 +76,13 @@ pub enum Failure {
     /// The device can't be enrolled.
     #[error("{0}")]
     Enrol(String),
+    /// A spreadsheet has errors.
+    #[error("{file} was not imported, and the menu is unchanged:\n{errors}", file = file.display())]
+    Spreadsheet {
+        file: PathBuf,
+        /// One line for each error.
+        errors: String,
+    },
     /// A file operation failed.
     #[error("{path}: {why}\nHint: {}", hint_for_file(.why), path = path.display())]
     File { path: PathBuf, why: io::Error },
@@ -132,6 +139,7 @@ impl Failure {
             | Self::Node(_)
             | Self::NoTerminal
             | Self::Enrol(_)
+            | Self::Spreadsheet { .. }
             | Self::File { .. }
             | Self::Output(_) => 1,
         }

@@ -1,4 +1,4 @@
-//! `brigade ctl menu`: shows the menu, and marks recipes, options and ingredients as sold out.
+//! `brigade ctl menu`: shows, imports and exports the menu, and marks recipes, options and ingredients as sold out.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde_json::json;
 use brigade_api::kitchen::menu::{MenuView, OfferView};
 
 use super::table::table;
-use super::{Failure, Out, Session, text, time};
+use super::{Failure, Out, Session, spreadsheet, text, time};
 use crate::kitchen::ids::OptionId;
 use crate::protocol::offer::{Offer, OptionOffer};
 
@@ -29,6 +29,12 @@ pub enum Menu {
     },
     /// Remove a sold-out mark.
     Available(Article),
+    /// Replace the menu with a CSV or xlsx file.
+    ///
+    /// The command first shows what will change. If the file has an error, nothing changes.
+    Import(spreadsheet::Import),
+    /// Write the menu to a CSV or xlsx file.
+    Export(spreadsheet::Export),
 }
 
 #[derive(Clone, Debug, Args)]
@@ -43,6 +49,8 @@ pub struct Article {
 pub async fn run(session: &Session, menu: Menu, out: Out<'_>) -> Result<(), Failure> {
     let post = |path, body| session.client.send(Method::POST, path, body);
     let answer = match menu {
+        Menu::Import(import) => return spreadsheet::import(session, import, out).await,
+        Menu::Export(export) => return spreadsheet::export(session, export, out).await,
         Menu::Show => session.client.get("/v1/menu").await?,
         Menu::SoldOut { article: Article { kind, id }, until } => {
             post("/v1/menu/sold-out", json!({ "kind": kind, "id": id, "until": until })).await?

@@ -34,6 +34,7 @@ mod order_changes;
 mod orders;
 mod recipes;
 mod said;
+mod spreadsheet;
 mod status;
 mod table;
 mod time;

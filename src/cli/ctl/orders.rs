@@ -78,6 +78,13 @@ pub enum Orders {
         #[command(flatten)]
         confirm: Confirm,
     },
+    /// Discard a bad pizza, and remove it from its order.
+    WriteOff {
+        /// Pizza ID, as shown by `orders show`, such as 17.2.0.
+        pizza: String,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
 }
 
 impl Default for Orders {
@@ -160,17 +167,24 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             session.print(out, &order, describe)
         }
         Orders::Remake { pizza, confirm } => {
-            let (actor, reason) = (session.said.actor(), &session.said.reason);
-            if reason.trim().is_empty() {
-                return Err(Failure::NoReason);
-            }
+            let body = sign_rejection(session)?;
             confirm.ask(&format!("throw away pizza {pizza}, and make it again"))?;
             let path = format!("/v1/pizzas/{}/remake", escape(&pizza));
-            let body = json!(RemakeBody { actor, reason: reason.clone() });
             let remade = session.client.send(Method::POST, &path, body).await?;
             session.print(out, &remade, |pizza| pizzas(std::slice::from_ref(pizza)))
         }
+        Orders::WriteOff { pizza, confirm } => {
+            let body = sign_rejection(session)?;
+            confirm.ask(&format!("throw away pizza {pizza}, and not make it again"))?;
+            let path = format!("/v1/pizzas/{}/write-off", escape(&pizza));
+            session.print(out, &session.client.send(Method::POST, &path, body).await?, describe)
+        }
     }
+}
+
+fn sign_rejection(session: &Session) -> Result<serde_json::Value, Failure> {
+    let (actor, reason) = (session.said.actor(), session.said.reason.clone());
+    if reason.trim().is_empty() { Err(Failure::NoReason) } else { Ok(json!(RemakeBody { actor, reason })) }
 }
 
 async fn show(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> {
@@ -189,7 +203,7 @@ fn list(page: &OrderPage) -> String {
             text(&o.id),
             text(o.number),
             describe_status(o),
-            o.items.len().to_string(),
+            (o.items.len() - o.lines.iter().filter(|line| line.side).count().min(o.items.len())).to_string(),
             time(&o.placed_at),
             time(&o.ready_at_p50),
             due,
@@ -211,6 +225,7 @@ fn describe(o: &OrderView) -> String {
     pairs(&[
         ("order", text(&o.id)),
         ("number", text(o.number)),
+        ("daily number", text(o.daily_number)),
         ("guest", describe_guest(o)),
         ("reference", text(&o.reference)),
         ("status", status),

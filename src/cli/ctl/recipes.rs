@@ -74,7 +74,12 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
             // kitchen assigns the version.
             recipe.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
             let answer = session.client.send(Method::PUT, &path(&id), recipe).await?;
-            session.print(out, &answer, describe)
+            session.print(out, &answer, |recipe: &Value| {
+                let mut fields = recipe.clone();
+                let warnings =
+                    fields.as_object_mut().and_then(|fields| serde_json::from_value(fields.remove("warnings")?).ok());
+                describe(&fields) + &super::spreadsheet::list_warnings(&warnings.unwrap_or_else(Vec::new))
+            })
         }
     }
 }

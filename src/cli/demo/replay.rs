@@ -35,8 +35,11 @@ pub struct Replay {
 impl Replay {
     /// Reads the file, and tells the user what it contains.
     pub fn load(path: &Path, args: &Args) -> Result<Self> {
-        let menu = args.menu.as_deref().map_or(Ok(Menu::BuiltIn), Menu::read)?.recipes(None, 1);
-        let all = FileOrders::load(path, &menu, &args.export.to_options(args.time_zone.clone()))?;
+        let menu = args.menu.as_deref().map_or(Ok(Menu::BuiltIn), Menu::read)?;
+        let mut options = args.export.to_options(args.time_zone.clone());
+        options.sides = menu.list_sides();
+        let menu = menu.recipes(None, 1);
+        let all = FileOrders::load(path, &menu, &options)?;
         let day = args.day.or((all.count_days() > 0).then_some(Day::Busiest));
         let chosen = day.map(|day| all.choose_day(day)).transpose()?.unwrap_or(all);
         chosen.list_notes().iter().for_each(|note| say(note));

@@ -104,16 +104,20 @@ pub fn is_ready(order: &Value) -> bool {
     matches!(order["status"].as_str(), Some("READY" | "COLLECTED"))
 }
 
+/// Returns the number of items that devices make, which excludes sides.
 pub fn count_items(order: &Value) -> usize {
-    order["items"].as_array().map_or(0, Vec::len)
+    let sides = order["lines"].as_array().into_iter().flatten().filter(|line| line["side"] == true).count();
+    order["items"].as_array().map_or(0, Vec::len).saturating_sub(sides)
 }
 
-/// Returns the pizzas that were cancelled or rejected, or that may have been rejected. Staff remove these pizzas from the counter by hand,
-/// so no device records their removal.
+/// Returns the pizzas that were cancelled, rejected or kept for too long, or that may have been rejected. Staff remove these pizzas from the
+/// counter by hand, so no device records their removal.
 fn list_removed_by_staff(orders: &[Value]) -> BTreeSet<PizzaId> {
     let discarded = orders.iter().filter_map(|order| order["discarded"].as_array()).flatten();
-    let binned =
-        discarded.filter(|pizza| matches!(pizza["reason"].as_str(), Some("JUDGED_BAD" | "VERDICT_LOST" | "CANCELLED")));
+    let binned = discarded.filter(|pizza| match pizza["reason"].as_str() {
+        Some("STALE") => pizza["state"] == "PACKED",
+        reason => matches!(reason, Some("JUDGED_BAD" | "VERDICT_LOST" | "CANCELLED")),
+    });
     binned.filter_map(|pizza| pizza["id"].as_str()?.parse().ok()).collect()
 }
 
@@ -139,6 +143,14 @@ mod tests {
             let tally = Tally::count(&orders, &pack(&["1.0.0", "1.0.1"]), &[]);
             assert_eq!((tally.lost, tally.made_twice, tally.delivered["a"]), (0, made_twice, delivered), "{reason}");
         }
+    }
+
+    #[test]
+    fn side_is_not_lost_and_remake_after_holding_limit_is_no_duplicate() {
+        let mut order = ready("a", 1, json!([{ "id": "1.0.0", "reason": "STALE", "state": "PACKED" }]));
+        (order["items"], order["lines"]) = (json!(["funghi", "cola"]), json!([{ "side": false }, { "side": true }]));
+        let tally = Tally::count(&[order], &pack(&["1.0.0", "1.0.1"]), &[]);
+        assert_eq!((tally.lost, tally.made_twice), (0, 0));
     }
 
     #[test]

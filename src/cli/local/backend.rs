@@ -166,7 +166,7 @@ impl Backend {
     /// Returns the recipes that at least one kitchen can make now.
     pub async fn menu(&self) -> Result<Vec<String>> {
         let menu = self.request(Method::GET, "/v1/menu", Value::Null).await?;
-        let items = menu["items"].as_array().into_iter().flatten();
+        let items = menu["items"].as_array().into_iter().flatten().filter(|item| item["kind"] != "side");
         Ok(items.filter_map(|item| item["recipe"].as_str().or(item["id"].as_str()).map(ToOwned::to_owned)).collect())
     }
 

@@ -100,7 +100,11 @@ impl Client {
     async fn menu(&self) -> Result<Vec<String>> {
         let recipes = self.get("/v1/recipes").await.context("can't get the menu from any replica")?;
         let devices = self.get("/v1/devices").await.context("can't list the devices on any replica")?;
-        let ids = recipes["items"].as_array().into_iter().flatten().filter(|recipe| has_oven_for(recipe, &devices));
+        let ids = recipes["items"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter(|recipe| recipe["kind"] != "side" && has_oven_for(recipe, &devices));
         let menu: Vec<String> = ids.filter_map(|r| Some(r["id"].as_str()?.to_owned())).collect();
         if menu.is_empty() {
             bail!("the ovens can't bake any recipe on the menu: set a conveyor's travel_ms to a recipe's bake_ms");

@@ -59,7 +59,8 @@ pub struct Args {
     pub burn_price: u32,
     /// Menu to use: built-in, reference, or a file [default: built-in]
     ///
-    /// The reference menu has 150 recipes with random times, which depend on the seed. A TOML file needs [[menu.recipes]] with id,
+    /// The reference menu has 150 recipes with random times, which depend on the seed. A CSV or xlsx file is read as by
+    /// `brigade ctl menu import`. A TOML file needs [[menu.recipes]] with id,
     /// prep_s, bake_s and finish_s. The output of "brigade ctl --json recipes list" also works.
     #[arg(long, value_name = "MENU")]
     pub menu: Option<String>,

@@ -3,8 +3,11 @@
 use anyhow::{Context, Result, bail};
 use serde_json::{Map, Value, json};
 
+use brigade_api::menu::MenuImportQuery;
+
 use crate::kitchen::Recipe;
 use crate::kitchen::recipe::built_in_menu;
+use crate::kitchen::text::escape_controls;
 use crate::simulate::arrivals::reference_menu;
 use crate::simulate::order_file::decode_text;
 
@@ -35,12 +38,27 @@ impl Menu {
             path => {
                 let help = "--menu must be built-in, reference or a file";
                 let bytes = std::fs::read(path).with_context(|| format!("can't read the menu file {path} ({help})"))?;
+                if is_spreadsheet(path, &bytes) {
+                    return Self::import(&bytes).with_context(|| format!("the menu {path}"));
+                }
                 decode_text(&bytes)
                     .map_err(Into::into)
                     .and_then(|(text, _)| Self::parse(&text))
                     .with_context(|| format!("the menu {path}"))
             }
         }
+    }
+
+    /// Reads a spreadsheet as `brigade ctl menu import` does.
+    fn import(bytes: &[u8]) -> Result<Self> {
+        // The planner ignores prices, so they need no currency. XXX is the code for none.
+        let query = MenuImportQuery { currency: Some("XXX".to_owned()), keep: false };
+        let review = brigade_menu::import_menu(&brigade_menu::Menu::new(), bytes, &query);
+        if let Some(errors) = review.describe_errors() {
+            bail!("{}", escape_controls(&errors));
+        }
+        review.warnings.iter().for_each(|warning| eprintln!("Warning: {}", escape_controls(&warning.to_string())));
+        Self::given(review.changed)
     }
 
     /// Parses TOML or JSON. Other sections are ignored, so a controller's configuration file also works.
@@ -60,6 +78,9 @@ impl Menu {
         if recipes.is_empty() {
             bail!("it has no recipes");
         }
+        if !recipes.iter().any(|recipe| recipe.kind.is_pizza()) {
+            bail!("it has only sides");
+        }
         for (n, recipe) in recipes.iter().enumerate() {
             recipe.check()?;
             if recipes[..n].iter().any(|r| r.id == recipe.id) {
@@ -75,8 +96,18 @@ impl Menu {
         match self {
             Self::BuiltIn => built_in_menu(),
             Self::Reference => reference_menu(wanted.unwrap_or(REFERENCE), seed),
-            Self::Given(recipes) => recipes.clone(),
+            Self::Given(recipes) => recipes.iter().filter(|recipe| recipe.kind.is_pizza()).cloned().collect(),
         }
+    }
+
+    /// Returns the IDs and titles of the sides, which take no time on the line.
+    pub fn list_sides(&self) -> Vec<String> {
+        let Self::Given(recipes) = self else { return Vec::new() };
+        recipes
+            .iter()
+            .filter(|recipe| !recipe.kind.is_pizza())
+            .flat_map(|side| [side.id.to_string(), side.title.clone()])
+            .collect()
     }
 
     /// Returns a description for the report.
@@ -84,10 +115,15 @@ impl Menu {
         match self {
             Self::BuiltIn => "built-in menu".to_owned(),
             Self::Reference => "reference menu".to_owned(),
-            Self::Given(recipes) if recipes.len() == 1 => "menu with one recipe".to_owned(),
-            Self::Given(recipes) => format!("menu with {} recipes", recipes.len()),
+            Self::Given(_) if self.recipes(None, 0).len() == 1 => "menu with one recipe".to_owned(),
+            Self::Given(_) => format!("menu with {} recipes", self.recipes(None, 0).len()),
         }
     }
+}
+
+fn is_spreadsheet(path: &str, bytes: &[u8]) -> bool {
+    brigade_menu::is_workbook(bytes)
+        || [".csv", ".tsv", ".xlsx"].iter().any(|extension| path.to_ascii_lowercase().ends_with(extension))
 }
 
 /// Rejects a misspelt table, which would otherwise drop its recipes from the menu.
@@ -113,6 +149,7 @@ fn has_recipe(value: &Value) -> bool {
 /// the built-in menu.
 fn parse_recipe(recipe: &Value) -> Result<Recipe> {
     let mut fields = recipe.as_object().context("it is not a table")?.clone();
+    crate::kitchen::dish::complete_side(recipe["id"].as_str().unwrap_or_default(), &mut fields);
     for step in ["prep", "transfer", "bake", "window", "stale", "finish"] {
         convert_seconds(&mut fields, step)?;
     }

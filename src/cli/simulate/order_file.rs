@@ -32,7 +32,7 @@ pub struct ExportArgs {
 impl ExportArgs {
     pub fn to_options(&self, zone: Option<TimeZone>) -> Options {
         let columns = self.columns.clone().unwrap_or_default();
-        Options { columns, date_order: self.date_order, ignored: self.ignore.clone(), zone }
+        Options { columns, date_order: self.date_order, ignored: self.ignore.clone(), sides: Vec::new(), zone }
     }
 }
 

@@ -38,7 +38,8 @@ impl Orders {
             return Ok(Self::AtOnce(pizzas as usize));
         }
         if let Some(path) = &args.orders {
-            let options = args.export.to_options(args.time_zone.clone());
+            let mut options = args.export.to_options(args.time_zone.clone());
+            options.sides = menu.list_sides();
             let all = FileOrders::load(path, &menu.recipes(None, args.seed), &options)?;
             // The page shows one day at a time.
             let day = args.day.or((args.serve.is_some() && all.count_days() > 0).then_some(Day::Busiest));

@@ -42,12 +42,19 @@ struct Order {
     #[serde(default)]
     priority: i8,
     items: Vec<crate::kitchen::Item>,
+    #[serde(default)]
+    lines: Vec<brigade_api::kitchen::order::LineView>,
     placed_at: String,
     promised_at: Option<String>,
     ready_at: Option<String>,
 }
 
 impl Order {
+    /// Sides are listed last, and take no time on the line.
+    fn count_pizzas(&self) -> usize {
+        self.items.len().saturating_sub(self.lines.iter().filter(|line| line.side).count())
+    }
+
     /// Returns the promised time for a scheduled order. For any other order, returns the time at which it was placed.
     fn find_due_time(&self) -> &str {
         self.ready_at.as_ref().and(self.promised_at.as_deref()).unwrap_or(&self.placed_at)
@@ -90,7 +97,8 @@ fn from_json(text: &str) -> Result<Vec<Order>> {
 /// were made.
 fn arrivals(orders: Vec<Order>, menu: &[Recipe]) -> Result<Vec<Arrival>> {
     let mut arrivals = Vec::new();
-    for order in orders.into_iter().filter(|o| o.status != "CANCELLED") {
+    for mut order in orders.into_iter().filter(|o| o.status != "CANCELLED" && o.count_pizzas() > 0) {
+        order.items.truncate(order.count_pizzas());
         let unknown = order.items.iter().find(|item| menu.iter().all(|r| r.id != item.recipe));
         if let Some(item) = unknown {
             bail!("order {} contains {item}, which is not on the menu: use a --menu that contains it", order.id);

@@ -161,7 +161,15 @@ impl FakeKitchen {
             }
         }
         let reason = (status == Progress::Returned).then(|| "out of order".to_owned());
-        self.report_news(News::Order { order: order.clone(), assignment, status, reason, change: None });
+        self.report_news(News::Order {
+            order: order.clone(),
+            assignment,
+            status,
+            reason,
+            change: None,
+            daily_number: None,
+            reopened: false,
+        });
     }
 
     pub fn report_news(&mut self, news: News) {

@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use brigade_protocol::offer::Offer;
 
-use crate::kitchen::menu::read_offer;
+use crate::kitchen::menu::{read_offer, write_offer};
 
 /// Recipes that can currently be ordered.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
@@ -33,6 +33,6 @@ pub struct OfferView {
     /// Time until this pizza would be ready in the fastest kitchen, in milliseconds (95th percentile). Null if the recipe is sold out, or
     /// if no kitchen that has it is cooking now.
     pub ready_in_ms: Option<u64>,
-    #[serde(flatten, deserialize_with = "read_offer")]
+    #[serde(flatten, serialize_with = "write_offer", deserialize_with = "read_offer")]
     pub offer: Offer,
 }

@@ -18,7 +18,10 @@ declare! {
     pub struct OrderView {
         /// ID chosen by the client.
         pub id: String,
-        /// Short number that staff call out, such as `7`. It need not be unique.
+        /// The kitchen's short number for the order. Omitted until a kitchen with rules version 8 has accepted it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub daily_number: Option<u32>,
+        /// The shop's own short number, such as `7`. Staff call it out instead of `daily_number`. It need not be unique.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         #[schema(max_length = 16)]
         pub display_number: String,
@@ -55,7 +58,7 @@ declare! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<Failure>)]
         pub failure: Option<Extensible<Failure>>,
-        /// One item for each pizza.
+        /// One item for each pizza and for each side.
         #[schema(value_type = Vec<Item>)]
         pub items: Vec<Extensible<Item>>,
         /// The guest's note for the whole order. It is untrusted text.
@@ -203,10 +206,15 @@ pub struct QuoteView {
 #[serde(deny_unknown_fields)]
 pub struct ItemsBody {
     /// The complete list of items, including unchanged ones, in any order.
+    #[serde(deserialize_with = "brigade_types::item::read_items")]
     #[schema(min_items = 1, max_items = 100)]
     pub items: Vec<Item>,
     /// The list of items that the caller last saw or requested. If the order's items have changed since then, the request is refused.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        deserialize_with = "brigade_types::item::read_optional_items",
+        skip_serializing_if = "Option::is_none"
+    )]
     #[schema(min_items = 1, max_items = 100)]
     pub previous_items: Option<Vec<Item>>,
 }

@@ -80,10 +80,11 @@ pub struct Difference {
 /// The effect that a rollout would have.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct PreviewView {
+    /// The first 300 values that change.
     pub differences: Vec<Difference>,
     /// Number of kitchens that get the change first.
     pub kitchens: usize,
-    /// Reasons why the change, or its rollback, would not take effect in some kitchens.
+    /// Likely mistakes in the recipes, and reasons why the change, or its rollback, would not take effect in some kitchens.
     pub warnings: Vec<String>,
 }
 
@@ -95,6 +96,7 @@ pub struct RolloutView {
     pub state: Extensible<RolloutState>,
     /// Group that tries the change first.
     pub group: Option<String>,
+    /// The first 300 values that change.
     pub differences: Vec<Difference>,
     /// Configuration version that carries the latest step. 0 if no kitchen has been sent anything.
     pub version: u64,

@@ -83,6 +83,9 @@ declare! {
         /// Progress of the device's recovery after a failure or restart. READY means that the recovery is complete.
         #[schema(value_type = RecoveryWord)]
         pub recovery: Keyword,
+        /// Milliseconds until the device must be cleaned, or 0 if that is due. Omitted while it is clean, or needs no cleaning.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub cleaning_due_in_ms: Option<u64>,
     }
 
     /// The belt of a conveyor oven.

@@ -149,6 +149,14 @@ pub enum DecisionWord {
     Resolved,
     /// Take over the devices from another cluster. The other cluster then stops making pizzas.
     TakeOver,
+    /// The pizzas go to the guest as they are.
+    HandOut,
+    /// The pizzas are thrown away, and made again.
+    Remake,
+    /// The pizzas are thrown away, and leave their order.
+    WriteOff,
+    /// The device has been cleaned.
+    Cleaned,
 }
 
 /// A lane of a device.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::de::Error;
-use serde::{Deserialize, Deserializer, Serialize};
-use serde_json::Map;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use brigade_protocol::offer::{Offer, SoldOut};
@@ -43,6 +43,9 @@ declare! {
         pub runs_out_in_ms: Option<u64>,
         /// Like `runs_out_in_ms`, but for the total amount in the hoppers.
         pub hoppers_empty_in_ms: Option<u64>,
+        /// Name of the unit, such as `g`, if staff have given one.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        pub unit: String,
     }
 }
 
@@ -51,7 +54,7 @@ declare! {
 pub struct OfferView {
     /// Recipe ID.
     pub recipe: String,
-    #[serde(flatten, deserialize_with = "read_offer")]
+    #[serde(flatten, serialize_with = "write_offer", deserialize_with = "read_offer")]
     pub offer: Offer,
 }
 
@@ -59,5 +62,29 @@ pub struct OfferView {
 pub(crate) fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D::Error> {
     let mut fields = Map::deserialize(deserializer)?;
     let price = fields.remove("price").and_then(|price| Price::deserialize(price).ok());
+    for size in list_sizes(fields.get_mut("sizes")) {
+        if let Some(amount) = size.get("surcharge").and_then(Value::as_i64).filter(|amount| *amount < 0) {
+            size.remove("surcharge");
+            size.insert("discount".to_owned(), amount.unsigned_abs().into());
+        }
+    }
     Ok(Offer { price, ..Offer::deserialize(fields).map_err(D::Error::custom)? })
+}
+
+/// Writes an offer for shops, to which a discount is a negative surcharge. A shop that adds up surcharges then needs no change.
+pub(crate) fn write_offer<S: Serializer>(offer: &Offer, serializer: S) -> Result<S::Ok, S::Error> {
+    if offer.sizes.values().all(|size| size.discount.is_none()) {
+        return offer.serialize(serializer);
+    }
+    let mut fields = serde_json::json!(offer);
+    for size in list_sizes(fields.get_mut("sizes")) {
+        if let Some(amount) = size.remove("discount").and_then(|amount| amount.as_i64()) {
+            size.insert("surcharge".to_owned(), (-amount).into());
+        }
+    }
+    fields.serialize(serializer)
+}
+
+fn list_sizes(sizes: Option<&mut Value>) -> impl Iterator<Item = &mut Map<String, Value>> {
+    sizes.and_then(Value::as_object_mut).into_iter().flat_map(Map::values_mut).filter_map(Value::as_object_mut)
 }

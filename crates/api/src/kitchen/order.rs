@@ -20,7 +20,10 @@ declare! {
         /// Order number: the log index of the entry that accepted the order. Later orders have higher numbers.
         #[schema(value_type = u64)]
         pub number: MaybeAbsent<u64>,
-        /// Short number that staff call out, such as `7`. It need not be unique.
+        /// The kitchen's short number for the order. It starts again at 1 with each business day. Omitted before rules version 8.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub daily_number: Option<u32>,
+        /// The shop's own short number, such as `7`. Staff call it out instead of `daily_number`. It need not be unique.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         #[schema(max_length = 16)]
         pub display_number: String,
@@ -43,9 +46,13 @@ declare! {
         pub source: MaybeAbsent<String>,
         /// Priority of the order. Orders with a higher number are made first.
         pub priority: i8,
-        /// Items, one for each pizza.
+        /// Items: one for each pizza, followed by one for each side.
         #[schema(value_type = Vec<Item>)]
         pub items: Vec<Extensible<Item>>,
+        /// The names and allergens of the items, in the same order.
+        #[serde(default)]
+        #[schema(required = true)]
+        pub lines: Vec<LineView>,
         /// The guest's note for the whole order. Treat it as untrusted input.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub note: Option<String>,
@@ -86,7 +93,7 @@ declare! {
         /// Why the order failed, or was cancelled or returned.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub reason: Option<String>,
-        /// The current pizza for each item. If an item was remade, this is the replacement pizza.
+        /// The current pizza for each item that is not a side. If an item was remade, this is the replacement pizza.
         #[serde(default)]
         #[schema(required = true)]
         pub pizzas: Vec<PizzaView>,
@@ -123,4 +130,19 @@ declare! {
         /// Value of `cursor` for the next page. Null on the last page.
         pub next: Option<String>,
     }
+}
+
+/// An item as staff and guests know it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct LineView {
+    /// Name of the dish.
+    pub title: String,
+    /// True if staff add the dish when they hand the order out.
+    pub side: bool,
+    /// Name of the size. Empty if the item has none.
+    pub size: String,
+    /// Names of the item's options, in the same order.
+    pub options: Vec<String>,
+    /// Declared allergens of the dish and its options.
+    pub allergens: Vec<String>,
 }

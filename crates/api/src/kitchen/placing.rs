@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_types::item::{read_items, read_optional_items};
 use brigade_types::{Item, Millis};
 
 use crate::Timestamp;
@@ -15,7 +16,8 @@ declare! {
     #[serde(deny_unknown_fields)]
     #[schema(examples(json!({ "items": ["margherita", "funghi"], "priority": 0, "promise_ms": 1_800_000 })))]
     pub struct NewOrderBody {
-        /// Items, one for each pizza. The setting `pizzas_per_order_max` limits their number.
+        /// Pizzas and sides. The setting `pizzas_per_order_max` limits the number of pizzas.
+        #[serde(deserialize_with = "read_items")]
         #[schema(min_items = 1, max_items = 1_000)]
         pub items: Vec<Item>,
         /// The guest's note for the whole order: one line of at most 500 bytes.
@@ -33,7 +35,7 @@ declare! {
         /// Time at which a scheduled order should be ready, at most 30 days ahead. Can't be combined with `promise_ms`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub ready_at: Option<Timestamp>,
-        /// Short number that staff call out, such as `7`. It need not be unique.
+        /// The shop's own short number, such as `7`. Staff call it out instead of the kitchen's daily number. It need not be unique.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         #[schema(max_length = 16)]
         pub display_number: String,
@@ -54,10 +56,11 @@ declare! {
 #[schema(examples(json!({ "items": ["margherita", "diavola"] })))]
 pub struct ItemsBody {
     /// The complete list of items, including unchanged ones, in any order.
+    #[serde(deserialize_with = "read_items")]
     #[schema(min_items = 1, max_items = 1_000)]
     pub items: Vec<Item>,
     /// The items that the caller last saw. The request is refused if the order's items have changed since then.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 1_000)]
     pub previous_items: Option<Vec<Item>>,
     /// Your name.
@@ -76,7 +79,7 @@ pub struct ItemsBody {
 #[schema(examples(json!({ "note": "Nut allergy" })))]
 pub struct EditBody {
     /// The complete list of items, including unchanged ones, in any order.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 1_000)]
     pub items: Option<Vec<Item>>,
     /// The guest's note for the whole order. An empty text removes the note.
@@ -89,7 +92,7 @@ pub struct EditBody {
     pub ready_at: Option<Option<Timestamp>>,
 }
 
-/// A request to remake a bad pizza. The person's name and reason are recorded with the pizza.
+/// A request to remake or write off a bad pizza. The person's name and reason are recorded with the pizza.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(examples(json!({ "actor": "ann", "reason": "wrong topping" })))]

@@ -4,15 +4,18 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
+use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Ref, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
 use brigade_protocol::Id;
 use brigade_types::Millis;
-use brigade_types::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange};
+use brigade_types::dish::{
+    Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange, Times,
+};
 use brigade_types::ids::{AllergenId, IngredientId, OptionId};
 
 use crate::fields::Extensible;
+use crate::menu::MenuFinding;
 
 declare! {
     define_recipe_view, derive(Deserialize);
@@ -27,13 +30,16 @@ declare! {
         /// The writable fields.
         #[serde(flatten)]
         pub body: RecipeBody,
+        /// Likely mistakes in a recipe that was just saved.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pub warnings: Vec<MenuFinding>,
     }
 }
 
 declare! {
     define_recipe_bodies, derive();
 
-    /// A recipe to create or replace. Its ID is in the path.
+    /// A recipe to create or replace. Its ID is in the path. A pizza needs `oven_program` and all six times, each at least 1.
     #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct RecipeBody {
@@ -41,25 +47,25 @@ declare! {
         #[schema(max_length = 200)]
         pub title: String,
         /// Time that a before-oven robot needs to prepare the pizza, including dough and toppings, in milliseconds.
-        #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
+        #[schema(value_type = u64, required = false, maximum = 14_400_000)]
         pub prep_ms: Millis,
         /// Time needed to put the pizza into the oven or take it out, in milliseconds.
-        #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
+        #[schema(value_type = u64, required = false, maximum = 14_400_000)]
         pub transfer_ms: Millis,
         /// Baking time, in milliseconds.
-        #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
+        #[schema(value_type = u64, required = false, maximum = 14_400_000)]
         pub bake_ms: Millis,
         /// How long a baked pizza may stay in the oven before it burns, in milliseconds.
-        #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
+        #[schema(value_type = u64, required = false, maximum = 14_400_000)]
         pub window_ms: Millis,
         /// How long a prepared pizza may wait before its dough is stale, in milliseconds.
-        #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
+        #[schema(value_type = u64, required = false, maximum = 14_400_000)]
         pub stale_ms: Millis,
         /// Time to slice and pack the pizza, in milliseconds.
-        #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
+        #[schema(value_type = u64, required = false, maximum = 14_400_000)]
         pub finish_ms: Millis,
         /// Name of the oven program.
-        #[schema(max_length = 100)]
+        #[schema(max_length = 100, required = false)]
         pub oven_program: String,
         /// Steps after which a camera inspects the pizza. Default: none.
         #[serde(default)]
@@ -73,7 +79,7 @@ declare! {
         #[serde(default)]
         #[schema(value_type = BTreeMap<IngredientId, u64>)]
         pub uses: Amounts,
-        /// Available sizes, keyed by ID (at most 48). The recipe's durations apply to all sizes.
+        /// Available sizes, keyed by ID (at most 48).
         #[serde(default)]
         #[schema(value_type = BTreeMap<OptionId, RecipeSize>)]
         pub sizes: BTreeMap<OptionId, Extensible<RecipeSize>>,
@@ -94,6 +100,18 @@ declare! {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<TemperatureRange>)]
         pub bake_temp_c: Option<Extensible<TemperatureRange>>,
+        /// Default: `pizza`. A side that omits `uses` is counted under its own ID. This field and the next two require rules version 8.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<DishKind>)]
+        pub kind: Option<Extensible<DishKind>>,
+        /// Heading under which the menu lists the dish.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 60)]
+        pub category: String,
+        /// How long a packed pizza keeps, in milliseconds. After that, staff are asked to hand it out or remake it. Default: no limit.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<u64>, minimum = 1, maximum = 86_400_000)]
+        pub holding_ms: Option<Millis>,
     }
 
     /// Camera inspection settings for each step.
@@ -132,6 +150,10 @@ impl PartialSchema for RecipeView {
         let body = body
             .property("version", version.description(Some("Version of the recipe. It increases with each change.")))
             .required("version");
+        let warnings = ArrayBuilder::new().items(Ref::from_schema_name(MenuFinding::name()));
+        let body =
+            body.property("warnings", warnings.description(Some("Likely mistakes in a recipe that was just saved.")));
+        let body = Times::NAMES.into_iter().chain(["oven_program"]).fold(body, ObjectBuilder::required);
         body.description(Some("A recipe on the menu.")).into()
     }
 }
@@ -143,5 +165,7 @@ impl ToSchema for RecipeView {
 
     fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
         RecipeBody::schemas(schemas);
+        schemas.push((MenuFinding::name().into_owned(), MenuFinding::schema()));
+        MenuFinding::schemas(schemas);
     }
 }

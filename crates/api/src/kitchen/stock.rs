@@ -1,10 +1,12 @@
 //! Requests that change the stock, or mark dishes as sold out.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_protocol::Id;
-use brigade_types::ids::DeliveryId;
+use brigade_types::ids::{DeliveryId, IngredientId};
 
 use crate::Moment;
 
@@ -27,6 +29,31 @@ pub struct CountBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 200)]
     pub reason: Option<String>,
+}
+
+/// The result of counting several ingredients.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(examples(json!({ "counts": { "cheese": { "level": 12_000, "unit": "g" } } })))]
+pub struct CountsBody {
+    /// Up to 400 counts, by ingredient.
+    #[schema(value_type = BTreeMap<IngredientId, IngredientCount>)]
+    pub counts: BTreeMap<IngredientId, IngredientCount>,
+}
+
+/// The count of one ingredient. An omitted field stays as it is.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct IngredientCount {
+    /// Total amount in the kitchen. Required for an ingredient that has not been counted yet.
+    #[schema(maximum = 1_000_000_000)]
+    pub level: Option<u64>,
+    /// Low-stock warning threshold.
+    #[schema(maximum = 1_000_000_000)]
+    pub low: Option<u64>,
+    /// Name of the unit that the recipes use, such as `g`. It is only displayed.
+    #[schema(max_length = 16)]
+    pub unit: Option<String>,
 }
 
 /// A delivery of an ingredient.

@@ -82,7 +82,8 @@ pub async fn check_again(backend: &Backend, caller: &Caller) -> Result<(), Probl
 /// routine, so their refusals are recorded only if permission was denied.
 fn find_refusal(action: &str, response: &Response) -> Option<Kind> {
     let is_routine =
-        matches!(action, "exchange" | "quote_order" | "preview_rollout") && response.status() != StatusCode::FORBIDDEN;
+        matches!(action, "exchange" | "quote_order" | "preview_rollout" | "preview_menu" | "preview_menu_import")
+            && response.status() != StatusCode::FORBIDDEN;
     response.extensions().get().copied().filter(|_| response.status().is_client_error() && !is_routine)
 }
 

@@ -21,6 +21,7 @@ mod kitchens;
 mod list;
 mod logs;
 mod menu;
+mod menu_document;
 mod orders;
 mod overview;
 mod page;
@@ -103,6 +104,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(imports::import))
         .routes(routes!(imports::export))
         .routes(routes!(menu::show))
+        .merge(menu_document::routes())
         .routes(routes!(overview::show))
         .routes(routes!(kitchens::list))
         .routes(routes!(kitchens::put, kitchens::change, kitchens::show, kitchens::retire))

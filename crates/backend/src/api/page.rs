@@ -18,6 +18,7 @@ const OFFICE: &[File] = brigade_web::assets![
     "page/office/compare.js",
     "page/office/kitchen.js",
     "page/office/lists.js",
+    "page/office/menu.js",
     "page/office/ordering.js",
     "page/office/overview.js",
     "page/office/rollouts.js",

@@ -206,6 +206,7 @@ impl From<ConfigurationError> for Problem {
                 Self::new(Kind::IdempotencyKeyReused, detail).with("rollout", id.as_str())
             }
             ConfigurationError::State { id, .. } => Self::new(Kind::RolloutState, detail).with("rollout", id.as_str()),
+            ConfigurationError::MenuChanged => Self::new(Kind::VersionChanged, detail),
             ConfigurationError::Store(error) => error.into(),
         }
     }

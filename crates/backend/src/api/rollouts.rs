@@ -68,7 +68,7 @@ pub async fn put(
     Id(id): Id<protocol::Id>,
     Json(body): Json<RolloutBody>,
 ) -> Result<(StatusCode, JsonBody<RolloutView>), Problem> {
-    let (rollout, is_new) = backend.add_rollout(id, body, entry).await?;
+    let (rollout, is_new) = backend.add_rollout(id, body, None, entry).await?;
     Ok((if is_new { StatusCode::CREATED } else { StatusCode::OK }, JsonBody(backend.describe_rollout(rollout))))
 }
 

@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
 use serde::Serialize;
-use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
+use utoipa::openapi::{ArrayBuilder, ObjectBuilder, Ref, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
 use crate::Backend;
@@ -17,7 +17,9 @@ use crate::store::{self, AuditEntry};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 
-use super::extract::{Id, Json, Operator};
+use brigade_api::menu::MenuFinding;
+
+use super::extract::{Id, Operator};
 use super::kitchens::find;
 use super::problems::{Kind, Problem};
 
@@ -28,6 +30,9 @@ pub struct ConfigurationView {
     version: u64,
     #[serde(flatten)]
     document: Document,
+    /// Likely mistakes in the recipes that were just saved.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<MenuFinding>,
 }
 
 /// Implemented by hand, because a derived schema would be wrong. The flattened `Document` rejects unknown fields, so the derived schema
@@ -42,7 +47,9 @@ impl PartialSchema for ConfigurationView {
             "Version of the document; 0 if it has never been written. All documents share one version counter.",
         ));
         let view = ObjectBuilder::from(document).additional_properties(None::<RefOr<Schema>>);
-        view.property("version", version)
+        let warnings = ArrayBuilder::new().items(Ref::from_schema_name(MenuFinding::name()));
+        view.property("warnings", warnings.description(Some("Likely mistakes in the recipes that were just saved.")))
+            .property("version", version)
             .required("version")
             .description(Some("A configuration document with its version."))
             .into()
@@ -93,10 +100,9 @@ pub async fn put(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
-    headers: HeaderMap,
-    Json(document): Json<Document>,
+    request: axum::extract::Request,
 ) -> Result<Response, Problem> {
-    replace(&backend, None, &headers, document, entry).await
+    replace(&backend, None, request, entry).await
 }
 
 /// `GET /v1/kitchens/{id}/configuration`: shows the configuration of a single kitchen.
@@ -143,27 +149,31 @@ pub async fn put_for(
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-    headers: HeaderMap,
-    Json(document): Json<Document>,
+    request: axum::extract::Request,
 ) -> Result<Response, Problem> {
     find(&backend, &id).await?;
-    replace(&backend, Some(&id), &headers, document, entry).await
+    replace(&backend, Some(&id), request, entry).await
 }
 
 async fn stored(backend: &Backend, kitchen: &str) -> Result<Response, Problem> {
     let stored = backend.store().configuration(kitchen).await?;
-    Ok(view(stored.version, stored.document))
+    Ok(view(stored.version, stored.document, Vec::new()))
 }
 
 async fn replace(
     backend: &Backend,
     kitchen: Option<&protocol::Id>,
-    headers: &HeaderMap,
-    document: Document,
+    request: axum::extract::Request,
     entry: AuditEntry,
 ) -> Result<Response, Problem> {
-    let expected = expected(headers)?;
+    let (headers, bytes) = brigade_web::extract::body(request, &()).await?;
+    // A client may send back the response to its last request.
+    let document: Document =
+        brigade_web::extract::parse_edited_json(&headers, &bytes, |fields| fields.remove("warnings").is_some())?;
+    let expected = expected(&headers)?;
     backend.check_document(kitchen, &document).await?;
+    let present = backend.store().configuration(kitchen.map_or("", protocol::Id::as_str)).await?;
+    let warnings = crate::configuration::list_warnings(&present.document, &document);
     let (name, copy, wall) = (kitchen.map(ToString::to_string).unwrap_or_default(), document.clone(), wall_ms());
     match backend
         .store()
@@ -173,7 +183,7 @@ async fn replace(
         Ok(version) => {
             // Notify waiting kitchens immediately.
             backend.refresh().await?;
-            Ok(view(version, document))
+            Ok(view(version, document, warnings))
         }
         Err(present) => {
             let detail = format!("the document is now at version {present}: read it again, then repeat your change");
@@ -188,8 +198,8 @@ fn expected(headers: &HeaderMap) -> Result<Option<u64>, Problem> {
     version.map(Some).ok_or_else(|| Problem::new(Kind::BadQuery, "if-match must be a version from the etag header"))
 }
 
-fn view(version: u64, document: Document) -> Response {
-    let mut response = JsonBody(ConfigurationView { version, document }).into_response();
+fn view(version: u64, document: Document, warnings: Vec<MenuFinding>) -> Response {
+    let mut response = JsonBody(ConfigurationView { version, document, warnings }).into_response();
     if let Ok(etag) = HeaderValue::from_str(&format!("\"{version}\"")) {
         response.headers_mut().insert(header::ETAG, etag);
     }

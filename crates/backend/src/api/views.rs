@@ -45,6 +45,7 @@ impl OrderView {
             scheduled: row.is_scheduled(),
             requested_items: row.find_pending_change(wall).map(|change| change.items),
             change_refused: row.find_change_refusal(),
+            daily_number: row.find_daily_number(),
             display_number: row.body.display_number.clone(),
             guest_name: row.body.guest_name.clone(),
             reference: row.body.reference.clone(),

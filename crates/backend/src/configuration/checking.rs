@@ -32,6 +32,8 @@ pub(crate) enum ConfigurationError {
     Reused(Id),
     #[error("rollout {id} is {}: {hint}", state.as_str())]
     State { id: Id, state: RolloutState, hint: String },
+    #[error("the menu has changed since you read it: read it again, then repeat your change")]
+    MenuChanged,
     #[error(transparent)]
     Store(#[from] Error),
 }

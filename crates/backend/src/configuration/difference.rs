@@ -8,6 +8,9 @@ use brigade_api::backend::rollout::Difference;
 
 use super::Document;
 
+/// Maximum number of differences. Each rollout stores them, and head office reads 30 rollouts every two seconds.
+const DIFFERENCES_MAX: usize = 300;
+
 /// Compares the recipes and settings that `change` names with those in `present`.
 pub(super) fn list_differences(present: &Document, change: &Document) -> Vec<Difference> {
     let recipes = change.recipes.iter().map(|(id, new)| (format!("recipes.{id}"), present.recipes.get(id), new));
@@ -21,6 +24,7 @@ pub(super) fn list_differences(present: &Document, change: &Document) -> Vec<Dif
             old => compare(field, old.unwrap_or(&Value::Null), new, &mut found),
         }
     }
+    found.truncate(DIFFERENCES_MAX);
     found
 }
 

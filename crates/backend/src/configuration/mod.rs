@@ -3,6 +3,7 @@
 
 mod checking;
 mod difference;
+mod menu;
 mod progress;
 pub(crate) mod rollout;
 mod steps;
@@ -19,6 +20,7 @@ use super::store::StoredConfiguration;
 use rollout::Rollout;
 
 pub(crate) use checking::ConfigurationError;
+pub(crate) use menu::list_warnings;
 
 /// Recipes and settings. The format is the same as in the kitchen's own API. A new document replaces the old one completely.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, utoipa::ToSchema)]
@@ -47,6 +49,9 @@ pub struct PriceList {
     /// Surcharges by size or option. If the currency differs from the recipe's, each of the recipe's surcharges must be listed.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub surcharges: BTreeMap<String, u32>,
+    /// Amounts that sizes take off the base price. They replace the recipe's negative surcharges.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub discounts: BTreeMap<String, u32>,
 }
 
 /// Everything that makes up one kitchen's configuration. The global document yields to a trial, and both yield to the kitchen's own.
@@ -80,9 +85,14 @@ impl PriceList {
         let mut dropped = Vec::new();
         for (id, extra) in lists.filter_map(|(_, list)| list.as_object_mut()).flatten() {
             let Some(extra) = extra.as_object_mut() else { continue };
-            match self.surcharges.get(id) {
+            let discount = self.discounts.get(id).map(|amount| -i64::from(*amount));
+            match self.surcharges.get(id).map(|amount| i64::from(*amount)).or(discount) {
                 Some(amount) => drop(extra.insert("surcharge".to_owned(), json!(amount))),
-                None if is_foreign && extra.get("surcharge").is_some_and(|amount| amount.as_u64() > Some(0)) => {
+                None if is_foreign
+                    && extra
+                        .get("surcharge")
+                        .is_some_and(|amount| amount.as_i64().is_some_and(|amount| amount != 0)) =>
+                {
                     extra.remove("surcharge");
                     dropped.push(id.clone());
                 }

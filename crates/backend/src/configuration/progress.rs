@@ -16,6 +16,8 @@ use crate::kitchens::refuse_group;
 
 /// Maximum number of kitchens that are named as behind.
 const BEHIND_MAX: usize = 10;
+/// The first words of a warning that names kitchens.
+pub(super) const ABOUT_KITCHENS: &str = "These kitchens";
 /// A start this far in the past still counts as now, because a request takes time and clocks differ.
 const TOLERANCE_MS: u64 = 60_000;
 
@@ -53,7 +55,8 @@ impl Backend {
             }),
         ];
         let differences = list_differences(&old, &rollout.change);
-        Ok(PreviewView { differences, kitchens, warnings: warnings.into_iter().flatten().collect() })
+        let mistakes = super::list_warnings(&old, &rollout.change).into_iter().map(|warning| warning.text);
+        Ok(PreviewView { differences, kitchens, warnings: mistakes.chain(warnings.into_iter().flatten()).collect() })
     }
 
     pub(crate) fn describe_rollout(&self, rollout: Rollout) -> RolloutView {
@@ -128,5 +131,5 @@ fn warn(all: &[Listing<'_>], what: &str, applies: &dyn Fn(&Listing<'_>) -> bool)
     let found: Vec<&str> = all.iter().filter(|kitchen| applies(kitchen)).map(|kitchen| kitchen.id().as_str()).collect();
     let more = found.len().checked_sub(BEHIND_MAX).filter(|more| *more > 0).map(|more| format!(" and {more} more"));
     let names = found[..found.len().min(BEHIND_MAX)].join(", ");
-    (!found.is_empty()).then(|| format!("These kitchens {what}: {names}{}.", more.unwrap_or_default()))
+    (!found.is_empty()).then(|| format!("{ABOUT_KITCHENS} {what}: {names}{}.", more.unwrap_or_default()))
 }

@@ -25,11 +25,13 @@ enum Step {
 }
 
 impl Backend {
-    /// Adds a rollout, and starts it unless it is for later. Returns the rollout, and whether this call added it.
+    /// Adds a rollout, and starts it unless it is for later. Returns the rollout, and whether this call added it. With `base`, the
+    /// configuration for all kitchens must still have that version.
     pub(crate) async fn add_rollout(
         &self,
         id: Id,
         body: RolloutBody,
+        base: Option<u64>,
         entry: AuditEntry,
     ) -> Result<(Rollout, bool), ConfigurationError> {
         let wall = self.now().wall;
@@ -40,7 +42,7 @@ impl Backend {
         }
         check_new_id(&new.id).map_err(|why| FieldError::new("id", why))?;
         new.differences = self.preview_rollout(body).await?.differences;
-        let added = self.store().write(move |c| Box::pin(add_in(c, new, entry, wall))).await??;
+        let added = self.store().write(move |c| Box::pin(add_in(c, new, base, entry, wall))).await??;
         self.refresh().await?;
         Ok((added, true))
     }
@@ -112,10 +114,21 @@ fn refuse(rollout: &Rollout, hint: impl ToString) -> ConfigurationError {
     ConfigurationError::State { id: rollout.id.clone(), state: rollout.state, hint: hint.to_string() }
 }
 
-async fn add_in(connection: &mut Connection, mut new: Rollout, entry: AuditEntry, wall: u64) -> Stepped {
+async fn add_in(
+    connection: &mut Connection,
+    mut new: Rollout,
+    base: Option<u64>,
+    entry: AuditEntry,
+    wall: u64,
+) -> Stepped {
     let version = store::lock_configurations(connection).await?;
     if store::rollout_in(connection, &new.id).await?.is_some() {
         return Err(Error::Contention);
+    }
+    if let Some(base) = base
+        && store::configuration_in(connection, "").await?.version != base
+    {
+        return Ok(Err(ConfigurationError::MenuChanged));
     }
     let unfinished = store::list_unfinished_rollouts(connection).await?;
     if let Some((other, field)) = unfinished.iter().find_map(|other| Some((other, other.find_overlap(&new.change)?))) {

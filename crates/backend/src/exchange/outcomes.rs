@@ -66,9 +66,18 @@ async fn record_news(connection: &mut Connection, intake: &mut Intake, news: &Ne
             }
             intake.read_order(connection, order).await
         }
-        News::Order { order, assignment, status, reason, change: None } => {
+        News::Order { order, assignment, status, reason, change: None, daily_number, reopened } => {
             let reason = reason.as_deref().map(|reason| make_printable(reason, REASON_MAX));
-            record_progress(connection, intake, (order, *assignment, *status, reason.as_deref())).await
+            let (daily_number, is_reopened) = (*daily_number, *reopened && *status == Progress::InProgress);
+            let report = StatusReport {
+                order,
+                assignment: *assignment,
+                status: *status,
+                reason: reason.as_deref(),
+                daily_number,
+                is_reopened,
+            };
+            record_progress(connection, intake, report).await
         }
         News::Kitchen { status } => {
             tracing::info!(%kitchen, %status, "Kitchen {kitchen} is {status}");
@@ -83,19 +92,30 @@ async fn record_news(connection: &mut Connection, intake: &mut Intake, news: &Ne
     }
 }
 
+/// The new status of an order, as its kitchen reports it.
+struct StatusReport<'a> {
+    order: &'a Id,
+    assignment: u64,
+    status: Progress,
+    reason: Option<&'a str>,
+    daily_number: Option<u32>,
+    is_reopened: bool,
+}
+
 async fn record_progress(
     connection: &mut Connection,
     intake: &mut Intake,
-    (order, assignment, status, reason): (&Id, u64, Progress, Option<&str>),
+    StatusReport { order, assignment, status, reason, daily_number, is_reopened }: StatusReport<'_>,
 ) -> Result<(), Error> {
     let kitchen = &intake.kitchen.clone();
     let input = Input::News(kitchen.clone(), assignment, status);
     for _ in 0..TRIES_MAX {
-        let Some(row) = intake.orders.get(order).cloned() else {
+        let Some(mut row) = intake.orders.get(order).cloned() else {
             reject(kitchen, order, status, "the order does not exist");
             return Ok(());
         };
-        let standing = match row.standing.decide(&input) {
+        let verdict = if is_reopened { row.standing.reopen(kitchen, assignment) } else { row.standing.decide(&input) };
+        let standing = match verdict {
             Verdict::Change(standing) => standing,
             Verdict::Unchanged(why) => {
                 record_unchanged(kitchen, order, status, why);
@@ -110,6 +130,9 @@ async fn record_progress(
         if store::change_own_order(connection, &row, &change, intake.wall).await? {
             if returned {
                 count_return(connection, intake, &row).await?;
+            } else if let Some(number) = daily_number.filter(|number| row.find_daily_number() != Some(*number)) {
+                row.amendment.daily_number = Some((assignment, number));
+                store::save_amendment(connection, &row).await?;
             }
             metrics::counter!("brigade_backend_outcomes_total", "result" => "taken").increment(1);
             intake.changed.insert(order.clone());

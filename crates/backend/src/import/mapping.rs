@@ -18,10 +18,11 @@ use crate::orders::new_order::ITEMS_MAX;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
+    /// Pizzas and sides.
     pub recipes: BTreeMap<String, RecipeId>,
     pub sizes: BTreeMap<String, OptionId>,
     pub options: BTreeMap<String, Choice>,
-    /// Products and modifiers that the kitchen does not make, such as drinks.
+    /// Products and modifiers that the kitchen does not hand out, such as a delivery fee.
     pub ignore: BTreeSet<String>,
     /// The kitchen for each of the platform's locations. If two shops use the same location IDs, write `SHOP/LOCATION` with the name of
     /// each shop's token.

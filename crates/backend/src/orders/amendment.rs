@@ -42,6 +42,9 @@ pub struct Amendment {
     pub previous: Vec<Vec<Item>>,
     /// The kitchen's reason for refusing the client's last request.
     pub refusal: Option<String>,
+    /// The number of an assignment, and the daily number that its kitchen has given the order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub daily_number: Option<(u64, u32)>,
 }
 
 /// The new values of an order. A part that is None stays as it is.

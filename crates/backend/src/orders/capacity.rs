@@ -38,7 +38,7 @@ impl Claim {
         let needs_stock =
             demand.due_wall() <= wall + RESERVE_AHEAD_MS && (report.stock.is_some() || items.iter().any(is_limited));
         let due_wall = demand.body.ready_wall().filter(|_| !demand.is_accepted);
-        let booking = due_wall.map(|due_at| Booking { due_at, pizzas: items.len() as u32 });
+        let booking = due_wall.map(|due_at| Booking { due_at, pizzas: report.count_pizzas(items) as u32 });
         let items = if needs_stock { items.clone() } else { Vec::new() };
         (needs_stock || booking.is_some()).then(|| Self {
             kitchen: kitchen.id().clone(),
@@ -118,15 +118,15 @@ fn find_lacking_pizzas<'a, 'b>(
 
 fn has_room_for(new: Booking, report: &Report, others: &[OrderRow], wall: u64) -> bool {
     let local = report.bookings.iter().flatten().copied();
-    let bookings: Vec<Booking> = others.iter().filter_map(|row| book(row, wall)).chain(local).collect();
+    let bookings: Vec<Booking> = others.iter().filter_map(|row| book(row, report, wall)).chain(local).collect();
     let rate_milli = report.installed_milli_per_hour.or(report.limit_milli_per_hour).unwrap_or(RATE_UNKNOWN_MILLI);
     has_room(&bookings, new, rate_milli, wall)
 }
 
 /// Returns the booking of an order for later. An edit that the kitchen has yet to confirm already counts.
-fn book(row: &OrderRow, wall: u64) -> Option<Booking> {
+fn book(row: &OrderRow, report: &Report, wall: u64) -> Option<Booking> {
     let edited = row.find_pending_change(wall).and_then(|change| change.details?.ready_wall);
     let due_at =
         edited.or(row.body.ready_wall()).filter(|due_at| row.standing.state < State::InProgress && *due_at > wall)?;
-    Some(Booking { due_at, pizzas: row.body.items.len() as u32 })
+    Some(Booking { due_at, pizzas: report.count_pizzas(&row.body.items) as u32 })
 }

@@ -65,7 +65,8 @@ impl Backend {
         let chosen = able.iter().find(|(kitchen, _)| *kitchen.id() == choice.kitchen);
         let claim = chosen.and_then(|(kitchen, _)| Claim::of(demand, kitchen, now.wall));
         let is_queued = demand.id.is_some() && demand.body.ready_at.is_none();
-        let load = if is_queued { demand.body.items.len() as u64 } else { 0 };
+        let load =
+            chosen.filter(|_| is_queued).map_or(0, |(kitchen, _)| kitchen.report.count_pizzas(&demand.body.items));
         directory.assigned(&choice.kitchen, load);
         Ok(Pick { choice, claim, load })
     }

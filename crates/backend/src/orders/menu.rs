@@ -62,5 +62,9 @@ fn merge_menus<'a>(kitchens: impl IntoIterator<Item = Listing<'a>>, wall: u64) -
 
 fn remove_prices(offer: &mut Offer) {
     offer.price = None;
-    offer.sizes.values_mut().chain(offer.options.values_mut()).for_each(|option| option.surcharge = None);
+    offer
+        .sizes
+        .values_mut()
+        .chain(offer.options.values_mut())
+        .for_each(|option| (option.surcharge, option.discount) = (None, None));
 }

@@ -21,7 +21,8 @@ pub const PROMISE_MS_MAX: Millis = 86_400_000;
 #[serde(deny_unknown_fields)]
 #[schema(as = NewOrderBody)]
 pub struct NewOrder {
-    /// One item for each pizza, 1 to 100.
+    /// Pizzas and sides, 1 to 100.
+    #[serde(deserialize_with = "item::read_items")]
     #[schema(min_items = 1, max_items = 100)]
     pub items: Vec<Item>,
     /// The guest's note for the whole order: one line of at most 500 bytes.

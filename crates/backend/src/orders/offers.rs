@@ -90,6 +90,7 @@ fn merge_options(all: &mut BTreeMap<OptionId, OptionOffer>, others: BTreeMap<Opt
         let option = all.entry(id).or_insert_with(|| other.clone());
         option.allergens.extend(other.allergens);
         option.surcharge = option.surcharge.max(other.surcharge);
+        option.discount = option.discount.min(other.discount);
         option.quantity_max = option.quantity_max.max(other.quantity_max);
         merge_sold_out(&mut option.sold_out, other.sold_out);
     }

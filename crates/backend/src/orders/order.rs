@@ -126,6 +126,14 @@ impl Standing {
         }
     }
 
+    /// Decides on a kitchen's report that it has opened a READY order again, to replace one of its pizzas.
+    pub fn reopen(&self, kitchen: &Id, assignment: u64) -> Verdict {
+        match self.apply_progress(kitchen, assignment, Progress::InProgress) {
+            Verdict::Unchanged(Why::Closed) if self.state == State::Ready => self.at(State::InProgress),
+            verdict => verdict,
+        }
+    }
+
     fn assign(&self, to: &Id) -> Verdict {
         match self.state {
             State::Waiting => self.assign_to(to),

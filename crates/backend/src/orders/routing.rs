@@ -132,7 +132,7 @@ fn score(wanted: &Wanted<'_>, candidate: &Candidate<'_>) -> Result<Numbers, Excl
 /// Estimates when the items would be ready in a kitchen. `unreported_pizzas` is the number of queued pizzas that the kitchen's report does
 /// not include yet. Those pizzas are ahead of `items` in the queue.
 pub(crate) fn estimate(items: &[Item], report: &Report, unreported_pizzas: u64) -> Result<QuoteMs, Exclusion> {
-    let ahead = (items.len() as u64).saturating_sub(1) + unreported_pizzas;
+    let ahead = (report.count_pizzas(items) + unreported_pizzas).saturating_sub(1);
     let ahead_ms = ahead.saturating_mul(compute_pizza_ms(report));
     let mut slowest = QuoteMs::default();
     for recipe in items.iter().map(|item| Id::from(&item.recipe)) {

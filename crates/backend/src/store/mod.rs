@@ -76,7 +76,9 @@ pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
 pub(crate) use history::knows_assignment;
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
 pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
-pub(crate) use orders::{add_order, change_own_order, claim_order, note_import, save_failure, save_returns};
+pub(crate) use orders::{
+    add_order, change_own_order, claim_order, note_import, save_amendment, save_failure, save_returns,
+};
 pub(crate) use profiles::{profiles_in, put_area, put_groups};
 pub(crate) use recovery::{
     BackendState, begin_recovery, create_receipt_key, hold_starts, is_on_hold, raise_version_floor, state_in,

@@ -88,6 +88,12 @@ impl OrderRow {
             changed_wall: placed_wall,
         }
     }
+
+    /// Returns the daily number from the order's present kitchen.
+    pub(crate) fn find_daily_number(&self) -> Option<u32> {
+        let (assignment, number) = self.amendment.daily_number?;
+        (assignment == self.standing.assignment && self.standing.kitchen.is_some()).then_some(number)
+    }
 }
 
 pub(super) fn order_of(row: &AnyRow) -> Result<OrderRow, Error> {
@@ -236,6 +242,13 @@ pub async fn amend_order(
 pub(crate) async fn save_returns(connection: &mut AnyConnection, order: &Id, returns: &Returns) -> Result<(), Error> {
     let query = sqlx::query("UPDATE orders SET returns = $1 WHERE id = $2");
     query.bind(to_json(returns)).bind(order.as_str()).execute(connection).await?;
+    Ok(())
+}
+
+/// Stores an order's amendment record. The caller has just changed the order, so its row is locked.
+pub(crate) async fn save_amendment(connection: &mut AnyConnection, row: &OrderRow) -> Result<(), Error> {
+    let query = sqlx::query("UPDATE orders SET amendment = $1 WHERE id = $2");
+    query.bind(to_json(&row.amendment)).bind(row.id.as_str()).execute(connection).await?;
     Ok(())
 }
 

@@ -18,7 +18,15 @@ async fn confirm_change(line: &mut Line) {
         details: change.details.map(Box::new),
     };
     let (order, assignment, status) = (change.order, change.assignment, Progress::Accepted);
-    line.kitchen.report_news(News::Order { order, assignment, status, reason: None, change: Some(report) });
+    line.kitchen.report_news(News::Order {
+        order,
+        assignment,
+        status,
+        reason: None,
+        change: Some(report),
+        daily_number: None,
+        reopened: false,
+    });
     line.turn(0).await;
 }
 

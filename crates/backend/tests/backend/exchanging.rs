@@ -9,7 +9,15 @@ use super::kitchen::id;
 use super::support::{Site, both};
 
 fn order_news(order: &str, assignment: u64, status: Progress) -> News {
-    News::Order { order: id(order), assignment, status, reason: None, change: None }
+    News::Order {
+        order: id(order),
+        assignment,
+        status,
+        reason: None,
+        change: None,
+        daily_number: None,
+        reopened: false,
+    }
 }
 
 both! {

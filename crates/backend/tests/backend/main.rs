@@ -12,6 +12,7 @@ mod imports;
 mod isolation;
 mod leases;
 mod menu;
+mod menu_document;
 mod operating;
 mod order_changes;
 mod orders;

@@ -43,6 +43,8 @@ async fn answer_change(line: &mut Line, answered: u64, item: &str, refusal: Opti
         status: Progress::Accepted,
         reason: None,
         change,
+        daily_number: None,
+        reopened: false,
     });
     line.turn(0).await;
 }

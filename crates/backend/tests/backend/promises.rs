@@ -55,7 +55,7 @@ both! {
         report_doughs(&mut line, 1, &[]).await;
         assert_eq!(api.route("o1", &json!({})).await, "k1");
         let (order, reason) = (id("o1"), Some("dough is sold out".to_owned()));
-        line.kitchen.report_news(News::Order { order, assignment: 1, status: Progress::Returned, reason, change: None });
+        line.kitchen.report_news(News::Order { order, assignment: 1, status: Progress::Returned, reason, change: None, daily_number: None, reopened: false });
         report_doughs(&mut line, 0, &[]).await;
         api.age_orders(5_000).await;
         let shown = api.get("/v1/orders/o1").await;

@@ -99,9 +99,9 @@ async fn client_and_kitchen_tokens_can_access_only_their_own_routes() {
     for (method, path, _) in operations(&description().document).into_iter().filter(|(_, _, open)| !open) {
         let body = path.ends_with("/exchange").then_some(&body);
         assert_eq!(site.first.call(&line.token, method.clone(), &path, body).await.0, 403, "{method} {path}");
-        let is_for_clients = ["/v1/orders", "/v1/imports", "/v1/exports", "/v1/quotes", "/v1/menu"]
-            .iter()
-            .any(|start| path.starts_with(start));
+        let is_for_clients =
+            ["/v1/orders", "/v1/imports", "/v1/exports", "/v1/quotes"].iter().any(|start| path.starts_with(start))
+                || path == "/v1/menu";
         let (status, _) = site.first.call(&site.first.client, method.clone(), &path, body).await;
         assert_eq!(status != 403, is_for_clients && !path.ends_with("/decision"), "{method} {path}");
     }

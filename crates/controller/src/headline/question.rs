@@ -1,11 +1,14 @@
 //! Turns an incident into a single instruction for kitchen staff. The text uses dish names instead of IDs, and avoids API terms.
 
-use brigade_kitchen::incident::Question;
-use brigade_kitchen::{Kitchen, Misfit, Order, OrderId, PizzaId, Place, Stranded, Uncontrolled};
+use brigade_kitchen::incident::{Question, Subject};
+use brigade_kitchen::{Kitchen, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
 
+use crate::names::find_number;
+pub use crate::names::{name_order, name_recipe};
+
 pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
-    let about = |key, pizza: &PizzaId| Message::new(key).with("pizza", name_pizza(*pizza, kitchen));
+    let about = |key, pizza: &PizzaId| Message::new(key).with("pizza", name_pizza(*pizza, question, kitchen));
     let name = |place| name_place(place, kitchen);
     let name_open = |id: &OrderId| kitchen.order(id).map_or_else(|| id.to_string(), name_order);
     match question {
@@ -35,6 +38,20 @@ pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
         Question::AnotherCluster { .. } => Message::new("question.another_cluster"),
         Question::ColdOven { device } => Message::new("question.cold_oven").with("device", device),
         Question::OrderOverdue { order } => Message::new("question.order_overdue").with("order", name_open(order)),
+        Question::HoldingLimit { order, pizzas } => {
+            let number = recall_subject(question, kitchen).and_then(|subject| find_number(&subject));
+            let first = pizzas.first().map(|pizza| name_pizza(*pizza, question, kitchen)).unwrap_or_default();
+            match pizzas.len() {
+                1 => Message::new("question.held_pizza").with("pizza", first),
+                count => Message::new("question.held_pizzas")
+                    .with("count", count)
+                    .with("order", number.unwrap_or_else(|| name_open(order))),
+            }
+        }
+        Question::Cleaning { device, is_drained } => {
+            Message::new(if *is_drained { "question.cleaning" } else { "question.cleaning_in_use" })
+                .with("device", device)
+        }
         Question::NoOven(Stranded { recipe, cause, orders }) => match cause {
             Misfit::Conveyor { oven, .. } => Message::new("question.no_belt").with("device", oven),
             Misfit::Temperature { .. } => Message::new("question.no_heat"),
@@ -46,7 +63,7 @@ pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
             Some(device) => Message::new("question.refill_hopper").with("device", device),
             None => Message::new("question.refill"),
         }
-        .with("ingredient", &refill.ingredient),
+        .with("ingredient", name_ingredient(&refill.ingredient, kitchen)),
     }
 }
 
@@ -70,7 +87,9 @@ pub fn blocks_device(question: &Question) -> bool {
         | Question::RemoveFromCounter { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
+        | Question::HoldingLimit { .. }
         | Question::Refill(_) => false,
+        Question::Cleaning { is_drained, .. } => *is_drained,
         Question::RemoveFromOven { .. }
         | Question::ClearLane { .. }
         | Question::SlotDisputed { .. }
@@ -98,6 +117,7 @@ fn needs_hands(question: &Question) -> bool {
             | Question::ClearLane { .. }
             | Question::SlotDisputed { .. }
             | Question::PizzaFell { .. }
+            | Question::Cleaning { .. }
     )
 }
 
@@ -106,32 +126,32 @@ pub fn join(names: impl IntoIterator<Item = impl ToString>) -> String {
     names.into_iter().map(|name| name.to_string()).collect::<Vec<_>>().join(", ")
 }
 
+/// Returns the facts that an incident has kept about its order, which may be closed by now.
+fn recall_subject(question: &Question, kitchen: &Kitchen) -> Option<Subject> {
+    kitchen.incidents().filter(|incident| incident.question == *question).find_map(|incident| incident.subject.clone())
+}
+
 /// Returns the dish name and the order number, such as `Funghi (7)`. If the order has several pizzas, adds the position that is on the
-/// pizza's label: `Funghi (7, № 2)`. Falls back to the pizza's ID if the order is closed.
-fn name_pizza(id: PizzaId, kitchen: &Kitchen) -> String {
+/// pizza's label: `Funghi (7, № 2)`. Falls back to the pizza's ID if nothing is known about it.
+fn name_pizza(id: PizzaId, question: &Question, kitchen: &Kitchen) -> String {
+    let order = kitchen.orders().find(|order| order.number == id.order);
     let name = || {
-        let order = kitchen.orders().find(|order| order.number == id.order)?;
-        let position = order.pizzas.iter().position(|pizza| pizza.item == id.item).filter(|_| order.pizzas.len() > 1);
-        let position = position.map(|n| format!(", № {}", n + 1)).unwrap_or_default();
-        Some(format!("{} ({}{position})", name_recipe(&order.find_item(id)?.recipe, kitchen), name_order(order)))
+        let subject = order.map(|order| Subject::of(order, Some(id))).or_else(|| recall_subject(question, kitchen))?;
+        let number = find_number(&subject).or_else(|| order.map(name_order))?;
+        let position = subject.position.map(|position| format!(", № {position}")).unwrap_or_default();
+        Some(format!("{} ({number}{position})", name_recipe(&subject.recipe?, kitchen)))
     };
     name().unwrap_or_else(|| id.to_string())
-}
-
-/// Returns the display number of an order, or its ID if it has none.
-pub fn name_order(order: &Order) -> String {
-    let number = &order.ticket.display_number;
-    if number.is_empty() { order.id.to_string() } else { number.clone() }
-}
-
-/// Returns the title of a recipe, or its ID if it has none.
-pub fn name_recipe(id: &brigade_kitchen::RecipeId, kitchen: &Kitchen) -> String {
-    let title = kitchen.recipe(id).map(|recipe| recipe.title.clone());
-    title.filter(|title| !title.is_empty()).unwrap_or_else(|| id.to_string())
 }
 
 /// Formats a place. The lane is omitted if the device has only one.
 fn name_place(place: &Place, kitchen: &Kitchen) -> String {
     let has_one_lane = kitchen.devices().any(|device| device.id == place.device && device.lanes.len() == 1);
     if has_one_lane { place.device.to_string() } else { place.to_string() }
+}
+
+/// A side that is counted under its own ID goes by its title.
+fn name_ingredient(id: &brigade_kitchen::ids::IngredientId, kitchen: &Kitchen) -> String {
+    let side = id.as_str().parse().ok().filter(|id| kitchen.recipe(id).is_some_and(|recipe| !recipe.kind.is_pizza()));
+    side.map_or_else(|| id.to_string(), |side| name_recipe(&side, kitchen))
 }

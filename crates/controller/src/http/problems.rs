@@ -72,7 +72,7 @@ problems! {
     OrderState = 409 "order-state" "Invalid order state",
     /// The ID belongs to an order that ended more than 15 minutes ago. `order_status` contains its status.
     OrderEnded = 409 "order-ended" "ID belongs to an earlier order",
-    /// The pizza has not been started, or its order is closed. `state` contains the pizza's state.
+    /// The pizza has not been started, or has left the kitchen. `state` contains the pizza's state.
     NothingToRemake = 409 "nothing-to-remake" "Pizza can't be remade",
     /// The device's current state does not allow this operation. `state` contains that state.
     DeviceState = 409 "device-state" "Invalid device state",
@@ -102,6 +102,8 @@ problems! {
     QuorumAtRisk = 409 "quorum-at-risk" "Quorum at risk",
     /// The requested events are no longer stored. Only events after the log index in `floor` are available.
     EventsGone = 410 "events-gone" "Events no longer available",
+    /// The menu has changed since the caller read it.
+    VersionChanged = 412 "version-changed" "Version has changed",
     /// The request body exceeds the size limit.
     TooLarge = 413 "too-large" "Request body too large",
     /// The `Content-Type` header is not `application/json`.
@@ -203,6 +205,7 @@ impl From<Refusal> for Problem {
                 problem.with("until", until_wall.map(brigade_web::rfc3339))
             }
             Refusal::NotOnMenu { .. } => of(Kind::NotOnMenu),
+            Refusal::MenuChanged => of(Kind::VersionChanged),
             Refusal::DeliveryKeyReused { .. } => of(Kind::IdempotencyKeyReused),
             Refusal::IdempotencyKeyReused { order } => of(Kind::IdempotencyKeyReused).with("order", order.as_str()),
             Refusal::OrderDiffers { order, status, field } => of(Kind::IdempotencyKeyReused)

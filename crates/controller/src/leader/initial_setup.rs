@@ -62,7 +62,7 @@ async fn add_missing_recipes(shared: &Shared, is_wanted: impl Fn(&Recipe) -> boo
     Some(())
 }
 
-/// Sets the cluster ID, the maximum baking time and the time zone of the opening hours. Also applies the configured recipes and settings
+/// Sets the cluster ID, the maximum baking time, the business day and the time zone. Also applies the configured recipes and settings
 /// that the rules version `from` did not support, but the current one does. Called when a tenure begins and each time the rules version is
 /// raised.
 pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
@@ -75,6 +75,13 @@ pub(super) async fn follow_upgrade(shared: &Shared, from: Rules) -> Option<()> {
         propose(shared, Command::LimitBakes { bake_ms_max }).await?;
     }
     let zone = shared.options.site.tabulate_zone(meta.wall);
+    let day = shared.options.site.describe_business_day(zone.clone());
+    let is_known = |kitchen: &Kitchen| {
+        kitchen.business_day().map_or(day.zone.name == "UTC" && day.starts_minute == 0, |known| *known == day)
+    };
+    if meta.rules.numbers_orders() && !shared.node.with_kitchen(is_known) {
+        propose(shared, Command::SetBusinessDay(day)).await?;
+    }
     if shared.node.with_kitchen(|kitchen| kitchen.hours().is_some_and(|hours| hours.zone != zone)) {
         propose(shared, Command::LocalizeHours { zone }).await?;
     }

@@ -59,7 +59,8 @@ fn clear(kitchen: &mut Kitchen, id: &OrderId, number: u64) {
 
 /// Closes an order that the backend revoked. Pizzas that have already been started are thrown away.
 fn revoke(kitchen: &mut Kitchen, id: &OrderId, number: u64) {
-    let ours = |o: &&Order| o.is_assigned(number);
+    // A backend that does not know of a remake revokes the order, because it has it as closed.
+    let ours = |o: &&Order| o.is_assigned(number) && o.reopened.is_none();
     let Some(order) = kitchen.orders.get(id).filter(ours) else { return };
     let end = if order.status == OrderStatus::Accepted { OrderStatus::Returned } else { OrderStatus::Cancelled };
     orders::abandon_order(kitchen, id, end, OrderReason::Revoked);
@@ -130,7 +131,11 @@ fn known_assignment(
 
 fn report_assignment_status(kitchen: &mut Kitchen, id: &OrderId, assignment: u64, status: OrderStatus, reason: &str) {
     let reason = (!reason.is_empty()).then(|| reason.to_owned());
-    kitchen.feed.push(News::Order { order: id.clone(), assignment, status, reason }, &kitchen.clock);
+    let daily_number = kitchen.orders.get(id).map_or(0, |order| order.daily_number);
+    kitchen.feed.push(
+        News::Order { order: id.clone(), assignment, status, reason, daily_number, is_reopened: false },
+        &kitchen.clock,
+    );
 }
 
 /// Records an order's assignment and reindexes its pizzas.
@@ -151,11 +156,15 @@ pub(crate) fn announce_starts(kitchen: &mut Kitchen) {
     // A scheduled order enters the queue only when it is due to start, so announce it regardless of how many pizzas are ahead of it.
     while let Some(order) = next_to_announce(kitchen).filter(|order| ahead < ahead_max || order.ready_wall.is_some()) {
         ahead += order.pizzas.len();
-        let (id, number) = (order.id.clone(), order.assignment.map_or(0, |a| a.number));
-        kitchen.feed.push(News::Starting { order: id.clone(), assignment: number }, &kitchen.clock);
-        let announced = Some(kitchen.feed.last);
-        assign(kitchen, &id, Assignment { announced, ..Assignment::new(number) });
+        announce_start(kitchen, &order.id.clone());
     }
+}
+
+pub(crate) fn announce_start(kitchen: &mut Kitchen, id: &OrderId) {
+    let number = kitchen.orders.get(id).and_then(|order| order.assignment).map_or(0, |a| a.number);
+    kitchen.feed.push(News::Starting { order: id.clone(), assignment: number }, &kitchen.clock);
+    let announced = Some(kitchen.feed.last);
+    assign(kitchen, id, Assignment { announced, ..Assignment::new(number) });
 }
 
 /// Returns the number of pizzas in orders that have been announced but not started. The count includes announcements that the backend

@@ -33,7 +33,8 @@ impl From<Denial> for Fault {
             Denial::Invalid(Violation::Shelves) => "shelves",
             Denial::Invalid(Violation::Recipe { flaw, .. }) => match flaw {
                 RecipeFlaw::Uses { .. } => "uses",
-                RecipeFlaw::UsesPct => "sizes",
+                RecipeFlaw::UsesPct | RecipeFlaw::NegativePrice => "sizes",
+                RecipeFlaw::LongCategory { .. } => "category",
                 RecipeFlaw::QuantityMax { .. } => "options",
                 RecipeFlaw::Currency => "price.currency",
                 RecipeFlaw::Temperature { .. } => "bake_temp_c",
@@ -50,13 +51,19 @@ pub fn read_recipe(id: &str, body: &Value) -> Result<Recipe, Fault> {
     let mut fields = body.as_object().ok_or_else(|| Fault::new("", "a recipe must be a JSON object"))?.clone();
     fields.insert("id".to_owned(), id.into());
     fields.remove("version");
+    crate::dish::complete_side(id, &mut fields);
     let recipe: Recipe = read_fields(fields)?;
+    check_recipe(&recipe).map(|()| recipe)
+}
+
+/// Checks everything about a recipe that does not depend on the kitchen.
+pub fn check_recipe(recipe: &Recipe) -> Result<(), Fault> {
     recipe.check_texts().map_err(|why| Fault::new("", why))?;
     recipe.validate()?;
-    if rows::encode(&recipe).len() > RECIPE_BYTES_MAX {
+    if rows::encode(recipe).len() > RECIPE_BYTES_MAX {
         return Err(Fault::new("", "it is too large: remove options or ingredients"));
     }
-    Ok(recipe)
+    Ok(())
 }
 
 /// Returns `present` with some values replaced, and checks the result.

@@ -37,6 +37,12 @@ pub enum News {
         status: OrderStatus,
         /// Reason for the cancellation, return or failure. Use `render_text` to read it.
         reason: Option<String>,
+        /// Since rules version 8.
+        #[serde(default, skip_serializing_if = "crate::is_zero")]
+        daily_number: u32,
+        /// True if the order was READY, and is in progress again. Since rules version 8.
+        #[serde(default, skip_serializing_if = "crate::is_zero")]
+        is_reopened: bool,
     },
     /// The items of a backend order have changed, or a change was refused. Since rules version 6.
     Items {

@@ -7,5 +7,7 @@ pub mod feed;
 pub mod originals;
 
 // Entry points for other folders.
-pub(crate) use assignments::{announce_starts, follow_backend, lease_allows, lease_is_over, take_assignment};
+pub(crate) use assignments::{
+    announce_start, announce_starts, follow_backend, lease_allows, lease_is_over, take_assignment,
+};
 pub(crate) use originals::change_originals;

@@ -92,7 +92,7 @@ pub(crate) fn check_bake(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denia
 /// Returns the reason why no oven of this kitchen can bake a recipe, at any temperature. Until the first oven has announced itself, only
 /// the ceiling applies.
 pub(crate) fn find_misfit(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> {
-    if !kitchen.rules().limits_bakes() {
+    if !kitchen.rules().limits_bakes() || !recipe.kind.is_pizza() {
         return None;
     }
     if let Some(misfit) = above_ceiling(kitchen, recipe) {

@@ -87,7 +87,7 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
     if device.recovery == Recovery::Clearing && device.facts.kind != DeviceKind::Oven {
         return people::ask_to_clear(kitchen, place);
     }
-    let ms = kitchen.recipes.values().next().map_or(8_000, |r| r.transfer_ms);
+    let ms = kitchen.recipes.values().find(|r| r.kind.is_pizza()).map_or(8_000, |r| r.transfer_ms);
     if device.facts.can(Action::Discard) {
         if may_begin {
             let start = work::build_start(kitchen, Job::Discard, vec![place], Params { ms, ..Params::default() });

@@ -242,6 +242,9 @@ pub struct Device {
     /// Kitchen time since which an oven has been too cold for every recipe. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preheating_since: Option<Millis>,
+    /// None while the device is clean, or needs no cleaning. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleaning: Option<super::cleaning::Cleaning>,
 }
 
 impl Device {
@@ -278,6 +281,7 @@ impl Device {
             hoppers: BTreeMap::new(),
             chamber_c: None,
             preheating_since: None,
+            cleaning: None,
         }
     }
 
@@ -288,6 +292,7 @@ impl Device {
             && self.boot.is_some()
             && self.quarantine.is_none()
             && self.preheating_since.is_none()
+            && self.cleaning_phase() != super::cleaning::Phase::Drained
             && !self.held
             && !self.estop
             && self.mode == Mode::Automatic
@@ -356,7 +361,7 @@ impl Device {
             "HELD"
         } else if self.mode != Mode::Automatic || !matches!(self.condition, Condition::Idle | Condition::Execute) {
             "SUSPENDED"
-        } else if self.standing == Standing::Draining {
+        } else if self.standing == Standing::Draining || self.cleaning_phase() == super::cleaning::Phase::Drained {
             "DRAINING"
         } else if self.preheating_since.is_some() {
             "PREHEATING"

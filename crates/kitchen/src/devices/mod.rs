@@ -2,6 +2,7 @@
 
 pub mod belt;
 pub mod ceiling;
+pub mod cleaning;
 mod clearing;
 pub mod control;
 pub mod device;
@@ -18,6 +19,7 @@ pub mod variation;
 // Entry points for other folders.
 pub(crate) use belt::{begin_ride, report_fallen_pizzas, restart_spacing, update_belt};
 pub(crate) use ceiling::{check_bake, find_misfit, may_bake};
+pub(crate) use cleaning::{confirm_cleaning, measure_until_cleaning, note_use, review_cleaning};
 pub(crate) use clearing::{clear_lanes, remake_missing_pizzas, self_test_passed, test_returned_devices};
 pub(crate) use control::{
     foreign_incarnations, forget_uncontrolled, give_up_devices, merge_old_control_incidents, note_deaf_device,
@@ -57,6 +59,7 @@ impl Devices {
             let Some(device) = self.rows.get_mut(&id) else { continue };
             device.lanes.values_mut().for_each(|lane| *lane = LaneState::default());
             device.rev = 0;
+            device.cleaning.iter_mut().for_each(|cleaning| cleaning.incident = None);
             (device.fence, device.uncontrolled) = (crate::Epoch(0), None);
             if matches!(device.recovery, Recovery::SelfTest(_)) {
                 device.recovery = Recovery::Clearing;

@@ -72,7 +72,9 @@ fn update_preheating(kitchen: &mut Kitchen, id: &DeviceId) {
 /// Returns true if the oven is in service, and too cold for every recipe. An oven that is switched off or in maintenance is not preheating.
 fn is_too_cold(kitchen: &Kitchen, oven: &Device) -> bool {
     let is_in_service = oven.standing == Standing::Adopted && oven.life != Life::Lost;
-    let is_needed = |recipe: &Recipe| !recipe.is_removed || kitchen.pizzas.values().any(|p| p.recipe == recipe.id);
+    let is_needed = |recipe: &Recipe| {
+        recipe.kind.is_pizza() && (!recipe.is_removed || kitchen.pizzas.list_of(&recipe.id).next().is_some())
+    };
     let Some(celsius) = oven.chamber_c.filter(|_| is_in_service) else { return false };
     let is_warm_enough = |recipe: &&Recipe| celsius >= recipe.bake_temp_c.unwrap_or_default().min;
     kitchen.recipes.values().any(is_needed) && !kitchen.recipes.values().filter(is_warm_enough).any(is_needed)

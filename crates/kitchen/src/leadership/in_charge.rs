@@ -27,6 +27,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
         | Command::LocalizeHours { .. }
+        | Command::SetBusinessDay(_)
         | Command::NoteSetup { .. }
         | Command::RecordObservation { .. }
         | Command::IdentifyCluster { .. }
@@ -46,6 +47,9 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::PutRecipe { .. }
         | Command::Configure { .. }
         | Command::ChangeMenu(_)
+        | Command::EditMenu(_)
+        | Command::WriteOffPizza { .. }
+        | Command::ConfirmCleaning { .. }
         | Command::PutHours { .. }
         | Command::ChangeOriginals(_)
         | Command::Drain { .. }

@@ -44,9 +44,14 @@ pub(crate) fn check_available(
     reserved: &Amounts,
     due_in_ms: Millis,
 ) -> Result<(), Unavailable> {
-    let no_oven = devices::find_misfit(kitchen, recipe).map(Unavailable::NoOven);
+    let no_oven = devices::find_misfit(kitchen, find_timed(kitchen, recipe, item)).map(Unavailable::NoOven);
     let sold_out = || find_sold_out_cause(kitchen, recipe, item, reserved, due_in_ms).map(Unavailable::SoldOut);
     no_oven.or_else(sold_out).map_or(Ok(()), Err)
+}
+
+/// Returns the recipe with the times of the item's size.
+fn find_timed<'a>(kitchen: &'a Kitchen, recipe: &'a Recipe, item: &Item) -> &'a Recipe {
+    item.size.as_ref().and_then(|_| kitchen.recipes.for_item(item)).unwrap_or(recipe)
 }
 
 /// Checks whether the kitchen can accept `items`, which are due in `due_in_ms` milliseconds. `replaced` lists the queued pizzas that
@@ -63,7 +68,7 @@ pub(crate) fn admit_items(
     let recipes: Vec<&Recipe> = items.iter().map(find).collect::<Result<_, _>>()?;
     // A fault in any item is reported before a shortage.
     for (item, recipe) in items.iter().zip(&recipes) {
-        devices::check_bake(kitchen, recipe)?;
+        devices::check_bake(kitchen, find_timed(kitchen, recipe, item))?;
         check_options(item, recipe)?;
     }
     let mut reserved = stock::sum_reserved(kitchen);

@@ -12,6 +12,8 @@ use crate::{Action, Item, Kitchen, Pizza, PizzaId, Recipe, Rules};
 
 /// Maximum length of each list in a recipe. The limit is needed because every report to the backend includes the whole menu.
 const ENTRIES_MAX: usize = 48;
+/// Maximum length of a category, in characters.
+const CATEGORY_MAX: usize = 60;
 
 /// The part of a task's parameters that describes the pizza.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +26,16 @@ pub struct Details {
 impl Recipe {
     /// Returns the oldest rules version that supports this recipe.
     pub fn since(&self) -> Rules {
+        let has_new_size = self.sizes.values().any(|size| size.discount.is_some() || !size.times.is_empty());
+        if has_new_size || !self.category.is_empty() {
+            return Rules::WHOLE_MENUS;
+        }
+        if !self.kind.is_pizza() {
+            return Rules::SIDES;
+        }
+        if self.holding_ms.is_some() {
+            return Rules::HOLDING_LIMITS;
+        }
         if self.bake_temp_c.is_some() {
             return Rules::BAKE_TEMPERATURES;
         }
@@ -50,6 +62,9 @@ impl Recipe {
         require(has_quantities, RecipeFlaw::QuantityMax { max: QUANTITY_MAX })?;
         let has_currency = self.price.as_ref().is_none_or(Price::is_valid);
         require(has_currency, RecipeFlaw::Currency)?;
+        let covers = |amount: u32| self.price.as_ref().is_none_or(|price| amount <= price.amount);
+        require(self.sizes.values().filter_map(|size| size.discount).all(covers), RecipeFlaw::NegativePrice)?;
+        require(self.category.chars().count() <= CATEGORY_MAX, RecipeFlaw::LongCategory { max: CATEGORY_MAX })?;
         let has_titles = self.list_option_titles().all(|title| title.len() <= 100);
         require(has_titles, RecipeFlaw::LongOptionTitle)
     }
@@ -59,18 +74,18 @@ impl Recipe {
     }
 
     /// Returns the ingredient amounts for one portion of each option, followed by those of the sizes and of the plain pizza.
-    pub(super) fn list_portions(&self) -> impl Iterator<Item = &Amounts> {
+    pub fn list_portions(&self) -> impl Iterator<Item = &Amounts> {
         let sizes = self.sizes.values().map(|size| &size.uses);
         self.options.values().map(|option| &option.uses).chain(sizes).chain([&self.uses])
     }
 
-    pub(super) fn find_unknown_option<'a>(&self, item: &'a Item) -> Option<&'a OptionId> {
+    pub(crate) fn find_unknown_option<'a>(&self, item: &'a Item) -> Option<&'a OptionId> {
         let option = item.options.iter().map(|choice| &choice.id).find(|id| !self.options.contains_key(id));
         item.size.as_ref().filter(|id| !self.sizes.contains_key(id)).or(option)
     }
 
     /// Returns the ingredient amounts for an item, rounded up.
-    pub(super) fn sum_ingredients(&self, item: &Item, rules: Rules) -> Amounts {
+    pub(crate) fn sum_ingredients(&self, item: &Item, rules: Rules) -> Amounts {
         let portions = Portions { uses: &self.uses, sizes: &self.sizes, options: &self.options };
         portions.sum_ingredients(item, rules.uses_exact_portions())
     }
@@ -80,7 +95,7 @@ impl Recipe {
     }
 
     /// Returns an item's allergens. Omitting a topping never removes an allergen, because traces may remain.
-    pub(super) fn list_allergens(&self, item: &Item) -> Allergens {
+    pub(crate) fn list_allergens(&self, item: &Item) -> Allergens {
         self.list_added(item).flat_map(|(_, option)| &option.allergens).chain(&self.allergens).cloned().collect()
     }
 }
@@ -95,10 +110,23 @@ impl Recipes {
 /// Refuses a recipe update that would remove an option used by an open order. Without the option, the kitchen could no longer determine
 /// that order's allergens.
 pub(super) fn check_ordered_options(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denial> {
-    let mut pizzas = kitchen.pizzas.values().filter(|pizza| pizza.recipe == recipe.id);
+    let mut pizzas = kitchen.pizzas.list_of(&recipe.id);
     match pizzas.find_map(|pizza| Some((&pizza.order, recipe.find_unknown_option(pizza.custom.as_ref()?)?))) {
         None => Ok(()),
         Some((order, option)) => Err(Violation::OptionInUse { order: order.clone(), option: option.clone() }.into()),
+    }
+}
+
+/// Refuses to turn a pizza into a side, or the reverse, while an open order has it.
+pub(super) fn check_ordered_kind(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denial> {
+    if kitchen.recipes.get(&recipe.id).is_none_or(|before| before.kind == recipe.kind) {
+        return Ok(());
+    }
+    let with_side =
+        kitchen.orders.list_with_sides().find(|order| order.sides.iter().any(|side| side.item.recipe == recipe.id));
+    match kitchen.pizzas.list_of(&recipe.id).map(|pizza| &pizza.order).next().or(with_side.map(|order| &order.id)) {
+        None => Ok(()),
+        Some(order) => Err(Violation::KindInUse { order: order.clone(), recipe: recipe.id.clone() }.into()),
     }
 }
 

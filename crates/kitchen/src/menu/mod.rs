@@ -7,6 +7,7 @@
 mod admission;
 mod contents;
 mod demand;
+mod edits;
 mod invariants;
 mod marks;
 mod outlook;
@@ -18,6 +19,7 @@ mod supply;
 // Entry points for other folders.
 pub(crate) use admission::{admit_items, check_available, count_pizzas_left, find_sold_out_cause};
 pub(crate) use contents::find_details;
+pub(crate) use edits::{Drafts, edit_menu};
 pub(crate) use outlook::forecast_stock;
 pub(crate) use refills::{list_free_stock, review_stock};
 pub(crate) use stock::{consume_ingredients, find_level, list_preparations, sum_reserved};
@@ -34,6 +36,7 @@ use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply, devices, orders, s
 pub use admission::{SoldOutCause, Unavailable};
 pub use contents::Details;
 pub(crate) use demand::Demand;
+pub use edits::{Count, MenuEdit, MenuPart, PARTS_MAX};
 pub(crate) use invariants::{demand_matches_pizzas, pizzas_match_items, shortages_are_reported};
 pub use marks::Mark;
 pub(crate) use marks::Marks;
@@ -148,7 +151,11 @@ pub(crate) fn change_menu(kitchen: &mut Kitchen, change: &MenuChange) -> Result<
     let is_changed = match change {
         MenuChange::MarkSoldOut { article, mark } => kitchen.marks.set(article, *mark, kitchen.wall())?,
         MenuChange::MarkAvailable { article } => kitchen.marks.remove(article),
-        MenuChange::RemoveRecipe { recipe } => remove_recipe(kitchen, recipe),
+        MenuChange::RemoveRecipe { recipe } => {
+            let is_removed = remove_recipe(kitchen, recipe);
+            kitchen.recipes.measure_portions();
+            is_removed
+        }
         MenuChange::CountStock { ingredient, level, low } => kitchen.stock.count(ingredient, *level, *low)?,
         MenuChange::ForgetCount { ingredient } => kitchen.stock.forget(ingredient),
         MenuChange::AddDelivery { ingredient, delivery, amount } => {
@@ -176,15 +183,29 @@ fn knows_article(kitchen: &Kitchen, article: &Article) -> bool {
 }
 
 pub(crate) fn put_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Result<Reply, Denial> {
+    check_recipe(kitchen, recipe)?;
+    let event = store_recipe(kitchen, recipe);
+    kitchen.recipes.measure_portions();
+    Ok(kitchen.report_change(event))
+}
+
+/// Checks that this kitchen can take a recipe now.
+pub(crate) fn check_recipe(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Denial> {
     recipe.validate()?;
     kitchen.check_new_id(recipe.id.as_str())?;
     devices::check_bake(kitchen, recipe)?;
-    contents::check_ordered_options(kitchen, recipe)?;
-    let Some(version) = kitchen.recipes.put(recipe) else { return Ok(Reply::Unchanged) };
+    recipe.list_timed_sizes().values().try_for_each(|sized| devices::check_bake(kitchen, sized))?;
+    contents::check_ordered_kind(kitchen, recipe)?;
+    contents::check_ordered_options(kitchen, recipe)
+}
+
+/// Returns the event for the change, or None if the recipe is unchanged.
+fn store_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Option<Event> {
+    let version = kitchen.recipes.put(recipe)?;
     kitchen.pizzas.recipes_changed();
     orders::update_contents(kitchen, &recipe.id);
-    kitchen.event(Event::RecipeChanged { recipe: recipe.id.to_string(), version });
-    Ok(Reply::Done)
+    orders::update_sides(kitchen, recipe);
+    Some(Event::RecipeChanged { recipe: recipe.id.to_string(), version })
 }
 
 fn remove_recipe(kitchen: &mut Kitchen, id: &RecipeId) -> bool {

@@ -6,7 +6,7 @@ use super::demand::amount_of;
 use super::{refills, stock};
 use crate::ids::IngredientId;
 use crate::schedule::queue_key;
-use crate::{DeviceId, Kitchen, Millis, Pizza, Recipe, schedule};
+use crate::{DeviceId, Kitchen, Millis, Pizza, schedule};
 
 /// Current and forecast stock of an ingredient.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub struct Outlook {
 /// Returns a forecast for every ingredient that is used in a recipe, has a stock count, or is reported by a device.
 pub(crate) fn forecast_stock(kitchen: &Kitchen) -> Vec<Outlook> {
     let mut ids = refills::list_tracked(kitchen);
-    ids.extend(kitchen.recipes().flat_map(Recipe::list_portions).flat_map(BTreeMap::keys));
+    ids.extend(kitchen.recipes.portions().keys());
     let (reserved, starts) = (stock::sum_reserved(kitchen), estimate_starts(kitchen));
     let forecast = |id: &IngredientId| {
         let hoppers: BTreeMap<_, _> =
@@ -55,7 +55,7 @@ fn estimate_starts(kitchen: &Kitchen) -> Vec<(Millis, &Pizza)> {
     queued.sort_by_key(|pizza| queue_key(pizza));
     starts.extend((1..).map(|n| n * 3_600_000_000 / rate.milli_per_hour).zip(queued));
     let scheduled = kitchen.pizzas.values().filter(|pizza| pizza.is_scheduled);
-    let work_ms = |pizza: &crate::Pizza| kitchen.recipes.get(&pizza.recipe).map_or(0, crate::Recipe::work_ms);
+    let work_ms = |pizza: &crate::Pizza| kitchen.recipes.for_pizza(pizza).map_or(0, crate::Recipe::work_ms);
     starts.extend(scheduled.map(|pizza| (pizza.promised_at.saturating_sub(kitchen.now() + work_ms(pizza)), pizza)));
     starts.sort_by_key(|(in_ms, _)| *in_ms);
     starts

@@ -14,7 +14,7 @@ use crate::ids::IngredientId;
 use crate::message::{Ending, OrderReason};
 use crate::schedule::LOOK_AHEAD;
 use crate::table::{Table, owns_rows};
-use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, Recipe, orders, people, schedule};
+use crate::{DeviceId, Kitchen, Millis, OrderId, OrderStatus, Question, orders, people, schedule};
 
 /// Default warning level, in portions. A robot uses this many portions in about five minutes.
 const LOW_PORTIONS: u64 = 5;
@@ -108,7 +108,7 @@ pub(crate) fn list_free_stock(kitchen: &Kitchen) -> Amounts {
 
 /// Returns an ingredient's portion size: the largest amount used by any recipe or option on the menu.
 pub(super) fn find_portion(kitchen: &Kitchen, id: &IngredientId) -> u64 {
-    kitchen.recipes().flat_map(Recipe::list_portions).map(|uses| amount_of(uses, id)).max().unwrap_or(0)
+    amount_of(kitchen.recipes.portions(), id)
 }
 
 pub(super) fn find_low_level(kitchen: &Kitchen, id: &IngredientId, portion: u64) -> u64 {

@@ -15,6 +15,8 @@ use crate::{Action, Device, Kitchen, Life, Pizza, PizzaId, PizzaState, Refusal, 
 
 /// Number of recent deliveries to remember for each ingredient, so that retries can be detected.
 const DELIVERIES_MAX: usize = 32;
+/// Maximum length of a unit's name, in characters.
+const UNIT_MAX: usize = 16;
 
 /// The counted stock of an ingredient.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +26,9 @@ pub(crate) struct Stock {
     /// A warning is raised when the unreserved amount falls below this level.
     pub low: Option<u64>,
     deliveries: VecDeque<(DeliveryId, u64)>,
+    /// Name of the unit, such as `g`. It is only displayed. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub unit: String,
 }
 
 /// The ingredients that staff have counted.
@@ -45,6 +50,25 @@ impl Inventory {
         let is_changed = self.rows.get(id) != Some(&stock);
         self.rows.insert(id.clone(), stock);
         Ok(is_changed)
+    }
+
+    /// Like `count`, but the level may stay, and the unit may change. Returns the level if anything has changed.
+    pub(super) fn recount(&mut self, count: &super::Count) -> Result<Option<u64>, Denial> {
+        let (id, before) = (&count.ingredient, self.rows.get(&count.ingredient).cloned());
+        let level = count.level.or(before.as_ref().map(|stock| stock.level));
+        let level = level.ok_or_else(|| Violation::NotCounted { ingredient: id.clone() })?;
+        if count
+            .unit
+            .as_ref()
+            .is_some_and(|unit| unit.chars().count() > UNIT_MAX || unit.contains(crate::text::is_control))
+        {
+            return Err(Violation::Unit { max: UNIT_MAX }.into());
+        }
+        self.count(id, level, count.low)?;
+        if let (Some(unit), Some(stock)) = (&count.unit, self.rows.get_mut(id)) {
+            stock.unit.clone_from(unit);
+        }
+        Ok((self.rows.get(id) != before.as_ref()).then_some(level))
     }
 
     /// Adds a delivery to `level`, which is the amount in the kitchen before the delivery. Returns false if it has already been added.
@@ -78,7 +102,7 @@ impl Inventory {
         self.rows.remove(id).is_some()
     }
 
-    fn deduct(&mut self, uses: &Amounts) {
+    pub(crate) fn deduct(&mut self, uses: &Amounts) {
         for (ingredient, amount) in uses {
             if let Some(stock) = self.rows.get_mut(ingredient) {
                 stock.level = stock.level.saturating_sub(*amount);
@@ -140,9 +164,13 @@ pub(crate) fn list_preparations(kitchen: &Kitchen) -> impl Iterator<Item = &Pizz
     kitchen.pizzas.list_active().filter(|pizza| pizza.state == PizzaState::Prepping)
 }
 
-/// Returns the ingredients that are reserved for queued pizzas.
+/// Returns the ingredients that are reserved for queued pizzas, and for the sides of open orders.
 pub(super) fn sum_queued(kitchen: &Kitchen) -> Amounts {
-    kitchen.pizzas.demand().sum_until(kitchen.now() + RESERVE_AHEAD_MS)
+    let until = kitchen.now() + RESERVE_AHEAD_MS;
+    let mut sum = kitchen.pizzas.demand().sum_until(until);
+    let orders = kitchen.orders.list_with_sides().filter(|order| order.promised_at <= until);
+    orders.flat_map(|order| &order.sides).for_each(|side| add_amounts(&mut sum, &side.uses));
+    sum
 }
 
 /// Returns the ingredients that are reserved for pizzas that are queued or being prepared.

@@ -60,6 +60,10 @@ pub(crate) enum Hint {
     OrderClosed,
     #[error("it was removed from its order: order the item again")]
     ItemRemoved,
+    #[error("the menu no longer has one of its sizes, options or dishes as it was ordered, so place a new order")]
+    MenuDiffers,
+    #[error("that pizza has been remade, so look up the new one")]
+    PizzaRemade,
     #[error("only a pending device can be adopted; use resume")]
     NotPending,
     #[error("it is busy: drain it first")]

@@ -36,6 +36,8 @@ pub(crate) enum Detail {
     Removed,
     #[error("counted {level}")]
     Counted { level: u64 },
+    #[error("{changed} recipes saved, {removed} removed")]
+    MenuSaved { changed: usize, removed: usize },
     #[error("no longer counted")]
     NoLongerCounted,
     #[error("delivery {delivery} of {amount}")]

@@ -53,6 +53,10 @@ pub(crate) enum DeviceReason {
     TooCold,
     #[error("it is no longer preheating")]
     Preheated,
+    #[error("it is due for cleaning")]
+    CleaningDue,
+    #[error("it no longer waits for cleaning")]
+    CleaningOver,
 }
 
 /// A failure that is recorded against a device.
@@ -95,6 +99,8 @@ pub(crate) enum OrderReason {
     Overdue,
     #[error("no oven can bake {recipe}")]
     NoOven { recipe: RecipeId },
+    #[error("its pizzas were written off")]
+    WrittenOff,
 }
 
 /// The way in which an incident was closed.
@@ -135,4 +141,6 @@ pub(crate) enum Ending {
     OrderMoved,
     #[error("no order is stranded any more")]
     NoOrderStranded,
+    #[error("it is no longer due")]
+    NotDue,
 }

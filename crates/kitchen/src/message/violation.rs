@@ -31,6 +31,12 @@ pub(crate) enum Violation {
     LongRecipeText { recipe: RecipeId },
     #[error("order {order} needs {option}: mark it as sold out, and remove it once the order is closed")]
     OptionInUse { order: OrderId, option: OptionId },
+    #[error("order {order} has {recipe}: change its kind once the order is closed")]
+    KindInUse { order: OrderId, recipe: RecipeId },
+    #[error("{ingredient} has not been counted: give its level too")]
+    NotCounted { ingredient: crate::ids::IngredientId },
+    #[error("a unit must have at most {max} printable characters")]
+    Unit { max: usize },
     #[error("until is in the past or more than a year ahead: correct it, or leave it out")]
     MarkExpiry,
     #[error("level or low is too high: use at most {max}")]
@@ -91,6 +97,10 @@ pub(crate) enum RecipeFlaw {
     LongOptionTitle,
     #[error("has an invalid bake_temp_c: use 0 <= min <= max <= {max}")]
     Temperature { max: i32 },
+    #[error("has a size that costs less than nothing: raise the price, or the size's surcharge")]
+    NegativePrice,
+    #[error("has a long category: use at most {max} characters")]
+    LongCategory { max: usize },
 }
 
 /// The reason why a device's facts are invalid. The text follows the device's ID.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::editing::{self, Edit};
-use super::{identity, later, lifecycle, opening, placing};
+use super::{holding, identity, later, lifecycle, opening, placing, sides};
 use crate::feed::News;
 use crate::message::{Denial, Hint, Message, OrderReason};
 use crate::order::archive_key;
@@ -57,12 +57,15 @@ pub struct Changes {
     /// The order's original note, labels and time. None if they have never changed. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placed_details: Option<Box<OrderDetails>>,
+    /// Number of sides that have been removed. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub removed_sides: u64,
 }
 
 impl Order {
     /// Returns the total number of item additions and removals. The original items count as additions, so the result is never 0.
     pub fn count_edits(&self) -> u64 {
-        (self.items.len() + 2 * self.changes.removed.len()) as u64
+        (self.items.len() + self.sides.len() + 2 * self.changes.removed.len()) as u64 + 2 * self.changes.removed_sides
     }
 
     /// Returns the position of a pizza's item in `items` and `pizzas`. A pizza and its remakes all have the same position.
@@ -114,7 +117,7 @@ fn edit_for_backend(
     let Some(open) = kitchen.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
     open.changes.answered = number;
     let is_stale = revision.is_some_and(|revision| revision != order.count_edits());
-    let result = if is_stale && edit.items.as_ref().is_some_and(|items| !are_same_items(&order.items, items)) {
+    let result = if is_stale && edit.items.as_ref().is_some_and(|items| !are_same_items(&order.list_items(), items)) {
         Err(refuse(order, Hint::StaleItems))
     } else {
         editing::edit_order(kitchen, order, edit, Source::Backend)
@@ -124,10 +127,10 @@ fn edit_for_backend(
 }
 
 /// Reports the order's current items to the backend, and then closes the order if all its remaining pizzas are packed.
-fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Denial>) {
+pub(super) fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Denial>) {
     let Some(order) = kitchen.orders.get(id) else { return };
     if let Some(assignment) = order.assignment.map(|a| a.number) {
-        let (status, items, answered) = (order.status, order.items.clone(), order.changes.answered);
+        let (status, items, answered) = (order.status, order.list_items(), order.changes.answered);
         let refusal = refusal.map(|denial| kitchen.store_text(Message::Refusal(denial.clone())));
         let details = kitchen.rules().edits_orders().then(|| Box::new(order.describe_details(kitchen.now())));
         let news = News::Items { order: id.clone(), assignment, status, items, answered, refusal, details };
@@ -142,11 +145,11 @@ pub(super) fn replace_items(
     items: &[Item],
     previous: Option<&[Item]>,
 ) -> Result<Reply, Denial> {
-    if are_same_items(&order.items, items) {
+    if are_same_items(&order.list_items(), items) {
         return Ok(Reply::Unchanged);
     }
     check_open(order)?;
-    if previous.is_some_and(|previous| !are_same_items(previous, &order.items)) {
+    if previous.is_some_and(|previous| !are_same_items(previous, &order.list_items())) {
         return Err(refuse(order, Hint::StaleItems));
     }
     placing::check_item_count(kitchen, items)?;
@@ -157,7 +160,7 @@ pub(super) fn replace_items(
     if !added.is_empty() {
         admit_additions(kitchen, order, items, &added, &removed)?;
     }
-    edit_items(kitchen, &order.id, &removed, added);
+    edit_items(kitchen, &order.id, items, &removed, added);
     Ok(Reply::Done)
 }
 
@@ -173,6 +176,9 @@ pub(super) fn compare_items(kitchen: &Kitchen, order: &Order, items: &[Item]) ->
             None => removed.push(*pizza),
         }
     }
+    for side in &order.sides {
+        added.iter().position(|wanted| *wanted == side.item).map(|at| added.remove(at));
+    }
     (removed, added)
 }
 
@@ -186,7 +192,7 @@ fn admit_additions(
     check_edit_count(order)?;
     let due_in_ms = if order.is_scheduled { order.promised_at.saturating_sub(kitchen.now()) } else { 0 };
     menu::admit_items(kitchen, added, removed, due_in_ms)?;
-    let more = added.len().saturating_sub(removed.len());
+    let more = kitchen.recipes.count_pizzas(added).saturating_sub(removed.len());
     if more == 0 {
         return Ok(());
     }
@@ -209,39 +215,58 @@ fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &
     let position = order.find_position(pizza).filter(|_| order.status != OrderStatus::Cancelled);
     let Some(current) = position.map(|at| order.pizzas[at]) else { return Ok(Reply::Unchanged) };
     check_open(order)?;
-    if order.pizzas.len() == 1 {
+    if order.pizzas.len() == 1 && order.sides.is_empty() {
         return placing::cancel_with_reason(kitchen, &order.id, OrderReason::LastPizzaCancelled.into(), archive);
     }
     // If the cancelled pizza is already on the counter, staff must remove it, so that it is not handed over with the rest of the order.
     let is_on_counter = kitchen.pizzas.get(&current).is_some_and(|pizza| pizza.custody == Custody::Counter);
-    edit_items(kitchen, &order.id, &[current], Vec::new());
+    edit_items(kitchen, &order.id, &order.list_items(), &[current], Vec::new());
     if is_on_counter {
         people::raise_incident(kitchen, Question::RemoveFromCounter { pizza: current }, None);
     }
     Ok(Reply::Done)
 }
 
-pub(super) fn edit_items(kitchen: &mut Kitchen, id: &OrderId, removed: &[PizzaId], added: Vec<Item>) {
+/// Discards the pizzas in `removed`, and changes the order as `rewrite_items` does.
+pub(super) fn edit_items(kitchen: &mut Kitchen, id: &OrderId, wanted: &[Item], removed: &[PizzaId], added: Vec<Item>) {
     let unstarted = removed.iter().filter(|pizza| !kitchen.pizzas.has_started(**pizza)).count();
     removed.iter().for_each(|pizza| lifecycle::discard(kitchen, *pizza, DiscardReason::Cancelled, false));
     // Don't count unstarted pizzas as discarded, because no food was thrown away.
     kitchen.pizzas.discarded -= unstarted as u64;
+    rewrite_items(kitchen, id, wanted, removed, added);
+}
+
+/// Removes the items of the pizzas in `removed`, and the sides that `wanted` lacks. Then adds new items.
+pub(super) fn rewrite_items(
+    kitchen: &mut Kitchen,
+    id: &OrderId,
+    wanted: &[Item],
+    removed: &[PizzaId],
+    added: Vec<Item>,
+) {
+    let more = kitchen.recipes.count_pizzas(&added);
     let Some(order) = kitchen.orders.get_mut(id) else { return };
-    order.changes.placed.get_or_insert_with(|| order.items.clone());
+    order.changes.placed = order.changes.placed.take().or_else(|| Some(order.list_items()));
+    order.keep_sides(wanted);
     for pizza in removed {
         let at = order.find_position(*pizza).expect("only current pizzas are removed");
         order.changes.removed.insert(order.pizzas.remove(at).item, order.items.remove(at));
     }
-    let pizzas = (order.items.len() + added.len()) as u32;
+    let pizzas = (order.items.len() + more) as u32;
     if order.is_scheduled {
         kitchen.orders.review_at = Some(kitchen.now());
     }
     added.into_iter().for_each(|item| add_item(kitchen, id, item));
+    kitchen.orders.index_sides(id);
     kitchen.event(Event::OrderAmended { order: id.clone(), pizzas });
 }
 
 fn add_item(kitchen: &mut Kitchen, id: &OrderId, item: Item) {
+    let side = sides::build_side(kitchen, &item);
     let Some(order) = kitchen.orders.get_mut(id) else { return };
+    if let Some(side) = side {
+        return order.sides.push(side);
+    }
     let number = (order.items.len() + order.changes.removed.len()) as u16;
     let id = PizzaId { order: order.number, item: number, generation: 0 };
     order.pizzas.push(id);
@@ -261,6 +286,8 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
     };
     (archived.order.status, archived.order.collected) = (OrderStatus::Ready, None);
     kitchen.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
+    let packed = archived.pizzas.iter().filter_map(|pizza| holding::describe_packed(kitchen, &archived.order, pizza));
+    holding::watch_pizzas(kitchen, packed.collect::<Vec<_>>());
     placing::announce_order(kitchen, &archived.order);
     Ok(Reply::Done)
 }

@@ -37,7 +37,8 @@ impl Order {
 }
 
 pub(super) fn edit_order(kitchen: &mut Kitchen, order: &Order, edit: &Edit, source: Source) -> Result<Reply, Denial> {
-    let items = edit.items.as_ref().unwrap_or(&order.items);
+    let present = order.list_items();
+    let items = edit.items.as_ref().unwrap_or(&present);
     let (note, ticket) = (edit.note.as_ref().unwrap_or(&order.note), edit.ticket.as_ref().unwrap_or(&order.ticket));
     let time = edit.time.filter(|time| time.ready_wall != order.ready_wall);
     if time.is_none() && (note, ticket) == (&order.note, &order.ticket) {
@@ -56,8 +57,8 @@ pub(super) fn edit_order(kitchen: &mut Kitchen, order: &Order, edit: &Edit, sour
     let edited = kitchen.orders.get_mut(&order.id).expect("an order that has not started stays open");
     edited.changes.placed_details.get_or_insert_with(|| Box::new(order.describe_details(order.placed_at)));
     (edited.note, edited.ticket) = (note.clone(), ticket.clone());
-    if are_same_items(items, &order.items) {
-        kitchen.event(Event::OrderAmended { order: order.id.clone(), pizzas: items.len() as u32 });
+    if are_same_items(items, &present) {
+        kitchen.event(Event::OrderAmended { order: order.id.clone(), pizzas: order.items.len() as u32 });
     }
     Ok(Reply::Done)
 }
@@ -87,11 +88,14 @@ fn move_order(
     match later_ms {
         Some(_) if source == Source::Backend => {}
         Some(ms) => later::check_room(kitchen, items, kitchen.now() + ms, Some(&order.id))?,
-        None => placing::check_open_pizzas(kitchen, if order.is_scheduled { items.len() } else { added.len() })?,
+        None => placing::check_open_pizzas(
+            kitchen,
+            kitchen.recipes.count_pizzas(if order.is_scheduled { items } else { &added }),
+        )?,
     }
     retime_order(kitchen, order, time, due_in_ms);
-    if !added.is_empty() || !removed.is_empty() {
-        changes::edit_items(kitchen, &order.id, &removed, added);
+    if !are_same_items(items, &order.list_items()) {
+        changes::edit_items(kitchen, &order.id, items, &removed, added);
     }
     Ok(())
 }

@@ -41,7 +41,7 @@ pub(super) fn check_retry(kitchen: &Kitchen, known: &Order, new: &NewOrder) -> R
 
 /// Returns the time elapsed since an event that occurred at kitchen time `at` and wall-clock time `wall`. Normally uses kitchen time,
 /// but falls back to the wall clock if an outage of unknown length occurred after the event.
-pub(super) fn measure_age(kitchen: &Kitchen, at: Millis, wall: u64) -> Millis {
+pub(crate) fn measure_age(kitchen: &Kitchen, at: Millis, wall: u64) -> Millis {
     let by_wall = if kitchen.leadership.had_outage_after(at) { kitchen.wall().saturating_sub(wall) } else { 0 };
     kitchen.now().saturating_sub(at).max(by_wall)
 }
@@ -90,8 +90,8 @@ fn has_expired(kitchen: &Kitchen, early: &EarlyCancellation) -> bool {
 
 fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'static str> {
     // A retry may arrive after the order has been changed, so also accept the original items and details.
-    let items =
-        known.changes.placed.as_ref().filter(|placed| are_same_items(placed, &new.items)).unwrap_or(&known.items);
+    let present = known.list_items();
+    let items = known.changes.placed.as_ref().filter(|placed| are_same_items(placed, &new.items)).unwrap_or(&present);
     let (note, ticket, priority) = (&known.note, &known.ticket, known.priority);
     let current = Content { items, note, priority, ticket, ready_wall: known.ready_wall };
     let placed = known.changes.placed_details.as_ref().map(|placed| current.with_details(placed));

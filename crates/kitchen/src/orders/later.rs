@@ -7,7 +7,6 @@
 use brigade_types::booking::{self, Booking};
 
 use super::{lifecycle, opening};
-use crate::item::list_recipes;
 use crate::limit::{Line, Mix, steady_rate};
 use crate::message::Denial;
 use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, legacy, schedule};
@@ -43,7 +42,7 @@ pub(super) fn admit_for_later(kitchen: &Kitchen, new: &NewOrder, ready_wall: u64
         return if open < max { Ok(()) } else { Err(Refusal::CapacityExceeded { open, max }.into()) };
     }
     let due_in_ms = booking::validate_time(ready_wall, kitchen.wall())?;
-    let quote = schedule::quote(kitchen, &list_recipes(&new.items), new.priority, Some(due_in_ms));
+    let quote = schedule::quote(kitchen, &new.items, new.priority, Some(due_in_ms));
     if let Some(quote) = quote.filter(|quote| quote.p50_ms > due_in_ms + LATE_MS_MAX) {
         return Err(Refusal::TooMuchAhead { ready_in_ms: quote.p50_ms, promise_ms: due_in_ms }.into());
     }
@@ -59,7 +58,7 @@ pub(crate) fn check_room(
 ) -> Result<(), Denial> {
     let others: Vec<Booking> = kitchen.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
     let installed = count_installed(kitchen);
-    let new = Booking { due_at, pizzas: items.len() as u32 };
+    let new = Booking { due_at, pizzas: kitchen.recipes.count_pizzas(items) as u32 };
     let has_room = booking::has_room(&others, new, compute_booking_rate(kitchen, items, installed), kitchen.now());
     if has_room { Ok(()) } else { Err(Refusal::FullyBooked.into()) }
 }
@@ -79,7 +78,7 @@ pub(crate) fn compute_installed_rate(kitchen: &Kitchen) -> Option<u64> {
 /// devices, throughput is treated as unlimited.
 fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line) -> u64 {
     let items = kitchen.scheduled_orders().flat_map(|order| &order.items).chain(more);
-    let mix: Mix = items.filter_map(|item| kitchen.recipes.get(&item.recipe)).collect();
+    let mix: Mix = items.filter_map(|item| kitchen.recipes.for_item(item)).collect();
     steady_rate(&mix, line).map_or(u64::MAX, |rate| rate.milli_per_hour)
 }
 
@@ -114,12 +113,16 @@ fn plan_scheduled_orders(kitchen: &Kitchen) -> Vec<(Millis, OrderId)> {
 
 /// Returns the time until the order must be reviewed again, or 0 if it must be queued now.
 fn compute_wait_ms(kitchen: &Kitchen, order: &Order, end_at: Millis) -> Millis {
-    let (recipes, left_ms) = (list_recipes(&order.items), end_at.saturating_sub(kitchen.now()));
-    let work_ms = recipes.iter().filter_map(|id| kitchen.recipes.get(id)).map(Recipe::work_ms).max().unwrap_or(0);
+    let (items, left_ms) = (&order.items, end_at.saturating_sub(kitchen.now()));
+    if items.is_empty() {
+        return left_ms;
+    }
+    let work_ms =
+        items.iter().filter_map(|item| kitchen.recipes.for_item(item)).map(Recipe::work_ms).max().unwrap_or(0);
     // Forecasts are expensive, so use a conservative estimate until the order is nearly due.
-    let lead_ms = match schedule::ready_by_rate(kitchen, &recipes).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
+    let lead_ms = match schedule::ready_by_rate(kitchen, items).map(|ms| 4 * ms).filter(|ms| 2 * ms < left_ms) {
         Some(generous_ms) => generous_ms,
-        None => schedule::quote(kitchen, &recipes, order.priority, Some(left_ms))
+        None => schedule::quote(kitchen, items, order.priority, Some(left_ms))
             .map_or(work_ms, |quote| quote.p95_ms.min(quote.p50_ms + MARGIN_MS_MAX)),
     };
     // The forecast can change abruptly whenever another pizza is started, so review the order more often as its start time approaches.

@@ -1,6 +1,6 @@
 //! Manages the pizza lifecycle, including discards and remakes.
 
-use super::placing;
+use super::{holding, placing};
 use crate::event::Event;
 use crate::ids::{PizzaId, RecipeId};
 use crate::incident::Question;
@@ -35,7 +35,7 @@ pub(super) fn take_pizza(kitchen: &mut Kitchen, id: PizzaId) -> Option<Pizza> {
 /// Updates the open pizzas after their recipe has changed. If a pizza has already been started, its allergen list includes the
 /// allergens of both the old and the new recipe.
 pub(crate) fn update_contents(kitchen: &mut Kitchen, recipe: &RecipeId) {
-    let pizzas = kitchen.pizzas.values().filter(|pizza| pizza.recipe == *recipe);
+    let pizzas = kitchen.pizzas.list_of(recipe);
     let changed = pizzas
         .map(|p| (p, kitchen.recipes.find_contents(p, kitchen.rules())))
         .filter(|(p, new)| p.uses != new.0 || p.allergens != new.1);
@@ -83,6 +83,11 @@ pub(crate) fn apply_pizza_input(kitchen: &mut Kitchen, id: PizzaId, input: Input
         kitchen.pizzas.open -= 1;
         kitchen.pizzas.packed += 1;
         count_packed(kitchen);
+        let packed = kitchen.orders.get(&order).zip(kitchen.pizzas.get(&id));
+        holding::watch_pizzas(
+            kitchen,
+            packed.and_then(|(order, pizza)| holding::describe_packed(kitchen, order, pizza)),
+        );
     }
     kitchen.event(Event::PizzaChanged { pizza: id, order: order.clone(), from, to: next });
     match next {
@@ -111,6 +116,7 @@ pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason,
     let reason = if is_on_belt && reason == DiscardReason::Burnt { DiscardReason::Dropped } else { reason };
     if pizza.state == PizzaState::Packed {
         kitchen.pizzas.packed -= 1;
+        holding::forget_pizza(kitchen, &pizza.order, id, Ending::PizzaDiscarded);
     }
     kitchen.pizzas.discarded += 1;
     work::record_overtaken(kitchen, &mut pizza);

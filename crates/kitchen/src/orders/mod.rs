@@ -5,9 +5,11 @@
 pub mod changes;
 pub mod editing;
 pub mod food_safety;
+mod holding;
 mod identity;
 mod later;
 mod lifecycle;
+pub mod numbering;
 mod opening;
 pub mod order;
 pub mod outage;
@@ -17,16 +19,20 @@ pub mod placing;
 mod progress;
 mod queue;
 mod remake;
+pub mod reopening;
 mod restart;
 mod retention;
 mod shops;
+pub mod sides;
 pub mod stranded;
 
 // Entry points for other folders.
 pub(crate) use changes::change_order;
-pub(crate) use identity::cancel_or_remember;
+pub(crate) use holding::{Holding, ask_about_held_pizzas, check_holding_decision, follow_holding_decision};
+pub(crate) use identity::{cancel_or_remember, measure_age};
 pub(crate) use later::{check_room, compute_installed_rate, reschedule_order, review_scheduled_orders};
 pub(crate) use lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
+pub(crate) use numbering::{Numbering, set_business_day, turn_day};
 pub(crate) use opening::{StoredHours, check_hours, list_orders_outside_hours, localize_hours, put_hours};
 pub(crate) use outage::{begin_counting_outage, count_outage};
 pub(crate) use overdue::{ask_about_overdue_orders, ask_if_overdue_is_due, cook_overdue_order, note_late_arrival};
@@ -34,20 +40,22 @@ pub(crate) use placing::{
     abandon_order, add_order, admit, cancel_order, collect_order, drain, fail_order, find_archived_by_number,
     place_order, return_due_at, return_orders,
 };
-pub(crate) use remake::remake_pizza;
+pub(crate) use remake::{remake_pizza, write_off_pizza};
 pub(crate) use restart::restart_orders;
 pub(crate) use retention::apply_retention_limits;
 pub(crate) use shops::{check_shop, find_order_owner};
+pub(crate) use sides::{finish_orders_without_pizzas, update_sides};
 pub(crate) use stranded::{give_up_stranded_orders, report_stranded_orders, stranded_orders_are_reported};
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::assignment::Assignment;
+use crate::ids::OptionId;
 use crate::menu::Demand;
 use crate::schedule::{QueueKey, queue_key};
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{Millis, OrderId, PizzaId};
+use crate::{Millis, OrderId, PizzaId, RecipeId};
 
 pub(crate) use identity::EarlyCancellations;
 use order::{Order, Waiting};
@@ -58,6 +66,8 @@ pub(crate) use queue::Queue;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Orders {
     rows: Table<OrderId, Order>,
+    /// Derived from the rows.
+    side_index: sides::SideIndex,
     is_draining: bool,
     review_at: Option<Millis>,
     overdue_at: Option<Millis>,
@@ -104,6 +114,7 @@ impl Orders {
     }
 
     fn insert(&mut self, order: Order) {
+        self.side_index.update(&order);
         self.rows.insert(order.id.clone(), order);
     }
 
@@ -127,6 +138,7 @@ impl Orders {
     }
 
     fn remove(&mut self, id: &OrderId) -> Option<Order> {
+        self.side_index.remove(id);
         self.rows.remove(id)
     }
 }
@@ -140,6 +152,9 @@ pub(crate) struct Pizzas {
     announced: BTreeSet<QueueKey>,
     active: BTreeMap<PizzaId, PizzaState>,
     demand: Demand,
+    by_recipe: BTreeMap<RecipeId, BTreeSet<PizzaId>>,
+    /// The number of pizzas of each recipe and size.
+    kinds: BTreeMap<(RecipeId, Option<OptionId>), usize>,
     open: u32,
     packed: u64,
     packed_at: Vec<Millis>,
@@ -161,6 +176,7 @@ impl Pizzas {
         let pizza = self.rows.remove(&id)?;
         self.forget_waiting(&pizza);
         self.demand.remove(id);
+        self.forget_recipe(&pizza);
         self.active.remove(&id);
         Some(pizza)
     }
@@ -174,6 +190,9 @@ impl Pizzas {
     fn index(&mut self, id: PizzaId, waiting: Waiting) {
         let Some(pizza) = self.rows.get(&id) else { return };
         self.demand.update(pizza);
+        if self.by_recipe.entry(pizza.recipe.clone()).or_default().insert(id) {
+            *self.kinds.entry((pizza.recipe.clone(), pizza.size().cloned())).or_default() += 1;
+        }
         let (key, state) = (queue_key(pizza), pizza.state);
         let is_waiting = pizza.is_in_queue() && pizza.parked.is_none();
         self.forget_key(key);
@@ -195,6 +214,28 @@ impl Pizzas {
         let Some(mut pizza) = self.remove(id) else { return };
         pizza.promised_at = pizza.promised_at.saturating_sub(ms);
         self.insert(pizza, waiting);
+    }
+
+    fn forget_recipe(&mut self, pizza: &Pizza) {
+        let Some(ids) = self.by_recipe.get_mut(&pizza.recipe) else { return };
+        ids.remove(&pizza.id);
+        if ids.is_empty() {
+            self.by_recipe.remove(&pizza.recipe);
+        }
+        let kind = (pizza.recipe.clone(), pizza.size().cloned());
+        if let Some(others @ 1..) = self.kinds.remove(&kind).map(|count| count - 1) {
+            self.kinds.insert(kind, others);
+        }
+    }
+
+    /// Returns the pizzas of a recipe, in order of arrival.
+    pub(crate) fn list_of(&self, recipe: &RecipeId) -> impl Iterator<Item = &Pizza> + use<'_> {
+        self.by_recipe.get(recipe).into_iter().flatten().filter_map(|id| self.get(id))
+    }
+
+    /// Returns each combination of recipe and size that a pizza has.
+    fn list_kinds(&self) -> impl Iterator<Item = &(RecipeId, Option<OptionId>)> {
+        self.kinds.keys()
     }
 
     fn forget_waiting(&mut self, pizza: &Pizza) {

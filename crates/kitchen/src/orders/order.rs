@@ -10,7 +10,7 @@ use crate::message::{Message, OrderReason};
 use crate::pizza::{DiscardReason, Judgement, PastAttempt, Pizza, PizzaState};
 
 /// Status of an order. An order is closed as READY, CANCELLED, FAILED or RETURNED. An archived order can still change from READY to
-/// COLLECTED and back.
+/// COLLECTED and back. A READY order is opened again if one of its pizzas is remade or written off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum OrderStatus {
@@ -178,6 +178,15 @@ pub struct Order {
     /// The receipt of the backend's assignment. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub receipt: String,
+    /// Short number for staff and guests (`numbering`). 0 before rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub daily_number: u32,
+    /// The items that no device makes. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub sides: Vec<super::sides::Side>,
+    /// Present if the order has been READY, and was opened again. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reopened: Option<super::reopening::Recorded>,
 }
 
 impl Order {

@@ -391,6 +391,10 @@ impl Pizza {
         self.custom.as_deref().cloned().unwrap_or_else(|| self.recipe.clone().into())
     }
 
+    pub fn size(&self) -> Option<&crate::ids::OptionId> {
+        self.custom.as_ref()?.size.as_ref()
+    }
+
     /// Returns true if the pizza has not been started, and is not scheduled for later.
     pub fn is_in_queue(&self) -> bool {
         self.state == PizzaState::Queued && !self.is_scheduled

@@ -1,6 +1,6 @@
 //! Places, cancels and closes orders, and records that they have been collected. Also starts and ends draining.
 
-use super::{food_safety, identity, later, lifecycle, opening, overdue, retention};
+use super::{food_safety, holding, identity, later, lifecycle, numbering, opening, overdue, retention, sides};
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::event::Event;
@@ -47,9 +47,10 @@ pub(crate) fn add_order(
 ) {
     let now = kitchen.now();
     let mut order = new_order(kitchen, new, assignment, placed_by);
+    order.daily_number = numbering::draw_number(kitchen);
     order.quoted_p95_at = schedule::sample_quote(kitchen, &order);
-    let mut pizzas = Vec::with_capacity(new.items.len());
-    for (n, item) in new.items.iter().enumerate() {
+    let mut pizzas = Vec::with_capacity(order.items.len());
+    for (n, item) in order.items.clone().iter().enumerate() {
         let id = PizzaId { order: order.number, item: n as u16, generation: 0 };
         let work_ms = kitchen.recipes.get(&item.recipe).map_or(0, crate::Recipe::work_ms);
         order.pizzas.push(id);
@@ -77,7 +78,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         source: if assignment.is_some() { Source::Backend } else { Source::Local },
         placed_by,
         assignment,
-        items: new.items.clone(),
+        items: new.items.iter().filter(|item| !kitchen.recipes.is_side(item)).cloned().collect(),
         note: new.note.clone(),
         priority: new.priority,
         promise_ms: new.promise_ms,
@@ -100,6 +101,9 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         collected: None,
         delay: Default::default(),
         receipt: String::new(),
+        daily_number: 0,
+        sides: new.items.iter().filter_map(|item| sides::build_side(kitchen, item)).collect(),
+        reopened: None,
     }
 }
 
@@ -128,14 +132,17 @@ pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder, source: Source) -> Result
     if let Some(ready_wall) = new.ready_wall {
         return later::admit_for_later(kitchen, new, ready_wall);
     }
-    check_open_pizzas(kitchen, new.items.len())?;
-    admit_in_time(kitchen, new)
+    match kitchen.recipes.count_pizzas(&new.items) {
+        0 => Ok(()),
+        pizzas => check_open_pizzas(kitchen, pizzas).and_then(|()| admit_in_time(kitchen, new)),
+    }
 }
 
 pub(super) fn check_item_count(kitchen: &Kitchen, items: &[crate::Item]) -> Result<(), Denial> {
     let most = kitchen.settings().pizzas_per_order_max;
-    if items.is_empty() || items.len() as u32 > most {
-        return Err(Violation::ItemCount { items: items.len(), max: most }.into());
+    let pizzas = kitchen.recipes.count_pizzas(items);
+    if items.is_empty() || pizzas as u32 > most {
+        return Err(Violation::ItemCount { items: pizzas, max: most }.into());
     }
     Ok(())
 }
@@ -148,7 +155,7 @@ pub(super) fn check_open_pizzas(kitchen: &Kitchen, more: usize) -> Result<(), De
 /// Refuses an order that would be ready much later than promised. The refusal contains the estimated completion time.
 fn admit_in_time(kitchen: &Kitchen, new: &NewOrder) -> Result<(), Denial> {
     let promise_ms = new.promise_ms.unwrap_or(kitchen.settings().promise_ms);
-    match schedule::ready_by_rate(kitchen, &crate::item::list_recipes(&new.items)) {
+    match schedule::ready_by_rate(kitchen, &new.items) {
         Some(ready_in_ms) if ready_in_ms > promise_ms + kitchen.settings().admit_late_ms => {
             Err(Refusal::TooMuchAhead { ready_in_ms, promise_ms }.into())
         }
@@ -205,6 +212,7 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
     archived.order.status = OrderStatus::Collected;
     archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
     kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
+    archived.order.pizzas.iter().for_each(|pizza| holding::forget_pizza(kitchen, id, *pizza, Ending::OrderClosed));
     announce_order(kitchen, &archived.order);
     Ok(Reply::Done)
 }
@@ -228,17 +236,17 @@ pub(crate) fn abandon_order(kitchen: &mut Kitchen, id: &OrderId, end: OrderStatu
     end_order(kitchen, id, end, Some(why.into()));
 }
 
-/// Closes an order as READY if all its pizzas are packed.
+/// Closes an order as READY if all its pizzas are packed. An order that has none is closed in `sides`.
 pub(super) fn end_order_if_ready(kitchen: &mut Kitchen, id: &OrderId) {
     let Some(order) = kitchen.orders.get(id) else { return };
     let packed = |p: &PizzaId| kitchen.pizzas.get(p).is_some_and(|p| p.state == PizzaState::Packed);
-    if order.pizzas.iter().all(packed) {
+    if !order.pizzas.is_empty() && order.pizzas.iter().all(packed) {
         end_order(kitchen, id, OrderStatus::Ready, None);
     }
 }
 
 /// Closes an order, and moves the order and its pizzas to the archive. This is the only place where orders are closed.
-fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: Option<Message>) {
+pub(super) fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: Option<Message>) {
     let Some(mut order) = kitchen.orders.remove(id) else { return };
     if let Some(incident) = order.delay.incident.take() {
         people::close_incident(kitchen, incident, Ending::OrderClosed);
@@ -252,25 +260,36 @@ fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus, reason: O
     if kitchen.rules().cancels_attempts_of_closed_orders() {
         pizzas.iter_mut().for_each(|pizza| record_and_cancel_attempts(kitchen, pizza));
     }
-    let slot = match status {
+    if status == OrderStatus::Ready {
+        order.sides.iter_mut().for_each(|side| kitchen.stock.deduct(&std::mem::take(&mut side.uses)));
+    } else {
+        pizzas.iter().for_each(|pizza| holding::forget_pizza(kitchen, id, pizza.id, Ending::OrderClosed));
+    }
+    announce_order(kitchen, &order);
+    let number_key = archive_number_key(order.number);
+    kitchen.scratch.archive.push(Row { key: number_key, value: Some(id.as_str().as_bytes().to_vec()) });
+    if order.reopened.is_none() {
+        count_result(kitchen, &order);
+        retention::postpone_deletion(kitchen, &order);
+    }
+    let archived = ArchivedOrder { order, pizzas };
+    food_safety::record_pizzas(kitchen, &archived);
+    kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
+}
+
+fn count_result(kitchen: &mut Kitchen, order: &Order) {
+    let slot = match order.status {
         OrderStatus::Cancelled => 1,
         OrderStatus::Failed => 2,
         OrderStatus::Returned => 3,
         OrderStatus::Ready | OrderStatus::Collected | OrderStatus::Accepted | OrderStatus::InProgress => 0,
     };
     kitchen.orders.ended[slot] += 1;
-    if status == OrderStatus::Ready {
+    if order.status == OrderStatus::Ready {
         let tolerance_ms = order.ready_wall.map_or(0, |_| super::later::LATE_MS_MAX);
         kitchen.orders.promises[usize::from(order.measure_lateness(kitchen.now()) > tolerance_ms as i64)] += 1;
-        kitchen.outlook.calibrate(&order, kitchen.now());
+        kitchen.outlook.calibrate(order, kitchen.now());
     }
-    announce_order(kitchen, &order);
-    let number_key = archive_number_key(order.number);
-    kitchen.scratch.archive.push(Row { key: number_key, value: Some(id.as_str().as_bytes().to_vec()) });
-    retention::postpone_deletion(kitchen, &order);
-    let archived = ArchivedOrder { order, pizzas };
-    food_safety::record_pizzas(kitchen, &archived);
-    kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
 }
 
 /// Cancels the pizza's open attempts and adds them to its history. For example, a bake may still be open if the kitchen's own timer
@@ -320,8 +339,9 @@ pub(super) fn announce_order(kitchen: &mut Kitchen, order: &Order) {
 fn report_order_status(kitchen: &mut Kitchen, order: &Order) {
     kitchen.webhooks.queue_deliveries(order, kitchen.wall(), kitchen.rules());
     let Some(assignment) = order.assignment else { return };
-    let (order, status, reason) = (order.id.clone(), order.status, order.reason.clone());
-    kitchen.feed.push(News::Order { order, assignment: assignment.number, status, reason }, &kitchen.clock);
+    let (daily_number, is_reopened) = (order.daily_number, order.reopened.is_some() && order.status.is_open());
+    let (order, assignment, status, reason) = (order.id.clone(), assignment.number, order.status, order.reason.clone());
+    kitchen.feed.push(News::Order { order, assignment, status, reason, daily_number, is_reopened }, &kitchen.clock);
 }
 
 /// Reads an order from the archive. Panics if the row can't be decoded: only this module writes such rows.

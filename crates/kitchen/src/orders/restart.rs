@@ -28,6 +28,7 @@ fn restart_order(kitchen: &mut Kitchen, mut order: Order, number: u64, old: &mut
         let id = PizzaId { order: number, ..previous.id };
         order.pizzas[item] = id;
         if previous.state == PizzaState::Packed {
+            kitchen.holding.rename(previous.id, id);
             kitchen.pizzas.insert(Pizza { id, ..previous }, Waiting::ToBegin);
             continue;
         }

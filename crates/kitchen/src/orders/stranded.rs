@@ -35,10 +35,15 @@ impl Stranded {
 }
 
 /// Returns the pizzas of this recipe that still need an oven, oldest first.
-fn list_unbaked<'k>(kitchen: &'k Kitchen, recipe: &'k RecipeId) -> impl Iterator<Item = &'k Pizza> {
+fn list_unbaked<'k>(kitchen: &'k Kitchen, recipe: &'k Recipe) -> impl Iterator<Item = &'k Pizza> {
     let is_unbaked =
         |pizza: &Pizza| matches!(pizza.state, PizzaState::Queued | PizzaState::Prepping | PizzaState::Prepped);
-    kitchen.pizzas.values().filter(move |pizza| pizza.recipe == *recipe && is_unbaked(pizza))
+    kitchen.pizzas.list_of(&recipe.id).filter(move |pizza| is_unbaked(pizza) && has_recipe(kitchen, pizza, recipe))
+}
+
+/// Tells the sizes with their own times apart.
+fn has_recipe(kitchen: &Kitchen, pizza: &Pizza, recipe: &Recipe) -> bool {
+    kitchen.recipes.for_pizza(pizza).is_some_and(|own| std::ptr::eq(own, recipe))
 }
 
 /// Returns the reason why no oven can bake the recipe, and the kitchen time from which this is worth an incident.
@@ -53,7 +58,7 @@ fn find_cause(kitchen: &Kitchen, recipe: &Recipe) -> Option<(Misfit, Millis)> {
         return None;
     }
     let is_baking = |pizza: &Pizza| pizza.recipe == recipe.id && pizza.oven.is_some();
-    let since = list_unbaked(kitchen, &recipe.id).filter(|pizza| !pizza.is_scheduled).map(|pizza| pizza.since).min()?;
+    let since = list_unbaked(kitchen, recipe).filter(|pizza| !pizza.is_scheduled).map(|pizza| pizza.since).min()?;
     let range = recipe.bake_temp_c.unwrap_or_default();
     let cause = Misfit::Temperature { min_c: range.min, max_c: range.max };
     (!kitchen.pizzas.list_active().any(is_baking)).then_some((cause, since + TEMPERATURE_WAIT_MS))
@@ -67,11 +72,14 @@ fn list_stranded(kitchen: &Kitchen) -> Vec<(Stranded, Millis)> {
     let find = |recipe: &Recipe| {
         let (cause, report_at) = find_cause(kitchen, recipe)?;
         let mut seen = BTreeSet::new();
-        let orders = list_unbaked(kitchen, &recipe.id).map(|pizza| &pizza.order).filter(|id| seen.insert(*id));
+        let orders = list_unbaked(kitchen, recipe).map(|pizza| &pizza.order).filter(|id| seen.insert(*id));
         let orders: Vec<OrderId> = orders.take(NAMED_MAX).cloned().collect();
         (!orders.is_empty()).then(|| (Stranded { recipe: recipe.id.clone(), cause, orders }, report_at))
     };
-    kitchen.recipes.values().filter_map(find).collect()
+    let ordered = kitchen.pizzas.list_kinds().filter_map(|(id, size)| kitchen.recipes.for_size(id, size.as_ref()));
+    let mut stranded: Vec<_> = ordered.filter_map(find).collect();
+    stranded.dedup_by(|(a, _), (b, _)| a.recipe == b.recipe);
+    stranded
 }
 
 fn list_reported(kitchen: &Kitchen) -> impl Iterator<Item = (u64, &Stranded)> {
@@ -108,7 +116,7 @@ pub(crate) fn give_up_stranded_orders(kitchen: &mut Kitchen, stranded: &Stranded
 pub(crate) fn stranded_orders_are_reported(k: &Kitchen) -> Result<(), String> {
     let applies = k.rules().reports_stranded_orders() && k.in_charge().is_some();
     let is_reported = |pizza: &&Pizza| list_reported(k).any(|(_, known)| known.recipe == pizza.recipe);
-    let lacks_oven = |pizza: &&Pizza| k.recipes.get(&pizza.recipe).is_some_and(|r| devices::check_bake(k, r).is_err());
+    let lacks_oven = |pizza: &&Pizza| k.recipes.for_pizza(pizza).is_some_and(|r| devices::check_bake(k, r).is_err());
     let queued = k.pizzas.values().filter(|pizza| applies && pizza.state == PizzaState::Queued);
     match queued.filter(lacks_oven).find(|pizza| !is_reported(pizza)) {
         Some(pizza) => Err(format!("no oven can bake {}, and no incident says so", pizza.id)),

@@ -181,6 +181,9 @@ fn describe(command: &Command) -> Option<Description> {
             let (action, object, detail) = change.describe();
             Some((action, object, Some(detail.into())))
         }
+        Command::EditMenu(edit) => edit.describe().and_then(|(action, object)| plain(action, object)),
+        Command::WriteOffPizza { pizza, .. } => plain("write_off_pizza", format!("pizzas/{pizza}")),
+        Command::ConfirmCleaning { device, .. } => plain("confirm_cleaning", format!("devices/{device}")),
         Command::Configure { .. } => plain("put_settings", "kitchen/settings".to_owned()),
         Command::PutHours { hours } => {
             plain(if hours.is_some() { "put_hours" } else { "remove_hours" }, "kitchen/hours".to_owned())
@@ -213,6 +216,7 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::RaiseRules { .. }
         | Command::LimitBakes { .. }
         | Command::LocalizeHours { .. }
+        | Command::SetBusinessDay(_)
         | Command::NoteSetup { .. }
         | Command::RecordObservation { .. }
         | Command::IdentifyCluster { .. }
@@ -274,6 +278,10 @@ fn describe_decision(decision: &Decision) -> Message {
         Decision::TakeOver => "take_over",
         Decision::GiveUp => "give_up",
         Decision::Resolved => "resolved",
+        Decision::HandOut => "hand_out",
+        Decision::Remake => "remake",
+        Decision::WriteOff => "write_off",
+        Decision::Cleaned => "cleaned",
     };
     Message::Verbatim(name.to_owned())
 }

@@ -73,6 +73,32 @@ pub enum Question {
     OrderOverdue { order: OrderId },
     /// No oven can bake a recipe that open orders need. Since rules version 8.
     NoOven(crate::Stranded),
+    /// Packed pizzas have waited for longer than their recipes allow. Since rules version 8.
+    HoldingLimit { order: OrderId, pizzas: Vec<PizzaId> },
+    /// A device is due for cleaning. Unless `is_drained` is true, it keeps working. Since rules version 8.
+    Cleaning { device: DeviceId, is_drained: bool },
+}
+
+/// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Subject {
+    pub daily_number: u32,
+    pub display_number: String,
+    pub recipe: Option<crate::RecipeId>,
+    /// The position on the pizza's label, from 1. None if the order has no other pizza.
+    pub position: Option<usize>,
+}
+
+impl Subject {
+    pub fn of(order: &crate::Order, pizza: Option<PizzaId>) -> Self {
+        let position = pizza.and_then(|pizza| order.find_position(pizza)).filter(|_| order.pizzas.len() > 1);
+        Self {
+            daily_number: order.daily_number,
+            display_number: order.ticket.display_number.clone(),
+            recipe: pizza.and_then(|pizza| order.find_item(pizza)).map(|item| item.recipe.clone()),
+            position: position.map(|n| n + 1),
+        }
+    }
 }
 
 impl Question {
@@ -136,6 +162,14 @@ impl Question {
                 )
             }
             Self::NoOven(stranded) => stranded.describe(),
+            Self::HoldingLimit { order, .. } => {
+                format!(
+                    "Pizzas of order {order} are past their holding limit. Choose `hand_out`, `remake` or `write_off`"
+                )
+            }
+            Self::Cleaning { device, .. } => {
+                format!("{device} is due for cleaning. Secure it, clean it, then choose `cleaned`")
+            }
             Self::PizzaFell { device } => {
                 format!(
                     "Pizzas may have fallen off conveyor {device}. Throw them away and clean up, then choose `resolved`"
@@ -172,6 +206,14 @@ pub enum Decision {
     Resolved,
     /// Take over the devices from another cluster. Since rules version 5.
     TakeOver,
+    /// The pizzas go to the guest as they are. This decision and those below were added in rules version 8.
+    HandOut,
+    /// The pizzas are thrown away, and made again.
+    Remake,
+    /// The pizzas are thrown away, and leave their order.
+    WriteOff,
+    /// The device has been cleaned.
+    Cleaned,
 }
 
 /// A problem that needs human intervention, and its resolution, if any.
@@ -187,6 +229,9 @@ pub struct Incident {
     /// Kitchen time when the incident times out. None if it stays open until resolved.
     pub decides_itself_at: Option<Millis>,
     pub answer: Option<Answer>,
+    /// Present if the incident is about a pizza, and may outlast its order. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<Subject>,
 }
 
 /// Resolution of an incident.

@@ -3,12 +3,13 @@
 use crate::command::Reply;
 use crate::event::Event;
 use crate::ids::{DeviceId, Millis, PizzaId};
-use crate::incident::{Answer, Decision, Incident, Question};
+use crate::incident::{Answer, Decision, Incident, Question, Subject};
 use crate::message::{Denial, Ending, Message, OrderReason, Violation};
+use crate::order::RemakeRequest;
 use crate::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
-use crate::{Kitchen, Op, devices, leadership, orders, work};
+use crate::{Archive, Kitchen, Op, devices, leadership, orders, work};
 
 /// Maximum number of closed incidents to retain.
 const CLOSED_MAX: usize = 200;
@@ -22,6 +23,7 @@ pub(crate) fn raise_incident(kitchen: &mut Kitchen, question: Question, decides_
     });
     let incident = Incident {
         id,
+        subject: find_subject(kitchen, &question),
         question,
         raised_at: kitchen.now(),
         raised_wall: kitchen.wall(),
@@ -30,6 +32,14 @@ pub(crate) fn raise_incident(kitchen: &mut Kitchen, question: Question, decides_
     };
     kitchen.incidents.insert(incident);
     id
+}
+
+fn find_subject(kitchen: &Kitchen, question: &Question) -> Option<Subject> {
+    let (Question::RemoveFromCounter { pizza } | Question::RemoveFromOven { pizza, .. }) = question else {
+        return None;
+    };
+    let order = kitchen.orders.values().find(|order| order.number == pizza.order && order.daily_number > 0)?;
+    Some(Subject::of(order, Some(*pizza)))
 }
 
 /// Raises an incident, unless an identical one is already open.
@@ -79,6 +89,8 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         | Question::ColdOven { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
+        | Question::HoldingLimit { .. }
+        | Question::Cleaning { .. }
         | Question::RemoveFromOven { .. } => false,
     };
     let open: Vec<u64> = kitchen.incidents.open().filter(|i| about(&i.question)).map(|i| i.id).collect();
@@ -92,7 +104,7 @@ pub(crate) fn close_incident(kitchen: &mut Kitchen, id: u64, ending: Ending) {
     record_answer(kitchen, id, ending, "", "");
 }
 
-fn record_answer(kitchen: &mut Kitchen, id: u64, ending: Ending, actor: &str, reason: &str) {
+pub(crate) fn record_answer(kitchen: &mut Kitchen, id: u64, ending: Ending, actor: &str, reason: &str) {
     let (at, decision) = (kitchen.now(), kitchen.store_text(ending));
     let Some(incident) = kitchen.incidents.get_mut(&id).filter(|i| i.answer.is_none()) else { return };
     incident.answer =
@@ -112,16 +124,26 @@ pub(crate) fn decide_incident(
     decision: &Decision,
     actor: &str,
     reason: &str,
+    archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
     let open = kitchen.incidents.get(&id).filter(|i| i.answer.is_none());
     let Some(question) = open.map(|i| i.question.clone()) else {
         return Err(Refusal::UnknownIncident { incident: id }.into());
     };
     check_decision(kitchen, &question, decision)?;
-    let cut = |text: &str| text.chars().take(200).collect::<String>();
+    if let Question::HoldingLimit { order, .. } = &question {
+        orders::check_holding_decision(kitchen, order, decision, archive)?;
+    }
+    let word = RemakeRequest::new(actor, reason);
     // Close the incident first, because applying the decision may close all incidents for the same pizza.
-    record_answer(kitchen, id, Ending::Decided(decision.clone()), &cut(actor), &cut(reason));
-    follow_decision(kitchen, &question, decision);
+    record_answer(kitchen, id, Ending::Decided(decision.clone()), &word.actor, &word.reason);
+    match &question {
+        Question::HoldingLimit { order, pizzas } => {
+            orders::follow_holding_decision(kitchen, (order, pizzas), decision, word, archive)
+        }
+        Question::Cleaning { device, .. } => drop(devices::confirm_cleaning(kitchen, device, &word)?),
+        _ => follow_decision(kitchen, &question, decision),
+    }
     Ok(Reply::Done)
 }
 
@@ -152,6 +174,8 @@ fn check_decision(kitchen: &Kitchen, question: &Question, decision: &Decision) -
         | (Question::JudgePizza { .. }, Decision::Good | Decision::Bad)
         | (Question::ItemFails { .. } | Question::OrderOverdue { .. }, Decision::Retry | Decision::GiveUp)
         | (Question::NoOven(_), Decision::GiveUp)
+        | (Question::HoldingLimit { .. }, Decision::HandOut | Decision::Remake | Decision::WriteOff)
+        | (Question::Cleaning { .. }, Decision::Cleaned)
         | (
             Question::TwinDevices { .. }
             | Question::ObeysAnotherController { .. }

@@ -12,7 +12,7 @@ mod zones;
 pub(crate) use audit::record_request;
 pub(crate) use incidents::{
     ask_to_clear, close_cleared_lanes, close_incident, close_incidents_about, close_unanswered, decide_incident,
-    raise_incident, raise_once,
+    raise_incident, raise_once, record_answer,
 };
 pub(crate) use zones::hold_zone;
 
@@ -53,6 +53,12 @@ impl Incidents {
 
     fn remove(&mut self, id: &u64) {
         self.rows.remove(id);
+    }
+
+    pub(crate) fn set_subject(&mut self, id: u64, subject: incident::Subject) {
+        if let Some(incident) = self.get_mut(&id) {
+            incident.subject = Some(subject);
+        }
     }
 
     pub(crate) fn update(&mut self, id: u64, question: Question) {

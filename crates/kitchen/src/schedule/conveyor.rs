@@ -30,7 +30,7 @@ pub(crate) fn adapt_recipe(recipe: &Recipe, belt: Option<Conveyor>) -> Cow<'_, R
 /// Returns the pizza's recipe, adapted to its oven.
 pub(crate) fn recipe_in_oven<'a>(kitchen: &'a Kitchen, pizza: &Pizza) -> Option<Cow<'a, Recipe>> {
     let belt = pizza.oven.as_ref().and_then(|slot| kitchen.devices.conveyor(&slot.device));
-    Some(adapt_recipe(kitchen.recipes.get(&pizza.recipe)?, belt))
+    Some(adapt_recipe(kitchen.recipes.for_pizza(pizza)?, belt))
 }
 
 pub(crate) fn find_entry_wait(kitchen: &Kitchen, oven: &Device) -> Option<EntryWait> {

@@ -45,7 +45,7 @@ fn find_replacement_exit(kitchen: &Kitchen, pizza: &Pizza) -> Option<Exit> {
 /// Transfers the exit reservation to the robot that is actually unloading the pizza, which may differ from the robot originally
 /// reserved.
 pub(super) fn take_exit(kitchen: &mut Kitchen, id: PizzaId, device: &DeviceId, from: Millis) {
-    let Some(recipe) = kitchen.pizzas.get(&id).and_then(|pizza| kitchen.recipes.get(&pizza.recipe)) else { return };
+    let Some(recipe) = kitchen.pizzas.get(&id).and_then(|pizza| kitchen.recipes.for_pizza(pizza)) else { return };
     let finish_ms = kitchen.learned.pace(device, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
     let until = from + devices::expected_ms(kitchen, device, Action::Unload, recipe.transfer_ms) + finish_ms;
     kitchen.pizzas.set_exit(id, Some(Exit { device: device.clone(), from, until }));
@@ -56,6 +56,7 @@ pub(super) fn take_exit(kitchen: &mut Kitchen, id: PizzaId, device: &DeviceId, f
 pub(crate) fn may_take_exits(kitchen: &Kitchen, device: &Device) -> bool {
     device.is_up()
         && !device.keeps_refusing()
+        && device.cleaning_phase() == devices::cleaning::Phase::InUse
         && device.facts.can(Action::Unload)
         && device.facts.can(Action::Finish)
         && !kitchen.holds.covers_zone(&device.facts.zone)

@@ -152,7 +152,7 @@ fn idle_oven(kitchen: &Kitchen) -> Explanation {
         return explain(kitchen, pizza);
     }
     let under_way = |p: &Pizza| {
-        let recipe = kitchen.recipes.get(&p.recipe)?;
+        let recipe = kitchen.recipes.for_pizza(p)?;
         let prep_ms = p.place().map(|place| prep::prep_ms(kitchen, recipe, &place.device).0)?;
         Some((p.since + prep_ms).saturating_sub(kitchen.now()))
     };
@@ -271,7 +271,7 @@ fn why_not_begun(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
 fn why_not_loaded(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     let id = pizza.id;
 
-    let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else {
+    let Some(recipe) = kitchen.recipes.for_pizza(pizza) else {
         return why("no-recipe", format!("{id} has no recipe any more"), None);
     };
     let ovens = kitchen

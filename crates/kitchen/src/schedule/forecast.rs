@@ -2,7 +2,7 @@
 
 use super::{limit, outlook};
 use crate::limit::steady_rate;
-use crate::{Kitchen, Millis, Recipe, RecipeId, legacy};
+use crate::{Item, Kitchen, Millis, Recipe, legacy};
 
 /// Expected time from now until an order is ready.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,8 +16,12 @@ pub struct Quote {
 }
 
 /// Returns a quote for an order with these items, or None if a stage has no working device or a recipe is not on the menu.
-pub(crate) fn quote(kitchen: &Kitchen, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
-    let recipes: Vec<&Recipe> = items.iter().map(|id| kitchen.recipes.get(id)).collect::<Option<_>>()?;
+pub(crate) fn quote(kitchen: &Kitchen, items: &[Item], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
+    let pizzas = items.iter().filter(|item| !kitchen.recipes.is_side(item));
+    let recipes: Vec<&Recipe> = pizzas.map(|item| kitchen.recipes.for_item(item)).collect::<Option<_>>()?;
+    if recipes.is_empty() && !items.is_empty() {
+        return Some(Quote { p50_ms: 0, p95_ms: 0, pizzas_ahead: 0 });
+    }
     let promised_at = kitchen.now() + promise_ms.unwrap_or(kitchen.settings().promise_ms);
     if kitchen.rules().quotes_from_futures() {
         return outlook::quote_from_futures(kitchen, &recipes, priority, promised_at);
@@ -27,12 +31,12 @@ pub(crate) fn quote(kitchen: &Kitchen, items: &[RecipeId], priority: i8, promise
 
 /// Estimates the time to finish all open pizzas plus `items`, assuming that the line runs at its steady-state throughput. The cost of
 /// this call does not depend on the number of open pizzas.
-pub(crate) fn ready_by_rate(kitchen: &Kitchen, items: &[RecipeId]) -> Option<Millis> {
-    let recipe_of = |pizza| kitchen.recipes.get(&kitchen.pizzas.get(&pizza)?.recipe);
+pub(crate) fn ready_by_rate(kitchen: &Kitchen, items: &[Item]) -> Option<Millis> {
+    let recipe_of = |pizza| kitchen.recipes.for_pizza(kitchen.pizzas.get(&pizza)?);
     let mut mix = kitchen.pizzas.queue().most_urgent_work(recipe_of);
     mix.add(kitchen.pizzas.unannounced().most_urgent_work(recipe_of));
-    mix.extend(items.iter().filter_map(|id| kitchen.recipes.get(id)));
+    mix.extend(items.iter().filter_map(|item| kitchen.recipes.for_item(item)));
     let (rate, longest) = (steady_rate(&mix, limit::line(kitchen))?, mix.longest_ms()?);
-    let pizzas = u64::from(kitchen.pizzas.count_open()) + items.len() as u64;
+    let pizzas = u64::from(kitchen.pizzas.count_open()) + kitchen.recipes.count_pizzas(items) as u64;
     Some(longest + (pizzas - 1) * 3_600_000_000 / rate.milli_per_hour)
 }

@@ -122,7 +122,7 @@ impl Mix {
 
 impl<'r> Extend<&'r Recipe> for Mix {
     fn extend<I: IntoIterator<Item = &'r Recipe>>(&mut self, recipes: I) {
-        for recipe in recipes {
+        for recipe in recipes.into_iter().filter(|recipe| recipe.kind.is_pizza()) {
             self.pizzas += 1;
             self.prep_ms += recipe.prep_ms + recipe.transfer_ms;
             self.bake_ms += recipe.bake_ms + 2 * recipe.transfer_ms;
@@ -224,7 +224,7 @@ pub(crate) fn current_rate(kitchen: &Kitchen, now: Millis) -> u64 {
 /// each recipe.
 pub(crate) fn current_limit(kitchen: &Kitchen) -> Option<SteadyRate> {
     let waiting = kitchen.pizzas.values().filter(|p| p.is_in_queue()).take(MIX_MAX);
-    let mut mix: Mix = waiting.filter_map(|p| kitchen.recipes.get(&p.recipe)).collect();
+    let mut mix: Mix = waiting.filter_map(|p| kitchen.recipes.for_pizza(p)).collect();
     if mix.pizzas == 0 {
         mix = kitchen.recipes().collect();
     }

@@ -91,6 +91,7 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         devices::review_temperatures(kitchen);
         orders::ask_if_overdue_is_due(kitchen);
         work::time_holds(kitchen);
+        devices::review_cleaning(kitchen);
         // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
         devices::remake_missing_pizzas(kitchen);
         devices::report_fallen_pizzas(kitchen);
@@ -113,6 +114,8 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         }
         // Announce upcoming orders to the backend only after the scheduler has started as many orders as it can.
         backend::announce_starts(kitchen);
+        orders::finish_orders_without_pizzas(kitchen);
+        orders::ask_about_held_pizzas(kitchen);
         // Send idle robots to clear lanes. Then start self-tests on devices that are returning to service.
         devices::clear_lanes(kitchen);
         devices::test_returned_devices(kitchen);
@@ -131,7 +134,7 @@ pub(crate) fn may_begin(kitchen: &Kitchen, device: &Device) -> bool {
 }
 
 fn recipe_of(kitchen: &Kitchen, pizza: &Pizza) -> Option<Recipe> {
-    kitchen.recipes.get(&pizza.recipe).cloned()
+    kitchen.recipes.for_pizza(pizza).cloned()
 }
 
 /// Returns the pizzas in this state, most urgent first.

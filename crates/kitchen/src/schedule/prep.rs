@@ -27,7 +27,7 @@ pub(crate) fn prep_candidates(kitchen: &Kitchen) -> Vec<&Pizza> {
 
 /// Returns true if at least one oven is allowed to bake this pizza. A pizza with no such oven is not started.
 pub(super) fn has_oven_for(kitchen: &Kitchen, id: PizzaId) -> bool {
-    let recipe = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.get(&p.recipe));
+    let recipe = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.for_pizza(p));
     // A conveyor may not be able to bake every recipe, so in a kitchen with a conveyor, consider only the ovens that are available now.
     // This prevents a pizza from holding up the queue when no available oven can bake it.
     let is_usable =
@@ -43,7 +43,7 @@ pub(crate) fn is_begun(kitchen: &Kitchen, pizza: &Pizza) -> bool {
 
 pub(crate) fn begin_prep(kitchen: &mut Kitchen, id: PizzaId, robot: Place) {
     let Some(pizza) = kitchen.pizzas.get(&id) else { return };
-    let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { return };
+    let Some(recipe) = kitchen.recipes.for_pizza(pizza) else { return };
     // Another pizza in the same plan may have used up the last portion of an ingredient.
     if !menu::can_supply(kitchen, pizza, &robot.device) {
         return super::replan_in(kitchen, 0);

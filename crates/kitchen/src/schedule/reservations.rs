@@ -35,7 +35,7 @@ pub(crate) fn plan_robots<'k>(kitchen: &'k Kitchen, pace: Pacing) -> Vec<Robot<'
 /// Reserves robot time for finishing the shelved pizzas. Each pizza is assigned to the robot that becomes available first.
 fn reserve_for_shelved(kitchen: &Kitchen, robots: &mut [Robot<'_>]) {
     for id in work::shelved(kitchen) {
-        let Some(recipe) = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.get(&p.recipe)) else { continue };
+        let Some(recipe) = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.for_pizza(p)) else { continue };
         let gap = |robot: &Robot<'_>| robot.gap(kitchen.now(), 0, robot.exit_ms(recipe));
         if let Some(robot) = robots.iter_mut().min_by_key(|r| gap(r)) {
             let from = gap(robot);
@@ -64,7 +64,7 @@ fn executor(pizza: &Pizza) -> Option<&DeviceId> {
 /// Returns the period during which this pizza keeps its robot busy.
 fn reserved_span(kitchen: &Kitchen, pizza: &Pizza, robot: &Robot<'_>) -> Option<Span> {
     let now = kitchen.now();
-    let recipe = kitchen.recipes.get(&pizza.recipe)?;
+    let recipe = kitchen.recipes.for_pizza(pizza)?;
     let span = match pizza.state {
         PizzaState::Loading | PizzaState::Baking => {
             let from = pizza.exit.as_ref()?.from.max(now);

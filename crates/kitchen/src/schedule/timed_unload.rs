@@ -51,7 +51,7 @@ fn plan_timed_unload(kitchen: &Kitchen, pizza: &Pizza) -> Option<TimedUnload> {
         .devices
         .lane(slot)
         .filter(|lane| lane.busy.len() == 1 && lane.blocked.is_none() && !off_limits::is_off_limits(kitchen, slot))?;
-    let recipe = kitchen.recipes.get(&pizza.recipe)?;
+    let recipe = kitchen.recipes.for_pizza(pizza)?;
     let gripper = unload::unloader(kitchen, pizza, recipe)?;
     let robot =
         kitchen.devices.get(&gripper.device).filter(|robot| may_unload_on_timer(kitchen, robot, bake, recipe))?;

@@ -128,7 +128,7 @@ fn item_numbers_are_unique(k: &Kitchen) -> Result<(), String> {
         let mut numbers: Vec<u16> =
             order.pizzas.iter().map(|id| id.item).chain(order.changes.removed.keys().copied()).collect();
         numbers.sort_unstable();
-        if order.pizzas.is_empty() || !numbers.iter().copied().eq(0..numbers.len() as u16) {
+        if (order.pizzas.is_empty() && order.sides.is_empty()) || !numbers.iter().copied().eq(0..numbers.len() as u16) {
             return Err(format!(
                 "{} has {} pizzas, and has used the numbers {numbers:?}",
                 order.id,

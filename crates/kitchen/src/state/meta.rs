@@ -111,6 +111,9 @@ pub struct Meta {
     /// This cluster's identity and its claim to the devices. Since rules version 5.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub cluster: cluster::Cluster,
+    /// The last daily number. Since rules version 8.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub daily_count: crate::orders::numbering::DailyCount,
 }
 
 /// Copies a part's values to and from the metadata row. Only the code that loads and writes rows may use this trait.

@@ -26,6 +26,11 @@ impl Kitchen {
         devices::are_devices_silent(self)
     }
 
+    /// Returns the time until a device must be cleaned, which is 0 once it is due. None if it is clean, or needs no cleaning.
+    pub fn measure_until_cleaning(&self, device: &crate::Device) -> Option<Millis> {
+        devices::measure_until_cleaning(self, device)
+    }
+
     /// Returns the current incarnation, or the next one if a takeover is about to begin.
     pub fn incarnation(&self) -> u32 {
         leadership::incarnation(self)
@@ -126,7 +131,17 @@ impl Kitchen {
 
     /// Returns a quote for an order with these items, or None if a stage has no working device or a recipe is not on the menu.
     pub fn quote(&self, items: &[RecipeId], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
+        self.quote_items(&items.iter().cloned().map(Item::from).collect::<Vec<_>>(), priority, promise_ms)
+    }
+
+    /// Like `quote`, but with the times of each item's size.
+    pub fn quote_items(&self, items: &[Item], priority: i8, promise_ms: Option<Millis>) -> Option<Quote> {
         schedule::quote(self, items, priority, promise_ms)
+    }
+
+    /// Checks that this kitchen could take a recipe now.
+    pub fn check_recipe(&self, recipe: &Recipe) -> Result<(), Refusal> {
+        Ok(menu::check_recipe(self, recipe)?)
     }
 
     /// Returns the current throughput in thousandths of a pizza per hour. It is the average over the period from the oldest timestamp in

@@ -100,10 +100,13 @@ enum RowKey {
     Common,
     Hours,
     Original,
+    Draft,
+    Calendar,
+    Holding,
 }
 
 impl RowKey {
-    const ALL: [Self; 27] = [
+    const ALL: [Self; 30] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -131,6 +134,9 @@ impl RowKey {
         Self::Common,
         Self::Hours,
         Self::Original,
+        Self::Draft,
+        Self::Calendar,
+        Self::Holding,
     ];
 
     fn byte(self) -> u8 {
@@ -162,6 +168,9 @@ impl RowKey {
             Self::Common => b'C',
             Self::Hours => b'H',
             Self::Original => b'O',
+            Self::Draft => b'D',
+            Self::Calendar => b'N',
+            Self::Holding => b'K',
         }
     }
 }
@@ -240,6 +249,9 @@ macro_rules! each_table {
         $do!(Common, enrolment.common);
         $do!(Hours, hours);
         $do!(Original, originals);
+        $do!(Draft, drafts);
+        $do!(Calendar, numbering);
+        $do!(Holding, holding);
     };
 }
 
@@ -248,7 +260,7 @@ macro_rules! all_meta_parts {
     ($do:ident) => {
         $do!(
             clock, leadership, settings, orders, pizzas, attempts, learned, outlook, replan, status, incidents, holds,
-            audit, feed, webhooks
+            audit, feed, webhooks, numbering
         )
     };
 }
@@ -336,6 +348,8 @@ impl Kitchen {
 
     /// Rebuilds the derived indexes.
     fn derive(&mut self) {
+        self.recipes.derive();
+        self.orders.derive();
         for pizza in self.pizzas.keys().copied().collect::<Vec<_>>() {
             orders::index_pizza(self, pizza);
         }

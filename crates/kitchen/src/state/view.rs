@@ -148,6 +148,26 @@ impl Kitchen {
         self.recipes.get(id).filter(|recipe| !recipe.is_removed)
     }
 
+    /// Returns a recipe, even if it has been removed from the menu.
+    pub fn known_recipe(&self, id: &RecipeId) -> Option<&Recipe> {
+        self.recipes.get(id)
+    }
+
+    /// Returns a number that grows with each change of the recipes.
+    pub fn menu_revision(&self) -> u64 {
+        self.recipes.revision()
+    }
+
+    /// Returns the unit in which an ingredient is counted, if staff have named one.
+    pub fn unit_of(&self, id: &crate::ids::IngredientId) -> Option<&str> {
+        self.stock.get(id).map(|stock| stock.unit.as_str()).filter(|unit| !unit.is_empty())
+    }
+
+    /// Returns when the daily numbers start again, unless that is at midnight UTC by default.
+    pub fn business_day(&self) -> Option<&crate::BusinessDay> {
+        self.numbering.get(&0).and_then(|calendar| calendar.day.as_ref())
+    }
+
     /// Returns all recipes, including removed ones.
     pub fn known_recipes(&self) -> impl Iterator<Item = &Recipe> {
         self.recipes.values()

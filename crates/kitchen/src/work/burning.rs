@@ -73,7 +73,7 @@ fn earliest_start(kitchen: &Kitchen, id: AttemptId) -> Millis {
 /// Returns the earliest possible end of a bake, and the time at which the pizza burns. If `ended` is None, the planned end is used.
 pub(super) fn window_after(kitchen: &Kitchen, id: PizzaId, ended: Option<&Attempt>) -> (Millis, Millis) {
     let (now, pizza) = (kitchen.now(), kitchen.pizzas.get(&id));
-    let by_recipe = pizza.and_then(|p| kitchen.recipes.get(&p.recipe)).map_or(0, |recipe| recipe.window_ms);
+    let by_recipe = pizza.and_then(|p| kitchen.recipes.for_pizza(p)).map_or(0, |recipe| recipe.window_ms);
     if !kitchen.rules().starts_window_at_earliest_end() {
         return (now, now + by_recipe);
     }
@@ -111,7 +111,7 @@ pub(super) fn burn_deadline(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> 
 
 /// Returns true if no robot can take a baked pizza out before it burns.
 pub(crate) fn will_burn(kitchen: &Kitchen, pizza: &Pizza) -> bool {
-    let transfer_ms = kitchen.recipes.get(&pizza.recipe).map_or(0, |recipe| recipe.transfer_ms);
+    let transfer_ms = kitchen.recipes.for_pizza(pizza).map_or(0, |recipe| recipe.transfer_ms);
     let out_at = kitchen.now() + transfer_ms / 2;
     kitchen.rules().unloads_savable_pizzas_first() && pizza.burn_at.is_some_and(|burns_at| out_at > burns_at)
 }

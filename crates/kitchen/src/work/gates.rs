@@ -160,7 +160,7 @@ pub(super) fn handle_missing_verdict(kitchen: &mut Kitchen, id: PizzaId) {
     if is_rejected(pizza, gate.job) {
         return reject(kitchen, id, gate.job);
     }
-    let required = kitchen.recipes.get(&pizza.recipe).is_some_and(|r| gate_of(r, gate.job) == Gate::Required);
+    let required = kitchen.recipes.for_pizza(pizza).is_some_and(|r| gate_of(r, gate.job) == Gate::Required);
     if let Some(look) = kitchen.attempts.latest(id, gate.job).map(|a| a.id) {
         outcome::request_cancel(kitchen, look);
     }

@@ -36,6 +36,7 @@ pub(crate) fn build_start(kitchen: &Kitchen, job: Job, touches: Vec<Place>, para
 
 /// Opens an attempt: occupies its lanes and puts its instruction into the outbox.
 pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) -> AttemptId {
+    devices::note_use(kitchen, &start.device);
     let number = next_number(kitchen, pizza, start.job);
     let id = AttemptId { task: TaskId { pizza, job: start.job }, number };
     let max_ms = start.has_watchdog.then(|| watchdog_ms(kitchen, &start.device, start.job.action(), start.params.ms));

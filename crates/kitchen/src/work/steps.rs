@@ -34,7 +34,7 @@ fn after_prep(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
             orders::discard(kitchen, id, DiscardReason::Stale, true);
         }
         Outcome::Succeeded(_) => {
-            let recipe = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.get(&p.recipe));
+            let recipe = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.for_pizza(p));
             let stale_at = recipe.map(|recipe| attempt.ended_at(kitchen.now()) + recipe.stale_ms);
             if stale_at.is_some_and(|at| at <= kitchen.now()) {
                 return orders::discard(kitchen, id, DiscardReason::Stale, true);
@@ -252,7 +252,7 @@ fn after_finish(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
 
 /// Makes a pizza wait for the inspection `job`, if its recipe calls for that inspection.
 fn open_gate(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
-    let Some(recipe) = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.get(&p.recipe)) else { return };
+    let Some(recipe) = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.for_pizza(p)) else { return };
     if super::gates::gate_of(recipe, job) != Gate::None {
         kitchen.pizzas.open_gate(id, job, kitchen.now());
     }

@@ -39,6 +39,8 @@ impl Line {
             Question::JudgePizza { .. } => Decision::Good,
             Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,
             Question::NoOven(_) => Decision::GiveUp,
+            Question::HoldingLimit { .. } => Decision::HandOut,
+            Question::Cleaning { .. } => Decision::Cleaned,
             Question::RemoveFromCounter { pizza } => {
                 self.world.counter.retain(|p| p != pizza);
                 Decision::Resolved

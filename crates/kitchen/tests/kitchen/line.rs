@@ -56,6 +56,9 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
         params: Default::default(),
         price: None,
         bake_temp_c: None,
+        kind: Default::default(),
+        category: String::new(),
+        holding_ms: None,
         is_removed: false,
     }
 }

@@ -106,9 +106,6 @@ fn remake_is_refused_if_pizza_is_not_in_progress() {
         Refusal::UnknownPizza { .. } | Refusal::NothingToRemake { .. }
     ));
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
-    assert!(
-        matches!(refusal(&mut line, &first.to_string()), Refusal::NothingToRemake { state, .. } if state == "READY")
-    );
     line.request(Command::CollectOrder { order: line.orders[0].clone() });
     assert!(
         matches!(refusal(&mut line, &first.to_string()), Refusal::NothingToRemake { state, .. } if state == "COLLECTED")

@@ -1,6 +1,7 @@
-//! Turns the bytes of a user's file into text, whichever editor or spreadsheet saved it.
+//! Reads a user's file as text, and refuses a spreadsheet.
 
-use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+use brigade_types::encoding::decode;
+pub(super) use brigade_types::encoding::unify_lines;
 
 use crate::BadPlan;
 
@@ -12,13 +13,6 @@ pub fn decode_text(bytes: &[u8]) -> Result<(String, Option<String>), BadPlan> {
     if SPREADSHEETS.iter().any(|start| bytes.starts_with(start)) {
         return Err(BadPlan("the file is a spreadsheet or an archive: save it as CSV".to_owned()));
     }
-    let is_assumed = Encoding::for_bom(bytes).is_none() && std::str::from_utf8(bytes).is_err();
-    // `decode` prefers the encoding that a byte-order mark names.
-    let (text, ..) = if is_assumed { WINDOWS_1252 } else { UTF_8 }.decode(bytes);
-    let note = is_assumed.then(|| "The file is not UTF-8, so it was read as Windows-1252.".to_owned());
-    Ok((unify_lines(&text), note))
-}
-
-pub(super) fn unify_lines(text: &str) -> String {
-    text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
+    let (text, is_assumed) = decode(bytes);
+    Ok((text, is_assumed.then(|| "The file is not UTF-8, so it was read as Windows-1252.".to_owned())))
 }

@@ -24,7 +24,7 @@ const PIZZAS_MAX: usize = 5_000_000;
 pub fn read(table: &Table, menu: &[Recipe], options: &Options) -> Result<OrderFile, BadPlan> {
     table.check_header()?;
     let mut notes = vec![table.describe_columns()];
-    let sales = read_sales(table, &options.ignored, &mut notes)?;
+    let sales = read_sales(table, options, &mut notes)?;
     check_sales(&sales)?;
     let (times, clock) = match sales.iter().any(|sale| !sale.date.is_empty()) {
         true => (place_on_dates(&sales, options, &mut notes)?, Clock::Dated { day_start_ms: 0 }),

@@ -65,6 +65,8 @@ pub struct Options {
     pub date_order: Option<DateOrder>,
     /// Dishes and categories to leave out.
     pub ignored: Vec<String>,
+    /// Names of the menu's sides. They are left out too, but need not occur in the export.
+    pub sides: Vec<String>,
     /// Zone to which times with a UTC offset are converted. If None, all times are taken as written.
     pub zone: Option<TimeZone>,
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::BadPlan;
 use crate::words::count;
 
+use super::Options;
 use super::blame_line;
 use super::columns::Role;
 use super::dishes::{clean_name, fold_name};
@@ -32,6 +33,7 @@ struct Reader<'a> {
     table: &'a Table<'a>,
     /// Dishes and categories to leave out, after `fold_name`.
     ignored: BTreeSet<String>,
+    sides: BTreeSet<String>,
     /// Entries of `ignored` that matched a row.
     matched: BTreeSet<String>,
     /// Order, date and time of the last row that had a time.
@@ -41,9 +43,15 @@ struct Reader<'a> {
 }
 
 /// Returns the sales, and adds a note for each kind of row that was left out.
-pub fn read_sales(table: &Table, ignored: &[String], notes: &mut Vec<String>) -> Result<Vec<Sale>, BadPlan> {
+pub fn read_sales(
+    table: &Table,
+    Options { ignored, sides, .. }: &Options,
+    notes: &mut Vec<String>,
+) -> Result<Vec<Sale>, BadPlan> {
     let folded = ignored.iter().map(|name| fold_name(name)).collect();
-    let mut reader = Reader { table, ignored: folded, matched: BTreeSet::new(), last: None, skipped: BTreeMap::new() };
+    let sides = sides.iter().map(|name| fold_name(name)).collect();
+    let mut reader =
+        Reader { table, ignored: folded, sides, matched: BTreeSet::new(), last: None, skipped: BTreeMap::new() };
     let read = |row: Row| reader.read_row(&row).map_err(blame_line(row.line)).transpose();
     let sales = table.list_rows().filter_map(read).collect::<Result<_, _>>()?;
     if let Some(name) = ignored.iter().find(|name| !reader.matched.contains(&fold_name(name))) {
@@ -65,6 +73,9 @@ impl Reader<'_> {
         let cell = |role| table.read_cell(row, role);
         if self.is_ignored([cell(Role::Dish), cell(Role::Category)]) {
             return self.skip(row, "because of --ignore");
+        }
+        if !self.sides.is_empty() && self.sides.contains(&fold_name(cell(Role::Dish))) {
+            return self.skip(row, "with a side of the menu");
         }
         let quantity = if table.has_column(Role::Quantity) { parse_quantity(cell(Role::Quantity))? } else { 1 };
         if quantity <= 0 || self.is_cancelled(row) {

@@ -106,6 +106,7 @@ fn options_name_columns_date_order_zone_and_ignored_rows() {
         columns: "date=wann,dish=Was".parse().unwrap(),
         date_order: Some(DateOrder::Dmy),
         ignored: vec!["drinks".into()],
+        sides: vec!["Water".into()],
         zone: Some(TimeZone::get("America/Chicago").unwrap()),
     };
     let described = parse_with(text, &options).unwrap().describe();

@@ -65,15 +65,22 @@ impl Choice {
 
 impl fmt::Display for Choice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.describe(self.id.as_str()))
+    }
+}
+
+impl Choice {
+    /// Returns a text such as `2 x Olives (left half)`, in which the option is called `name`.
+    pub fn describe(&self, name: &str) -> String {
         let part = match self.part {
             Part::Whole => "",
             Part::Left => " (left half)",
             Part::Right => " (right half)",
         };
         match self.quantity.halves {
-            0 => write!(f, "no {}{part}", self.id),
-            2 => write!(f, "{}{part}", self.id),
-            _ => write!(f, "{} x {}{part}", self.quantity, self.id),
+            0 => format!("no {name}{part}"),
+            2 => format!("{name}{part}"),
+            _ => format!("{} x {name}{part}", self.quantity),
         }
     }
 }

@@ -11,6 +11,7 @@ use crate::Flaw;
 use crate::ids::{BadId, OptionId, RecipeId};
 
 pub use choice::{Choice, Part, QUANTITY_MAX, Quantity};
+pub use format::{read_items, read_optional_items};
 
 /// Maximum number of options per item. This limit and `NOTE_BYTES_MAX` ensure that an instruction never exceeds 4,096 bytes, the most that
 /// devices accept.

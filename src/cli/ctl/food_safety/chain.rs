@@ -49,9 +49,9 @@ impl Checked {
             let (_, previous) = body.rsplit_once(',')?;
             let (format, rest) = line.split_once(',')?;
             let number = rest.split_once(',')?.0.parse::<u64>().ok()?;
-            matches!(format, "1" | "2").then_some((body, previous, hash, number))
+            matches!(format, "1" | "2" | "3").then_some((body, previous, hash, number))
         };
-        let (body, previous, hash, number) = parts().ok_or("not a record in format 1 or 2")?;
+        let (body, previous, hash, number) = parts().ok_or("not a record in format 1, 2 or 3")?;
         if sha256(body) != hash {
             return Err(format!("record {number} was changed: its hash does not match its text"));
         }
@@ -119,7 +119,7 @@ mod tests {
         assert!(because(&|lines| lines.swap(2, 3)).contains("removed or moved"));
         assert!(because(&|lines| lines.push(lines[5].clone())).contains("removed or moved"));
         assert!(because(&|lines| drop(lines.remove(0))).contains("header"));
-        assert!(because(&|lines| lines[2] = "nonsense".to_owned()).contains("not a record in format 1 or 2"));
+        assert!(because(&|lines| lines[2] = "nonsense".to_owned()).contains("not a record in format 1, 2 or 3"));
     }
 
     #[test]

@@ -53,7 +53,7 @@ impl Recording {
     /// Returns the day to replay, or None for all days. With `--serve`, the default is last Friday or, failing that, the latest day with
     /// orders.
     pub fn choose_day(&self, args: &Args) -> Result<Option<Date>> {
-        let count_pizzas = |(day, orders): (&Date, &Vec<Order>)| (*day, orders.iter().map(|o| o.items.len()).sum());
+        let count_pizzas = |(day, orders): (&Date, &Vec<Order>)| (*day, orders.iter().map(|o| o.count_pizzas()).sum());
         let find = |day: Day| day.find(self.days.iter().map(count_pizzas), self.calendar.today());
         let latest: Vec<Date> = self.list_days().take(7).map(|(day, _)| day).collect();
         let Some(day) = args.day else {

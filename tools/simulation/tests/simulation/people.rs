@@ -182,6 +182,8 @@ impl Simulation {
                 self.seen.count("overdue orders decided");
                 if self.chance.happens(7_000) { Decision::Retry } else { Decision::GiveUp }
             }
+            Question::HoldingLimit { .. } => Decision::HandOut,
+            Question::Cleaning { .. } => Decision::Cleaned,
             Question::NoOven(_) => {
                 self.seen.count("stranded orders decided");
                 if self.chance.happens(7_000) { Decision::Resolved } else { Decision::GiveUp }

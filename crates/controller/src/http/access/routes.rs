@@ -78,7 +78,7 @@ pub const OPEN: [Rule; 8] = [
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 87] = [
+pub const RULES: [Rule; 95] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -99,6 +99,7 @@ pub const RULES: [Rule; 87] = [
     ("GET", "/v1/pizzas/{id}/label", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}/explanation", READ_ORDERS),
     ("POST", "/v1/pizzas/{id}/remake", OPERATE),
+    ("POST", "/v1/pizzas/{id}/write-off", OPERATE),
     ("GET", "/v1/devices", READ_KITCHEN),
     ("GET", "/v1/devices/{id}", READ_KITCHEN),
     ("GET", "/v1/devices/{id}/explanation", READ_KITCHEN),
@@ -110,6 +111,7 @@ pub const RULES: [Rule; 87] = [
     ("POST", "/v1/devices/{id}/release", OPERATE),
     ("POST", "/v1/devices/{id}/retire", OPERATE),
     ("POST", "/v1/devices/{id}/heat-off", OPERATE),
+    ("POST", "/v1/devices/{id}/cleaning", OPERATE),
     ("DELETE", "/v1/devices/{id}/pairing", ADMIN_ONLY),
     ("GET", "/v1/kitchen", READ_ORDERS),
     ("GET", "/v1/headline", READ_KITCHEN),
@@ -131,7 +133,13 @@ pub const RULES: [Rule; 87] = [
     ("GET", "/v1/menu", READ_ORDERS),
     ("POST", "/v1/menu/sold-out", OPERATE),
     ("POST", "/v1/menu/available", OPERATE),
+    ("GET", "/v1/menu/document", READ_KITCHEN),
+    ("PUT", "/v1/menu/document", ADMIN_ONLY),
+    ("POST", "/v1/menu/previews", ADMIN_ONLY),
+    ("POST", "/v1/menu/import-previews", ADMIN_ONLY),
+    ("GET", "/v1/menu/export", READ_KITCHEN),
     ("GET", "/v1/ingredients", READ_KITCHEN),
+    ("POST", "/v1/ingredients/counts", OPERATE),
     ("POST", "/v1/ingredients/{id}/count", OPERATE),
     ("DELETE", "/v1/ingredients/{id}/count", OPERATE),
     ("POST", "/v1/ingredients/{id}/deliveries", OPERATE),

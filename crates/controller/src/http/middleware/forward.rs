@@ -26,6 +26,8 @@ use crate::http::state::peers::url_at;
 
 /// Maximum size of a request body, in bytes.
 pub const BODY_BYTES_MAX: usize = 1 << 20;
+/// The routes that take a whole menu, and so a larger body. Only admins get this far.
+const MENU_UPLOADS: [&str; 3] = ["/v1/menu/document", "/v1/menu/previews", "/v1/menu/import-previews"];
 
 /// Maximum size of a body that can be read without a permit, in bytes. Larger bodies must wait for one of `LARGE_BODIES_MAX` permits.
 /// Without this limit, a thousand clients that never finish sending their bodies could take up a gigabyte of memory.
@@ -54,7 +56,7 @@ pub async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
 
 async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
-    let (body, _held) = read_body(api, &parts.headers, body).await?;
+    let (body, _held) = read_body(api, &parts, body).await?;
     let limit = Instant::now() + LEADER_WAIT;
     let mut status = api.node().watch_status();
     loop {
@@ -123,12 +125,11 @@ async fn relay_response(answer: reqwest::Response) -> Result<Response, Problem> 
 }
 
 /// Reads the body. For a large body, also returns a permit, which must be held as long as the body is in memory.
-async fn read_body(
-    api: &Api,
-    headers: &HeaderMap,
-    body: Body,
-) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Problem> {
-    let declared = headers.get(CONTENT_LENGTH).and_then(|v| v.to_str().ok()).and_then(|v| v.parse::<usize>().ok());
+async fn read_body(api: &Api, parts: &Parts, body: Body) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Problem> {
+    let bytes_max =
+        if MENU_UPLOADS.contains(&parts.uri.path()) { brigade_menu::FILE_BYTES_MAX } else { BODY_BYTES_MAX };
+    let declared =
+        parts.headers.get(CONTENT_LENGTH).and_then(|v| v.to_str().ok()).and_then(|v| v.parse::<usize>().ok());
     let (declared, mut chunks) = (declared.unwrap_or(0), body.into_data_stream());
     // Allocate memory only for the bytes received, not for the declared length.
     let (mut bytes, mut permit) = (Vec::new(), None);
@@ -136,10 +137,10 @@ async fn read_body(
         let chunk =
             chunk.map_err(|e| Problem::new(Kind::MalformedJson, format!("the request body is incomplete: {e}")))?;
         // The declared length is checked too, so that an oversized body is refused before it waits for a permit.
-        if declared.max(bytes.len() + chunk.len()) > BODY_BYTES_MAX {
+        if declared.max(bytes.len() + chunk.len()) > bytes_max {
             drop(timeout(DRAIN_TIMEOUT, drain(chunks)).await);
-            let detail = format!("the body is larger than {BODY_BYTES_MAX} bytes: send a smaller one");
-            return Err(Problem::new(Kind::TooLarge, detail).with("bytes_max", BODY_BYTES_MAX));
+            let detail = format!("the body is larger than {bytes_max} bytes: send a smaller one");
+            return Err(Problem::new(Kind::TooLarge, detail).with("bytes_max", bytes_max));
         }
         if permit.is_none() && bytes.len() + chunk.len() > SMALL_BODY_BYTES {
             permit = Some(acquire_large_body_permit(api).await?);

@@ -143,3 +143,30 @@ async fn direct(
     let seen = api.read_now(|kitchen, now| kitchen.device(&id).map(|d| DeviceView::of(d, kitchen, now)));
     seen.or(|| Problem::new(Kind::UnknownDevice, format!("device {id} no longer exists")))
 }
+
+/// `POST /v1/devices/{id}/cleaning`: records that a person has cleaned a device, whether or not that was due.
+///
+/// The device's time in use starts again, and the cleaning gets a food-safety record.
+#[utoipa::path(
+    post,
+    path = "/v1/devices/{id}/cleaning",
+    operation_id = "confirm_cleaning",
+    tag = "devices",
+    params(("id" = IdText, Path, description = "Device ID.")),
+    request_body = Option<Word>,
+    responses((status = 200, body = DeviceView)),
+    extensions(("x-problems" = json!([Kind::UnknownDevice, Kind::RulesTooOld]))),
+)]
+pub async fn confirm_cleaning(
+    State(api): State<Api>,
+    requester: Requester,
+    Id(id): Id<DeviceId>,
+    MaybeJson(said): MaybeJson<Word>,
+) -> Result<Answer<DeviceView>, Problem> {
+    let asked = requester.audit_context(&said)?;
+    let command =
+        Command::ConfirmCleaning { device: id.clone(), actor: asked.actor.clone(), reason: asked.reason.clone() };
+    api.write(asked, command).await?;
+    let read = api.read_now(|kitchen, now| kitchen.device(&id).map(|device| DeviceView::of(device, kitchen, now)));
+    read.or(|| Refusal::UnknownDevice { device: id.clone() }.into())
+}

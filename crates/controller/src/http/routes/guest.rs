@@ -5,7 +5,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 
-use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus};
+use brigade_kitchen::{ArchivedOrder, Kitchen, Millis, Order, OrderId, OrderStatus, incident};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_protocol::exchange::Step;
@@ -13,7 +13,6 @@ use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Signer, St
 
 use super::orders::unknown;
 use crate::forecasts::find_step;
-use crate::headline::question::name_recipe;
 use crate::http::access::{Caller, Mode};
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Id, Query};
@@ -22,6 +21,7 @@ use crate::http::state::Api;
 use crate::http::state::observation::cut_off;
 use crate::http::state::peers;
 use crate::http::views::time::rfc3339;
+use crate::names::{find_number, name_recipe};
 
 /// `GET /v1/orders/{id}/guest-link`: returns a link that lets the guest track this order.
 ///
@@ -123,10 +123,10 @@ fn expect(api: &Api, order: &Order, kitchen: &Kitchen, now: Millis) -> Option<St
 fn view(order: &Order, kitchen: &Kitchen) -> GuestView {
     GuestView {
         kitchen: String::new(),
-        display_number: order.ticket.display_number.clone(),
+        display_number: find_number(&incident::Subject::of(order, None)).unwrap_or_default(),
         stage: find_stage(order, kitchen),
         failure: None,
-        pizzas: order.items.iter().map(|item| name_recipe(&item.recipe, kitchen)).collect(),
+        pizzas: order.list_items().iter().map(|item| name_recipe(&item.recipe, kitchen)).collect(),
         expected_at: None,
         replicas: Vec::new(),
     }

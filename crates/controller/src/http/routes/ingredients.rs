@@ -2,8 +2,9 @@
 
 use axum::extract::State;
 
-use brigade_api::kitchen::stock::{CountBody, DeliveryBody};
+use brigade_api::kitchen::stock::{CountBody, CountsBody, DeliveryBody, IngredientCount};
 use brigade_kitchen::ids::IngredientId;
+use brigade_kitchen::menu::{Count, MenuEdit, Outlook};
 use brigade_kitchen::{AuditContext, Command, Kitchen, MenuChange};
 use brigade_protocol::Id as IdText;
 
@@ -14,6 +15,9 @@ use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::Items;
 use crate::http::views::menu::IngredientView;
+
+/// Maximum number of counts in one request, so that they fit in a log entry.
+const COUNTS_MAX: usize = 400;
 
 type StockAnswer = Result<Answer<Items<IngredientView>>, Problem>;
 
@@ -51,6 +55,30 @@ pub async fn count(
 ) -> StockAnswer {
     let asked = requester.audit_context(&Word { actor: body.actor, reason: body.reason })?;
     change_stock(&api, asked, MenuChange::CountStock { ingredient, level: body.level, low: body.low }).await
+}
+
+/// `POST /v1/ingredients/counts`: sets the stock levels of several ingredients. If one count is refused, nothing changes.
+#[utoipa::path(
+    post,
+    path = "/v1/ingredients/counts",
+    operation_id = "count_ingredients",
+    tag = "menu",
+    request_body = CountsBody,
+    responses((status = 200, body = Items<IngredientView>)),
+    extensions(("x-problems" = json!([Kind::NotOnMenu, Kind::RulesTooOld]))),
+)]
+pub async fn count_all(State(api): State<Api>, requester: Requester, Json(body): Json<CountsBody>) -> StockAnswer {
+    if body.counts.len() > COUNTS_MAX {
+        return Err(Problem::new(Kind::Invalid, format!("counts is too long: send at most {COUNTS_MAX} at a time")));
+    }
+    let counts = body.counts.into_iter().map(|(ingredient, IngredientCount { level, low, unit })| Count {
+        ingredient,
+        level,
+        low,
+        unit,
+    });
+    api.write(requester.context_from_headers()?, Command::EditMenu(MenuEdit::Count(counts.collect()))).await?;
+    Ok(api.read_now(|kitchen, _| list_stock(kitchen)))
 }
 
 /// `DELETE /v1/ingredients/{id}/count`: stops tracking an ingredient's stock.
@@ -94,5 +122,9 @@ async fn change_stock(api: &Api, asked: AuditContext, change: MenuChange) -> Sto
 }
 
 fn list_stock(kitchen: &Kitchen) -> Items<IngredientView> {
-    Items { items: kitchen.forecast_stock().into_iter().map(IngredientView::of).collect() }
+    let describe = |outlook: Outlook| IngredientView {
+        unit: kitchen.unit_of(&outlook.id).unwrap_or_default().to_owned(),
+        ..IngredientView::of(outlook)
+    };
+    Items { items: kitchen.forecast_stock().into_iter().map(describe).collect() }
 }

@@ -15,6 +15,7 @@ use crate::http::access::Caller;
 use crate::http::extract::{Consistency, Id, PizzaPath, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
+use crate::names::{describe_extras, name_order, name_recipe};
 
 /// Labels are rendered one at a time, so that a flood of requests can't starve the leader of CPU time.
 static DRAWING: Semaphore = Semaphore::const_new(1);
@@ -95,13 +96,12 @@ async fn find_label(
 fn build_label(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -> Option<Label> {
     let (item, ticket) = (pizza.item(), order.ticket.clone());
     let position = order.pizzas.iter().position(|id| *id == pizza.id)?;
-    let title = kitchen.recipe(&item.recipe).map(|recipe| recipe.title.clone()).filter(|title| !title.is_empty());
     Some(Label {
-        number: if ticket.display_number.is_empty() { order.id.to_string() } else { ticket.display_number },
+        number: name_order(order),
         guest_name: ticket.guest_name,
         position: format!("{} of {}", position + 1, order.pizzas.len()),
-        dish: title.unwrap_or_else(|| item.recipe.to_string()),
-        extras: item.describe_extras(),
+        dish: name_recipe(&item.recipe, kitchen),
+        extras: describe_extras(&item, kitchen),
         notes: vec![item.note, order.note.clone()],
         allergens: pizza.allergens.iter().map(ToString::to_string).collect(),
         code: format!("{}/{}", order.id, pizza.id),

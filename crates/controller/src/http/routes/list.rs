@@ -209,7 +209,7 @@ impl Found {
         let is_it =
             |a: &ArchivedOrder| a.order.number == number && filter.matches(&a.order) && caller.may_see(&a.order);
         if let Some(archived) = api.archived(&id)?.filter(is_it) {
-            self.orders.insert(number, OrderView::archived(&archived));
+            self.orders.insert(number, api.describe_closed(&archived));
         }
         Ok(())
     }

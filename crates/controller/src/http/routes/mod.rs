@@ -26,6 +26,7 @@ mod labels;
 mod list;
 mod logs;
 mod menu;
+mod menu_document;
 mod metrics;
 mod order_changes;
 mod orders;
@@ -59,6 +60,7 @@ fn routes() -> OpenApiRouter<Api> {
         .merge(kitchen_routes())
         .merge(operator_routes())
         .merge(enrolment::routes())
+        .merge(menu_document::routes())
         .routes(routes!(page::index))
         .routes(routes!(health::livez))
         .routes(routes!(health::readyz))
@@ -81,6 +83,7 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(pizzas::show))
         .routes(routes!(labels::show))
         .routes(routes!(pizzas::remake))
+        .routes(routes!(pizzas::write_off))
         .routes(routes!(quotes::explain_pizza))
         .routes(routes!(quotes::quote))
 }
@@ -98,6 +101,7 @@ fn device_routes() -> OpenApiRouter<Api> {
         .routes(routes!(devices::release))
         .routes(routes!(devices::retire))
         .routes(routes!(devices::heat_off))
+        .routes(routes!(devices::confirm_cleaning))
 }
 
 fn kitchen_routes() -> OpenApiRouter<Api> {
@@ -118,6 +122,7 @@ fn kitchen_routes() -> OpenApiRouter<Api> {
         .routes(routes!(menu::mark_sold_out))
         .routes(routes!(menu::mark_available))
         .routes(routes!(ingredients::list))
+        .routes(routes!(ingredients::count_all))
         .routes(routes!(ingredients::count, ingredients::forget))
         .routes(routes!(ingredients::deliver))
 }

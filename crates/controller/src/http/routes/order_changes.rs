@@ -130,5 +130,5 @@ async fn change(
     change: OrderChange,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(asked, Command::ChangeOrder { order: id.clone(), change }).await?;
-    api.find_order_on_replica(&id, OrderView::open, OrderView::archived).await
+    api.find_order_on_replica(&id, OrderView::open, |closed| api.describe_closed(closed)).await
 }

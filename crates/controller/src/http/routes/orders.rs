@@ -7,6 +7,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
+use brigade_kitchen::item::read_items;
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
 use brigade_kitchen::{
@@ -105,7 +106,7 @@ pub async fn place(
     let open = |order: &Order, kitchen: &Kitchen, now| {
         OrderView::with_forecast(order, kitchen, now, api.0.forecasts.get(order, kitchen, now))
     };
-    let mut answer = api.find_order_on_replica(&id, open, OrderView::archived).await?;
+    let mut answer = api.find_order_on_replica(&id, open, |closed| api.describe_closed(closed)).await?;
     answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
     let mut response = answer.into_response();
     if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
@@ -180,7 +181,7 @@ pub async fn show(
     let open = |order: &Order, kitchen: &Kitchen, now| {
         OrderView::with_forecast(order, kitchen, now, Forecast::compute(order, kitchen))
     };
-    api.find(&caller, query.consistency, &id, open, OrderView::archived).await
+    api.find(&caller, query.consistency, &id, open, |closed| api.describe_closed(closed)).await
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.
@@ -231,7 +232,7 @@ pub async fn cancel(
     let reason = if asked.reason.is_empty() { format!("cancelled by {}", asked.actor) } else { asked.reason.clone() };
     api.write(asked, Command::CancelOrder { order: id.clone(), reason }).await?;
     // Check access again. If the order did not exist at the first check, another shop may have placed one with this ID since then.
-    let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| OrderView::archived(archived));
+    let closed = |archived: &ArchivedOrder| caller.may_see(&archived.order).then(|| api.describe_closed(archived));
     api.find_order_on_replica(&id, |_, _, _| None, closed).await?.or(|| unknown(&id))
 }
 
@@ -253,7 +254,7 @@ pub async fn collect(
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<Answer<OrderView>, Problem> {
     api.write(requester.audit_context(&said)?, Command::CollectOrder { order: id.clone() }).await?;
-    api.find_order_on_replica(&id, OrderView::open, OrderView::archived).await
+    api.find_order_on_replica(&id, OrderView::open, |closed| api.describe_closed(closed)).await
 }
 
 impl Api {
@@ -301,6 +302,11 @@ impl Api {
         let detail = "free up space on the leader's disk. The kitchen finishes accepted orders, but refuses new ones while the disk is nearly full";
         let problem = Problem::new(Kind::StorageLow, detail).retry_after(30);
         Err(problem.with("free_bytes", space.free_bytes).with("free_min_bytes", space.free_min_bytes))
+    }
+
+    /// Builds the view of a closed order. The caller must not hold the kitchen's lock.
+    pub(in crate::http) fn describe_closed(&self, archived: &ArchivedOrder) -> OrderView {
+        self.node().with_kitchen(|kitchen| OrderView::archived(archived).with_lines(&archived.order, kitchen))
     }
 
     /// Returns an order from the archive.

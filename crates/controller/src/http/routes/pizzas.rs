@@ -1,10 +1,10 @@
-//! Handlers for looking up a pizza (open, packed or discarded) and for requesting a manual remake.
+//! Handlers for looking up a pizza (open, packed or discarded) and for remaking or writing one off.
 
 use axum::extract::State;
 
 use brigade_api::kitchen::placing::RemakeBody;
 use brigade_kitchen::order::archive_number_key;
-use brigade_kitchen::{ArchivedOrder, Command, Kitchen, Millis, Order, OrderId, PizzaId};
+use brigade_kitchen::{ArchivedOrder, AuditContext, Command, Kitchen, Millis, Order, OrderId, PizzaId};
 
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
@@ -12,6 +12,7 @@ use crate::http::extract::{Id, Json, PizzaPath, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
+use crate::http::views::order::OrderView;
 use crate::http::views::pizza::PizzaView;
 
 /// `GET /v1/pizzas/{id}`: returns one pizza, including its location, remaining baking time and time until it burns.
@@ -41,7 +42,8 @@ pub async fn show(
 
 /// `POST /v1/pizzas/{id}/remake`: discards a bad pizza and remakes it.
 ///
-/// Returns the replacement pizza. The replacement has a new ID, so retrying the request does not make a second one.
+/// Returns the replacement pizza. The replacement has a new ID, so retrying the request does not make a second one. A READY
+/// order is in progress again until the replacement is packed.
 #[utoipa::path(
     post,
     path = "/v1/pizzas/{id}/remake",
@@ -50,7 +52,7 @@ pub async fn show(
     params(PizzaPath),
     request_body = RemakeBody,
     responses((status = 200, body = PizzaView, description = "The replacement pizza.")),
-    extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::TimeLimit, Kind::Storage]))),
+    extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::OrderState, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub async fn remake(
     State(api): State<Api>,
@@ -58,13 +60,7 @@ pub async fn remake(
     Id(id): Id<PizzaId>,
     Json(body): Json<RemakeBody>,
 ) -> Result<Answer<PizzaView>, Problem> {
-    if body.actor.trim().is_empty() || body.reason.trim().is_empty() {
-        return Err(Problem::new(
-            Kind::Invalid,
-            "actor and reason must not be empty: they are recorded with the remake",
-        ));
-    }
-    let asked = requester.audit_context(&Word { actor: Some(body.actor), reason: Some(body.reason) })?;
+    let asked = sign_rejection(&requester, body)?;
     let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
     api.write(asked, Command::RemakePizza { pizza: id, actor, reason }).await?;
     let seen = api.read_now(|kitchen, now| find_current(id, kitchen, now));
@@ -78,6 +74,43 @@ pub async fn remake(
         pizzas.iter().find(|p| p.id.item == id.item).map(|p| PizzaView::of(p, now))
     });
     seen.map(|_| closed).or(|| unknown(id))
+}
+
+/// `POST /v1/pizzas/{id}/write-off`: discards a bad pizza, and removes its item from the order.
+///
+/// An order fails if no item is left. The request is safe to repeat.
+#[utoipa::path(
+    post,
+    path = "/v1/pizzas/{id}/write-off",
+    operation_id = "write_off_pizza",
+    tag = "people",
+    params(PizzaPath),
+    request_body = RemakeBody,
+    responses((status = 200, body = OrderView, description = "The order without the pizza.")),
+    extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::NothingToRemake, Kind::OrderState, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage]))),
+)]
+pub async fn write_off(
+    State(api): State<Api>,
+    caller: Caller,
+    requester: Requester,
+    Id(id): Id<PizzaId>,
+    Json(body): Json<RemakeBody>,
+) -> Result<Answer<OrderView>, Problem> {
+    let asked = sign_rejection(&requester, body)?;
+    let (actor, reason) = (asked.actor.clone(), asked.reason.clone());
+    api.write(asked, Command::WriteOffPizza { pizza: id, actor, reason }).await?;
+    let order = find_order_id(&api, &caller, id).await?;
+    api.find_order_on_replica(&order, OrderView::open, |closed| api.describe_closed(closed)).await
+}
+
+fn sign_rejection(requester: &Requester, body: RemakeBody) -> Result<AuditContext, Problem> {
+    if body.actor.trim().is_empty() || body.reason.trim().is_empty() {
+        return Err(Problem::new(
+            Kind::Invalid,
+            "actor and reason must not be empty: they are recorded with the remake",
+        ));
+    }
+    requester.audit_context(&Word { actor: Some(body.actor), reason: Some(body.reason) })
 }
 
 /// Returns the current pizza for the item that `id` belongs to, if the order is open.

@@ -53,7 +53,7 @@ fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteVi
     kitchen.check_hours(body.ready_at.map(|time| time.0), wall_ms())?;
     due_in_ms.map_or(Ok(()), |ms| kitchen.check_room(&body.items, now + ms, None))?;
     let promise_ms = due_in_ms.or(body.promise_ms).unwrap_or(kitchen.settings().promise_ms);
-    let quote = kitchen.quote(&brigade_kitchen::item::list_recipes(&body.items), body.priority, Some(promise_ms));
+    let quote = kitchen.quote_items(&body.items, body.priority, Some(promise_ms));
     let is_far = due_in_ms.is_some_and(|ms| !needs_working_kitchen(ms, kitchen.is_open_at(wall_ms())));
     let quote = quote.or_else(|| is_far.then(|| estimate_by_recipes(&body.items, kitchen))).ok_or_else(|| {
         let detail = format!("the kitchen is {}: see /v1/kitchen", kitchen.status().text());

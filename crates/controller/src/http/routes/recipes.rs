@@ -1,9 +1,11 @@
 //! Handlers for recipes and kitchen settings. A PUT request replaces the whole recipe or all settings.
 
-use axum::extract::State;
+use axum::extract::{Request, State};
 
+use brigade_kitchen::dish::complete_side;
 use brigade_kitchen::{AuditContext, Command, RecipeId, Reply};
 use brigade_protocol::Id as IdText;
+use brigade_web::extract;
 
 use super::changes::changes;
 use crate::http::answer::Answer;
@@ -50,7 +52,7 @@ pub async fn show(
 /// `PUT /v1/recipes/{id}`: creates a recipe, or replaces it completely.
 ///
 /// Steps that are already in progress continue with the old version of the recipe. All later steps use the new version, even for pizzas
-/// that have already been started.
+/// that have already been started. The response lists likely mistakes as `warnings`.
 #[utoipa::path(
     put,
     path = "/v1/recipes/{id}",
@@ -68,16 +70,25 @@ pub async fn put(
     State(api): State<Api>,
     requester: Requester,
     Id(id): Id<RecipeId>,
-    Json(body): Json<RecipeBody>,
+    request: Request,
 ) -> Result<Answer<RecipeView>, Problem> {
+    let (headers, bytes) = extract::body(request, &()).await?;
+    let body: RecipeBody = extract::parse_edited_json(&headers, &bytes, |fields| {
+        let count = fields.len();
+        complete_side(id.as_str(), fields);
+        // A client may send back the response to its last request.
+        fields.remove("warnings").is_some() || fields.len() != count
+    })?;
     let recipe = body.named(id.clone());
     recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
-    let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).map(RecipeView::of));
-    let is_new = before.is_none();
-    let change = before.map_or("new".to_owned(), |before| changes(&before, &RecipeView::of(&recipe), &["version"]));
+    let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).cloned());
+    let (is_new, warnings) = (before.is_none(), brigade_menu::list_warnings(before.as_ref(), &recipe));
+    let describe = |before| changes(&RecipeView::of(&before), &RecipeView::of(&recipe), &["version"]);
+    let change = before.map_or("new".to_owned(), describe);
     let reply =
         api.write(AuditContext { change, ..requester.context_from_headers()? }, Command::PutRecipe { recipe }).await?;
     let mut answer = api.read_now(|kitchen, _| kitchen.recipe(&id).map(RecipeView::of)).or(|| no_such(&id))?;
+    answer.body.warnings = warnings;
     if reply != Reply::Unchanged && is_new {
         answer.status = axum::http::StatusCode::CREATED;
     }

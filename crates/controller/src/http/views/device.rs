@@ -40,6 +40,7 @@ impl DeviceView {
             conveyor: device.facts.conveyor.map(ConveyorView::of),
             boot: device.boot.map(|boot| format!("{boot:016x}")),
             fence: device.fence.0,
+            cleaning_due_in_ms: kitchen.measure_until_cleaning(device),
             failures_recent: device.failures.len(),
             failures_total: device.failures_total,
             successes_total: device.successes_total,

@@ -66,6 +66,7 @@ impl IncidentView {
             | Question::ObeysAnotherController { device, .. }
             | Question::PizzaFell { device }
             | Question::ColdOven { device }
+            | Question::Cleaning { device, .. }
             | Question::EmergencyStop { device, .. } => self.device = Some(device.to_string()),
             Question::DevicesUncontrolled { devices, .. } => {
                 self.devices = devices.iter().map(ToString::to_string).collect()
@@ -74,7 +75,9 @@ impl IncidentView {
                 self.ingredient = Some(refill.ingredient.to_string());
                 self.device = refill.device.as_ref().map(ToString::to_string);
             }
-            Question::OrderOverdue { order } => self.order = Some(order.to_string()),
+            Question::OrderOverdue { order } | Question::HoldingLimit { order, .. } => {
+                self.order = Some(order.to_string())
+            }
             Question::NoOven(Stranded { recipe, cause, orders }) => {
                 (self.recipe, self.orders) =
                     (Some(recipe.to_string()), orders.iter().map(ToString::to_string).collect());
@@ -110,6 +113,8 @@ fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
         Question::ColdOven { .. } => ("cold_oven", &["resolved"]),
         Question::OrderOverdue { .. } => ("order_overdue", &["retry", "give_up"]),
         Question::NoOven(_) => ("no_oven", &["resolved", "give_up"]),
+        Question::HoldingLimit { .. } => ("holding_limit", &["hand_out", "remake", "write_off"]),
+        Question::Cleaning { .. } => ("cleaning", &["cleaned"]),
     }
 }
 
@@ -132,6 +137,10 @@ impl DecisionBody {
             (DecisionWord::GiveUp, None) => Some(Decision::GiveUp),
             (DecisionWord::Resolved, None) => Some(Decision::Resolved),
             (DecisionWord::TakeOver, None) => Some(Decision::TakeOver),
+            (DecisionWord::HandOut, None) => Some(Decision::HandOut),
+            (DecisionWord::Remake, None) => Some(Decision::Remake),
+            (DecisionWord::WriteOff, None) => Some(Decision::WriteOff),
+            (DecisionWord::Cleaned, None) => Some(Decision::Cleaned),
         }
     }
 }

@@ -27,6 +27,6 @@ impl IngredientView {
     pub fn of(outlook: Outlook) -> Self {
         let Outlook { id, level, hoppers, reserved, low, runs_out_in_ms, hoppers_empty_in_ms } = outlook;
         let hoppers = hoppers.into_iter().map(|(device, level)| (device.into(), level)).collect();
-        Self { id: id.into(), level, hoppers, reserved, low, runs_out_in_ms, hoppers_empty_in_ms }
+        Self { id: id.into(), level, hoppers, reserved, low, runs_out_in_ms, hoppers_empty_in_ms, unit: String::new() }
     }
 }

@@ -8,11 +8,14 @@ use brigade_kitchen::orders::changes::UNDO_MS;
 use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus};
 
 use crate::forecasts::Forecast;
+use crate::names::{name_option, name_recipe, name_size};
 
 use super::pizza::PizzaView;
 use super::time::{rfc3339, until};
 use super::word;
 use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
+
+pub use brigade_api::kitchen::order::LineView;
 
 brigade_api::define_order_views!();
 
@@ -22,7 +25,23 @@ impl OrderView {
         let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
         let mut view = Self::of(order, pizzas.map(|p| PizzaView::of(p, now)).collect());
         view.promised_in_ms = Some(-order.measure_lateness(now));
-        view
+        view.with_lines(order, kitchen)
+    }
+
+    /// Adds the names of the items, which only the kitchen's recipes have.
+    pub(in crate::http) fn with_lines(mut self, order: &Order, kitchen: &Kitchen) -> Self {
+        let of_sides = order.sides.iter().map(|side| side.allergens.iter().map(ToString::to_string).collect());
+        let of_pizzas =
+            (0..order.items.len()).map(|n| self.pizzas.get(n).map(|pizza| pizza.allergens.clone()).unwrap_or_default());
+        let describe = |(n, (item, allergens)): (usize, (&Item, Vec<String>))| LineView {
+            title: name_recipe(&item.recipe, kitchen),
+            side: n >= order.items.len(),
+            size: name_size(item, kitchen).unwrap_or_default(),
+            options: item.options.iter().map(|choice| name_option(item, &choice.id, kitchen)).collect(),
+            allergens,
+        };
+        self.lines = self.items.iter().zip(of_pizzas.chain(of_sides)).enumerate().map(describe).collect();
+        self
     }
 
     /// Builds the view of an open order with its forecast.
@@ -56,7 +75,9 @@ impl OrderView {
             classic_status: order.status.classic(),
             source: word(&order.source),
             priority: order.priority,
-            items: order.items.clone(),
+            daily_number: Some(order.daily_number).filter(|number| *number > 0),
+            items: order.list_items(),
+            lines: Vec::new(),
             note: Some(order.note.clone()).filter(|note| !note.is_empty()),
             placed_at: rfc3339(order.placed_wall),
             promised_at: rfc3339(order.promised_wall()),

@@ -8,7 +8,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
 use utoipa::{PartialSchema, ToSchema};
 
-use brigade_kitchen::dish::{Allergens, Amounts, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange};
+use brigade_api::menu::MenuFinding;
+use brigade_kitchen::dish::{
+    Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange,
+};
 use brigade_kitchen::ids::{AllergenId, IngredientId, OptionId};
 use brigade_kitchen::recipe::{Gates, NMinusOne, Settings};
 use brigade_kitchen::{DeviceId, Gate, Millis, Recipe, RecipeId};
@@ -32,13 +35,13 @@ impl ToSchema for RecipeView {
     }
 
     fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
-        RecipeBody::schemas(schemas);
+        brigade_api::kitchen::recipe::RecipeView::schemas(schemas);
     }
 }
 
 impl RecipeView {
     pub fn of(recipe: &Recipe) -> Self {
-        Self { id: recipe.id.to_string(), version: recipe.version, body: RecipeBody::of(recipe) }
+        Self { id: recipe.id.to_string(), version: recipe.version, body: RecipeBody::of(recipe), warnings: Vec::new() }
     }
 }
 
@@ -62,6 +65,9 @@ impl RecipeBody {
             params: recipe.params.clone(),
             price: recipe.price.clone(),
             bake_temp_c: recipe.bake_temp_c,
+            kind: Some(recipe.kind).filter(|kind| !kind.is_pizza()),
+            category: recipe.category.clone(),
+            holding_ms: recipe.holding_ms,
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
@@ -87,6 +93,9 @@ impl RecipeBody {
             params: self.params,
             price: self.price,
             bake_temp_c: self.bake_temp_c,
+            kind: self.kind.unwrap_or_default(),
+            category: self.category,
+            holding_ms: self.holding_ms,
             is_removed: false,
             gates: Gates { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
@@ -142,10 +151,14 @@ fn is_default_preheat_ms(ms: &Millis) -> bool {
     *ms == get_default_preheat_ms()
 }
 
+fn is_zero(ms: &Millis) -> bool {
+    *ms == 0
+}
+
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
-        /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms` and `preheat_ms`, which
-        /// are optional.
+        /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms` and the
+        /// cleaning times, which are optional.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         pub struct SettingsBody { $($(#[$about])* pub $name: $type,)* }
@@ -251,4 +264,12 @@ settings! {
     #[serde(default = "get_default_preheat_ms", skip_serializing_if = "is_default_preheat_ms")]
     #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
     preheat_ms: Millis,
+    /// Time in use after which a robot must be cleaned, in milliseconds. Omitted while it is 0, which never asks. Requires rules version 8.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
+    robot_cleaning_ms: Millis,
+    /// Like `robot_cleaning_ms`, for ovens.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
+    oven_cleaning_ms: Millis,
 }

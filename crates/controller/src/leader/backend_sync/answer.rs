@@ -201,7 +201,7 @@ fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
     // The command must take effect only if the order's items match one of the lists in `previous`. Those lists may be too large for a log
     // entry, so compare them here, and put only the order's revision number in the command. If no list matches, use revision 0, which never
     // matches an order's revision.
-    let is_current = previous.iter().any(|list| brigade_kitchen::ticket::are_same_items(list, &order.items));
+    let is_current = previous.iter().any(|list| brigade_kitchen::ticket::are_same_items(list, &order.list_items()));
     let revision = if is_current { Some(order.count_edits()) } else { (!previous.is_empty()).then_some(0) };
     let change = match details.filter(|_| kitchen.rules().edits_orders()) {
         None => OrderChange::BackendItems { assignment, number, items, revision },

@@ -14,6 +14,7 @@ pub(crate) mod contact;
 mod exchange;
 mod logs;
 pub(crate) mod overview;
+mod quotes;
 pub(crate) mod recall;
 mod reports;
 pub mod request;

@@ -79,7 +79,7 @@ fn describe(order: &Order) -> Option<(u64, RecalledOrder)> {
         status: if is_starting { Progress::Starting } else { progress(order.status) },
         revoked: order.was_revoked(),
         reason: order.reason.as_deref().map(brigade_kitchen::render_text),
-        items: order.items.clone(),
+        items: order.list_items(),
         details: order.describe_details(order.placed_at),
         priority: order.priority,
         answered: order.changes.answered,

@@ -9,7 +9,7 @@ use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_REVISION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
-    Progress, QuoteMs, Report, UpOf,
+    Progress, Report, UpOf,
 };
 use brigade_protocol::{Id, Millis};
 
@@ -70,18 +70,28 @@ pub(super) fn id(order: &OrderId) -> Id {
 
 fn outcome(outcome: &FeedOutcome) -> Outcome {
     let news = match &outcome.news {
-        KitchenNews::Order { order, assignment, status, reason } => News::Order {
+        KitchenNews::Order { order, assignment, status, reason, daily_number, is_reopened } => News::Order {
             order: id(order),
             assignment: *assignment,
             status: progress(*status),
             reason: reason.as_deref().map(brigade_kitchen::render_text),
             change: None,
+            daily_number: Some(*daily_number).filter(|number| *number > 0),
+            reopened: *is_reopened,
         },
         KitchenNews::Items { order, assignment, status, items, answered, refusal, details } => {
             let refusal = refusal.as_deref().map(brigade_kitchen::render_text);
             let change =
                 Some(ItemReport { items: items.clone(), answered: *answered, refusal, details: details.clone() });
-            News::Order { order: id(order), assignment: *assignment, status: progress(*status), reason: None, change }
+            News::Order {
+                order: id(order),
+                assignment: *assignment,
+                status: progress(*status),
+                reason: None,
+                change,
+                daily_number: None,
+                reopened: false,
+            }
         }
         KitchenNews::Starting { order, assignment } => News::Order {
             order: id(order),
@@ -89,6 +99,8 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             status: Progress::Starting,
             reason: None,
             change: None,
+            daily_number: None,
+            reopened: false,
         },
         KitchenNews::Kitchen { status } => News::Kitchen { status: status.clone() },
         KitchenNews::Escalation { device, failures, within_ms } => {
@@ -118,6 +130,7 @@ pub fn report(kitchen: &Kitchen) -> Report {
     let stages = [("prep", status.prep), ("bake", status.bake), ("finish", status.finish), ("inspect", status.inspect)];
     let up_of = |c: Capacity| UpOf { up: c.up, of: c.of };
     let state = status.text();
+    let menu = crate::offers::list_reported_offers(kitchen);
     Report {
         state: state.split('(').next().unwrap_or_default().to_owned(),
         status: state,
@@ -128,8 +141,9 @@ pub fn report(kitchen: &Kitchen) -> Report {
         limit_milli_per_hour: limit.as_ref().map(|l| l.milli_per_hour),
         rate_milli_per_hour: Some(kitchen.current_rate(meta.now)),
         bottleneck: limit.map(|l| l.bottleneck.as_str().to_owned()),
-        quotes: quotes(kitchen),
-        menu: if kitchen.rules().has_menu() { crate::offers::list_offers(kitchen) } else { BTreeMap::new() },
+        quotes: super::quotes::list_quotes(kitchen, &menu),
+        stock: crate::offers::describe_stock(kitchen, &menu),
+        menu: if kitchen.rules().has_menu() { menu } else { BTreeMap::new() },
         forecasts: BTreeMap::new(),
         open_incidents: kitchen.incidents().filter(|i| i.answer.is_none()).count() as u64,
         feed_waiting: kitchen.feed().count() as u64,
@@ -139,7 +153,6 @@ pub fn report(kitchen: &Kitchen) -> Report {
         rules: Some(kitchen.rules().0),
         installed_milli_per_hour: kitchen.compute_installed_rate(),
         hours: kitchen.hours().cloned(),
-        stock: crate::offers::describe_stock(kitchen),
         overview: None,
     }
 }
@@ -157,16 +170,6 @@ pub(crate) fn report_with_forecasts(kitchen: &Kitchen, now: Millis, forecasts: &
     };
     let forecasts = orders.iter().zip(forecasts.list(&orders, kitchen, now)).map(describe).collect();
     Report { forecasts, ..report(kitchen) }
-}
-
-fn quotes(kitchen: &Kitchen) -> BTreeMap<Id, QuoteMs> {
-    let round = |ms: Millis| ms.next_multiple_of(1_000);
-    let quote = |id: &brigade_kitchen::RecipeId| {
-        let quote = kitchen.quote(std::slice::from_ref(id), 0, None)?;
-        let name = id.to_string().try_into().expect("every recipe ID is a valid ID");
-        Some((name, QuoteMs { p50_ms: round(quote.p50_ms), p95_ms: round(quote.p95_ms) }))
-    };
-    kitchen.recipes().filter_map(|r| quote(&r.id)).collect()
 }
 
 fn list_bookings(kitchen: &Kitchen) -> Option<Vec<Booking>> {

@@ -70,6 +70,7 @@ pub(crate) fn word_ending(ending: &Ending) -> Option<String> {
         Ending::Merged => "one incident now covers all such devices".to_owned(),
         Ending::Replaced => "a newer incident replaces it".to_owned(),
         Ending::LevelChanged => "the level has changed".to_owned(),
+        Ending::OrderClosed => "the order was closed".to_owned(),
         _ => return None,
     })
 }
@@ -87,6 +88,9 @@ fn word_decision(decision: &Decision) -> Option<String> {
         Decision::GiveUp => "GiveUp".to_owned(),
         Decision::Resolved => "Resolved".to_owned(),
         Decision::TakeOver => "TakeOver".to_owned(),
+        Decision::HandOut => "HandOut".to_owned(),
+        Decision::Remake => "Remake".to_owned(),
+        Decision::WriteOff => "WriteOff".to_owned(),
         _ => return None,
     })
 }

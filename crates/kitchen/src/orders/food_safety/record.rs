@@ -75,24 +75,26 @@ pub(super) struct RecordedPizza<'a> {
     format: u32,
 }
 
-/// Returns an order's discarded pizzas, followed by its packed ones. Pizzas that were never started are omitted.
+/// Returns an order's discarded pizzas, followed by its packed ones. Pizzas that were never started, or have a record already, are omitted.
 pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<RecordedPizza<'_>> {
     let order = &ended.order;
     let placed = (order.placed_at, order.placed_wall);
-    let discarded = order.discarded.iter().filter(|d| d.state != PizzaState::Queued).filter_map(|d| {
-        Some(RecordedPizza {
-            id: d.pizza,
-            recipe: &order.find_item(d.pizza)?.recipe,
-            recipe_version: d.recipe_version,
-            reason: Some(d.reason),
-            wall: if d.wall == 0 { wall_of(d.at, placed.0, placed.1) } else { d.wall },
-            history: &d.history,
-            judgements: &d.judgements,
-            placed,
-            format,
-        })
-    });
-    let packed = ended.pizzas.iter().filter(|p| p.state == PizzaState::Packed).map(|p| {
+    let recorded = order.reopened.clone().unwrap_or_default();
+    let discarded =
+        order.discarded.iter().skip(recorded.discarded).filter(|d| d.state != PizzaState::Queued).filter_map(|d| {
+            Some(RecordedPizza {
+                id: d.pizza,
+                recipe: &order.find_item(d.pizza)?.recipe,
+                recipe_version: d.recipe_version,
+                reason: Some(d.reason),
+                wall: if d.wall == 0 { wall_of(d.at, placed.0, placed.1) } else { d.wall },
+                history: &d.history,
+                judgements: &d.judgements,
+                placed,
+                format,
+            })
+        });
+    let packed = ended.pizzas.iter().filter(|p| p.state == PizzaState::Packed && !recorded.has_packed(p.id)).map(|p| {
         let known = p.history.last().map_or(placed, |a| known(a, placed));
         RecordedPizza {
             id: p.id,
@@ -118,6 +120,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::RemoveFromCounter { pizza }
         | Question::SlotDisputed { pizza, .. }
         | Question::RemoveFromOven { pizza, .. } => *pizza == id,
+        Question::HoldingLimit { pizzas, .. } => pizzas.contains(&id),
         Question::ClearLane { .. }
         | Question::TwinDevices { .. }
         | Question::ObeysAnotherController { .. }
@@ -128,6 +131,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::ColdOven { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
+        | Question::Cleaning { .. }
         | Question::EmergencyStop { .. } => false,
     }
 }
@@ -257,6 +261,8 @@ fn incident(incident: &Incident) -> String {
         Question::ColdOven { .. } => "cold-oven",
         Question::OrderOverdue { .. } => "order-overdue",
         Question::NoOven(_) => "no-oven",
+        Question::HoldingLimit { .. } => "holding-limit",
+        Question::Cleaning { .. } => "cleaning",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

@@ -161,7 +161,7 @@ fn list_next_pizzas(kitchen: &Kitchen) -> Vec<&Pizza> {
     // If an oven can't bake any of the selected pizzas, add some that it can bake, so that it does not sit idle.
     for oven in kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && d.is_up()) {
         let suits =
-            |pizza: &&Pizza| kitchen.recipes.get(&pizza.recipe).is_some_and(|r| devices::may_bake(kitchen, oven, r));
+            |pizza: &&Pizza| kitchen.recipes.for_pizza(pizza).is_some_and(|r| devices::may_bake(kitchen, oven, r));
         if next.len() >= count && !next.iter().any(suits) {
             next.extend(prep::list_startable(kitchen).take(LOOK_AHEAD).filter(suits).take(2));
             next.sort_by_key(|pizza| queue_key(pizza));
@@ -229,7 +229,7 @@ fn list_steps(kitchen: &Kitchen, survey: &Survey<'_>, decision: &Decision) -> Ve
 
 fn build_entry(kitchen: &Kitchen, survey: &Survey<'_>, load: &Load) -> Option<Entry> {
     let (pizza, slot) = (survey.jobs[load.job].clone(), survey.slots[load.slot].clone());
-    let recipe = adapt_recipe(kitchen.recipes.get(&pizza.recipe)?, kitchen.devices.conveyor(&slot.device)).into_owned();
+    let recipe = adapt_recipe(kitchen.recipes.for_pizza(&pizza)?, kitchen.devices.conveyor(&slot.device)).into_owned();
     let (from, until) = (resolve_time(kitchen, load.exit_from), resolve_time(kitchen, load.exit_until));
     let exit = Exit { device: survey.robots[load.robot].device.id.clone(), from, until };
     Some(Entry { pizza, recipe, slot, exit, bake_end: resolve_time(kitchen, load.bake_end) })

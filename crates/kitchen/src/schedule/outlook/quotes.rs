@@ -64,19 +64,14 @@ impl Calibration {
 /// Returns the quoted 95th-percentile completion time for a new order, or None if the order is not sampled for calibration.
 pub(crate) fn sample_quote(kitchen: &mut Kitchen, order: &Order) -> Option<Millis> {
     let now = kitchen.now();
-    if !kitchen.rules().quotes_from_futures() || order.is_scheduled || now < kitchen.outlook.calibration.next_sample_at
-    {
+    let is_timeless = order.is_scheduled || order.items.is_empty();
+    if !kitchen.rules().quotes_from_futures() || is_timeless || now < kitchen.outlook.calibration.next_sample_at {
         return None;
     }
     kitchen.outlook.calibration.next_sample_at = now + SAMPLING_MS;
     Some(
-        now + forecast::quote(
-            kitchen,
-            &crate::item::list_recipes(&order.items),
-            order.priority,
-            Some(order.promised_at.saturating_sub(now)),
-        )?
-        .p95_ms,
+        now + forecast::quote(kitchen, &order.items, order.priority, Some(order.promised_at.saturating_sub(now)))?
+            .p95_ms,
     )
 }
 

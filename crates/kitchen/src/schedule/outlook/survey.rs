@@ -43,7 +43,7 @@ impl<'k> Survey<'k> {
 
     /// Adds a pizza that is in progress. Returns None if the pizza can't be planned.
     fn add_active(&mut self, pizza: &'k Pizza, is_ready: bool) -> Option<()> {
-        let recipe = self.kitchen.recipes.get(&pizza.recipe)?;
+        let recipe = self.kitchen.recipes.for_pizza(pizza)?;
         match pizza.state {
             PizzaState::Prepping | PizzaState::Prepped => self.add_held(pizza, recipe, is_ready),
             PizzaState::Loading | PizzaState::Baking | PizzaState::Baked => self.add_stay(pizza, recipe),
@@ -84,7 +84,7 @@ impl<'k> Survey<'k> {
     /// Adds a queued pizza. A robot that has already failed to make this pizza is excluded, unless no other robot is available.
     pub fn add_queued(&mut self, pizza: &'k Pizza) {
         let kitchen = self.kitchen;
-        let Some(recipe) = kitchen.recipes.get(&pizza.recipe) else { return };
+        let Some(recipe) = kitchen.recipes.for_pizza(pizza) else { return };
         let robots = || self.loaders.iter().map(|loader| loader.device);
         let is_able = |robot: &crate::Device| robot.is_up() && menu::can_supply(kitchen, pizza, &robot.id);
         let is_preferred = |robot: &crate::Device| is_able(robot) && !pizza.failed_on.contains(&robot.id);
@@ -203,7 +203,7 @@ impl<'k> Survey<'k> {
         }
         let (kitchen, order) = (self.kitchen, self.kitchen.orders.get(&pizza.order));
         let siblings = order.into_iter().flat_map(|order| &order.pizzas).filter_map(|id| kitchen.pizzas.get(id));
-        let recipes = siblings.clone().filter_map(|pizza| kitchen.recipes.get(&pizza.recipe));
+        let recipes = siblings.clone().filter_map(|pizza| kitchen.recipes.for_pizza(pizza));
         let packed = siblings.filter(|pizza| matches!(pizza.state, PizzaState::Finished | PizzaState::Packed));
         let target =
             order.and_then(|order| order.quoted_p95_at).map_or(pizza.promised_at, |at| at.min(pizza.promised_at));

@@ -1,6 +1,7 @@
 //! A scripted day that uses every command and every rule. Its log is recorded once for each rules version, and `tests/releases` replays
 //! the recordings. When you add a command or a rule, add it to a chapter; `tests/releases/coverage.rs` fails until you do.
 
+mod counter;
 mod devices;
 pub mod mistakes;
 mod orders;
@@ -17,7 +18,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 22] = [
+const CHAPTERS: [fn(&mut Line); 24] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -36,6 +37,8 @@ const CHAPTERS: [fn(&mut Line); 22] = [
     devices::heat_up,
     devices::observe_defects,
     orders::strand_order,
+    counter::serve_whole_orders,
+    counter::clean_devices,
     devices::retire_and_adopt,
     devices::bake_on_conveyor,
     orders::fill_archive,

@@ -123,6 +123,9 @@ async fn count(api: &Api, mut range: Range, by: Grouping) -> Result<Totals, Prob
 fn add(totals: &mut Totals, line: &str, by: Grouping, site: &SiteConfig) {
     let fields = text::fields(line).unwrap_or_default();
     let field = |name| COLUMNS.iter().zip(&fields).find(|(column, _)| **column == name).map_or("", |(_, text)| text);
+    if field("ended") == "CLEANED" {
+        return;
+    }
     let wall = parse_rfc3339(field("recorded_at")).unwrap_or_default();
     let groups: BTreeSet<String> = match by {
         Grouping::Day => [String::new()].into(),

@@ -1,0 +1,88 @@
+// The dishes at the counter, with a search and a choice of category.
+
+/** @import { OfferView } from "kitchen-api" */
+
+import { h } from "../dom.js";
+import { t } from "../text.js";
+import { compareNames, formatPrice, listAllergens, matches } from "../words.js";
+
+/** Number of dishes that are drawn. The search finds the others. */
+const SHOWN_MAX = 150;
+/** Topping colours by the name of a pizza. Other pizzas are drawn plain. */
+const TOPPINGS = /** @type {[RegExp, string][]} */ ([[/margh|verd|spina|veg/i, "#3f8f3a"], [/fungh|mushroom|tonno|olive/i, "#6b4a32"], [/diavola|salam|pepperoni|prosciutto/i, "#c8352b"], [/formaggi|cheese|marinara|bufala/i, "#fff6e0"]]);
+
+/** @param {OfferView} offer */
+export const nameOffer = offer => offer.title || offer.recipe;
+
+export class DishList {
+  search = "";
+  category = "";
+  /** The sorted offers are kept until the menu changes. */
+  #sorted = { menu: /** @type {unknown} */ (null), offers: /** @type {OfferView[]} */ ([]), categories: /** @type {string[]} */ ([]) };
+
+  /**
+   * @param {(offer: OfferView) => void} add
+   * @param {() => void} changed
+   */
+  constructor(add, changed) {
+    this.add = add;
+    this.changed = changed;
+  }
+
+  /** @param {{ items: OfferView[], sold_out?: OfferView[] } | undefined} menu */
+  #sort(menu) {
+    if (menu !== this.#sorted.menu) {
+      const offers = [...menu?.items ?? [], ...menu?.sold_out ?? []]
+        .sort((a, b) => Number(Boolean(a.kind)) - Number(Boolean(b.kind)) || compareNames(a.category ?? "", b.category ?? "") || compareNames(nameOffer(a), nameOffer(b)));
+      this.#sorted = { menu, offers, categories: [...new Set(offers.map(offer => offer.category ?? ""))].filter(Boolean) };
+    }
+    return this.#sorted;
+  }
+
+  /**
+   * @param {{ items: OfferView[], sold_out?: OfferView[] } | undefined} menu
+   * @param {(recipe: string) => number} countChosen
+   * @param {boolean} isBusy
+   */
+  draw(menu, countChosen, isBusy) {
+    const { offers, categories } = this.#sort(menu), category = categories.includes(this.category) ? this.category : "";
+    // A search covers all categories.
+    const found = offers.filter(offer => (this.search ? matches(this.search, nameOffer(offer), offer.category) : !category || offer.category === category));
+    const tab = (/** @type {string} */ name) => h("button", { key: name, "aria-pressed": String(name === category && !this.search), onclick: () => this.#choose(name) }, name || t("counter.all"));
+    return h("div.offers", {},
+      h("div.finder", {}, h("input", { type: "search", name: "search", "aria-label": t("counter.search"), placeholder: t("counter.search"), autocomplete: "off", value: this.search,
+        oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { this.search = target.value.trim(); this.changed(); },
+        onkeydown: (/** @type {KeyboardEvent} */ { key }) => { if (key === "Enter" && found.length === 1 && !found[0].sold_out && !isBusy) this.add(found[0]); } }),
+      categories.length > 1 && h("div.categories", {}, ["", ...categories.slice(0, 40)].map(tab))),
+      h("div.dishes", { class: offers.length > 12 && "many" }, found.slice(0, SHOWN_MAX).map(offer => this.#drawDish(offer, countChosen(offer.recipe), isBusy)),
+        found.length > SHOWN_MAX && h("p.soft", { key: "more" }, t("page.more", { count: found.length - SHOWN_MAX })),
+        menu && found.length === 0 && h("p.soft", { key: "none" }, t("counter.nothing_found"))));
+  }
+
+  /** @param {string} category */
+  #choose(category) {
+    Object.assign(this, { category, search: "" });
+    /** @type {HTMLInputElement} */ (document.querySelector(".finder input")).value = "";
+    this.changed();
+  }
+
+  /**
+   * @param {OfferView} offer
+   * @param {number} chosen
+   * @param {boolean} isBusy
+   */
+  #drawDish(offer, chosen, isBusy) {
+    return h("button.dish", { key: offer.recipe, disabled: isBusy || Boolean(offer.sold_out), onclick: () => this.add(offer) },
+      drawIcon(offer), h("span.chosen", { hidden: !chosen }, `${chosen} ×`), h("span", {}, nameOffer(offer)),
+      h("small", {}, offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency)), h("small.soft", {}, listAllergens(offer.allergens)));
+  }
+}
+
+/** @param {OfferView} offer */
+function drawIcon(offer) {
+  const frame = (/** @type {unknown[]} */ ...shapes) => h("svg", { viewBox: "-26 -26 52 52", "aria-hidden": "true" }, shapes);
+  if (offer.kind) return frame(h("path", { d: "M-17-10h34l3 34h-40z", fill: "#e0bd8b" }), h("path", { d: "M-8-4v-9a8 8 0 0 1 16 0v9", fill: "none", stroke: "#8a6a3c", "stroke-width": 3 }));
+  const fill = TOPPINGS.find(([name]) => name.test(nameOffer(offer)))?.[1] ?? "none", base = /marinara/i.test(nameOffer(offer)) ? "#cf4a2e" : "#f6cf6b";
+  const spots = Array.from({ length: 10 }, (_, n) => `M${(5.6 * Math.sqrt(n + 1) * Math.cos(n * 2.4)).toFixed(1)} ${(5.6 * Math.sqrt(n + 1) * Math.sin(n * 2.4)).toFixed(1)}h0`);
+  return frame([[26, "#d9a05b"], [23, "#cf4a2e"], [21.5, base]].map(([r, fill]) => h("circle", { r, fill })), h("path", { d: spots.join(""), stroke: fill, "stroke-width": 6, "stroke-linecap": "round" }));
+}

@@ -1,0 +1,155 @@
+// The menu as it is being edited, and the requests that read, check and save it. Nothing is saved without a preview.
+
+/** @import { MenuDocumentView, MenuPreview } from "kitchen-api" */
+
+import { describeProblem, t } from "../text.js";
+import { fold } from "../words.js";
+import { isSame, mergeMenus } from "./merge.js";
+
+/**
+ * @typedef {Record<string, any>} Fields A dish, a size or a topping, as in the API.
+ * @typedef {{ dishes: Record<string, Fields>, sizes: Record<string, Fields>, options: Record<string, Fields> }} Menu
+ * @typedef {{ request: (path: string, options?: any) => Promise<Response>, changed: () => void }} Host
+ */
+
+const LIMIT_MS = 30_000;
+
+export class Draft {
+  /** @type {MenuDocumentView | null} The menu on which the draft is based. */
+  base = null;
+  /** @type {Menu} */
+  menu = { dishes: {}, sizes: {}, options: {} };
+  currency = "EUR";
+  /** Grows whenever the fields must show the menu afresh. */
+  generation = 0;
+  isEdited = false;
+  isBusy = false;
+  /** @type {MenuPreview | null} */
+  preview = null;
+  /** @type {{ file: File, keep: boolean, currency: string } | null} The spreadsheet that the preview shows. */
+  upload = null;
+  /** @type {string[]} The entries that another person has changed in another way. */
+  conflicts = [];
+  news = "";
+  fault = "";
+
+  /** @param {Host} host */
+  constructor(host) {
+    this.host = host;
+  }
+
+  /**
+   * Sets a field of an entry. An undefined or empty value removes it.
+   * @param {Fields} entry
+   * @param {string} name
+   * @param {unknown} value
+   */
+  set(entry, name, value) {
+    if (value === undefined || value === "" || (typeof value === "object" && value !== null && !Array.isArray(value) && Object.keys(value).length === 0 && ["sizes", "options"].includes(name))) delete entry[name];
+    else entry[name] = value;
+    this.noteEdit();
+  }
+
+  noteEdit() {
+    Object.assign(this, { isEdited: true, news: "" });
+    this.host.changed();
+  }
+
+  /** Notes a change that the present fields do not show. */
+  redraw() {
+    this.generation += 1;
+    this.noteEdit();
+  }
+
+  /**
+   * Adds an entry under an ID that is made from its name, and returns the ID.
+   * @param {keyof Menu} list
+   * @param {Fields} entry
+   */
+  add(list, entry) {
+    const stem = fold(entry.title).replaceAll("ß", "ss").replace(/[^a-z0-9]+/g, "-").slice(0, 40).replace(/^-|-$/g, "") || "item";
+    let id = stem;
+    for (let number = 2; id in this.menu[list] || id in (this.base?.menu[list] ?? {}); number += 1) id = `${stem}-${number}`;
+    this.menu[list][id] = entry;
+    return id;
+  }
+
+  /**
+   * Runs requests, and shows why they failed.
+   * @param {() => Promise<unknown>} work
+   */
+  async run(work) {
+    if (this.isBusy) return;
+    Object.assign(this, { isBusy: true, fault: "", news: "" });
+    this.host.changed();
+    await work().catch(({ problem, status }) => {
+      this.fault = status === 413 ? t("import.file_too_large", { max: 8 }) : !problem ? t("dialog.no_response") : /rollout-state$/.test(problem.type) ? problem.detail : describeProblem(problem);
+    });
+    this.isBusy = false;
+    this.host.changed();
+  }
+
+  /**
+   * @param {string} path
+   * @param {object} [options]
+   */
+  ask = async (path, options) => (await this.host.request(path, { limitMs: LIMIT_MS, ...options })).json();
+
+  /**
+   * @param {MenuDocumentView} view
+   * @param {Menu} [menu] The draft, if it differs from the view.
+   */
+  adopt(view, menu) {
+    Object.assign(this, { base: view, menu: menu ?? structuredClone(view.menu), currency: view.currency ?? this.currency, isEdited: Boolean(menu), generation: this.generation + 1 });
+  }
+
+  /** Reads the menu, and discards the draft. */
+  load = () => this.run(async () => {
+    this.adopt(await this.ask("/v1/menu/document"));
+    Object.assign(this, { preview: null, upload: null, conflicts: [] });
+  });
+
+  check = () => this.run(() => this.readPreview());
+
+  /** @param {NonNullable<Draft["upload"]>} upload */
+  checkFile = upload => this.run(() => this.readPreview(upload));
+
+  /**
+   * Previews a file, or else the draft. The draft first takes in the changes that others have saved.
+   * @param {Draft["upload"]} [upload]
+   * @returns {Promise<void>}
+   */
+  async readPreview(upload = null) {
+    const query = upload && new URLSearchParams({ keep: String(upload.keep), currency: upload.currency });
+    /** @type {MenuPreview} */
+    const preview = await (upload ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file }) : this.ask("/v1/menu/previews", { body: this.menu }));
+    if (upload || !this.base || preview.revision === this.base.revision) return void Object.assign(this, { preview, upload });
+    /** @type {MenuDocumentView} */
+    const latest = await this.ask("/v1/menu/document");
+    const { menu, conflicts } = mergeMenus(/** @type {Menu} */ (this.base.menu), this.menu, /** @type {Menu} */ (latest.menu));
+    this.conflicts = [...new Set([...this.conflicts, ...conflicts])];
+    this.news = isSame(this.base.menu, latest.menu) ? "" : t("editor.merged");
+    this.adopt(latest, menu);
+    return this.readPreview();
+  }
+
+  /** @param {string} group The group that tries the change first, if any. */
+  save = group => this.run(async () => {
+    const body = { revision: this.preview?.revision, menu: this.preview?.menu, group: group || undefined };
+    try {
+      this.adopt(await this.ask("/v1/menu/document", { method: "PUT", body }));
+      Object.assign(this, { preview: null, upload: null, conflicts: [], news: group ? t("rollout.trial", { group }) : t("editor.saved") });
+    } catch (error) {
+      if (/** @type {{ status?: number }} */ (error).status !== 412) throw error;
+      await this.readPreview(this.upload);
+      this.fault = t("editor.check_again");
+    }
+  });
+
+  /** @param {"csv" | "xlsx"} format */
+  download = format => this.run(async () => {
+    const href = URL.createObjectURL(await (await this.host.request(`/v1/menu/export?format=${format}`, { limitMs: LIMIT_MS })).blob());
+    Object.assign(document.createElement("a"), { href, download: `menu.${format}` }).click();
+    setTimeout(() => URL.revokeObjectURL(href), LIMIT_MS);
+  });
+}

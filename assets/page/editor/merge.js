@@ -1,0 +1,60 @@
+// Combines two people's changes to the same menu.
+
+/** @import { Menu } from "./draft.js" */
+
+/** @param {unknown} value */
+const isObject = value => typeof value === "object" && value !== null && !Array.isArray(value);
+
+/**
+ * Compares two JSON values, whatever the order of their fields.
+ * @param {any} a
+ * @param {any} b
+ * @returns {boolean}
+ */
+export const isSame = (a, b) => (isObject(a) && isObject(b) ? listKeys(a, b).every(key => isSame(a[key], b[key])) : JSON.stringify(a) === JSON.stringify(b));
+
+/** @param {...object} objects */
+const listKeys = (...objects) => [...new Set(objects.flatMap(Object.keys))];
+
+/**
+ * Applies the changes from `base` to `mine` to `theirs`. Where both have changed the same value, keeps mine, and lists the entry's name.
+ * @param {Menu} base
+ * @param {Menu} mine
+ * @param {Menu} theirs
+ */
+export function mergeMenus(base, mine, theirs) {
+  /** @type {string[][]} */
+  const paths = [];
+  /** @type {Menu} */
+  const menu = mergeValues(base, mine, theirs, [], paths);
+  // A dish of mine may offer a size or a topping that has left all of theirs.
+  for (const list of /** @type {const} */ (["sizes", "options"])) {
+    for (const id of Object.values(menu.dishes).flatMap(dish => Object.keys(dish[list] ?? {}))) menu[list][id] ??= mine[list][id] ?? theirs[list][id];
+  }
+  const name = (/** @type {string[]} */ [list, id]) => [mine, theirs].map(side => /** @type {any} */ (side)[list][id]?.title).find(Boolean) ?? id;
+  return { menu: structuredClone(menu), conflicts: [...new Set(paths.map(name))] };
+}
+
+/**
+ * @param {any} base
+ * @param {any} mine
+ * @param {any} theirs
+ * @param {string[]} path
+ * @param {string[][]} conflicts
+ * @returns {any}
+ */
+function mergeValues(base, mine, theirs, path, conflicts) {
+  if (isSame(base, mine)) return theirs;
+  if (isSame(base, theirs) || isSame(mine, theirs)) return mine;
+  if (isObject(mine) && isObject(theirs)) {
+    const merged = listKeys(mine, theirs).map(key => [key, mergeValues(base?.[key], mine[key], theirs[key], [...path, key], conflicts)]);
+    return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
+  }
+  // An allergen stays unless one of the two has removed it.
+  if (path.at(-1) === "allergens") {
+    const [before, own, other] = /** @type {string[][]} */ ([base ?? [], mine ?? [], theirs ?? []]);
+    return [...new Set([...own, ...other])].filter(tag => !before.includes(tag) || (own.includes(tag) && other.includes(tag))).sort();
+  }
+  conflicts.push(path);
+  return mine;
+}

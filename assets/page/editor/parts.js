@@ -1,0 +1,71 @@
+// The fields that dishes, sizes and toppings have in common.
+
+/** @import { Draft, Fields } from "./draft.js" */
+
+import { h } from "../dom.js";
+import { amountsInput, field, numberInput, textInput, tick, timeInput } from "../fields.js";
+import { capital, t, translate } from "../text.js";
+import { compareNames, countMinorDigits } from "../words.js";
+
+/** The allergens of Regulation (EU) 1169/2011. */
+const ALLERGENS = ["gluten", "milk", "eggs", "fish", "crustaceans", "molluscs", "nuts", "peanuts", "soy", "sesame", "celery", "mustard", "lupin", "sulphites"];
+/** The times of a pizza, each with the unit in which it is edited. */
+export const TIMES = /** @type {const} */ ({ bake_ms: "min", prep_ms: "min", finish_ms: "min", transfer_ms: "s", window_ms: "min", stale_ms: "min" });
+
+/**
+ * Returns the entries of a list by name, or sizes by price.
+ * @param {Record<string, Fields>} entries
+ * @param {boolean} [byPrice]
+ */
+export const sortEntries = (entries, byPrice = false) =>
+  Object.entries(entries).sort(([, a], [, b]) => (byPrice ? (a.surcharge ?? 0) - (b.surcharge ?? 0) : 0) || compareNames(a.title, b.title));
+
+/**
+ * @param {number | undefined} amount
+ * @param {string} currency
+ * @param {(amount: number | undefined) => void} set
+ * @param {object} [more] See `numberInput`.
+ */
+export function moneyInput(amount, currency, set, more = {}) {
+  const digits = countMinorDigits(currency);
+  return numberInput(amount, set, { scale: 10 ** digits, digits, unit: currency, ...more });
+}
+
+/**
+ * @param {Draft} draft
+ * @param {Fields} entry
+ * @param {number} maxlength
+ */
+export const drawName = (draft, entry, maxlength) => field(t("field.title"), textInput(entry.title, title => title && draft.set(entry, "title", title), { name: "title", required: true, maxlength }));
+
+/**
+ * @param {Draft} draft
+ * @param {Fields} entry
+ * @param {keyof typeof TIMES} name
+ * @param {boolean} required
+ */
+export const drawTime = (draft, entry, name, required) => field(t(`field.${name}`), timeInput(entry[name], TIMES[name], ms => draft.set(entry, name, ms), { name, required }));
+
+/**
+ * @param {Draft} draft
+ * @param {Fields} entry
+ * @param {string} placeholder
+ */
+export const drawIngredients = (draft, entry, placeholder) => h("div.wide", {}, field(t("field.uses"),
+  amountsInput(entry.uses, uses => draft.set(entry, "uses", Object.keys(uses).length > 0 ? uses : undefined), { name: "uses", placeholder })));
+
+/**
+ * Returns a box for each known allergen, and a field for any others.
+ * @param {Draft} draft
+ * @param {Fields} entry
+ */
+export function drawAllergens(draft, entry) {
+  const read = () => /** @type {string[]} */ (entry.allergens ?? []), store = (/** @type {string[]} */ tags) => draft.set(entry, "allergens", [...new Set(tags)].sort());
+  const others = textInput(read().filter(tag => !ALLERGENS.includes(tag)).join(", "), () => {}, { name: "other_allergens", pattern: "[\\w.:,\\- ]*", "aria-label": t("editor.other_allergens"), placeholder: t("editor.other_allergens"),
+    oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+      const ticked = [...target.closest("fieldset")?.querySelectorAll(":checked") ?? []].map(box => /** @type {HTMLInputElement} */ (box).value);
+      store([...ticked, ...target.value.toLowerCase().split(/[\s,]+/).filter(Boolean)]);
+    } });
+  const box = (/** @type {string} */ tag) => tick(capital(translate("allergen", tag)), read().includes(tag), has => store(has ? [...read(), tag] : read().filter(other => other !== tag)), { value: tag });
+  return h("fieldset", {}, h("legend", {}, t("field.allergens")), h("div.ticks", {}, ALLERGENS.map(box), others));
+}

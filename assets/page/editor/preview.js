@@ -1,0 +1,84 @@
+// Shows what saving would change, and asks for confirmation if something looks wrong.
+
+/** @import { MenuDifference, MenuFinding, MenuPreview } from "kitchen-api" */
+/** @import { Draft, Fields, Menu } from "./draft.js" */
+
+import { h } from "../dom.js";
+import { field, selectInput, textInput, tick } from "../fields.js";
+import { t, translate } from "../text.js";
+import { formatPrice, listAllergens, table } from "../words.js";
+
+/** Number of new dishes, and of removed ones, that are listed. */
+const LISTED_MAX = 200;
+/** Each preview gets its own form, so that a confirmation never carries over to another. */
+const keys = new WeakMap();
+let previews = 0;
+
+/**
+ * @param {Draft} draft
+ * @param {MenuPreview} preview
+ * @param {string[]} groups
+ */
+export function drawPreview(draft, preview, groups) {
+  const { errors, warnings, added, removed, changes, more_changes } = preview, canSave = errors.length === 0 && added.length + removed.length + changes.length > 0;
+  const doubts = [...draft.conflicts.length > 0 && !draft.upload ? [t("editor.conflicts", { names: draft.conflicts.join(", ") })] : [], ...warnings.map(describeFinding)];
+  const section = (/** @type {string} */ key, /** @type {number} */ count, /** @type {() => unknown} */ draw) => count > 0 && h("section", { key }, h("h3", {}, t(key, { count })), draw());
+  const more = (/** @type {number} */ count) => count > 0 && h("p.soft", {}, t("page.more", { count }));
+  const save = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    draft.save(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("group") ?? ""));
+  };
+  if (!keys.has(preview)) keys.set(preview, previews++);
+  return h("form.panel.menu-preview", { key: `preview ${keys.get(preview)}`, onsubmit: save },
+    h("h2", {}, draft.upload ? t("editor.preview_file", { name: draft.upload.file.name }) : t("editor.preview")), draft.upload && drawFileOptions(draft, draft.upload, preview),
+    section("editor.errors", errors.length, () => h("ul.findings.bad", { role: "list" }, errors.map(error => h("li", {}, describeFinding(error))))),
+    section("editor.warnings", doubts.length, () => h("ul.findings.doubts", {}, doubts.map(text => h("li", {}, text)))),
+    section("editor.changes", changes.length, () => [scroll(table(["editor.dishes", "column.field", "column.before", "column.after"], changes.map(drawChange))), more(more_changes)]),
+    section("editor.removed", removed.length, () => [h("p", {}, removed.slice(0, LISTED_MAX).join(", ")), more(removed.length - LISTED_MAX)]),
+    section("editor.added", added.length, () => [scroll(table(["field.title", "field.kind", "field.category", "field.price", "field.allergens"],
+      added.slice(0, LISTED_MAX).map(id => drawAdded(/** @type {Menu} */ (preview.menu), id)))), more(added.length - LISTED_MAX)]),
+    errors.length === 0 && !canSave && h("p", { key: "same" }, t("rollout.no_difference")),
+    h("div.actions", { key: "actions" }, canSave && doubts.length > 0 && tick(t("editor.confirm"), false, () => {}, { name: "confirm", required: true }),
+      canSave && groups.length > 0 && selectInput("", [["", t("rollout.no_group")], ...groups.map(group => [group, t("editor.try_in", { group })])], () => {}, { name: "group", "aria-label": t("rollout.group") }),
+      canSave && h("button.main", { type: "submit", disabled: draft.isBusy }, t("editor.save")),
+      h("button", { type: "button", onclick: () => { Object.assign(draft, { preview: null, upload: null, fault: "" }); draft.host.changed(); } }, t("editor.back"))));
+}
+
+/** @param {unknown} content */
+const scroll = content => h("div.scroll", { tabindex: 0 }, content);
+
+/**
+ * @param {Draft} draft
+ * @param {NonNullable<Draft["upload"]>} upload
+ * @param {MenuPreview} preview
+ */
+function drawFileOptions(draft, upload, preview) {
+  const asksCurrency = upload.currency || preview.errors.some(error => error.message.key === "import.no_currency");
+  return h("div.row", { key: "file" }, tick(t("editor.keep"), upload.keep, keep => draft.checkFile({ ...upload, keep }), { name: "keep" }),
+    asksCurrency && field(t("editor.currency"), textInput(upload.currency, currency => currency.length === 3 && draft.checkFile({ ...upload, currency }), { name: "currency", maxlength: 3, size: 4, placeholder: "EUR" })));
+}
+
+/** @param {MenuFinding} finding */
+function describeFinding({ message: { key, values }, sheet, row, column }) {
+  const place = [sheet && t("editor.sheet", { sheet }), row && t("editor.row", { row }), column && t("editor.column", { column })].filter(Boolean).join(", ");
+  const names = { ...values.field && { field: translate("field", values.field) }, ...key.includes("removed") && values.allergen && { allergen: translate("allergen", values.allergen) } };
+  return [place, t(key, { ...values, ...names })].filter(Boolean).join(": ");
+}
+
+/** @param {MenuDifference} change */
+function drawChange({ dishes, part, field, before, after }) {
+  const show = (/** @type {string} */ value) => (!value ? "–" : field === "allergens" ? listAllergens(value.split(", ")) : field.startsWith("gates.") ? translate("gate", value) : field === "kind" ? translate("kind", value) : value);
+  return h("tr", {}, h("td", {}, dishes), h("td", {}, [part, translate("field", field)].filter(Boolean).join(": ")), h("td.soft", {}, show(before)), h("td", {}, h("b", {}, show(after))));
+}
+
+/**
+ * @param {Menu} menu
+ * @param {string} id
+ */
+function drawAdded(menu, id) {
+  const { title, kind = "pizza", category, price, allergens = [], sizes = {} } = menu.dishes[id];
+  /** @type {Fields[]} */
+  const sized = Object.entries(sizes).map(([id, own]) => ({ ...menu.sizes[id], ...own })).sort((a, b) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
+  const prices = price && [!sized.some(size => !size.surcharge) && formatPrice(price.amount, price.currency), ...sized.map(size => `${size.title} ${formatPrice(price.amount + (size.surcharge ?? 0), price.currency)}`)];
+  return h("tr", { key: id }, [title, t(`kind.${kind}`), category, prices?.filter(Boolean).join(" · "), listAllergens(allergens)].map(text => h("td", {}, text)));
+}

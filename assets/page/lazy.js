@@ -1,0 +1,32 @@
+// Loads a view's modules when the view is first shown.
+
+import { h } from "./dom.js";
+import { link } from "./link.js";
+import { moveTo } from "./session.js";
+import { listeners } from "./store.js";
+import { t } from "./text.js";
+import { keptToken } from "./token.js";
+
+/**
+ * Returns a function that draws a view. It draws nothing until `load` has returned the real function.
+ * @template {unknown[]} Arguments
+ * @param {() => Promise<(...all: Arguments) => unknown[]>} load
+ * @returns {(...all: Arguments) => unknown[]}
+ */
+export function lazy(load) {
+  /** @type {((...all: Arguments) => unknown[]) | null} */
+  let draw = null;
+  return (...all) => {
+    if (!draw) {
+      draw = () => [];
+      load().catch(() => offerOtherReplica).then(loaded => { draw = loaded; listeners.changed(); });
+    }
+    return draw(...all);
+  };
+}
+
+/** The replica that served the page is down, and a browser loads modules only from there. */
+function offerOtherReplica() {
+  const move = () => (keptToken() || link.at === location.origin ? moveTo(link.at) : location.assign(`${link.at}/${location.hash}`));
+  return [h("p.row.bad", { role: "alert" }, t("page.not_loaded"), h("button", { onclick: move }, t("page.reload")))];
+}

@@ -1,0 +1,22 @@
+// The menu for all kitchens, in the same editor that a kitchen's owner uses.
+
+/** @import { OverviewPage } from "backend-api" */
+
+import { h } from "../dom.js";
+import { t } from "../text.js";
+import { request } from "../token.js";
+import { page, read } from "./api.js";
+
+/** @type {((groups: string[]) => unknown[]) | null} */
+let editor = null;
+
+export async function load() {
+  const host = { request: (/** @type {string} */ path, /** @type {any} */ options) => request(`.${path}`, options), changed: () => page.redraw() };
+  editor ??= (await import("../editor/view.js")).createEditor(host);
+  /** @type {OverviewPage} */
+  const { groups } = await read("/v1/overview?limit=1");
+  return { groups };
+}
+
+/** @param {Awaited<ReturnType<typeof load>>} data */
+export const draw = ({ groups }) => [h("p.soft", {}, t("editor.for_all"), " ", h("a", { href: "#changes" }, t("view.changes"))), editor?.(groups)];

@@ -1,0 +1,44 @@
+// The form in which all stock is counted. Only the fields that are filled in change anything.
+
+/** @import { IngredientCount as FullCount, IngredientView } from "kitchen-api" */
+/** @typedef {Partial<FullCount>} IngredientCount */
+
+import { h } from "../dom.js";
+import { numberInput, textInput } from "../fields.js";
+import { nameIngredient } from "../menu.js";
+import { listeners } from "../store.js";
+import { t } from "../text.js";
+import { compareNames, matches, table } from "../words.js";
+import { Form, send } from "./form.js";
+
+/** Number of rows, and of counts in one request. The search finds the other rows. */
+const ROWS_MAX = 300;
+let search = "";
+
+async function readStock() {
+  /** @type {IngredientView[]} */
+  const items = (await send("/v1/ingredients")).items;
+  return { items: items.sort((a, b) => compareNames(nameIngredient(a.id), nameIngredient(b.id))), counts: /** @type {Map<string, IngredientCount>} */ (new Map()) };
+}
+
+const form = new Form("stock.title", readStock, async ({ counts }) => {
+  const all = [...counts].filter(([, count]) => Object.values(count).some(value => value !== undefined));
+  for (let start = 0; start < all.length; start += ROWS_MAX) await send("/v1/ingredients/counts", "POST", { counts: Object.fromEntries(all.slice(start, start + ROWS_MAX)) });
+});
+
+export const drawStock = () => form.draw(({ items, counts }) => {
+  const found = items.filter(({ id }) => matches(search, nameIngredient(id)));
+  const row = (/** @type {IngredientView} */ { id, level, low, unit = "" }) => {
+    const name = nameIngredient(id), count = counts.get(id) ?? {}, label = (/** @type {string} */ key) => ({ "aria-label": `${name}: ${t(key)}` });
+    const set = (/** @type {IngredientCount} */ change) => { counts.set(id, { ...counts.get(id), ...change }); form.noteEdit(); };
+    return h("tr", { key: id }, h("th", { scope: "row" }, name), h("td.soft", {}, level === null ? t("menu.uncounted") : `${level} ${unit}`),
+      h("td", {}, numberInput(count.level, level => set({ level }), { "data-id": id, max: 1e9, required: level === null && (count.low !== undefined || Boolean(count.unit)), ...label("stock.counted") })),
+      h("td", {}, textInput(count.unit ?? unit, own => set({ unit: own === unit ? undefined : own }), { maxlength: 16, size: 5, list: "units", ...label("stock.unit") })),
+      h("td", {}, numberInput(count.low, low => set({ low }), { usual: low, max: 1e9, ...label("stock.low") })));
+  };
+  return items.length === 0 ? h("p.soft", {}, t("stock.none")) : [h("p.soft", {}, t("stock.hint")),
+    items.length > 20 && textInput(search, text => { search = text; listeners.changed(); }, { type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search") }),
+    h("div.scroll", {}, table(["column.ingredient", "column.level", "stock.counted", "stock.unit", "stock.low"], found.slice(0, ROWS_MAX).map(row))),
+    found.length > ROWS_MAX && h("p.soft", {}, t("page.more", { count: found.length - ROWS_MAX })),
+    h("datalist", { id: "units" }, ["g", "ml", t("stock.pieces")].map(value => h("option", { value })))];
+});

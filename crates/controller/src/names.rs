@@ -1,0 +1,41 @@
+//! The names by which staff and guests know orders and dishes. An ID is the last resort, for data that has nothing better.
+
+use brigade_kitchen::ids::OptionId;
+use brigade_kitchen::incident::Subject;
+use brigade_kitchen::{Item, Kitchen, Order, RecipeId};
+
+/// Returns the number that staff call out: the shop's own, or else the daily number. None for an older order that has neither.
+pub fn find_number(subject: &Subject) -> Option<String> {
+    let own = Some(subject.display_number.clone()).filter(|number| !number.is_empty());
+    own.or_else(|| (subject.daily_number > 0).then(|| subject.daily_number.to_string()))
+}
+
+pub fn name_order(order: &Order) -> String {
+    find_number(&Subject::of(order, None)).unwrap_or_else(|| order.id.to_string())
+}
+
+pub fn name_recipe(id: &RecipeId, kitchen: &Kitchen) -> String {
+    choose_name(kitchen.known_recipe(id).map(|recipe| &recipe.title), id.as_str())
+}
+
+pub fn name_size(item: &Item, kitchen: &Kitchen) -> Option<String> {
+    let id = item.size.as_ref()?;
+    Some(choose_name(
+        kitchen.known_recipe(&item.recipe).and_then(|recipe| Some(&recipe.sizes.get(id)?.title)),
+        id.as_str(),
+    ))
+}
+
+pub fn name_option(item: &Item, id: &OptionId, kitchen: &Kitchen) -> String {
+    choose_name(kitchen.known_recipe(&item.recipe).and_then(|recipe| Some(&recipe.options.get(id)?.title)), id.as_str())
+}
+
+/// Returns an item's size and options, such as `Large, 2 x Olives (left half)`.
+pub fn describe_extras(item: &Item, kitchen: &Kitchen) -> String {
+    let options = item.options.iter().map(|choice| choice.describe(&name_option(item, &choice.id, kitchen)));
+    name_size(item, kitchen).into_iter().chain(options).collect::<Vec<_>>().join(", ")
+}
+
+fn choose_name(title: Option<&String>, id: &str) -> String {
+    title.filter(|title| !title.is_empty()).map_or(id, String::as_str).to_owned()
+}

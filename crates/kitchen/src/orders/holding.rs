@@ -1,0 +1,141 @@
+//! Asks staff about packed pizzas that have waited for longer than their recipe's `holding_ms`. Since rules version 8.
+//!
+//! An order has at most one such incident. It names the pizzas that have passed their limit, and closes once the order has been handed out.
+
+use serde::{Deserialize, Serialize};
+
+use super::placing::{self, archived_order};
+use super::remake::{self, Verdict};
+use super::{identity, reopening};
+use crate::incident::Subject;
+use crate::message::{Denial, Ending};
+use crate::order::RemakeRequest;
+use crate::table::{Table, owns_rows};
+use crate::{
+    Archive, Custody, Decision, DiscardReason, Kitchen, Millis, Order, OrderId, Pizza, PizzaId, Question, people,
+    schedule,
+};
+
+/// An incident that nobody has answered closes itself after this time, so that orders which are never collected can't fill the state.
+const UNANSWERED_MS: Millis = 24 * 3_600_000;
+
+/// A packed pizza that is still within its limit.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Packed {
+    order: OrderId,
+    subject: Subject,
+    at: Millis,
+    wall: u64,
+    limit_ms: Millis,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Holding {
+    rows: Table<PizzaId, Packed>,
+}
+
+owns_rows!(Holding, PizzaId, Packed);
+
+impl Holding {
+    /// Follows a pizza to its new ID after a restore.
+    pub(super) fn rename(&mut self, old: PizzaId, new: PizzaId) {
+        if let Some(packed) = self.rows.remove(&old) {
+            self.rows.insert(new, packed);
+        }
+    }
+}
+
+/// Returns the row for a packed pizza, or None if its recipe has no limit.
+pub(super) fn describe_packed(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -> Option<(PizzaId, Packed)> {
+    let limit_ms = kitchen.recipes.get(&pizza.recipe)?.holding_ms?;
+    // The clock starts when the box is closed, not when the last verdict arrives.
+    let packing = pizza.history.iter().rfind(|past| past.job == crate::Job::Finish);
+    let (at, wall) = packing.map_or((pizza.since, kitchen.wall()), |past| (past.ended_at, past.ended_wall));
+    Some((
+        pizza.id,
+        Packed { order: order.id.clone(), subject: Subject::of(order, Some(pizza.id)), at, wall, limit_ms },
+    ))
+}
+
+pub(super) fn watch_pizzas(kitchen: &mut Kitchen, rows: impl IntoIterator<Item = (PizzaId, Packed)>) {
+    rows.into_iter().for_each(|(id, packed)| kitchen.holding.rows.insert(id, packed));
+}
+
+/// Stops watching a pizza that has been handed out or discarded.
+pub(super) fn forget_pizza(kitchen: &mut Kitchen, order: &OrderId, id: PizzaId, ending: Ending) {
+    kitchen.holding.rows.remove(&id);
+    let Some((incident, mut pizzas)) = find_incident(kitchen, order).filter(|(_, pizzas)| pizzas.contains(&id)) else {
+        return;
+    };
+    if pizzas.len() == 1 {
+        return people::close_incident(kitchen, incident, ending);
+    }
+    pizzas.retain(|pizza| *pizza != id);
+    kitchen.incidents.update(incident, Question::HoldingLimit { order: order.clone(), pizzas });
+}
+
+fn find_incident(kitchen: &Kitchen, id: &OrderId) -> Option<(u64, Vec<PizzaId>)> {
+    kitchen.incidents.open().find_map(|incident| match &incident.question {
+        Question::HoldingLimit { order, pizzas } if order == id => Some((incident.id, pizzas.clone())),
+        _ => None,
+    })
+}
+
+/// Reports the pizzas that have reached their limit, and sets a timer for the next one.
+pub(crate) fn ask_about_held_pizzas(kitchen: &mut Kitchen) {
+    let left_ms =
+        |packed: &Packed| packed.limit_ms.saturating_sub(identity::measure_age(kitchen, packed.at, packed.wall));
+    let expired: Vec<PizzaId> =
+        kitchen.holding.iter().filter(|(_, packed)| left_ms(packed) == 0).map(|(id, _)| *id).collect();
+    if let Some(ms) = kitchen.holding.values().map(left_ms).filter(|ms| *ms > 0).min() {
+        schedule::replan_in(kitchen, ms);
+    }
+    for id in expired {
+        let Packed { order, subject, .. } = kitchen.holding.rows.remove(&id).expect("it was just listed");
+        match find_incident(kitchen, &order) {
+            Some((incident, pizzas)) => {
+                kitchen
+                    .incidents
+                    .update(incident, Question::HoldingLimit { order, pizzas: [pizzas, vec![id]].concat() });
+            }
+            None => {
+                let (question, closes_at) =
+                    (Question::HoldingLimit { order, pizzas: vec![id] }, kitchen.now() + UNANSWERED_MS);
+                let incident = people::raise_incident(kitchen, question, Some(closes_at));
+                kitchen.incidents.set_subject(incident, subject);
+            }
+        }
+    }
+}
+
+pub(crate) fn check_holding_decision(
+    kitchen: &Kitchen,
+    order: &OrderId,
+    decision: &Decision,
+    archive: &dyn Archive,
+) -> Result<(), Denial> {
+    let ready =
+        archived_order(archive, order).filter(|_| *decision != Decision::HandOut && !kitchen.orders.contains(order));
+    ready.map_or(Ok(()), |ready| reopening::check_reopening(kitchen, &ready))
+}
+
+/// Hands the order out if it is READY, or throws the pizzas away.
+pub(crate) fn follow_holding_decision(
+    kitchen: &mut Kitchen,
+    (order, pizzas): (&OrderId, &[PizzaId]),
+    decision: &Decision,
+    word: RemakeRequest,
+    archive: &dyn Archive,
+) {
+    if *decision == Decision::HandOut {
+        // An order that still waits for other pizzas stays open, and its packed pizzas stay in it.
+        return drop(placing::collect_order(kitchen, order, archive));
+    }
+    if let Some(ready) = archived_order(archive, order).filter(|_| !kitchen.orders.contains(order)) {
+        reopening::reopen_order(kitchen, ready);
+    }
+    // The person who answered takes the boxes away, so no second incident has to ask for that.
+    pizzas.iter().for_each(|id| kitchen.pizzas.get_mut(id).into_iter().for_each(|pizza| pizza.custody = Custody::None));
+    let verdict = Verdict { reason: DiscardReason::Stale, is_remade: *decision == Decision::Remake, word };
+    remake::reject_pizzas(kitchen, order, pizzas, &verdict);
+}

@@ -1,0 +1,96 @@
+//! Gives each order a short number, which starts again at 1 with each business day. Since rules version 8.
+//!
+//! An order that is still open when a day begins keeps its number, and no other order gets that number on that day.
+
+use std::collections::BTreeSet;
+
+use brigade_types::hours::{DAY_MS, Zone};
+use serde::{Deserialize, Serialize};
+
+use crate::message::{Denial, Violation};
+use crate::state::meta::keeps_in_meta;
+use crate::table::{Table, owns_rows};
+use crate::{Kitchen, Reply};
+
+/// The local time at which a business day begins.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BusinessDay {
+    pub zone: Zone,
+    /// Minutes after midnight.
+    pub starts_minute: u16,
+}
+
+/// The last number that was given, and its day.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DailyCount {
+    /// Days since 1970.
+    day: u64,
+    last: u32,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Calendar {
+    /// None stands for midnight UTC.
+    pub day: Option<BusinessDay>,
+    /// The numbers of the orders that were open when the day began.
+    taken: BTreeSet<u32>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Numbering {
+    rows: Table<u8, Calendar>,
+    count: DailyCount,
+}
+
+owns_rows!(Numbering, u8, Calendar);
+keeps_in_meta!(Numbering { count: daily_count });
+
+impl Numbering {
+    fn find_day(&self, wall: u64) -> u64 {
+        let shift = |day: &BusinessDay| day.zone.to_local(wall).saturating_sub(u64::from(day.starts_minute) * 60_000);
+        self.get(&0).and_then(|calendar| calendar.day.as_ref()).map_or(wall, shift) / DAY_MS
+    }
+
+    fn change_calendar(&mut self, change: impl FnOnce(&mut Calendar)) {
+        let mut calendar = self.get(&0).cloned().unwrap_or_default();
+        change(&mut calendar);
+        self.rows.insert(0, calendar);
+    }
+}
+
+pub(crate) fn set_business_day(kitchen: &mut Kitchen, day: &BusinessDay) -> Result<Reply, Denial> {
+    if !day.zone.is_within_limits() {
+        return Err(Violation::Hours.into());
+    }
+    kitchen.numbering.change_calendar(|calendar| calendar.day = Some(day.clone()));
+    // A new time zone does not begin a new day.
+    kitchen.numbering.count.day = kitchen.numbering.find_day(kitchen.wall());
+    Ok(Reply::Done)
+}
+
+/// Starts the numbers again if a new day has begun. A clock that is set back across one midnight begins no day.
+pub(crate) fn turn_day(kitchen: &mut Kitchen) {
+    let DailyCount { day, last } = kitchen.numbering.count;
+    if last == 0 {
+        return;
+    }
+    let today = kitchen.numbering.find_day(kitchen.wall());
+    if today > day || today + 1 < day {
+        let taken = kitchen.orders.values().map(|order| order.daily_number).collect();
+        kitchen.numbering.change_calendar(|calendar| calendar.taken = taken);
+        kitchen.numbering.count = DailyCount { day: today, last: 0 };
+    }
+}
+
+/// Returns the number for a new order, or 0 under an older rules version.
+pub(super) fn draw_number(kitchen: &mut Kitchen) -> u32 {
+    if !kitchen.rules().numbers_orders() {
+        return 0;
+    }
+    let (wall, numbering) = (kitchen.wall(), &mut kitchen.numbering);
+    let DailyCount { day, last } = numbering.count;
+    let is_free = |number: &u32| numbering.get(&0).is_none_or(|calendar| !calendar.taken.contains(number));
+    let number = (last.saturating_add(1)..u32::MAX).find(is_free).unwrap_or(u32::MAX);
+    numbering.count = DailyCount { day: if last == 0 { numbering.find_day(wall) } else { day }, last: number };
+    number
+}

@@ -1,0 +1,41 @@
+//! Chapters of the script about whole menus, sides, holding limits and cleaning.
+
+use brigade_kitchen::menu::{MenuEdit, MenuPart};
+use brigade_kitchen::{Command, Decision, Gate, Recipe, Rules};
+use serde_json::json;
+
+use crate::holding::write_off;
+use crate::line::{Line, quick};
+use crate::menu_edits::{save, with_slow_size};
+use crate::sides::cola;
+
+pub fn serve_whole_orders(line: &mut Line) {
+    if !line.supports(Rules::WHOLE_MENUS) {
+        return;
+    }
+    let zone = json!({ "name": "Etc/GMT-1", "offsets": [{ "from_wall": 0, "seconds": 3_600 }] });
+    line.send_in_tenure(json!({ "set_business_day": { "zone": zone, "starts_minute": 240 } }));
+    let part = MenuPart { recipes: vec![cola(), with_slow_size("sized")], removed: Vec::new() };
+    line.request(Command::EditMenu(MenuEdit::Stage { draft: 1, number: 0, part }));
+    save(line, 1, vec![Recipe { holding_ms: Some(30_000), ..quick("fresh", Gate::None) }]);
+    line.send(json!({ "edit_menu": { "count": [{ "ingredient": "cola", "level": 20, "low": 2, "unit": "cans" }] } }));
+    let items = json!([{ "recipe": "sized", "size": "large" }, "fresh", "fresh", "cola"]);
+    line.send(json!({ "place_order": { "id": "whole", "items": items, "priority": 0 } }));
+    line.assign("thirsty", &["cola"], 1);
+    line.until("a pizza has waited too long", |line| !line.questions().is_empty() && line.end_of("whole").is_some());
+    line.decide(line.questions()[0].id, Decision::Remake);
+    line.until("the order is ready again", |line| line.end_of("whole").is_some());
+    write_off(line, "whole", 0);
+    line.pass(40_000);
+}
+
+pub fn clean_devices(line: &mut Line) {
+    if !line.supports(Rules::CLEANING) {
+        return;
+    }
+    line.configure(|settings| (settings.robot_cleaning_ms, settings.oven_cleaning_ms) = (40_000, 50_000));
+    line.order("messy", &["plain"; 8]);
+    line.finish_work();
+    line.send(json!({ "confirm_cleaning": { "device": "b1", "actor": "ann", "reason": "closing" } }));
+    line.configure(|settings| (settings.robot_cleaning_ms, settings.oven_cleaning_ms) = (0, 0));
+}

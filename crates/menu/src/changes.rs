@@ -1,0 +1,117 @@
+//! Lists the differences between two menus. A change that affects many dishes in the same way is listed once.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use brigade_api::menu::{Fields, MenuDifference, MenuDocument};
+use brigade_kitchen::Recipe;
+
+use crate::document::{Shared, describe_recipe, expand_dish};
+use crate::values::{format_amounts, format_duration, format_list, format_money, read_title};
+use crate::{Menu, list_briefly, name_recipe};
+
+const DIFFERENCES_MAX: usize = 500;
+
+/// The part, the field, and the values before and after.
+type Change = [String; 4];
+
+/// Returns the first differences, those that affect the most dishes first, and the number of the others.
+pub(crate) fn list_differences(present: &Menu, changed: &[Recipe]) -> (Vec<MenuDifference>, usize) {
+    let mut groups = BTreeMap::<Change, Vec<&str>>::new();
+    for (old, new) in changed.iter().filter_map(|new| Some((present.get(&new.id)?, new))) {
+        compare_recipes(old, new)
+            .into_iter()
+            .for_each(|change| groups.entry(change).or_default().push(name_recipe(new)));
+    }
+    let mut groups = Vec::from_iter(groups);
+    groups.sort_by_key(|(_, dishes)| (std::cmp::Reverse(dishes.len()), dishes[0]));
+    let more = groups.len().saturating_sub(DIFFERENCES_MAX);
+    let describe = |([part, field, before, after], dishes): (Change, Vec<&str>)| MenuDifference {
+        dishes: list_briefly(&dishes),
+        part,
+        field,
+        before,
+        after,
+    };
+    (groups.into_iter().take(DIFFERENCES_MAX).map(describe).collect(), more)
+}
+
+/// Returns the prices of a dish, such as `8.50 EUR, Large 11.00`.
+pub fn describe_prices(dish: &Fields, document: &MenuDocument) -> String {
+    let (dish, none) = (expand_dish(dish, document), Value::Null);
+    let price = dish.get("price").unwrap_or(&none);
+    let Some((amount, currency)) = price["amount"].as_i64().zip(price["currency"].as_str()) else {
+        return String::new();
+    };
+    let add = |size: &Fields| amount.saturating_add(size.get("surcharge").and_then(Value::as_i64).unwrap_or(0));
+    let mut sizes: Vec<(i64, &str)> =
+        Shared::Sizes.list_in(&dish).map(|(id, size)| (add(size), read_title(id, size))).collect();
+    sizes.sort_unstable();
+    let sizes = sizes.into_iter().map(|(amount, title)| format!("{title} {}", format_money(amount, currency)));
+    [format_value("price", price, currency)].into_iter().chain(sizes).collect::<Vec<_>>().join(", ")
+}
+
+fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
+    let currencies = [old, new].map(|recipe| recipe.price.as_ref().map_or("", |price| &price.currency));
+    let [mut old, mut new] = [old, new].map(describe_recipe);
+    let mut changes = Vec::new();
+    for kind in Shared::ALL {
+        let [before, after]: [BTreeMap<&String, &Fields>; 2] = [&old, &new].map(|dish| kind.list_in(dish).collect());
+        let list_lacking = |own: &BTreeMap<&String, &Fields>, other: &BTreeMap<&String, &Fields>| {
+            let lacking = own.iter().filter(|(id, _)| !other.contains_key(*id));
+            lacking.map(|(id, choice)| describe_choice(id, choice, currencies[1])).collect::<Vec<_>>().join(", ")
+        };
+        let (lost, gained) = (list_lacking(&before, &after), list_lacking(&after, &before));
+        changes.extend((lost != gained).then(|| [String::new(), kind.field().to_owned(), lost, gained]));
+        for (id, choice) in after.iter().filter(|(id, _)| before.contains_key(*id)) {
+            changes.extend(compare_fields(read_title(id, choice), before[id], choice, currencies));
+        }
+        old.remove(kind.field());
+        new.remove(kind.field());
+    }
+    for fields in [&mut old, &mut new] {
+        let gates = fields.remove("gates").unwrap_or_default();
+        fields.extend(
+            gates.as_object().into_iter().flatten().map(|(step, gate)| (format!("gates.{step}"), gate.clone())),
+        );
+        fields.entry("kind").or_insert("pizza".into());
+    }
+    [compare_fields("", &old, &new, currencies), changes].concat()
+}
+
+fn describe_choice(id: &str, choice: &Fields, currency: &str) -> String {
+    let title = read_title(id, choice);
+    choice
+        .get("surcharge")
+        .map_or(title.to_owned(), |amount| format!("{title} ({})", format_value("surcharge", amount, currency)))
+}
+
+fn compare_fields(part: &str, old: &Fields, new: &Fields, currencies: [&str; 2]) -> Vec<Change> {
+    let names: BTreeSet<&String> =
+        old.keys().chain(new.keys()).filter(|name| old.get(*name) != new.get(*name)).collect();
+    let show = |name: &str, fields: &Fields, currency| {
+        fields.get(name).map(|value| format_value(name, value, currency)).unwrap_or_default()
+    };
+    names
+        .into_iter()
+        .map(|name| [part.to_owned(), name.clone(), show(name, old, currencies[0]), show(name, new, currencies[1])])
+        .collect()
+}
+
+fn format_value(field: &str, value: &Value, currency: &str) -> String {
+    let show_money = |amount: &Value| {
+        format!("{} {currency}", format_money(amount.as_i64().unwrap_or(0), currency)).trim().to_owned()
+    };
+    match (field, value) {
+        ("price", _) => show_money(&value["amount"]),
+        ("surcharge", _) => show_money(value),
+        ("uses", _) => format_amounts(value),
+        ("uses_pct", _) => format!("{value} %"),
+        ("bake_temp_c", _) => format!("{}–{} °C", value["min"], value["max"]),
+        (_, Value::Number(ms)) if field.ends_with("_ms") => format_duration(ms.as_u64().unwrap_or(0)),
+        (_, Value::Array(_)) => format_list(value),
+        (_, Value::String(text)) => text.clone(),
+        _ => value.to_string(),
+    }
+}

@@ -1,0 +1,46 @@
+//! A whole menu as its owner edits it: one document with shared sizes and toppings, or a spreadsheet.
+//!
+//! Kitchens and the main backend store only recipes. This crate converts between recipes and the owner's forms, and reviews a change before
+//! it is saved. It stores nothing, and its functions may run for a second on a large menu.
+
+mod changes;
+mod document;
+mod review;
+mod sheet;
+mod values;
+mod warnings;
+
+use std::collections::BTreeMap;
+
+use brigade_kitchen::{Recipe, RecipeId};
+
+pub use changes::describe_prices;
+pub use document::{describe_menu, describe_recipe};
+pub use review::Review;
+pub use sheet::{export_menu, import_menu, is_workbook};
+pub use warnings::list_warnings;
+
+/// Maximum size of a spreadsheet or a menu document, in bytes.
+pub const FILE_BYTES_MAX: usize = 8 << 20;
+/// Maximum number of dishes on a menu.
+pub const DISHES_MAX: usize = 5_000;
+/// Maximum size of all recipes, each with its own copy of its sizes and toppings. Each replica keeps them in memory.
+pub const RECIPES_BYTES_MAX: usize = 12 << 20;
+
+/// Recipes by ID. Their versions are 0, so that equal recipes compare as equal.
+pub type Menu = BTreeMap<RecipeId, Recipe>;
+
+pub fn collect_menu(recipes: impl IntoIterator<Item = Recipe>) -> Menu {
+    recipes.into_iter().map(|recipe| (recipe.id.clone(), Recipe { version: 0, ..recipe })).collect()
+}
+
+/// Returns the first names, followed by the number of the others: `A, B, C, D, E (+27)`.
+fn list_briefly(names: &[impl AsRef<str>]) -> String {
+    const SHOWN_MAX: usize = 5;
+    let shown = names.iter().take(SHOWN_MAX).map(AsRef::as_ref).collect::<Vec<_>>().join(", ");
+    if names.len() > SHOWN_MAX { format!("{shown} (+{})", names.len() - SHOWN_MAX) } else { shown }
+}
+
+fn name_recipe(recipe: &Recipe) -> &str {
+    if recipe.title.is_empty() { recipe.id.as_str() } else { &recipe.title }
+}

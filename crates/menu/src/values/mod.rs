@@ -1,0 +1,26 @@
+//! Reads and writes the values of a menu as people write them in a spreadsheet.
+
+mod duration;
+mod lists;
+mod money;
+mod names;
+
+pub(crate) use duration::{find_unit_ms, format_duration, parse_duration};
+pub(crate) use lists::{
+    ALLERGENS, find_allergen, format_amounts, format_list, parse_allergens, parse_amounts, split_list,
+};
+pub(crate) use money::{format_money, parse_money, take_currency};
+pub(crate) use names::{Names, find_similar, fold, has_word, is_one_of, make_id, read_title};
+
+/// The text of a cell that says that there is no value.
+pub(crate) const NONE: &str = "none";
+
+pub(crate) fn is_none(text: &str) -> bool {
+    matches!(text, "-" | "–" | "—") || is_one_of(text, "none|no|n a|keine|kein|nein|ohne")
+}
+
+/// Parses a number that has a decimal point or a decimal comma, and no sign.
+pub(crate) fn parse_number(text: &str) -> Option<f64> {
+    let is_plain = text.chars().all(|c| c.is_ascii_digit() || c == '.' || c == ',');
+    text.replace(',', ".").parse().ok().filter(|number: &f64| is_plain && *number < 1e12)
+}

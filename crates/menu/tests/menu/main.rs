@@ -1,0 +1,53 @@
+//! Tests spreadsheets, previews and warnings through the crate's public functions.
+
+mod layouts;
+mod limits;
+mod reviews;
+mod round_trip;
+
+use brigade_api::menu::{MenuFinding, MenuImportQuery};
+use brigade_kitchen::backend::configuration::read_recipe;
+use brigade_menu::{Menu, Review, collect_menu, describe_recipe, import_menu};
+use serde_json::Value;
+
+fn review(present: &Menu, file: impl AsRef<[u8]>) -> Review {
+    import_menu(present, file.as_ref(), &MenuImportQuery { currency: Some("eur".into()), keep: false })
+}
+
+/// Imports a file that has no errors, and returns the new menu.
+fn import(present: &Menu, file: impl AsRef<[u8]>) -> Menu {
+    let review = review(present, file);
+    assert_eq!(review.describe_errors(), None);
+    let kept = present.values().filter(|recipe| !review.removed.contains(&recipe.id)).cloned();
+    collect_menu(kept.chain(review.changed.clone()))
+}
+
+fn show(menu: &Menu, id: &str) -> Value {
+    describe_recipe(menu.get(&id.parse().unwrap()).unwrap_or_else(|| panic!("{id} is not in {:?}", menu.keys()))).into()
+}
+
+fn read_menu(recipes: Value) -> Menu {
+    collect_menu(recipes.as_object().unwrap().iter().map(|(id, body)| read_recipe(id, body).unwrap()))
+}
+
+fn list_keys(findings: &[MenuFinding]) -> Vec<&str> {
+    assert!(findings.iter().all(|finding| finding.text != finding.message.key), "a text is missing: {findings:?}");
+    findings.iter().map(|finding| finding.message.key.as_str()).collect()
+}
+
+/// Returns a workbook. A cell that reads as a number is stored as one.
+fn write_workbook(sheets: &[(&str, &str)]) -> Vec<u8> {
+    let mut workbook = rust_xlsxwriter::Workbook::new();
+    for (name, rows) in sheets {
+        let sheet = workbook.add_worksheet().set_name(*name).unwrap();
+        for (line, row) in rows.lines().zip(0..) {
+            for (cell, column) in line.split(';').zip(0..).filter(|(cell, _)| !cell.is_empty()) {
+                match cell.parse::<f64>() {
+                    Ok(number) => sheet.write_number(row, column, number).unwrap(),
+                    Err(_) => sheet.write_string(row, column, cell).unwrap(),
+                };
+            }
+        }
+    }
+    workbook.save_to_buffer().unwrap()
+}
