@@ -124,6 +124,7 @@ long-page: build ## Test the web pages in Chromium, and save screenshots in targ
 	npm install --silent --no-audit --ignore-scripts --prefix $(TARGET)/axe axe-core@4.14.1
 	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page $(TARGET)/axe/node_modules/axe-core/axe.min.js
 	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
+	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/owner.py $(TARGET)/debug/brigade $(TARGET)/page
 	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/office.py $(TARGET)/debug/brigade $(TARGET)/page
 	SCREENSHOTS=$(TARGET)/page $(ISOLATED) /usr/bin/python3 -B tests/install/run.py $(TARGET)/debug/brigade screens screen_stays_signed_in_until_it_is_revoked
 
@@ -165,7 +166,7 @@ bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
 	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
 
-bench-page: ## Run long-page, and also enforce the limits for first paint and update delay; needs an idle machine
+bench-page: ## Run long-page, and also enforce the limits for first paint, update delay and frame rate; needs an idle machine
 	PAGE_TIMED=1 $(MAKE) long-page
 
 ## Packages

@@ -240,7 +240,7 @@ def check_menu(browser, kitchen, folder):
     """Shows an order with a hostile note, then marks an option as sold out and enters a delivery."""
     item = {"recipe": "funghi", "size": "large", "options": [{"id": "anchovies", "part": "left"}], "note": "<img src=x>"}
     kitchen.put("/v1/orders/wishes", {"items": [item], "note": "ring twice", "priority": 100})
-    expected = "allergens: fish, gluten, milk · large, anchovies (left half) · “<img src=x>”"
+    expected = "allergens: fish, gluten, milk · Large, Anchovies (left half) · “<img src=x>”"
     browser.wait_for("the order can be handed out", f"document.getElementById('ready').textContent.includes('{expected}')", 180)
     for name, action, value, shown in [("option/anchovies", "for a while", 30, "sold out until"), ("ingredient/dough", "delivery", 9_000_000, " left")]:
         button = f"document.querySelector('#menu [data-id=\"{name}\"]')"
@@ -371,9 +371,9 @@ def check_order_changes(browser, kitchen, folder):
 
 WALL_FITS = """(() => {
     const wall = document.getElementById("wall"), size = e => parseFloat(getComputedStyle(e).fontSize);
-    const words = [...wall.querySelectorAll(".tile-word, .tile-count, .wall-next b, .wall-ready li")];
-    return { tiles: wall.querySelectorAll(".tile").length, smallest: Math.min(...words.map(size)),
-             over: Math.max(...[wall, document.getElementById("headline"), ...wall.querySelectorAll(".tile, .wall-line, .wall-orders")].map(e => e.scrollHeight - e.clientHeight)), wide: document.documentElement.scrollWidth - innerWidth,
+    const words = [...wall.querySelectorAll(".wall-next b, .wall-ready li")];
+    return { stations: wall.querySelectorAll(".station").length, smallest: Math.min(...words.map(size)),
+             over: Math.max(...[wall, document.getElementById("headline"), ...wall.querySelectorAll(".picture, .wall-orders")].map(e => e.scrollHeight - e.clientHeight)), wide: document.documentElement.scrollWidth - innerWidth,
              buttons: [...document.querySelectorAll("button")].filter(b => b.offsetParent).length };
 })()"""
 
@@ -383,12 +383,12 @@ def wall(browser, kitchen, folder):
     browser.size(1280, 800)
     for address in ["#wall", "?view=wall"]:
         browser.open(kitchen.apis[kitchen.in_charge()] + "/" + address)
-        browser.wait_for("the wall view shows its tiles", "globalThis.brigade?.link.state === 'live' && document.querySelector('#wall .tile') !== null")
+        browser.wait_for("the wall view shows its picture", "globalThis.brigade?.link.state === 'live' && document.querySelector('#wall .station') !== null")
         browser.wait_for("the wall view has its data", "brigade.store.open && brigade.store.handout && brigade.store.headline")
         browser.wait_for_redraw()
         fits = browser.run(WALL_FITS)
         assert fits["smallest"] >= WALL_PX_MIN and fits["over"] <= 1 and fits["wide"] <= 0 and fits["buttons"] == 0, fits
-    print(f"wall: {fits['tiles']} tiles on 1280 x 800 pixels, with important text at {fits['smallest']:.0f} px or more")
+    print(f"wall: {fits['stations']} stations on 1280 x 800 pixels, with orders at {fits['smallest']:.0f} px or more")
     for scheme in ["dark", "light"]:
         browser.colours(scheme)
         browser.wait_for_redraw()
@@ -520,7 +520,7 @@ def main(program, folder):
         ordering.check_counter_and_guest(browser, kitchen, folder)
     with Kitchen(program) as kitchen, Browser() as browser:
         check_access(browser, kitchen, folder)
-        browser.wait_for("the headline warns of a delay", "/Order table-0 (will be|is) late/.test(document.getElementById('headline').textContent)")
+        browser.wait_for("the headline warns of a delay", "/Order 2 (will be|is) late/.test(document.getElementById('headline').textContent)")
         store_admin_token(browser, kitchen)
         is_quick = loads_quickly(browser, kitchen.apis[kitchen.in_charge()])
         browser.wait_for("a pizza is in an oven", IS_BAKING)
