@@ -2,7 +2,10 @@
 
 from .api import ApiError, Kitchen, Order, Quote
 from .devices import Camera, Device, Oven, Robot, Status, Verdict
-from .job import Failed, Job, Stopped
+from .job import Failed, Job, Photo, Stopped
 from .lines import run
 
-__all__ = ["ApiError", "Camera", "Device", "Failed", "Job", "Kitchen", "Order", "Oven", "Quote", "Robot", "Status", "Stopped", "Verdict", "run"]
+__all__ = [
+    "ApiError", "Camera", "Device", "Failed", "Job", "Kitchen", "Order", "Oven", "Photo",
+    "Quote", "Robot", "Status", "Stopped", "Verdict", "run",
+]

@@ -35,7 +35,7 @@ class Device(ABC):
 
 
 class Robot(Device):
-    """Implement `stop`, and either `move` or the individual actions."""
+    """Implement `stop`, and either `move` or the individual actions. Serves the kinds `before-oven`, `after-oven` and `both`."""
 
     @abstractmethod
     def stop(self) -> None:
@@ -54,7 +54,7 @@ class Robot(Device):
         return self.move(job)
 
     def unload(self, job: Job) -> None:
-        """Takes the pizza out of `job.slot` of `job.oven`, which can also be a shelf."""
+        """Takes the pizza out of `job.slot` of `job.oven`, which can also be a shelf, a topping line or a station."""
         return self.move(job)
 
     def finish(self, job: Job) -> None:
@@ -74,6 +74,10 @@ class Oven(Device):
     def bake(self, job: Job) -> None:
         """Bakes the pizza in slot `job.lane`. The bake lasts at least `job.seconds`, even if this returns earlier."""
 
+    def set_program(self, program: str) -> None:
+        """Starts the changeover to `program`, and returns without waiting for its end."""
+        raise Failed("UNSUPPORTED", f"implement {type(self).__name__}.set_program")
+
     @abstractmethod
     def heat_off(self, lane: int) -> None:
         """Switches off the heat in a slot. May be called repeatedly, even while `bake` is running in another thread."""
@@ -82,4 +86,4 @@ class Oven(Device):
 class Camera(Device):
     @abstractmethod
     def inspect(self, job: Job) -> Verdict:
-        """Inspects the pizza at `job.request["station"]`."""
+        """Inspects the pizza at `job.station` after `job.stage`. May set `job.photo`."""

@@ -3,9 +3,17 @@
 import re
 import threading
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypedDict
 
 Message = dict[str, Any]
+
+
+class Photo(TypedDict):
+    """The evidence for a verdict. The last segment of `url` starts with `sha256`. With `review`, UNSURE asks a person at once."""
+
+    sha256: str
+    url: str
+    review: bool
 
 
 class Job:
@@ -18,6 +26,9 @@ class Job:
         self.lane: int = request.get("lane", 0)
         self.pizza: str = request.get("pizza", "")
         self.recipe: str = request.get("recipe", "")
+        self.program: str = request.get("program", "")
+        self.stage: str = request.get("stage", "")
+        self.station: str = request.get("station", "")
         self.size: str = request.get("size", "")
         self.options: list[Message] = request.get("options", [])
         self.recipe_params: Message = request.get("recipe_params", {})
@@ -30,6 +41,8 @@ class Job:
         self.seconds: float = request.get("ms", 0) / 1000
         # Set this to add a temperature to the food-safety record.
         self.celsius: float | None = None
+        # Set this to attach a photo to a camera's verdict.
+        self.photo: Photo | None = None
         self.stopped = threading.Event()
         self._send = send
 

@@ -93,10 +93,13 @@ class Server:
             case Robot() as robot, "stop":
                 refuse_false(self.end_jobs(list(self.jobs), robot.stop))
             case Oven() as oven, "heat_off":
-                bakes = [bake for bake in self.jobs if bake.lane == job.lane]
+                bakes = [bake for bake in self.jobs if bake.action == "bake" and bake.lane == job.lane]
                 refuse_false(self.end_jobs(bakes, lambda: oven.heat_off(job.lane)))
             case Camera() as camera, "inspect":
-                return {"done": True, "verdict": camera.inspect(job)}
+                verdict = camera.inspect(job)
+                return {"done": True, "verdict": verdict, **({"photo": job.photo} if job.photo else {})}
+            case Oven(), "set_program":
+                refuse_false(getattr(self.device, job.action)(job.program))
             case (Robot(), "prep" | "load" | "unload" | "finish" | "shelve" | "discard") | (Oven(), "bake"):
                 refuse_false(getattr(self.device, job.action)(job))
             case _:

@@ -1,0 +1,1 @@
+"""The program `brigade-camera`, which learns from photos of good pizzas. Needs the package's extra `camera`."""
