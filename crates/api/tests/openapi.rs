@@ -72,6 +72,8 @@ impl Sampler {
         };
         let is_required = |name: &str| schema["required"].as_array().is_some_and(|all| all.contains(&json!(name)));
         let fields = properties.iter().filter(|(name, _)| self.content != Content::Required || is_required(name));
+        // Only a kitchen's report has a `discount`. In a response, it is a negative `surcharge`.
+        let fields = fields.filter(|(name, _)| *name != "discount" || !properties.contains_key("sold_out"));
         let new_field = (self.content == Content::Extended).then(|| ("new_field".to_owned(), json!(1)));
         fields.map(|(name, schema)| (name.clone(), self.build(schema))).chain(new_field).collect()
     }

@@ -58,17 +58,18 @@ pub struct OfferView {
     pub offer: Offer,
 }
 
-/// Reads an offer. A price with unknown fields is dropped, because `Price` rejects them, and a newer release may add one.
+/// Reads an offer. A price with unknown fields is dropped, because `Price` rejects them, and a newer release may add one. So is an unknown kind.
 pub(crate) fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D::Error> {
     let mut fields = Map::deserialize(deserializer)?;
     let price = fields.remove("price").and_then(|price| Price::deserialize(price).ok());
+    let kind = fields.remove("kind").and_then(|kind| Deserialize::deserialize(kind).ok()).unwrap_or_default();
     for size in list_sizes(fields.get_mut("sizes")) {
         if let Some(amount) = size.get("surcharge").and_then(Value::as_i64).filter(|amount| *amount < 0) {
             size.remove("surcharge");
             size.insert("discount".to_owned(), amount.unsigned_abs().into());
         }
     }
-    Ok(Offer { price, ..Offer::deserialize(fields).map_err(D::Error::custom)? })
+    Ok(Offer { price, kind, ..Offer::deserialize(fields).map_err(D::Error::custom)? })
 }
 
 /// Writes an offer for shops, to which a discount is a negative surcharge. A shop that adds up surcharges then needs no change.
