@@ -71,6 +71,8 @@ async fn dangerous_recipe_is_saved_with_warnings() {
     let kitchen = Kitchen::open(1).await;
     let mut recipe = kitchen.get("/v1/recipes/margherita").await.expect(StatusCode::OK);
     recipe.as_object_mut().unwrap().retain(|name, _| name != "id" && name != "version");
+    recipe["allergens"] = json!(["gluten", "milk"]);
+    kitchen.put("/v1/recipes/margherita", recipe.clone()).await.expect(StatusCode::OK);
     (recipe["bake_ms"], recipe["allergens"]) = (json!(180), json!(["glutten", "milk"]));
     let saved = kitchen.put("/v1/recipes/margherita", recipe).await.expect(StatusCode::OK);
     let keys: Vec<_> = saved["warnings"].as_array().unwrap().iter().map(|warning| &warning["message"]["key"]).collect();
@@ -97,7 +99,7 @@ async fn sides_have_stock_and_need_no_device() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn orders_are_accepted_while_3000_dishes_are_saved() {
-    let kitchen = Kitchen::open(3).await;
+    let kitchen = Kitchen::open_patient(3).await;
     let rows: String = (0..3_000).map(|n| format!("Pizza {n},pizza,Group {},9,gluten,3 min\n", n % 20)).collect();
     let upload = client().post(kitchen.url(1, "/v1/menu/import-previews?keep=true&currency=EUR"));
     let preview = send(upload.body(format!("{MENU}{rows}"))).await.expect(StatusCode::OK);

@@ -37,7 +37,15 @@ pub struct Kitchen {
 impl Kitchen {
     /// Starts `size` replicas with the built-in menu, and waits for a leader.
     pub async fn open(size: u64) -> Self {
-        let kitchen = Self::without_menu(size).await;
+        Self::add_menu(Self::without_menu(size).await).await
+    }
+
+    /// Like `open`, but with longer timeouts. The replicas share the test's threads, so heavy work in one delays the others' heartbeats.
+    pub async fn open_patient(size: u64) -> Self {
+        Self::add_menu(Self::with_timeouts(Rules::NEWEST, size, access::Options::open(), 8).await).await
+    }
+
+    async fn add_menu(kitchen: Self) -> Self {
         for recipe in built_in_menu() {
             let mut body = serde_json::to_value(&recipe).unwrap();
             let fields = body.as_object_mut().unwrap();
@@ -59,6 +67,10 @@ impl Kitchen {
 
     /// Like `with_access`, but with the given rules version.
     pub async fn under(rules: Rules, size: u64, access: access::Options) -> Self {
+        Self::with_timeouts(rules, size, access, 1).await
+    }
+
+    async fn with_timeouts(rules: Rules, size: u64, access: access::Options, factor: u64) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let mut sockets = BTreeMap::new();
         for id in 1..=size {
@@ -73,8 +85,9 @@ impl Kitchen {
         for (id, (peer, api)) in sockets {
             let mut options = Options::new("test", id, dir.path().join(id.to_string()), peers.clone());
             // Use long timeouts, because many tests may be running at the same time.
-            (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 400, 800);
-            options.propose_limit = Duration::from_secs(2);
+            (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) =
+                (100 * factor, 400 * factor, 800 * factor);
+            options.propose_limit = Duration::from_secs(2 * factor);
             members.insert(id, start(options, peer, api, access.clone()).await);
         }
         for member in members.values() {

@@ -8,7 +8,7 @@ use crate::values::{find_allergen, find_unit_ms, fold, has_word, is_one_of, take
 /// Number of filled rows among which the headings are expected. A title may precede them.
 pub(super) const HEADER_ROWS_MAX: usize = 50;
 
-/// What a row describes.
+/// The subject of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Pizza,
