@@ -16,7 +16,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-chaos long-fleet long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-monitoring \
+	long long-ci long-simulate long-layouts long-chaos long-fleet long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -77,11 +77,16 @@ long: long-ci ## Run all long tests, with fixed seeds
 	$(MAKE) long-conform
 	$(MAKE) long-api PHASES=examples,coverage SEED=7
 	$(MAKE) long-page
+	$(MAKE) long-camera
 	$(MAKE) long-simulate SEEDS=200 FROM=300
+	$(MAKE) long-layouts SEEDS=200 FROM=20
 	$(MAKE) long-mutants
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) $(if $(SEED),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
+
+long-layouts: deps ## Simulate each ready-made line with faults: SEEDS=1000 FROM=0, or SEED=17 for a single run
+	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture --test-threads 1 layouts::
 
 long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
@@ -127,6 +132,10 @@ long-page: build ## Test the web pages in Chromium, and save screenshots in targ
 	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/owner.py $(TARGET)/debug/brigade $(TARGET)/page
 	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/office.py $(TARGET)/debug/brigade $(TARGET)/page
 	SCREENSHOTS=$(TARGET)/page $(ISOLATED) /usr/bin/python3 -B tests/install/run.py $(TARGET)/debug/brigade screens screen_stays_signed_in_until_it_is_revoked
+
+long-camera: build ## Test the camera with its real model in a kitchen, and save screenshots in target/camera; installs PyTorch
+	@scripts/install-deps page
+	tests/camera/run $(TARGET)/debug/brigade $(TARGET)/camera
 
 long-monitoring: deps ## Check the metrics, alerts and dashboard with promtool
 	scripts/with-promtool $(TEST) --test monitoring

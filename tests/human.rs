@@ -42,7 +42,8 @@ impl Site {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let tablet = listener.local_addr().unwrap();
             let device = runtime::Options::new(name, "ann".parse().unwrap(), vec![broker]);
-            let options = Options { station: Station::AfterOven, zone: None, device, doors, is_simulated: false };
+            let options =
+                Options { station: Station::AfterOven, zone: None, reach: None, device, doors, is_simulated: false };
             tokio::spawn(human::run(options, listener, None, stopped));
             (line, tablet)
         });

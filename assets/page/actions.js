@@ -1,6 +1,6 @@
 // The operator's actions. Stopping the kitchen and handing out an order act at once. All others are confirmed in a dialog.
 
-import { confirm, describeFailure } from "./dialog.js";
+import { confirm, describeFailure, illustrate } from "./dialog.js";
 import { ask, askAny } from "./link.js";
 import { left, listItems, nameDish, store } from "./store.js";
 import { capital, t, translate } from "./text.js";
@@ -114,13 +114,22 @@ export const changePizza = (p, o) => confirm(titlePizza(p, o), [
   ...(p.state === "QUEUED" ? offerRecipes(o, o.items.filter((_, n) => o.pizzas[n] !== p), "orders.replace_dish") : [])], listWishes(o), t("dialog.close"));
 
 /** Reports a bad pizza, so that it is made again. The new pizza has a new ID, so repeating the request has no further effect. */
-export const remake = (p, o) => confirm(titlePizza(p, o), [choice("remake", `/v1/pizzas/${p.id}/remake`, { danger: true, signed: true })]);
+export function remake(p, o) {
+  confirm(titlePizza(p, o), [choice("remake", `/v1/pizzas/${p.id}/remake`, { danger: true, signed: true })]);
+  showPhotos([p.id]);
+}
+
+function showPhotos(pizzas, titles = []) {
+  const draw = ({ drawRecord }) => Promise.all(pizzas.map((id, n) => drawRecord(id, titles[n])));
+  if (store.devices?.some(d => d.kind === "camera")) illustrate(import("./photos.js").then(draw).then(records => records.flat()));
+}
 
 /** Offers to remake or write off each pizza of an order that is ready. */
 export function rejectReady(o) {
   const offer = (action, p, n) => ({ ...choice(action.replace("-", "_"), `/v1/pizzas/${p.id}/${action}`, { danger: true, signed: true }),
     label: `${n + 1}. ${listItems(o)[n].title}: ${t(`action.${action.replace("-", "_")}`)}` });
   confirm(titleOrder(o), o.pizzas.flatMap((p, n) => [offer("remake", p, n), offer("write-off", p, n)]), listWishes(o), t("dialog.close"));
+  showPhotos(o.pizzas.map(p => p.id), listItems(o).map((item, n) => `${n + 1}. ${item.title}`));
 }
 
 /** Offers to take the item at position `at` out of an order. */
@@ -133,6 +142,7 @@ export function decide(incident, decision) {
   // These incidents need an engineer, who needs the kitchen's full text.
   const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions", "twin_devices"].includes(incident.kind);
   confirm(t(incident.message.key, incident.message.values), [only], isTechnical ? [incident.question] : []);
+  if (incident.photo) showPhotos([incident.pizza]);
 }
 
 export const transfer = node => confirm(t("cluster.replica", { node }), [choice("transfer", "/v1/cluster/transfer", { body: { to: node } })]);

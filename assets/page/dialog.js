@@ -25,6 +25,13 @@ export function confirm(title, all, facts = [], close = t("dialog.cancel")) {
   dialog.querySelector("input:not(:disabled)")?.focus();
 }
 
+/** Adds figures to the open dialog once they have loaded. The dialog also works without them. */
+export async function illustrate(loading) {
+  const own = asked;
+  own.figures = await loading.catch(() => []);
+  if (own === asked && dialog.open && own.figures.length > 0) draw();
+}
+
 /** Returns the message for a failed request. All actions can safely be sent again: the second request is rejected or changes nothing. */
 export const describeFailure = error => (error.problem ? describeProblem(error.problem) : t("dialog.no_response"));
 
@@ -33,6 +40,7 @@ function draw() {
   patch(dialog, [h("form", { key: opened, onsubmit: carryOut },
     h("h2", { id: "dialog-title" }, title),
     facts.map(fact => h("p.soft", {}, fact)),
+    asked.figures?.length > 0 && h("div.photos", { key: "photos" }, asked.figures),
     choices.length > 1 ? h("fieldset", {}, h("legend", {}, t("dialog.choose")), choices.map(radio)) : choices.map(c => c.note && h("p", {}, c.note)),
     /\/(hold|maintenance)$/.test(chosen?.path) && h("p.warn", { key: "lock-out" }, t("hold.no_lock_out")),
     chosen?.place && h("label.field", { key: "place" }, t("dialog.place"), h("select", { name: "place", required: true }, lanes())),

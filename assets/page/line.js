@@ -10,12 +10,19 @@ import { clock, formatTime, nameOrder, tone } from "./words.js";
 
 const STAGES = { "robot.before_oven": "prep", oven: "bake", "robot.after_oven": "finish", camera: "inspect", human: "people" };
 
+/** An arm that works on both sides is listed before the ovens, unless it never loads them. */
+export const findColumn = d => (d.kind !== "robot.both" ? d.kind : d.actions.includes("load") ? "robot.before_oven" : "robot.after_oven");
+
+/** Returns the program of an oven, or the countdown of its changeover. */
+export const describeProgram = d => (d.changeover_ends_in_ms ? t("line.changeover", { program: d.program, time: clock(left(d.changeover_ends_in_ms, "devices")) })
+  : d.program ?? d.layout?.programs?.join(", "));
+
 export function line() {
   if (!store.devices) return [];
   const pizzas = idPizzas(), here = store.devices.filter(d => d.standing !== "RETIRED");
-  const stage = ([kind, name]) => here.some(d => d.kind === kind) && h("div.stage", { key: kind, class: kind.replace(".", "-") },
-    h("h3.one-line", {}, t(`stage.${name}`), " ", noteFailed(here.filter(d => d.kind === kind))),
-    h("div.devices", {}, here.filter(d => d.kind === kind).map(d => device(d, pizzas))));
+  const stage = ([kind, name]) => here.some(d => findColumn(d) === kind) && h("div.stage", { key: kind, class: kind.replace(".", "-") },
+    h("h3.one-line", {}, t(`stage.${here.some(d => findColumn(d) === kind && d.kind === "robot.both") ? "arms" : name}`), " ", noteFailed(here.filter(d => findColumn(d) === kind))),
+    h("div.devices", {}, here.filter(d => findColumn(d) === kind).map(d => device(d, pizzas))));
   return [h("div.line", {}, Object.entries(STAGES).map(stage)), retired()].filter(Boolean);
 }
 
@@ -53,7 +60,7 @@ function findProblem(d) {
   if (d.holds.length) return ["warn", d.holds.map(describeHold).join(" · ")];
   if (d.quarantine) return ["bad", ends === null ? t("line.quarantine") : t("line.quarantine_until", { time: formatTime(Date.now() + left(ends, "devices")) })];
   if (d.cleaning_due_in_ms === 0) return ["warn", t("line.cleaning")];
-  return d.recovery === "READY" ? null : ["warn", t("line.recovering")];
+  return d.recovery === "READY" ? describeProgram(d) && ["soft", describeProgram(d)] : ["warn", t("line.recovering")];
 }
 
 /** Returns the pizza on a lane, the action of the lane's current attempt, and the name of that step. */

@@ -6,11 +6,14 @@ import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
 import { needsHands } from "./headline.js";
 import { labelButton } from "./labels.js";
+import { lazy } from "./lazy.js";
 import { describeSlot, isInUse, readLane } from "./line.js";
 import { aboutArticle } from "./menu.js";
 import { ahead, canUndo, idPizzas, left, listItems, store } from "./store.js";
 import { t, translate } from "./text.js";
 import { clock, formatTime, listAllergens, nameOrder } from "./words.js";
+
+const drawPhoto = lazy(async () => (await import("./photos.js")).drawPhoto);
 
 const isTwin = i => i.kind === "twin_devices";
 
@@ -47,6 +50,7 @@ export function count() {
 }
 
 export const questions = () => listQuestions().map(i => h("article.card.question", { key: i.id, "data-tone": "bad", "data-id": i.id },
+  i.photo && h("div.evidence", { key: "photo" }, drawPhoto(i.photo.path)),
   h("p.text", { role: "alert" }, t(i.message.key, i.message.values)),
   h("div.row", {}, i.ingredient && !i.device && h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", i.ingredient) }, t("todo.stock")),
     i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, translate("decision", d))),

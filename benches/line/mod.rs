@@ -90,6 +90,7 @@ impl Bench {
             actions: actions_of(kind).iter().map(action).collect(),
             stages: Vec::new(),
             conveyor: None,
+            layout: Default::default(),
             heartbeat_ms: 1_000,
             orphan_ms: 10_000,
         };
@@ -177,7 +178,7 @@ impl Bench {
                     device.tasks.remove(attempt);
                     device.forgot = true;
                 }
-                Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => {}
+                Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) | Op::SetProgram(_) => {}
             }
         }
     }
@@ -249,6 +250,7 @@ impl Bench {
             detail: String::new(),
             temp_dc: None,
             ages: None,
+            photo: None,
         };
         let report = Report {
             boot: 1,

@@ -1,10 +1,11 @@
 //! Benchmarks the scheduler. Reports the numbers of burnt and remade pizzas, the ratio of the makespan to its lower bound, and the duration
 //! of a scheduling pass.
 //!
-//! Run `cargo bench --bench schedule` or `make bench-schedule`. Pass an argument to run only one part: `reference`, `orders`, `shops` or
-//! `pass`. The argument `optimum` writes the instances for benches/optimum as JSON, along with the makespans that the kitchen achieves. The
+//! Run `cargo bench --bench schedule` or `make bench-schedule`. Pass an argument to run only one part: `reference`, `orders`, `shops`,
+//! `layouts` or `pass`. The argument `optimum` writes the instances for benches/optimum as JSON, with the kitchen's makespans. The
 //! benchmarks only print results, and can't fail.
 
+mod layouts;
 #[path = "../line/mod.rs"]
 mod line;
 mod optimum;
@@ -29,6 +30,9 @@ fn main() {
     }
     if wants("pass") {
         pass::measure();
+    }
+    if wants("layouts") {
+        layouts::measure();
     }
     if wants("reference") {
         table::print("Reference set, 150 pizzas ordered at the start, averaged over 12 seeds", &sets::reference());

@@ -19,7 +19,8 @@ pub fn write() {
             instances.extend(SEEDS.map(|seed| instance(line, pizzas, seed)));
         }
     }
-    println!("{{\"instances\": [\n{}\n]}}", instances.join(",\n"));
+    let layouts = serde_json::json!(super::layouts::list_instances());
+    println!("{{\"instances\": [\n{}\n], \"layouts\": {layouts}}}", instances.join(",\n"));
 }
 
 fn instance(line: &str, pizzas: usize, seed: u64) -> String {

@@ -41,6 +41,9 @@ pub struct Args {
     /// Zone where the person works
     #[arg(long)]
     zone: Option<Id>,
+    /// Ovens, shelves and stations that the person serves [default: all]
+    #[arg(long, value_name = "IDS", value_delimiter = ',')]
+    reach: Option<Vec<DeviceId>>,
     /// File containing the broker password
     ///
     /// The user name is the device ID.
@@ -100,6 +103,10 @@ impl Args {
         );
         let long = token.as_ref().is_none_or(|token| token.chars().count() >= TOKEN_CHARACTERS_MIN);
         ensure!(long, "the token is too short: use `openssl rand -hex 32`");
+        ensure!(
+            self.reach.is_none() || !matches!(self.station, Station::Prep | Station::Inspection),
+            "a person at this station carries no pizzas: omit --reach"
+        );
         let mut device = runtime::Options::new(self.kitchen.clone(), self.id.clone(), self.broker.clone());
         device.password = self.key_file.as_deref().map(secret).transpose()?;
         device.controller_keys = self.controller_key.clone();
@@ -108,6 +115,7 @@ impl Args {
         Ok(human::Options {
             station: self.station,
             zone: self.zone.clone(),
+            reach: self.reach.clone(),
             device,
             doors,
             is_simulated: self.simulated,

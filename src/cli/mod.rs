@@ -18,6 +18,7 @@ pub mod ctl;
 pub mod demo;
 pub mod device;
 mod doctor;
+pub mod floor;
 pub mod health;
 pub mod human;
 pub mod local;

@@ -36,3 +36,30 @@ fn menu_spreadsheet_gives_recipes_and_sides_are_left_out() {
     let report: Value = serde_json::from_str(&ended.stdout).unwrap();
     assert_eq!(report["runs"][0]["order_results"][0]["pizzas"], 1);
 }
+
+#[test]
+fn ready_made_lines_make_every_pizza_once_and_stay_above_their_bounds() {
+    let ended = run(brigade(&["simulate", "--json", "--at-once", "12", "--line", "one-arm,topping-line,two-cells"]));
+    let report: Value = serde_json::from_str(&ended.stdout).expect(&ended.stderr);
+    for outcome in [0, 1, 2].map(|n| &report["runs"][n]) {
+        assert_eq!((outcome["packed"].as_u64(), outcome["remade"].as_u64()), (Some(12), Some(0)), "{outcome}");
+        // The bound counts no changeovers, so it is loose for two cells.
+        assert!((1.0..2.0).contains(&outcome["makespan_by_bound"].as_f64().unwrap()), "{outcome}");
+    }
+}
+
+#[test]
+fn line_that_cannot_make_a_pizza_is_refused_with_the_reason() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for (from, to, reason) in [
+        (r#""shelve", "#, "", "no device finishes the pizzas that arm unloads"),
+        (r#"["pass"]"#, r#"["pas"]"#, "cook reaches pas, which is neither"),
+        (r#""robot.both","#, r#""robot.both", reach = ["oven1", "pass"],"#, "no complete path through oven2"),
+    ] {
+        std::fs::write(&file, brigade::device::line::READY_MADE[0].1.replace(from, to)).unwrap();
+        for command in ["simulate", "demo"] {
+            let ended = run(brigade(&[command, "--line", file.path().to_str().unwrap()]));
+            assert!(ended.code() != 0 && ended.stderr.contains(reason), "{command}: {}", ended.stderr);
+        }
+    }
+}

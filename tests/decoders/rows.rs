@@ -27,6 +27,7 @@ fn facts(kind: DeviceKind) -> Facts {
         actions: actions_of(kind).iter().map(action).collect(),
         stages: Vec::new(),
         conveyor: None,
+        layout: Default::default(),
         heartbeat_ms: 1_000,
         orphan_ms: 10_000,
     }

@@ -58,6 +58,15 @@ fn orders_are_delivered_through_conveyor_oven() {
 }
 
 #[test]
+fn orders_are_delivered_on_each_ready_made_line() {
+    for (name, _) in brigade::device::line::READY_MADE {
+        let (report, output) = run_demo(&["--orders", "2", "--pizzas", "1", "--speed", "20", "--line", name]);
+        assert_all_delivered_once(&report, 2, 2);
+        assert!(output.status.success(), "{name}");
+    }
+}
+
+#[test]
 fn leader_crashes_cause_no_loss_or_duplication() {
     let (report, output) = run_demo(&["--orders", "4", "--pizzas", "2", "--speed", "20", "--kill-leader-every", "4"]);
     assert_all_delivered_once(&report, 4, 8);

@@ -21,6 +21,7 @@ pub fn facts(kind: DeviceKind) -> Facts {
         actions: actions_of(kind).iter().map(action).collect(),
         stages: Vec::new(),
         conveyor: None,
+        layout: Default::default(),
         heartbeat_ms: 1_000,
         orphan_ms: 0,
     }

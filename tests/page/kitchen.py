@@ -36,7 +36,7 @@ class Kitchen:
         self.token = pathlib.Path(found[2]).read_text() if closed else None
         # This order is due soon, but has the lowest priority, so it will be late.
         self.put("/v1/orders/table-0", {"items": ["margherita"] * 4, "promise_ms": 20_000, "priority": -10})
-        menu = [recipe["id"] for recipe in self.get("/v1/recipes")["items"]]
+        menu = [offer["recipe"] for offer in self.get("/v1/menu")["items"] if not offer.get("sold_out")]
         for n in range(orders):
             items = [menu[(n + i) % len(menu)] for i in range(1 + n % 4)]
             self.put(f"/v1/orders/table-{n + 1}", {"items": items})

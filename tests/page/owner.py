@@ -1,6 +1,6 @@
 """Runs a kitchen as its owner would, without a terminal: owner.py PROGRAM FOLDER.
 
-It stores screenshots in FOLDER, and prints the picture's frame rate. The rate is enforced only if PAGE_TIMED is set (`make bench-page`).
+It stores screenshots in FOLDER, and prints the picture's frame rate. Only `make bench-page` enforces the rate.
 """
 
 import json
@@ -83,19 +83,24 @@ def change_topping(browser, kitchen):
     assert [pizza["options"]["olives"]["surcharge"] for pizza in pizzas] == [180] * 32
 
 
+def save_form(browser, name):
+    browser.click(f"form[name='{name}'] .main:enabled")
+    browser.wait_for(
+        "the form is saved", f"document.querySelector(`form[name='{name}'] [role=status].good`).textContent"
+    )
+
+
 def set_up(browser, kitchen, folder):
     browser.show("setup")
     enter(browser, "#setup [data-id=cola]", "24")
     enter(browser, "#setup [name=oven_cleaning_ms]", "8")
     for name in ["stock.title", "settings.title"]:
-        browser.click(f"form[name='{name}'] .main:enabled")
-        browser.wait_for("the form is saved", f"document.querySelector(`form[name='{name}'] [role=status].good`).textContent")
+        save_form(browser, name)
     assert {item["id"]: item["level"] for item in kitchen.get("/v1/ingredients")["items"]}["cola"] == 24
     assert kitchen.get("/v1/kitchen/settings")["oven_cleaning_ms"] == 8 * 3_600_000
     browser.click("#setup [name=always]")
     design.inspect(browser, folder, "setup")
-    browser.click("form[name='office.hours'] .main:enabled")
-    browser.wait_for("the hours are saved", "document.querySelector(`form[name='office.hours'] [role=status].good`).textContent")
+    save_form(browser, "office.hours")
     assert kitchen.get("/v1/kitchen/hours")["hours"]["weekly"]
     kitchen.ask("/v1/kitchen/hours", method="DELETE")
 
@@ -149,8 +154,23 @@ def check_picture(browser, kitchen, folder):
         browser.wait_for("the picture stands still", "document.querySelector('#picture .scene.stale') !== null")
 
 
+def check_layouts(program, folder):
+    for name, part in [("one-arm", "pass"), ("topping-line", "oven1"), ("two-cells", "oven2")]:
+        with Kitchen(program, closed=False, options=["--line", name]) as kitchen, Browser(1280, 800) as browser:
+            browser.open(kitchen.apis[1])
+            browser.wait_for(f"a pizza is in {part}", f"document.querySelector('.pizza[data-at={part}]') !== null", 120)
+            design.inspect(browser, folder, name)
+            assert not browser.faults, browser.faults
+
+
 def measure_frames(program, folder):
-    with Kitchen(program, closed=False, options=["--line", "15/20/15"]) as kitchen, Browser(1920, 1080) as browser:
+    line, kinds = f"{folder}/large-line.toml", ["robot.before_oven"] * 15 + ["oven"] * 20 + ["robot.after_oven"] * 15
+    with open(line, "w", encoding="utf-8") as file:
+        file.write("kitchen = 'demo'\nbrokers = ['mqtt://127.0.0.1:1883']\n")
+        file.writelines(
+            f"[[device]]\nid = '{kind.split('.')[0]}{n}'\nkind = '{kind}'\n" for n, kind in enumerate(kinds)
+        )
+    with Kitchen(program, closed=False, options=["--line", line]) as kitchen, Browser(1920, 1080) as browser:
         browser.open(f"{kitchen.apis[1]}/#wall")
         browser.wait_for("pizzas are on the line", "document.querySelectorAll('.pizza[data-at^=oven]').length > 2", 90)
         frames = browser.run(COUNT_FRAMES)
@@ -170,6 +190,7 @@ def main(program, folder):
         order_and_hand_out(browser, kitchen, folder)
         check_picture(browser, kitchen, folder)
         assert not browser.faults, browser.faults
+    check_layouts(program, folder)
     measure_frames(program, folder)
     assert not design.findings, design.findings
 

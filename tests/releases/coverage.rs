@@ -99,6 +99,8 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "HOLDING_LIMITS" => step.asks(|question| matches!(question, Question::HoldingLimit { .. })),
         "REOPENED_ORDERS" => after.orders().any(|order| order.reopened.is_some()),
         "CLEANING" => step.asks(|question| matches!(question, Question::Cleaning { is_drained: true, .. })),
+        "LAYOUTS" => after.attempts().any(|attempt| attempt.id.task.job == Job::Pick),
+        "PHOTOS" => after.incidents().any(|incident| incident.photo.is_some()),
         "MESSAGE_CODES" => step.emits(|event| event.render() != *event),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }

@@ -33,6 +33,18 @@ async fn conveyor_rejects_wrong_travel_time_and_messages_from_other_clusters() {
 }
 
 #[tokio::test]
+async fn oven_keeps_to_its_programs_and_arm_to_its_reach() {
+    let oven = "status = 'cat sensor'\nlanes = [0, 1]\nprograms = ['450C', '320C']\nchangeover_ms = 3000";
+    let checks = [
+        check_adapter("oven", "http", oven, &["O5", "O6", "O7"]),
+        check_adapter("robot.both", "lines", "reach = ['oven1']", &["M5", "G1", "G3"]),
+    ];
+    for report in join_all(checks).await {
+        assert!(report.failed().is_empty() && report.skipped().is_empty(), "{}", describe_report(&report));
+    }
+}
+
+#[tokio::test]
 #[ignore = "takes minutes; `make long-adapter` runs it"]
 async fn adapter_follows_every_rule_for_each_device_kind_and_interface() {
     let kinds =

@@ -37,13 +37,13 @@ export function locatePizzas({ devices, shelves, orders, pizzas }) {
     .forEach(({ id, state }, n) => put(id, COUNTER, { x: 34 + 36 * (n % 2), y: 40 + 30 * Math.floor(n / 2), size: 0.76 }, state));
   for (const { id, state, place, to } of pizzas.values()) {
     const [box, lane] = (to ?? place ?? "").split("/"), device = byId.get(box);
-    if (device) put(id, box, device.conveyor ? findBeltSpot(state === "LOADING" ? 0 : 1) : findLaneSpot(device, Number(lane)), state);
+    if (device) put(id, box, device.conveyor ? findBeltSpot(state === "LOADING" ? 0 : 1, device, Number(lane)) : findLaneSpot(device, Number(lane)), state);
     else if (Object.hasOwn(shelves, box)) put(id, box, findSpot(measureShelf(shelves[box]), shelves[box], Number(lane)), state);
   }
   for (const device of devices) {
     for (const lane of device.lanes.filter(lane => lane.content)) {
       const id = lane.content === "unknown" ? `${device.id}/${lane.lane}` : String(lane.content), belt = isRiding(lane) && device.conveyor;
-      if (belt) put(id, device.id, findBeltSpot(1 - left(lane.falls_in_ms, "devices") / (belt.travel_ms + belt.exit_ms)), pizzas.get(id)?.state, true);
+      if (belt) put(id, device.id, findBeltSpot(1 - left(lane.falls_in_ms, "devices") / (belt.travel_ms + belt.exit_ms), device, lane.lane), pizzas.get(id)?.state, true);
       else if (tokens.get(id)?.seenAt !== seenAt) put(id, device.id, findLaneSpot(device, lane.lane), pizzas.get(id)?.state);
     }
   }

@@ -8,7 +8,7 @@ import { h, loadStyles } from "../dom.js";
 import { isLeaderless, isLost, isOld } from "../headline.js";
 import { idPizzas, store } from "../store.js";
 import { t } from "../text.js";
-import { CAMERA_HEIGHT, CAMERA_WIDTH, TOP, layOut } from "./layout.js";
+import { CAMERA_HEIGHT, CAMERA_WIDTH, STATION_HEIGHT, TOP, layOut } from "./layout.js";
 import { COUNTER, END_WIDTH, QUEUE, drawPizzas, locatePizzas, measureShelf } from "./pizzas.js";
 import { clip, drawDevice, drawFrame, drawShelf, judgeDevice, measureDevice } from "./stations.js";
 
@@ -18,8 +18,16 @@ await loadStyles("picture.css");
 const data = /** @type {any} */ (store);
 const REPLICA_WIDTH = 128;
 
-/** @param {DeviceView} device */
-const findStage = ({ kind, actions }) => (kind === "oven" ? 1 : kind === "robot.before_oven" || (kind === "human" && actions.includes("prep")) ? 0 : 2);
+/**
+ * Returns the position of a device in the line: stations, loaders, ovens, unloaders, and finishers that only reach a shelf.
+ * @param {DeviceView} device
+ */
+function findStage({ actions, layout }) {
+  if (actions.includes("load")) return 1;
+  if (actions.includes("prep")) return 0;
+  if (actions.includes("bake")) return 2;
+  return layout?.reach?.every(place => Object.hasOwn(data.settings?.shelves ?? {}, place)) ? 4 : 3;
+}
 
 /**
  * Returns the picture and its text equivalent.
@@ -30,8 +38,9 @@ export function drawPicture(id) {
   if (!data.devices || width < 100 || height < 100) return [];
   const present = data.devices.filter(device => device.standing !== "RETIRED"), isStale = isOld() || isLost(), pizzas = idPizzas();
   const devices = present.filter(device => device.kind !== "camera"), cameras = present.filter(device => device.kind === "camera"), shelves = data.settings?.shelves ?? {};
-  const stages = [[{ id: QUEUE, width: END_WIDTH }], ...[0, 1, 2].map(stage => devices.filter(device => findStage(device) === stage).map(device => ({ id: device.id, width: measureDevice(device) }))),
-    [...Object.entries(shelves).map(([id, slots]) => ({ id, width: measureShelf(slots) })), { id: COUNTER, width: END_WIDTH }]];
+  const list = (/** @type {number} */ stage) => devices.filter(device => findStage(device) === stage).map(device => ({ id: device.id, width: measureDevice(device) }));
+  const racks = Object.entries(shelves).map(([id, slots]) => ({ id, width: measureShelf(slots) })), counter = { id: COUNTER, width: END_WIDTH };
+  const stages = [[{ id: QUEUE, width: END_WIDTH }], ...[0, 1, 2, 3].map(list), ...(list(4).length > 0 ? [racks, list(4), [counter]] : [[...racks, counter]])];
   const layout = layOut(stages.filter(stage => stage.length > 0), cameras.length, { width, height });
   if (!isStale) locatePizzas({ devices, shelves, orders: [...data.handout ?? [], ...data.open ?? []], pizzas });
   const judge = (/** @type {DeviceView} */ device) => ({ ...judgeDevice(device, pizzas, data.incidents ?? []), ...(isStale && { timer: undefined }) });
@@ -40,12 +49,13 @@ export function drawPicture(id) {
   const waiting = t("picture.pizzas", { count: data.kitchen?.pizzas.QUEUED ?? 0 }), ready = t("todo.ready", { count: data.handout?.length ?? 0 });
   return [
     h("svg.scene", { viewBox: `0 0 ${layout.width} ${layout.height}`, "aria-hidden": "true", class: isStale && "stale" },
-      h("path.flow", { d: traceFlow(layout) }), drawControl(layout),
+      h("path.flow", { d: traceFlow(layout) }), h("path.reach", { d: traceReach(devices, layout) }), drawControl(layout),
       h("g", {}, place(QUEUE, h("g.station", {}, drawFrame(END_WIDTH, t("picture.queue"), waiting))), place(COUNTER, h("g.station", {}, drawFrame(END_WIDTH, t("view.counter"), ready))),
         Object.entries(shelves).map(([id, slots]) => place(id, drawShelf(id, slots, measureShelf(slots)))),
         [...judged].filter(([device]) => device.kind !== "camera").map(([device, state]) => place(device.id, drawDevice(device, state)))),
       h("g", {}, [...judged].filter(([device]) => device.kind === "camera").map(([device, state], n) => drawCamera(device, state, n, cameras.length, layout))),
-      h("g", {}, drawPizzas(layout))),
+      // A new size replaces the pizzas, so that they don't glide from their old positions.
+      h("g", { key: `${layout.width}x${layout.height}` }, drawPizzas(layout))),
     h("ul.unseen", {}, [describeControl(), `${t("picture.queue")}: ${waiting}`, ...[...judged].map(([{ id }, { text }]) => `${id}: ${text}`), `${t("view.counter")}: ${ready}`].map(text => h("li", {}, text))),
     isStale && h("p.frozen", {}, t("picture.stale")),
   ].filter(Boolean);
@@ -59,6 +69,16 @@ const traceFlow = ({ stages, isUpright }) => stages.slice(1).map(([to], n) => {
   const from = stages[n][1], [x, y] = [(from.x + to.x) / 2, (from.y + to.y) / 2];
   return isUpright ? `M${x - 9} ${y - 4}l9 8 9 -8` : `M${x - 4} ${y - 9}l8 9 -8 9`;
 }).join("");
+
+/**
+ * Returns a line from each robot with a limited reach to each of its places.
+ * @param {DeviceView[]} devices
+ * @param {Layout} layout
+ */
+function traceReach(devices, { boxes }) {
+  const pairs = devices.flatMap(({ id, layout }) => (layout?.reach ?? []).map(place => [boxes.get(id), boxes.get(place)].filter(box => box !== undefined)));
+  return pairs.map(ends => `M${ends.map(({ x, y, width }) => `${x + width / 2} ${y + STATION_HEIGHT / 2}`).join("L")}`).join("");
+}
 
 const findCharge = () => (isLeaderless() ? null : data.kitchen?.in_charge);
 

@@ -5,17 +5,17 @@
 import { aboutDevice } from "../actions.js";
 import { describeRider, riders } from "../belt.js";
 import { h } from "../dom.js";
-import { describeSlot, findState, readLane } from "../line.js";
+import { describeProgram, describeSlot, findState, readLane } from "../line.js";
 import { t, translate } from "../text.js";
 import { tone } from "../words.js";
 import { STATION_HEIGHT } from "./layout.js";
 
 /** The direction in which an arm points during a step, in degrees from upright. The ovens are to the right of a loader. */
-const REACH = /** @type {Record<string, number>} */ ({ prep: 38, load: 62, unload: -48, fetch: 62, shelve: 62, finish: 38, discard: -48 });
+const REACH = /** @type {Record<string, number>} */ ({ prep: 38, pick: -48, load: 62, unload: -48, fetch: 62, shelve: 62, finish: 38, discard: -48 });
 const MIDDLE = 54, SLOT = 50;
 
 /** @param {DeviceView} device */
-export const measureDevice = device => (device.conveyor ? 250 : device.kind === "oven" ? Math.min(300, Math.max(116, 16 + SLOT * device.lanes.length)) : 124);
+export const measureDevice = device => (device.conveyor ? 250 : device.kind === "oven" || device.layout?.interval_ms ? Math.min(300, Math.max(116, 16 + SLOT * device.lanes.length)) : 124);
 
 /**
  * Returns the centre and the size of one of several places in a row.
@@ -36,6 +36,7 @@ export function findSpot(width, count, n) {
 export function findLaneSpot(device, lane) {
   const n = Math.max(0, device.lanes.findIndex(known => known.lane === lane));
   if (device.kind === "oven") return findSpot(measureDevice(device), device.lanes.length, n);
+  if (device.layout?.interval_ms) return findSpot(measureDevice(device), device.lanes.length, device.lanes.length - 1 - (device.lanes[n].position ?? 0));
   const size = device.lanes.length > 1 ? 0.7 : 1;
   return { x: 92 - 22 * (n % 2) + (size < 1 ? 10 : 0), y: MIDDLE + 8 - 14 * Math.min(n, 2), size };
 }
@@ -43,8 +44,13 @@ export function findLaneSpot(device, lane) {
 /**
  * Returns the place of a pizza that has covered a share of a belt.
  * @param {number} share
+ * @param {DeviceView} oven
+ * @param {number} lane
  */
-export const findBeltSpot = share => ({ x: 26 + 198 * Math.min(1, Math.max(0, share)), y: MIDDLE, size: 0.85 });
+export function findBeltSpot(share, oven, lane) {
+  const rows = oven.layout?.rows ?? 1;
+  return { x: 26 + 198 * Math.min(1, Math.max(0, share)), y: MIDDLE + (lane % rows + 0.5 - rows / 2) * 46 / rows, size: Math.min(0.85, 1.25 / rows) };
+}
 
 /**
  * Shortens a text that would leave its box.
@@ -75,6 +81,7 @@ export function judgeDevice(device, pizzas, incidents) {
   const asks = device.lanes.some(lane => lane.incident) || incidents.some(incident => incident.device === device.id);
   if (tone(state) === "bad" || asks) return { level: "bad", text: tone(state) === "bad" ? translate("state", state) : t("wall.check"), action: "" };
   if (tone(state) === "warn") return { level: "warn", text: translate("state", state), action: state === "DRAINING" ? action : "" };
+  if (device.changeover_ends_in_ms) return { level: "busy", text: describeProgram(device), action: "" };
   return { level: lane ? "busy" : "", text: step || translate("state", "IDLE"), action, timer: device.kind === "oven" ? findTimer(device, pizzas) : undefined };
 }
 
@@ -96,9 +103,10 @@ function findTimer(oven, pizzas) {
  */
 export function drawDevice(device, { level, text, action, timer }) {
   const width = measureDevice(device), note = timer ? h("tspan.timer", { class: timer[0].split(" ")[0] }, timer[1]) : h("tspan", {}, clip(text, width - 8));
-  const body = device.conveyor ? drawBelt() : device.kind === "oven" ? drawOven(device, width) : drawWorker(device, action);
+  const body = device.conveyor ? drawBelt() : device.kind === "oven" ? drawOven(device, width) : device.layout?.interval_ms ? drawToppingLine(device, width) : drawWorker(device, action);
+  const program = device.program ?? (device.layout?.programs?.length === 1 && device.layout.programs[0]);
   return h("g.station", { "data-tone": level, "data-station": device.id, class: action && "working", onclick: () => aboutDevice(device) },
-    drawFrame(width, device.id, note, body),
+    drawFrame(width, program ? clip(device.id, width - 58) : device.id, note, body, program && h("text.program", { x: width - 8, y: 18 }, clip(program, 42))),
     level === "bad" && h("g.fault", { transform: `translate(${width - 10} 10)` }, h("circle", { r: 12 }), h("text", { y: 6 }, "!")));
 }
 
@@ -113,6 +121,13 @@ function drawOven(oven, width) {
   });
   return [h("path.dome", { d: `M8 80V50q0-24 24-24H${width - 32}q24 0 24 24V80z` }), slots];
 }
+
+/**
+ * @param {DeviceView} line
+ * @param {number} width
+ */
+const drawToppingLine = (line, width) => [h("rect.belt-bed", { x: 4, y: 36, width: width - 8, height: 36, rx: 18 }), h("path.belt-slats", { d: `M14 54H${width - 14}` }),
+  line.lanes.map((_, n) => h("path.base", { d: `M${findSpot(width, line.lanes.length, n).x - 9} 24h18l-6 10h-6z` }))];
 
 const drawBelt = () => [h("path.dome", { d: "M8 80V44q0-18 18-18H172q18 0 18 18V80z" }), h("rect.belt-bed", { x: 4, y: 36, width: 242, height: 36, rx: 18 }), h("path.belt-slats", { d: "M14 54H236" })];
 

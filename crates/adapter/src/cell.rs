@@ -102,7 +102,15 @@ impl Member<'_> {
             result.inspect(|()| driver.confirm_shutdown())
         };
         let session = self.run_session(adapter, self.build_options(cell, dialer), &stopped);
-        tokio::join!(work, driver.watch_machine(&stopped), stopped.run_until_cancelled(link.follow_world()), session).0
+        let changeovers = stopped.run_until_cancelled(super::changeover::change_programs(panel, driver));
+        tokio::join!(
+            work,
+            changeovers,
+            driver.watch_machine(&stopped),
+            stopped.run_until_cancelled(link.follow_world()),
+            session
+        )
+        .0
     }
 
     fn build_options(&self, cell: &Cell, dialer: &Dialer) -> Options {

@@ -74,6 +74,8 @@ enum Kind {
     BeforeOven,
     #[value(alias = "robot.after_oven")]
     AfterOven,
+    #[value(alias = "robot.both")]
+    Both,
     Oven,
     Camera,
 }
@@ -84,6 +86,7 @@ impl Kind {
         match self {
             Self::BeforeOven => (DeviceKind::BeforeOven, "before-oven"),
             Self::AfterOven => (DeviceKind::AfterOven, "after-oven"),
+            Self::Both => (DeviceKind::Both, "arm"),
             Self::Oven => (DeviceKind::Oven, "oven"),
             Self::Camera => (DeviceKind::Camera, "camera"),
         }

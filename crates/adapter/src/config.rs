@@ -91,7 +91,7 @@ impl Cell {
 
     fn find_config_error(&self, device: &DeviceLine, machine: &Machine) -> Option<&'static str> {
         let Machine { exec, lines, http, stop, status, filled_by, emptied_by, .. } = machine;
-        let (is_oven, is_robot) = (device.kind == DeviceKind::Oven, is_robot(device.kind));
+        let (is_oven, is_robot) = (device.kind == DeviceKind::Oven, device.kind.is_robot());
         let forms = [exec, lines, http].into_iter().flatten().count();
         let has_blank = [exec, lines, stop, status].into_iter().flatten().any(|command| command.trim().is_empty());
         let mistakes = [
@@ -103,7 +103,11 @@ impl Cell {
                 "invalid URL: use http://HOST:PORT or https://HOST:PORT",
             ),
             (!(1..=16).contains(&device.lanes.len()), "list 1 to 16 lanes"),
-            (is_robot && device.lanes.len() > 1, "a robot has one lane: make each arm a separate device"),
+            (forms == 0 && device.changeover_ms > 0, "an oven with a changeover needs exec, lines or http"),
+            (
+                is_robot && device.lanes.len() > 1 && device.interval_ms == 0,
+                "a robot has one lane: make each arm a separate device",
+            ),
             (!is_robot && stop.is_some(), "only robots have a stop command"),
             (!is_oven && !filled_by.is_empty(), "only ovens have filled_by and emptied_by"),
             (filled_by.is_empty() != emptied_by.is_empty(), "specify both filled_by and emptied_by"),
@@ -114,12 +118,10 @@ impl Cell {
     }
 
     fn has_all(&self, ids: &[DeviceId], kind: DeviceKind) -> bool {
-        ids.iter().all(|id| self.line.devices.iter().any(|device| device.id == *id && device.kind == kind))
+        ids.iter().all(|id| {
+            self.line.devices.iter().any(|device| device.id == *id && [kind, DeviceKind::Both].contains(&device.kind))
+        })
     }
-}
-
-pub(super) fn is_robot(kind: DeviceKind) -> bool {
-    matches!(kind, DeviceKind::BeforeOven | DeviceKind::AfterOven)
 }
 
 fn is_http(url: &str) -> bool {

@@ -14,7 +14,7 @@ use super::panel::{Panel, Problem};
 use super::worker::Work;
 use brigade_device::{Device, DeviceEvent, End, Session, Status};
 use brigade_net::files;
-use brigade_protocol::{Action, Attempt, Facts, Hold, Id, Lane, Millis, TaskStart};
+use brigade_protocol::{Action, Attempt, Facts, Hold, Id, Lane, Millis, ProgramId, TaskStart};
 
 /// Capacity of a lane's queue. A lane has at most one task; the extra room is for repeated `heat.off` instructions, which can safely be
 /// dropped.
@@ -112,7 +112,7 @@ impl Device for Adapter {
     fn status(&mut self, _now: Millis) -> Status {
         self.panel.lanes.lock().follow_files();
         self.panel.lanes.lock().remove_fallen_pizzas();
-        let accepts = !self.shutdown.is_cancelled();
+        let accepts = !self.shutdown.is_cancelled() && self.panel.program.borrow().is_none();
         Status { accepts, begins: (!accepts).then(Vec::new), ..self.panel.read_status() }
     }
 
@@ -130,7 +130,7 @@ impl Device for Adapter {
             let end = End::Failed { code: "UNREACHABLE".to_owned(), detail: "the machine is not ready".to_owned() };
             self.panel.events.lock().push(DeviceEvent::Ended { attempt, end });
         } else {
-            *self.panel.preparing.lock() = preparing;
+            self.panel.preparing.lock().extend(preparing);
         }
     }
 
@@ -153,10 +153,14 @@ impl Device for Adapter {
         self.send_work(lane, Work::HeatOff);
     }
 
+    fn set_program(&mut self, _now: Millis, program: &ProgramId) {
+        self.panel.program.send_replace(Some(program.clone()));
+    }
+
     fn on_lane_cleared(&mut self, _now: Millis, lane: Lane) {
         let mut lanes = self.panel.lanes.lock();
         if lanes.source == Source::Memory {
-            info!("Device {} received confirmation that a person emptied lane {lane}", self.panel.id);
+            info!("Device {} received confirmation that lane {lane} is empty", self.panel.id);
             lanes.set_content(lane, Content::Empty);
         }
     }

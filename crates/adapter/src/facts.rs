@@ -1,10 +1,9 @@
 //! Builds the `facts` that the adapter announces for a machine.
 
-use super::config::is_robot;
 use super::message::CONTROL_MS;
 use super::{Error, Machine};
 use brigade_device_sim::line::{DeviceLine, Line};
-use brigade_protocol::{Action, DeviceKind, Facts, Millis};
+use brigade_protocol::{Action, CancelClass, DeviceKind, Facts, Millis};
 
 /// Default for an action's typical duration. It is deliberately short, so that the kitchen uses the recipe's durations for planning until
 /// the machine's speed has been measured.
@@ -28,6 +27,10 @@ pub(super) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -
             return reject(format!("set max_ms for {name} to a value from {} to {longest_ms}", action.typ_ms));
         }
         action.max_ms += braking_ms;
+        // A stop halts a whole topping line, so one unwanted pizza must not cause one.
+        if device.interval_ms > 0 {
+            action.cancel = CancelClass::UntilStart;
+        }
     }
     Ok(facts)
 }
@@ -42,7 +45,7 @@ pub(super) fn limit_motion_ms(kind: DeviceKind, declared_ms: Millis, max_ms: Mil
 }
 
 fn find_braking_ms(kind: DeviceKind) -> Millis {
-    if is_robot(kind) { CONTROL_MS } else { 0 }
+    if kind.is_robot() { CONTROL_MS } else { 0 }
 }
 
 fn default_max_ms(action: Action) -> Millis {

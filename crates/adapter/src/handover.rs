@@ -47,7 +47,7 @@ impl Handover {
         if let Some((panel, lane)) = self.find_destination() {
             // It is safe to ignore an error, because a leftover file only marks the lane as possibly occupied.
             let _ = panel.lanes.lock().expect_pizza(lane, None);
-            *panel.preparing.lock() = None;
+            panel.preparing.lock().retain(|hold| hold.lane != lane);
         }
     }
 
@@ -85,7 +85,7 @@ impl Handover {
         if !self.is_complete.load(Ordering::Relaxed) {
             self.record_interrupted_move(failure.holds);
         }
-        let is_empty = self.device.lanes.lock().list_holds().is_empty();
+        let is_empty = self.device.lanes.lock().list_holds().iter().all(|hold| hold.lane != self.task.lane);
         match failure.holds.filter(|_| self.device.is_robot()) {
             Some(true) if is_empty => self.set_gripper(Content::Object),
             Some(false) => {

@@ -9,6 +9,7 @@
 
 mod belt;
 mod cell;
+mod changeover;
 pub mod command;
 mod config;
 mod device;

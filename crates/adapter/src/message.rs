@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use brigade_protocol::{DeviceId, Id, Lane, Millis, Mode, TaskStart, Verdict};
+use brigade_protocol::{DeviceId, Id, Lane, Millis, Mode, Photo, ProgramId, TaskStart, Verdict};
 
 /// Time limit for requests other than actions.
 pub(super) const CONTROL_MS: Millis = 10_000;
@@ -42,6 +42,12 @@ impl Request {
         Self { verb: verb.to_owned(), job, id: id.clone(), lane, params }
     }
 
+    pub(super) fn for_program(id: &DeviceId, program: &ProgramId) -> Self {
+        let mut request = Self::for_control(id, "set_program", 0);
+        request.params.insert("program".to_owned(), json!(program));
+        request
+    }
+
     pub(super) fn is_action(&self) -> bool {
         self.params.contains_key("pizza")
     }
@@ -75,6 +81,7 @@ pub(super) struct Message {
     pub(super) job: Option<String>,
     pub(super) done: Option<bool>,
     pub(super) verdict: Option<Verdict>,
+    pub(super) photo: Option<Photo>,
     pub(super) temp_dc: Option<f64>,
     pub(super) failed: Option<Id>,
     pub(super) detail: Option<String>,

@@ -17,8 +17,12 @@ pub(super) struct Panel {
     /// The device's state directory.
     pub(super) dir: PathBuf,
     pub(super) lanes: Mutex<Lanes>,
-    /// The pizza that is being prepared. While this is set, the gripper is treated as occupied, even if no sensor detects the pizza yet.
-    pub(super) preparing: Mutex<Option<Hold>>,
+    /// The pizzas that are being prepared. Their lanes are treated as occupied, even if no sensor detects the pizzas yet.
+    pub(super) preparing: Mutex<Vec<Hold>>,
+    /// Signals that a robot is being stopped. On a topping line, that ends the tasks of all lanes.
+    pub(super) stopping: tokio::sync::Notify,
+    /// The program to which an oven must change, until its machine has confirmed that.
+    pub(super) program: watch::Sender<Option<brigade_protocol::ProgramId>>,
     /// Queue of events, which the session drains every 20 ms. The queue needs no limit of its own, because the amount of output accepted
     /// from a program is already limited.
     pub(super) events: Mutex<Vec<DeviceEvent>>,
@@ -45,19 +49,33 @@ pub(super) enum Problem {
     Status,
     Stop,
     HeatOff(Lane),
+    SetProgram,
 }
 
 impl Panel {
     pub(super) fn new(id: DeviceId, facts: Facts, dir: PathBuf) -> Self {
         let lanes = Mutex::new(Lanes::read_files(&dir, &facts.lanes));
-        let (preparing, events, is_held, needs_stop, has_spoken, state) = Default::default();
-        let panel = Self { id, facts, dir, lanes, preparing, events, is_held, needs_stop, has_spoken, state };
+        let (preparing, stopping, program, events, is_held, needs_stop, has_spoken, state) = Default::default();
+        let panel = Self {
+            id,
+            facts,
+            dir,
+            lanes,
+            preparing,
+            stopping,
+            program,
+            events,
+            is_held,
+            needs_stop,
+            has_spoken,
+            state,
+        };
         panel.require_stop();
         panel
     }
 
     pub(super) fn is_robot(&self) -> bool {
-        super::config::is_robot(self.facts.kind)
+        self.facts.kind.is_robot()
     }
 
     pub(super) fn require_stop(&self) {
@@ -122,6 +140,7 @@ impl Panel {
         let (code, remedy) = match problem {
             Problem::Program => ("PROGRAM_FAILED", "its program runs"),
             Problem::Status => ("STATUS_FAILED", "its status can be read"),
+            Problem::SetProgram => ("SET_PROGRAM_FAILED", "`set_program` succeeds"),
             Problem::Stop => ("STOP_FAILED", "`stop` succeeds"),
             Problem::HeatOff(_) => ("HEAT_OFF_FAILED", "`heat_off` succeeds"),
         };
@@ -142,8 +161,10 @@ impl Panel {
     }
 
     pub(super) fn read_status(&self) -> Status {
-        let preparing = self.preparing.lock().clone();
-        let holds = preparing.map_or_else(|| self.lanes.lock().list_holds(), |hold| vec![hold]);
+        let mut holds = self.preparing.lock().clone();
+        holds.extend(self.lanes.lock().list_holds());
+        holds.sort_by_key(|hold| hold.lane);
+        holds.dedup_by_key(|hold| hold.lane);
         let overdue = self.lanes.lock().list_overdue();
         let state = self.state.lock();
         let is_starting = *self.needs_stop.borrow() || !state.has_status;

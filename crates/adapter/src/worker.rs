@@ -19,7 +19,7 @@ use brigade_device::{DeviceEvent, End};
 use brigade_device_sim::sim::ForeignAction;
 use brigade_protocol::{Action, DeviceKind, Lane, Millis, TaskStart, Verdict};
 
-const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+pub(super) const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// Grace period after a bake's expected end. The kitchen waits this long, plus 1% of the baking time, and then assumes that the bake has
 /// ended.
 const CONFIRM_MS: Millis = 2_000;
@@ -67,6 +67,7 @@ impl Worker<'_> {
             biased;
             () = cancel.cancelled() => Err(Failure::new(CANCELLED, "stopped on request")),
             failure = wait_for_deadline(&handover, started_at) => Err(failure),
+            () = self.panel.stopping.notified() => Err(Failure::new(CANCELLED, "the line was stopped")),
             failure = belt::wait_for_standstill(self.panel) => Err(failure),
             answer = self.perform_action(&handover) => answer,
         };
@@ -121,6 +122,11 @@ impl Worker<'_> {
         if handover.action == Action::Inspect && message.verdict.is_none() {
             warn_once(&self.panel.id, "ended an inspection without a verdict, which counts as UNSURE");
         }
+        let attempt = handover.task.attempt.clone();
+        self.panel
+            .events
+            .lock()
+            .extend(message.photo.clone().map(|photo| DeviceEvent::Photographed { attempt, photo }));
         let code = match (handover.action == Action::Inspect).then(|| message.verdict.unwrap_or(Verdict::Unsure)) {
             Some(Verdict::Pass) => "PASS",
             Some(Verdict::Unsure) => "UNSURE",
@@ -163,10 +169,13 @@ impl Worker<'_> {
     /// Stops a robot, or switches off the heat in an oven slot. Retries until it succeeds or the adapter shuts down.
     async fn secure_machine(&self) -> Result<(), Error> {
         let (verb, problem) = match self.panel.facts.kind {
-            DeviceKind::BeforeOven | DeviceKind::AfterOven => ("stop", Problem::Stop),
+            DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Both => ("stop", Problem::Stop),
             DeviceKind::Oven => ("heat_off", Problem::HeatOff(self.lane)),
             DeviceKind::Camera | DeviceKind::Human => return Ok(()),
         };
+        if self.panel.is_robot() {
+            self.panel.stopping.notify_waiters();
+        }
         while let Err(failure) = self.driver.send_control(verb, self.lane).await {
             self.panel.report_problem(problem, &failure);
             if self.shutdown.is_cancelled() {

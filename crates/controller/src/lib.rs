@@ -13,4 +13,5 @@ pub mod leader;
 mod names;
 pub mod node;
 mod offers;
+mod photos;
 mod site;

@@ -4,7 +4,9 @@
 use serde_json::{Map, Value};
 
 use super::session::{Notice, Session};
-use brigade_protocol::{Attempt, Condition, Facts, Fault, Hold, Lane, Millis, Mode, Observation, TaskStart};
+use brigade_protocol::{
+    Attempt, Condition, Facts, Fault, Hold, Lane, Millis, Mode, Observation, Photo, ProgramId, TaskStart,
+};
 
 /// A machine, as seen by the session. No method may block.
 pub trait Device: Send {
@@ -45,7 +47,12 @@ pub trait Device: Send {
         self.on_overdue(now, lane);
     }
 
-    /// Called when a person has emptied this lane. A device without a sensor must then report the lane as empty.
+    /// For ovens that declare `changeover_ms`: begins to change to this program. The oven is empty.
+    fn set_program(&mut self, now: Millis, program: &ProgramId) {
+        let _ = (now, program);
+    }
+
+    /// Called when a person or a robot has emptied this lane. A device without a sensor must then report the lane as empty.
     fn on_lane_cleared(&mut self, now: Millis, lane: Lane) {
         let _ = (now, lane);
     }
@@ -135,6 +142,8 @@ pub enum DeviceEvent {
     Ended { attempt: Attempt, end: End },
     /// A camera made an observation.
     Seen(Observation),
+    /// A camera has stored the photo for an inspection. Report this before the task's end.
+    Photographed { attempt: Attempt, photo: Photo },
 }
 
 /// Result of a task that ended.

@@ -237,6 +237,7 @@ impl<D: Device> Runtime<D> {
                 Output::Stop(attempt) => self.device.stop(now, &attempt),
                 Output::Hold(is_held) => self.device.hold(now, is_held),
                 Output::Overdue(lane) => self.device.on_overdue(now, lane),
+                Output::SetProgram(program) => self.device.set_program(now, &program),
                 Output::HeatOff(lane) => self.device.heat_off(now, lane),
                 Output::LaneCleared(lane) => self.device.on_lane_cleared(now, lane),
                 Output::Selftest => self.device.selftest(now),

@@ -29,7 +29,7 @@ pub mod webhooks;
 pub mod work;
 
 pub use backend::{assignment, feed};
-pub use devices::{ceiling, device, learned};
+pub use devices::{ceiling, device, learned, paths};
 pub use leadership::{cluster, in_charge};
 pub use orders::{food_safety, order, pizza, placing};
 pub use people::{access, audit, holds, incident};
@@ -41,7 +41,7 @@ pub use access::{NewToken, Role, Token, TokenHash};
 pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
-pub use brigade_types::{ClusterId, Conveyor, Item, dish, ids, item, report, text, vocabulary};
+pub use brigade_types::{ClusterId, Conveyor, Item, Layout, Photo, dish, ids, item, report, text, vocabulary};
 pub use brigade_types::{Ticket, booking, hours, ticket};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};

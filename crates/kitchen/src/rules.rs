@@ -100,6 +100,10 @@ impl Rules {
     pub const REOPENED_ORDERS: Self = Self(8);
     /// Devices are cleaned after a set time in use (`devices::cleaning`).
     pub const CLEANING: Self = Self(8);
+    /// Lines can have shared arms, stations, oven programs and robots with a limited reach (`devices::paths`).
+    pub const LAYOUTS: Self = Self(8);
+    /// A verdict can have a photo, and a camera can refer a pizza to a person (`work::gates`).
+    pub const PHOTOS: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -265,6 +269,10 @@ predicates! {
     reopens_orders: Self::REOPENED_ORDERS,
     /// The settings can make devices due for cleaning.
     asks_for_cleaning: Self::CLEANING,
+    /// The scheduler follows the layout that the devices declare.
+    plans_paths: Self::LAYOUTS,
+    /// An inspection names its recipe, and its verdict keeps the photo.
+    records_photos: Self::PHOTOS,
 }
 
 impl Default for Rules {
@@ -284,6 +292,8 @@ impl Command {
     /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
+            Self::RecordFacts { facts, .. } if facts.declares_layout() => Rules::LAYOUTS,
+            Self::RecordReport { report, .. } if report.tasks.iter().any(|task| task.photo.is_some()) => Rules::PHOTOS,
             Self::EditMenu(_) => Rules::WHOLE_MENUS,
             Self::SetBusinessDay(_) => Rules::DAILY_NUMBERS,
             Self::WriteOffPizza { .. } => Rules::REOPENED_ORDERS,

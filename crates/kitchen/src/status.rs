@@ -2,13 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::device::Standing;
 use super::event::Event;
 use super::feed::News;
 use super::settings::NMinusOne;
 use super::state::meta::keeps_in_meta;
 use super::{Action, Device, Kitchen, Millis};
-use crate::schedule;
+use crate::{devices, schedule};
 
 /// Capacity of a stage: how many of its devices are up. For ovens and cameras, lanes are counted instead of devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,7 +45,7 @@ pub struct KitchenStatus {
     pub finish: Capacity,
     /// Camera views.
     pub inspect: Capacity,
-    /// True if only one after-oven robot is up, even though `n_minus_one` requires a spare. If the remaining robot is lost, the pizzas in
+    /// True if only one robot can unload an oven, even though `n_minus_one` requires a spare. If the remaining robot is lost, the pizzas in
     /// the ovens will burn.
     #[serde(default)]
     pub without_spare: bool,
@@ -114,15 +113,24 @@ pub(crate) fn refresh_status(kitchen: &mut Kitchen) {
 
 fn compute_status(kitchen: &Kitchen) -> KitchenStatus {
     let mut status = KitchenStatus::default();
+    let crew = devices::find_paths(kitchen, Device::is_up).map(|paths| paths.gather_crew(paths.list_ovens()));
     for device in kitchen.devices.values() {
-        let places = device.facts.conveyor.map_or(u32::MAX, |belt| belt.count_places());
+        let places = device
+            .facts
+            .conveyor
+            .map_or(u32::MAX, |belt| belt.count_places() * u32::from(device.facts.layout.count_rows()));
         let lanes = places.min(device.lanes.len() as u32);
-        count(&mut status.prep, device, Action::Prep, 1);
-        count(&mut status.bake, device, Action::Bake, lanes);
-        count(&mut status.finish, device, Action::Finish, 1);
-        count(&mut status.inspect, device, Action::Inspect, lanes);
+        // In a layout, a device helps only while it is on a complete path.
+        let helps = crew.as_ref().map_or(device.is_up(), |crew| crew.includes(&device.id));
+        let can = |action| device.is_installed() && device.facts.can(action);
+        let moves = |action| crew.is_some() && can(action);
+        status.prep.count(can(Action::Prep) || moves(Action::Load), helps, 1);
+        status.bake.count(can(Action::Bake), helps, lanes);
+        status.finish.count(can(Action::Finish) || moves(Action::Shelve), helps, 1);
+        status.inspect.count(can(Action::Inspect), device.is_up(), lanes);
     }
-    status.without_spare = status.finish.up == 1 && kitchen.settings().n_minus_one != NMinusOne::Off;
+    let lacks_spare = crew.map_or(status.finish.up == 1, |crew| crew.lacks_spare());
+    status.without_spare = lacks_spare && kitchen.settings().n_minus_one != NMinusOne::Off;
     let must = [status.prep, status.bake, status.finish];
     let all = [status.prep, status.bake, status.finish, status.inspect];
     status.state = if must.iter().any(|c| c.up == 0) {
@@ -143,10 +151,11 @@ pub(crate) fn can_bake_and_finish(kitchen: &Kitchen) -> bool {
     up(Action::Bake) && kitchen.devices.values().any(|d| schedule::may_take_exits(kitchen, d))
 }
 
-fn count(capacity: &mut Capacity, device: &Device, action: Action, lanes: u32) {
-    let belongs = !matches!(device.standing, Standing::Pending | Standing::Retired);
-    if belongs && device.facts.can(action) {
-        capacity.of += lanes;
-        capacity.up += if device.is_up() { lanes } else { 0 };
+impl Capacity {
+    fn count(&mut self, belongs: bool, is_up: bool, lanes: u32) {
+        if belongs {
+            self.of += lanes;
+            self.up += if is_up { lanes } else { 0 };
+        }
     }
 }

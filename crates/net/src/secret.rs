@@ -13,7 +13,11 @@ pub fn draw(prefix: &str) -> String {
 
 /// Returns the SHA-256 hash as 64 hexadecimal digits. A secret with 256 random bits does not require a slow hash function.
 pub fn digest(text: &str) -> String {
-    hex(&Sha256::digest(text.as_bytes()))
+    digest_bytes(text.as_bytes())
+}
+
+pub fn digest_bytes(bytes: &[u8]) -> String {
+    hex(&Sha256::digest(bytes))
 }
 
 /// Compares two digests in constant time, so that timing does not reveal where they differ.

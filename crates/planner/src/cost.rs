@@ -10,6 +10,10 @@ const IDLE: i64 = 64;
 const OCCUPIED: i64 = 32;
 /// Cost per millisecond until the last queued pizza is packed. This cost is multiplied by the number of oven slots that the plan can fill.
 const MAKESPAN: i64 = 128;
+/// Costs per millisecond until each pizza and the last pizza are packed. They replace `IDLE` in a line with a shared arm, where an early
+/// load can block the arm at a bad time.
+const UNPACKED: i64 = 16;
+const ARM_MAKESPAN: i64 = 64;
 /// Cost per millisecond that a packed pizza waits for the rest of its order.
 const WAITING: i64 = 8;
 /// Cost per millisecond by which an order's spread exceeds the tolerance. The spread is the time between packing the order's first and last
@@ -47,12 +51,13 @@ pub(crate) fn price_plan(timeline: &mut Timeline<'_>, plan: &[Step], cutoff: i64
     let line = timeline.line;
     let (mut cost, mut latest_due, mut end) = (0, Ms::MIN, 0);
     let mut rank = (line.jobs.len() - plan.iter().filter(|step| line.jobs[step.job].gripper.is_none()).count()) as i64;
-    let mut weight = IDLE << 8;
+    let (mut weight, unpacked_weight, end_weight) =
+        if line.has_shared_arm() { (0, UNPACKED, ARM_MAKESPAN) } else { (IDLE << 8, 0, 0) };
     for step in plan {
         let (job, passage) = (&line.jobs[step.job], timeline.book_step(step)?);
         let order = &line.orders[job.order];
         // Idle time early in the plan costs more, because later idle time may still be removed by replanning.
-        cost += (passage.load_at - passage.slot_at) * (weight >> 8);
+        cost += (passage.load_at - passage.slot_at) * (weight >> 8) + unpacked_weight * passage.packed_at;
         weight = weight * 7 / 8;
         if let Some(stale_at) = job.stale_at {
             // Start applying the penalty long before the dough goes stale. Otherwise, a pizza that is hard to schedule could be postponed
@@ -70,7 +75,7 @@ pub(crate) fn price_plan(timeline: &mut Timeline<'_>, plan: &[Step], cutoff: i64
         }
         end = end.max(passage.packed_at);
     }
-    let mut progress = OCCUPIED * timeline.slots.iter().sum::<Ms>();
+    let mut progress = OCCUPIED * timeline.slots.iter().sum::<Ms>() + end_weight * end;
     for (order, packing) in line.orders.iter().zip(&timeline.orders).filter(|(_, packing)| packing.count > 0) {
         cost += price_order(order, packing, if line.has_backlog { SPREAD_COST_IN_BACKLOG } else { SPREAD_COST });
         progress += packing.last;

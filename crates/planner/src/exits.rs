@@ -1,7 +1,7 @@
 //! Simulates the after-oven robots emptying the ovens in one random scenario. Pizzas are unloaded in the order in which their bakes end.
 
 use crate::time::{Deviation, NEVER};
-use crate::{Line, Ms, Stay};
+use crate::{Line, Ms, RobotSet, Stay};
 
 /// The state of the after-oven robots in one simulated scenario.
 pub(crate) struct Crew<'l> {
@@ -27,6 +27,8 @@ pub(crate) struct Call {
     pub burns_at: Ms,
     pub window_ms: Ms,
     recipe: usize,
+    barred: RobotSet,
+    robot: Option<u8>,
     unload: Deviation,
     finish: Deviation,
 }
@@ -35,7 +37,16 @@ impl Call {
     pub fn new(stay: &Stay, [bake, unload, finish]: [Deviation; 3]) -> Self {
         let (end, window_ms) = (bake.apply(stay.bake.end), stay.bake.window_ms);
         let burns_at = end.min(stay.bake.timer) + window_ms;
-        Self { at: stay.bake.release(end).max(0), burns_at, window_ms, recipe: stay.recipe, unload, finish }
+        Self {
+            at: stay.bake.release(end).max(0),
+            burns_at,
+            window_ms,
+            recipe: stay.recipe,
+            barred: stay.barred,
+            robot: stay.robot.map(|robot| robot as u8),
+            unload,
+            finish,
+        }
     }
 
     pub fn delay(self, ms: Ms) -> Self {
@@ -90,13 +101,24 @@ impl<'l> Crew<'l> {
 
     #[inline]
     fn offer(&self, call: &Call, free_at: &[Ms]) -> Service {
-        let starts = free_at.iter().map(|at| call.at.max(*at)).enumerate();
-        let (robot, from) = starts.min_by_key(|(_, at)| *at).expect("the line has a robot");
+        let first = if let Some(robot) = call.robot.map(usize::from).filter(|robot| free_at[*robot] < NEVER) {
+            Some((robot, call.at.max(free_at[robot])))
+        } else if call.barred.is_empty() {
+            free_at.iter().map(|at| call.at.max(*at)).enumerate().min_by_key(|(_, at)| *at)
+        } else {
+            call.barred.list_others(free_at.len()).map(|n| (n, call.at.max(free_at[n]))).min_by_key(|(_, at)| *at)
+        };
+        let (robot, from) = first.expect("a robot can unload the pizza");
         let exit = &self.line.recipes[call.recipe].exits[robot];
         let unloaded_at = from + call.unload.apply(exit.unload);
         let until = unloaded_at + call.finish.apply(exit.finish);
         Service { robot, from, unloaded_at, until, waited_ms: from - call.at, spare_ms: call.burns_at - unloaded_at }
     }
+}
+
+/// Returns how long a plan may leave a baked pizza in its oven. `futures::find_overbooking` gives the reasons.
+pub(crate) fn compute_slack_ms(window_ms: Ms, unload_ms: Ms) -> Ms {
+    (window_ms / 4).min((window_ms - unload_ms) / 2).max(0)
 }
 
 /// Returns a `Service` for each pizza in an oven, followed by one for `new`. Assumes that every task takes exactly its mean duration.

@@ -64,16 +64,18 @@ fn follow_plan(timeline: &mut Timeline<'_>, plan: &[Step], dice: &mut SeededRng)
             halfway = timeline.slots.iter().sum();
         }
         let job = &line.jobs[step.job];
-        let passage = timeline.book(job, step.hold_until, std::array::from_fn(|_| dice.draw_deviation()))?;
+        let passage = timeline.book(job, step, std::array::from_fn(|_| dice.draw_deviation()))?;
         if dice.pick(1_000) < line.risk.remake_permille {
             remakes.push(Job { gripper: None, ready_at: passage.packed_at, ..*job });
         }
-        remakes.retain(|job| job.ready_at > passage.load_at || timeline.book(job, 0, Default::default()).is_none());
+        remakes.retain(|job| {
+            job.ready_at > passage.load_at || timeline.book(job, &Step::default(), Default::default()).is_none()
+        });
     }
     let advance = timeline.slots.iter().sum::<Ms>() - halfway;
     let used = line.slots.iter().filter(|slot| line.recipes.iter().any(|recipe| recipe.bakes[slot.oven].is_some()));
     for job in &remakes {
-        timeline.book(job, 0, Default::default())?;
+        timeline.book(job, &Step::default(), Default::default())?;
     }
     Some(advance / (used.count() * (plan.len() - half)).max(1) as Ms)
 }

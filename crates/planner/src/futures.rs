@@ -152,6 +152,14 @@ mod tests {
             ..Line::default()
         };
         let bake = Bake { end: Time::exact(9_000), timer: 18_000, grace_ms: 0, window_ms: 7_500 };
-        assert_eq!(find_delay(&line, &Stay { recipe: 0, order: 0, slot: None, bake }, 16_000, &mut SeededRng(0)), None);
+        assert_eq!(
+            find_delay(
+                &line,
+                &Stay { recipe: 0, order: 0, slot: None, bake, barred: Default::default(), robot: None },
+                16_000,
+                &mut SeededRng(0)
+            ),
+            None
+        );
     }
 }

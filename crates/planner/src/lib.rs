@@ -5,7 +5,7 @@
 //! counting steps rather than reading a clock. Any change that affects its results, including a change to a constant, requires a new rules
 //! version.
 //!
-//! Suggested reading order: `line` (input), `decision` (output), `timeline` (timing of a plan), `cost` and `search` (optimisation),
+//! Suggested reading order: `line` and `layout` (input), `decision` (output), `timeline` (timing of a plan), `cost` and `search` (optimisation),
 //! `futures` (risk of loading a pizza), `forecast` (quotes).
 
 mod capacity;
@@ -14,14 +14,17 @@ mod decision;
 mod exits;
 mod forecast;
 mod futures;
+mod layout;
 mod line;
 mod search;
 mod time;
 mod timeline;
+mod timetable;
 
 pub use decision::{Decision, Load, Wait, decide};
 pub use exits::count_burnt;
 pub use forecast::{Forecast, forecast};
+pub use layout::{Deck, Hand, Layout, Passed, RobotSet, ShelfSlot, Station};
 pub use line::{Bake, Belt, Exit, Gripper, Job, Line, Order, Prep, Recipe, Risk, Slot, Stay};
 pub use time::{Ms, Time, mix};
 pub use timeline::Step;

@@ -1,6 +1,6 @@
 //! The planner's input: a purely numeric description of a kitchen. Objects in the description refer to each other by index.
 
-use crate::{Ms, Time};
+use crate::{Layout, Ms, RobotSet, Time};
 
 /// The available devices, and the pizzas that are in progress or next in the queue.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +23,7 @@ pub struct Line {
     /// Limit on overtaking, in milliseconds. An order may overtake a more urgent order only if their due times differ by no more than this.
     pub overtake_ms: Ms,
     pub risk: Risk,
+    pub layout: Option<Layout>,
 }
 
 /// Failure rates and the cost of failures.
@@ -154,4 +155,8 @@ pub struct Stay {
     /// Slot that holds the pizza. None if the pizza is on a belt or in an unavailable oven.
     pub slot: Option<usize>,
     pub bake: Bake,
+    /// The robots that can't unload the pizza. At least one robot must be able to.
+    pub barred: RobotSet,
+    /// In a line with a layout, the robot that is reserved for the pizza. Another one may be needed at an oven that only it reaches.
+    pub robot: Option<usize>,
 }

@@ -3,7 +3,10 @@
 use crate::cost::{Price, price_plan};
 use crate::time::SeededRng;
 use crate::timeline::Timeline;
-use crate::{Line, Step};
+use crate::{Layout, Line, Step};
+
+/// Number of steps at the start of a plan that may be delayed to fit into a shared arm's timetable.
+const DELAYED_MAX: usize = 4;
 
 /// Makes the plan valid and optimises it. `effort` is roughly the number of plan steps that the search may evaluate. Returns the effort
 /// spent.
@@ -37,8 +40,12 @@ pub(crate) fn improve_plan(line: &Line, plan: &mut Vec<Step>, effort: u64, dice:
 
 /// Reorders the plan so that pizzas in grippers come first, followed by queued pizzas. The result is always a valid plan.
 pub(crate) fn sort_by_urgency(line: &Line, plan: &[Step]) -> Vec<Step> {
-    let mut sorted: Vec<Step> = plan.iter().map(|step| Step { hold_until: 0, ..*step }).collect();
-    sorted.sort_by_key(|step| (line.jobs[step.job].gripper.is_none(), line.jobs[step.job].ready_at, step.job));
+    let mut sorted: Vec<Step> = plan.iter().map(|step| Step { job: step.job, ..Step::default() }).collect();
+    sorted.sort_by_key(|step| {
+        let job = &line.jobs[step.job];
+        let on_station = line.find_hand(job).and_then(|hand| hand.station.map(|_| hand.entered_at));
+        (job.gripper.is_none(), !line.blocks_arm(job), on_station, job.ready_at, step.job)
+    });
     sorted
 }
 
@@ -47,6 +54,9 @@ fn change_plan(line: &Line, plan: &mut [Step], dice: &mut SeededRng) {
         return;
     }
     let first = dice.pick(plan.len());
+    if line.layout.as_ref().is_some_and(|layout| change_path(line, layout, plan, first, dice)) {
+        return;
+    }
     let reach = if dice.pick(2) == 0 { 3 } else { plan.len() };
     let last = (first + 1 + dice.pick(reach)) % plan.len();
     let order = line.jobs[plan[first].job].order;
@@ -68,4 +78,23 @@ fn change_plan(line: &Line, plan: &mut [Step], dice: &mut SeededRng) {
                 line.orders[order].work_ms * dice.pick(128) as i64 / 192
         }
     }
+}
+
+/// Sometimes delays a step, or sends it along another path, because the earliest load is not always the best in a layout. Returns false
+/// if it has changed nothing.
+fn change_path(line: &Line, layout: &Layout, plan: &mut [Step], position: usize, dice: &mut SeededRng) -> bool {
+    match dice.pick(4) {
+        0 if line.has_shared_arm() => {
+            let rank = position % DELAYED_MAX;
+            let step = &mut plan[rank];
+            let latest = line.orders[line.jobs[step.job].order].work_ms * (rank as i64 + 1) / 3;
+            step.hold_until = if dice.pick(8) == 0 { 0 } else { latest * dice.pick(64) as i64 / 64 };
+        }
+        1 if layout.hands.iter().filter(|hand| !hand.ovens.is_empty()).count() > 1 => {
+            let devices = layout.decks.len() + line.robots.len() + line.grippers.len();
+            plan[position].avoid = plan[position].avoid.is_none().then(|| dice.pick(devices) as u16);
+        }
+        _ => return false,
+    }
+    true
 }

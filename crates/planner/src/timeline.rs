@@ -1,6 +1,9 @@
 //! Computes the timing of a plan. Pizzas are scheduled one at a time. Each is assigned the earliest available gripper and slot, and the
 //! earliest time at which a robot is free to unload and finish it (its exit).
 
+mod bookings;
+mod paths;
+
 use crate::capacity::Capacity;
 use crate::exits::expect_services;
 use crate::futures::needs_spare;
@@ -15,11 +18,14 @@ const AHEAD_MS: Ms = 3_000;
 const INDEX_BITS: u32 = 20;
 
 /// An element of a plan. A plan lists each job once.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Step {
     pub job: usize,
     /// Earliest time at which to load the pizza. Used to delay a pizza so that it is ready together with the rest of its order.
     pub hold_until: Ms,
+    /// In a line with a layout, a device that the pizza must not use, so that the search can try other paths than the earliest. Ovens are
+    /// numbered first, then the after-oven robots, and then the grippers.
+    pub avoid: Option<u16>,
 }
 
 /// The planned use of all devices.
@@ -32,6 +38,7 @@ pub(crate) struct Timeline<'l> {
     grippers: Vec<Ms>,
     pub slots: Vec<Ms>,
     capacity: Capacity,
+    equipment: bookings::Equipment,
     pub orders: Vec<Packing>,
     /// Number of steps booked so far. Not cleared by `reset`.
     pub bookings: u64,
@@ -60,10 +67,15 @@ pub(crate) struct Passage {
     /// Times at which the gripper and the slot become available for this pizza.
     pub gripper_at: Ms,
     pub slot_at: Ms,
+    /// Start of the preparation. For a pizza on a station, the time at which `gripper` picks it.
     pub prep_at: Ms,
     pub load_at: Ms,
     pub packed_at: Ms,
     pub wait: Wait,
+    /// True if the oven must begin a changeover now.
+    pub changes_program: bool,
+    /// The robot that unloads the pizza, unless any robot may.
+    pub robot: Option<usize>,
 }
 
 impl<'l> Timeline<'l> {
@@ -76,6 +88,7 @@ impl<'l> Timeline<'l> {
             grippers: line.grippers.iter().map(|gripper| gripper.free_at).collect(),
             slots: line.slots.iter().map(|slot| slot.free_at).collect(),
             capacity: Capacity::default(),
+            equipment: Default::default(),
             bookings: 0,
             orders: vec![Packing { first: NEVER, last: -NEVER, sum: 0, count: 0 }; line.orders.len()],
         };
@@ -84,8 +97,12 @@ impl<'l> Timeline<'l> {
         for (order, packing) in line.orders.iter().zip(&mut timeline.orders) {
             order.packed_at.iter().for_each(|at| packing.add(*at));
         }
-        timeline.book_stays();
-        timeline.book_shelved();
+        if let Some(layout) = &line.layout {
+            timeline.book_work_in_progress(layout);
+        } else {
+            timeline.book_stays();
+            timeline.book_shelved();
+        }
         timeline
     }
 
@@ -122,19 +139,27 @@ impl<'l> Timeline<'l> {
         self.grippers.copy_from_slice(&to.grippers);
         self.slots.copy_from_slice(&to.slots);
         self.orders.copy_from_slice(&to.orders);
-        self.capacity.reset(&to.capacity);
+        if self.line.layout.is_some() {
+            self.equipment.reset(&to.equipment);
+        } else {
+            self.capacity.reset(&to.capacity);
+        }
     }
 
     /// Books a step, assuming that every task takes its mean time.
     #[inline]
     pub fn book_step(&mut self, step: &Step) -> Option<Passage> {
         self.bookings += 1;
-        self.book(&self.line.jobs[step.job], step.hold_until, Default::default())
+        self.book(&self.line.jobs[step.job], step, Default::default())
     }
 
     /// Books the devices for a job. Returns None if every suitable gripper is occupied by the pizza of a job that has not been booked yet.
     #[inline(always)]
-    pub fn book(&mut self, job: &Job, hold_until: Ms, luck: [Deviation; 3]) -> Option<Passage> {
+    pub fn book(&mut self, job: &Job, step: &Step, luck: [Deviation; 3]) -> Option<Passage> {
+        if let Some(layout) = &self.line.layout {
+            return self.book_path(layout, job, step, luck);
+        }
+        let hold_until = step.hold_until;
         let (recipe, exit) = (&self.line.recipes[job.recipe], self.exits[job.recipe]);
         let gripper = job.gripper.or_else(|| find_earliest(&self.grippers, |n| recipe.preps[n].is_some()))?;
         let slot = find_earliest(&self.slots, |n| recipe.bakes[self.line.slots[n].oven].is_some())?;
@@ -153,10 +178,7 @@ impl<'l> Timeline<'l> {
         let load_at = out_at - inside_ms;
 
         let left_at = (out_at + exit.unload.mean).max(load_at + prep.load_ms + end);
-        self.slots[slot] = match self.line.slots[slot].belt {
-            Some(belt) => load_at + ((left_at - load_at) / belt.lanes).max(prep.load_ms + belt.spacing_ms),
-            None => left_at,
-        };
+        self.occupy_slot(slot, load_at, prep.load_ms, left_at);
         self.grippers[gripper] = load_at + prep.load_ms;
         self.capacity.reserve(out_at - margin, out_at + exit_ms);
         self.orders[job.order].add(out_at + exit_ms);
@@ -164,7 +186,26 @@ impl<'l> Timeline<'l> {
         let ahead_ms = (AHEAD_MS + prep.time.width + bake.end.width).min(recipe.stale_ms / 2);
         let prep_at = gripper_at.max(load_at - prep.time.mean - ahead_ms);
         let wait = Wait::classify(load_at > wanted_at, hold_until > ready_at.max(slot_at));
-        Some(Passage { gripper, slot, gripper_at, slot_at, prep_at, load_at, packed_at: out_at + exit_ms, wait })
+        Some(Passage {
+            gripper,
+            slot,
+            gripper_at,
+            slot_at,
+            prep_at,
+            load_at,
+            packed_at: out_at + exit_ms,
+            wait,
+            changes_program: false,
+            robot: None,
+        })
+    }
+
+    #[inline(always)]
+    fn occupy_slot(&mut self, slot: usize, load_at: Ms, load_ms: Ms, left_at: Ms) {
+        self.slots[slot] = match self.line.slots[slot].belt {
+            Some(belt) => load_at + ((left_at - load_at) / belt.lanes).max(load_ms + belt.spacing_ms),
+            None => left_at,
+        };
     }
 }
 

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::id::{Act, Id, boot};
 use super::params::Params;
+use brigade_types::ids::ProgramId;
 use brigade_types::{Epoch, InstructionId, Lane, Millis};
 
 /// `cmd`: one instruction to one device.
@@ -50,6 +51,8 @@ pub enum Op {
     HeatOff(Lane),
     /// Record that a person has emptied this lane.
     LaneClear(Lane),
+    /// For ovens with a changeover: change to this program.
+    ProgramSet(ProgramId),
     /// An operation that this protocol version does not define. The device refuses it.
     Unknown(String),
 }
@@ -69,6 +72,7 @@ impl Op {
             Self::Ack(_) => "ack",
             Self::HeatOff(_) => "heat.off",
             Self::LaneClear(_) => "lane.clear",
+            Self::ProgramSet(_) => "program.set",
             Self::Unknown(name) => name,
         }
     }
@@ -189,6 +193,8 @@ struct Wire {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     config: Option<Setting>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    program: Option<ProgramId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     lane: Option<Lane>,
 }
 
@@ -251,7 +257,7 @@ impl From<TaskStart> for WireTask {
 impl TryFrom<Wire> for Cmd {
     type Error = String;
     fn try_from(wire: Wire) -> Result<Self, String> {
-        let Wire { id, boot, epoch, idx, op, ttl_ms, task, config, lane } = wire;
+        let Wire { id, boot, epoch, idx, op, ttl_ms, task, config, program, lane } = wire;
         let task = task.ok_or_else(|| format!("{op} needs a task"));
         let op = match op.as_str() {
             "task.start" => Op::TaskStart(task?.start()?),
@@ -265,6 +271,7 @@ impl TryFrom<Wire> for Cmd {
             "ack" => Op::Ack(task?.attempt),
             "heat.off" => Op::HeatOff(lane.ok_or("heat.off needs lane")?),
             "lane.clear" => Op::LaneClear(lane.ok_or("lane.clear needs lane")?),
+            "program.set" => Op::ProgramSet(program.ok_or("program.set needs program")?),
             _ => Op::Unknown(op),
         };
         Ok(Self { id, boot, epoch, idx, ttl_ms, op })
@@ -275,6 +282,7 @@ impl From<Cmd> for Wire {
     fn from(cmd: Cmd) -> Self {
         let op = cmd.op.name().to_owned();
         let lane = if let Op::HeatOff(lane) | Op::LaneClear(lane) = cmd.op { Some(lane) } else { None };
+        let program = if let Op::ProgramSet(program) = &cmd.op { Some(program.clone()) } else { None };
         let (task, config) = match cmd.op {
             Op::TaskStart(task) => (Some(task.into()), None),
             Op::TaskCancel(attempt) | Op::Ack(attempt) => (Some(WireTask::named(attempt)), None),
@@ -286,9 +294,21 @@ impl From<Cmd> for Wire {
             | Op::Selftest
             | Op::HeatOff(_)
             | Op::LaneClear(_)
+            | Op::ProgramSet(_)
             | Op::Unknown(_) => (None, None),
         };
-        Self { id: cmd.id, boot: cmd.boot, epoch: cmd.epoch, idx: cmd.idx, op, ttl_ms: cmd.ttl_ms, task, config, lane }
+        Self {
+            id: cmd.id,
+            boot: cmd.boot,
+            epoch: cmd.epoch,
+            idx: cmd.idx,
+            op,
+            ttl_ms: cmd.ttl_ms,
+            task,
+            config,
+            program,
+            lane,
+        }
     }
 }
 
@@ -306,6 +326,7 @@ impl Cmd {
             | Op::Selftest
             | Op::HeatOff(_)
             | Op::LaneClear(_)
+            | Op::ProgramSet(_)
             | Op::Unknown(_) => None,
         }
     }

@@ -97,6 +97,7 @@ fn facts(kind: DeviceKind, actions: Vec<ActionFacts>, stages: Vec<Id>) -> Messag
         orphan_ms,
         stages,
         conveyor: None,
+        layout: Default::default(),
         controller_keys: Vec::new(),
     }
     .into()
@@ -115,6 +116,7 @@ fn state() -> State {
         temp_dc: None,
         began_up: None,
         ended_up: None,
+        photo: None,
     };
     State {
         boot: BOOT,
@@ -241,6 +243,7 @@ pub fn all() -> Vec<(&'static str, Message)> {
         ("cmd-selftest", cmd(Op::Selftest).into()),
         ("cmd-ack", cmd(Op::Ack(attempt)).into()),
         ("cmd-heat.off", cmd(Op::HeatOff(0)).into()),
+        ("cmd-program.set", cmd(Op::ProgramSet("450C".parse().expect("the name is valid"))).into()),
         ("all-cmd-hold", all_cmd(ZoneOp::Hold)),
         ("all-cmd-resume", all_cmd(ZoneOp::Resume)),
         ("leader-up", leader(LeaderState::Up)),

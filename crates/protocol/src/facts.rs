@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::id::{Act, Id};
-use brigade_types::{Action, Conveyor, DeviceKind, Lane, Millis};
+use brigade_types::{Action, Conveyor, DeviceKind, Lane, Layout, Millis};
 
 /// `facts`: a device's identity and capabilities.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,6 +35,9 @@ pub struct Facts {
     /// The belt, if the device is a conveyor oven.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conveyor: Option<Conveyor>,
+    /// Programs, reach and the other facts that place the device in its line.
+    #[serde(flatten)]
+    pub layout: Layout,
     /// Public keys that the device uses to verify signatures. Empty if the device accepts unsigned messages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub controller_keys: Vec<super::signature::PublicKey>,

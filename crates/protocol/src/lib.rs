@@ -35,9 +35,10 @@ pub use payload::{Message, Payload, decode, encode, instruction_id_of};
 pub use state::{Fault, Fence, Hold, InstructionResult, Level, Reported, State, TaskLine, read_hoppers};
 pub use topic::{Leaf, Topic, controller_filters, device_filters};
 
+pub use brigade_types::ids::ProgramId;
 pub use brigade_types::{
     Action, ClusterId, CommandResult, Condition, Content, Conveyor, DeviceId, DeviceKind, Epoch, InstructionId, Item,
-    Lane, Millis, Mode, NodeId, Report, TaskState, Verdict, dish, ids, item,
+    Lane, Layout, Millis, Mode, NodeId, Photo, Report, TaskState, Verdict, dish, ids, item,
 };
 
 /// Protocol version, sent in every `v` field.

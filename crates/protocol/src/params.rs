@@ -15,7 +15,7 @@ pub struct Params {
     /// Duration in milliseconds. It is exact for `bake`, and an estimate for all other actions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ms: Option<Millis>,
-    /// Recipe to follow (`prep`, `finish`).
+    /// Recipe to follow (`prep`, `finish`), or to check (`inspect`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipe: Option<Id>,
     /// Oven to load, unload or clear (`load`, `unload`, `discard`).

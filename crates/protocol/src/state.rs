@@ -6,8 +6,8 @@ use super::cmd::Attempt;
 use super::id::{Act, Id, boot};
 use brigade_types::dish::{AMOUNT_MAX, Amounts, HOPPERS_MAX};
 use brigade_types::{
-    AttemptId, ClusterId, CommandResult, Condition, Content, Epoch, InstructionId, Lane, Millis, Mode, PizzaId, Report,
-    TaskId, TaskReport, TaskState,
+    AttemptId, ClusterId, CommandResult, Condition, Content, Epoch, InstructionId, Lane, Millis, Mode, Photo, PizzaId,
+    Report, TaskId, TaskReport, TaskState,
 };
 
 /// Maximum length of `code` in a Report, in characters.
@@ -100,6 +100,9 @@ pub struct TaskLine {
     /// Time when the task ended, in milliseconds since power-up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_up: Option<Millis>,
+    /// The photo on which a camera's verdict is based.
+    #[serde(default, deserialize_with = "deserialize_photo", skip_serializing_if = "Option::is_none")]
+    pub photo: Option<Photo>,
 }
 
 /// Result of one instruction.
@@ -195,6 +198,7 @@ impl TaskLine {
             // sensor must not halt production.
             temp_dc: self.temp_dc.filter(|dc| self.st.is_over() && TEMPERATURES_DC.contains(dc)),
             ages: None,
+            photo: self.photo.clone().filter(|_| self.st.is_over()),
         })
     }
 }
@@ -217,6 +221,11 @@ pub fn read_hoppers(hoppers: &serde_json::Value) -> Amounts {
 
 fn deserialize_hoppers<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Amounts, D::Error> {
     serde_json::Value::deserialize(deserializer).map(|hoppers| read_hoppers(&hoppers))
+}
+
+/// Drops an invalid photo, because its verdict must still count.
+fn deserialize_photo<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Photo>, D::Error> {
+    serde_json::Value::deserialize(deserializer).map(|photo| Photo::deserialize(photo).ok().filter(Photo::is_valid))
 }
 
 fn shortened(text: &str, length_max: usize) -> String {

@@ -9,6 +9,7 @@ pub mod batch;
 pub mod chance;
 pub mod compare;
 pub mod days;
+mod floor;
 mod machine;
 mod merge;
 pub mod order_file;
@@ -24,7 +25,8 @@ pub mod words;
 mod world;
 pub mod worst;
 
+pub use floor::Floor;
 pub use plan::{BadPlan, LinePlan, Plan};
 pub use result::Outcome;
-pub use run::{run, run_while};
+pub use run::{record_log, run, run_while};
 pub use stepping::SteppedKitchen;

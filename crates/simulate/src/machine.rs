@@ -50,6 +50,7 @@ impl Machine {
             actions: actions_of(kind).iter().map(action).collect(),
             stages: Vec::new(),
             conveyor: None,
+            layout: Default::default(),
             heartbeat_ms: 1_000,
             orphan_ms: 10_000,
         };
@@ -66,8 +67,15 @@ impl Machine {
         }
     }
 
+    /// Creates a device like one of a line file. Its times come from the recipes.
+    pub fn like(device: &brigade_kitchen::Device) -> Self {
+        let mut machine = Self::new(device.id.to_string(), device.facts.kind, 1);
+        machine.facts.actions.retain(|fact| device.facts.can(fact.action));
+        Self { facts: Facts { actions: machine.facts.actions, ..device.facts.clone() }, ..machine }
+    }
+
     pub fn is_robot(&self) -> bool {
-        matches!(self.facts.kind, DeviceKind::BeforeOven | DeviceKind::AfterOven)
+        self.facts.kind.is_robot()
     }
 
     /// Accepts a task. The task starts immediately, unless it is a bake and the slot is still empty.
@@ -134,6 +142,7 @@ impl Machine {
             detail: String::new(),
             temp_dc: None,
             ages: None,
+            photo: None,
         };
         Report {
             boot: self.boot,

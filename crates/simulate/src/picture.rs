@@ -33,7 +33,7 @@ const READY: f64 = 180.0;
 /// Kinds of work, with their colours.
 const COLOURS: [(&str, &str, &[Job]); 8] = [
     ("prep", "#4e79a7", &[Job::Prep]),
-    ("load", "#a0cbe8", &[Job::Load]),
+    ("load", "#a0cbe8", &[Job::Pick, Job::Load]),
     ("bake", "#f28e2b", &[Job::Bake]),
     ("unload", "#8cd17d", &[Job::Unload]),
     ("finish", "#59a14f", &[Job::Finish]),

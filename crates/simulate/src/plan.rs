@@ -16,6 +16,8 @@ pub struct LinePlan {
     /// Number of after-oven robots.
     pub after: u32,
     pub cameras: u32,
+    /// The single devices, if the line comes from a file. The other fields then only summarize them.
+    pub floor: Option<&'static crate::Floor>,
 }
 
 impl LinePlan {
@@ -25,6 +27,13 @@ impl LinePlan {
     }
 
     pub(super) fn find_steady_rate<'a>(&self, pizzas: impl Iterator<Item = &'a Recipe>) -> Option<SteadyRate> {
+        if let Some(floor) = self.floor {
+            let on_belt = |recipe: &Recipe| Recipe {
+                bake_ms: self.conveyor.map_or(recipe.bake_ms, |belt| belt.travel_ms),
+                ..recipe.clone()
+            };
+            return floor.measure_workload(&pizzas.map(on_belt).collect::<Vec<_>>()).steady_rate();
+        }
         let line = |slots| limit::Line { before: self.before, slots, after: self.after };
         let Some(belt) = self.conveyor else {
             return limit::steady_rate(&pizzas.collect(), line(self.ovens * self.slots_per_oven));
@@ -51,6 +60,9 @@ impl LinePlan {
 
 impl std::fmt::Display for LinePlan {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if let Some(floor) = self.floor {
+            return f.write_str(&floor.name);
+        }
         write!(f, "{}/{}", self.before, self.ovens)?;
         if let Some(belt) = self.conveyor {
             write!(f, "c{}:{}:{}", belt.travel_ms / 1_000, belt.spacing_ms / 1_000, belt.exit_ms / 1_000)?;
@@ -100,6 +112,7 @@ impl std::str::FromStr for LinePlan {
             conveyor,
             after: number(after)?,
             cameras,
+            floor: None,
         };
         if line.before == 0 || line.ovens == 0 || line.after == 0 || !(1..=16).contains(&line.slots_per_oven) {
             return Err(BadPlan(format!(

@@ -7,7 +7,7 @@ use serde::Serialize;
 use brigade_kitchen::limit::{Bottleneck, Line, lower_bound};
 use brigade_kitchen::report::Job;
 use brigade_kitchen::{
-    DiscardReason, Event, Kitchen, Millis, OrderId, OrderStatus, PizzaId, PizzaState, Recipe, RecipeId, Reply,
+    Action, DiscardReason, Event, Kitchen, Millis, OrderId, OrderStatus, PizzaId, PizzaState, Recipe, RecipeId, Reply,
 };
 
 use super::plan::{Arrival, Plan};
@@ -248,7 +248,8 @@ fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Mill
     let from = |moment: Millis| {
         let later = plan.arrivals.iter().filter(|a| a.at >= moment).flat_map(|a| &a.items);
         let pizzas: Vec<Recipe> = later.filter_map(|id| Some((*recipes.get(id)?).clone())).collect();
-        lower_bound(&pizzas, limits_of(plan)).map(|(ms, by)| (moment - first + ms, by))
+        let of_floor = plan.line.floor.map(|floor| floor.measure_workload(&pizzas).lower_bound());
+        of_floor.or_else(|| lower_bound(&pizzas, limits_of(plan))).map(|(ms, by)| (moment - first + ms, by))
     };
     moments.into_iter().step_by(step).chain([last]).filter_map(from).max_by_key(|(ms, _)| *ms)
 }
@@ -256,6 +257,17 @@ fn bound_of(plan: &Plan, recipes: &BTreeMap<&RecipeId, &Recipe>) -> Option<(Mill
 /// Converts the plan's line layout to the `Line` type used by `lower_bound` and `steady_rate`.
 pub fn limits_of(plan: &Plan) -> Line {
     let line = plan.line;
+    if let Some(floor) = line.floor {
+        let count = |actions: &[Action]| {
+            let able = floor.devices.iter().filter(|device| actions.iter().any(|action| device.facts.can(*action)));
+            able.map(|device| device.lanes.len() as u32).sum()
+        };
+        return Line {
+            before: count(&[Action::Prep, Action::Load]),
+            slots: count(&[Action::Bake]),
+            after: count(&[Action::Shelve, Action::Finish]),
+        };
+    }
     let places = line.conveyor.map_or(u32::MAX, |belt| belt.count_places());
     Line { before: line.before, slots: line.ovens * line.slots_per_oven.min(places), after: line.after }
 }
@@ -279,7 +291,7 @@ fn busy(plan: &Plan, spans: &[Span], now: Millis) -> BTreeMap<&'static str, f64>
         100.0 * work as f64 / (now as f64 * f64::from(executors.max(1)))
     };
     BTreeMap::from([
-        ("before", share(&[Job::Prep, Job::Load], line.before)),
+        ("before", share(&[Job::Prep, Job::Pick, Job::Load], line.before)),
         ("ovens", share(&[Job::Load, Job::Bake, Job::Unload], line.slots)),
         ("after", share(&[Job::Unload, Job::Shelve, Job::Fetch, Job::Finish], line.after)),
     ])

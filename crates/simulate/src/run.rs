@@ -59,6 +59,8 @@ pub(super) struct Simulation<'a> {
     asked: u64,
     orders_to_come: usize,
     tally: Tally,
+    /// The applied entries, if they are kept.
+    log: Option<Vec<Entry>>,
 }
 
 /// Simulates a plan.
@@ -82,6 +84,14 @@ pub fn run_while(plan: &Plan, watch: &mut dyn FnMut(u64) -> ControlFlow<()>) -> 
     Some(tally.into_outcome(plan, &kitchen, world.spans, now))
 }
 
+/// Simulates a plan, and returns the kitchen's log. A benchmark can then time the state machine without the devices.
+pub fn record_log(plan: &Plan) -> Vec<Entry> {
+    let mut sim = Simulation { log: Some(Vec::new()), ..Simulation::new(plan, 0) };
+    sim.open();
+    while sim.is_busy() && sim.now < RUN_LIMIT_MS && sim.step() {}
+    sim.log.unwrap_or_default()
+}
+
 impl<'a> Simulation<'a> {
     pub fn new(plan: &'a Plan, start_wall: u64) -> Self {
         Self {
@@ -99,6 +109,7 @@ impl<'a> Simulation<'a> {
             asked: 0,
             orders_to_come: plan.arrivals.len(),
             tally: Tally::default(),
+            log: None,
         }
     }
 
@@ -107,7 +118,8 @@ impl<'a> Simulation<'a> {
         self.apply(Command::TakeCharge { node: 1, incarnation: 1, gap_measured: true, kitchen: String::new() });
         self.apply(Command::RaiseRules { to: self.plan.rules });
         // Simulated guests never leave, so nobody needs to be asked about an overdue order.
-        let settings = brigade_kitchen::Settings { overdue_ms: 0, ..self.plan.settings.clone() };
+        let mut settings = brigade_kitchen::Settings { overdue_ms: 0, ..self.plan.settings.clone() };
+        settings.shelves.extend(self.plan.line.floor.into_iter().flat_map(|floor| floor.shelves.clone()));
         self.apply(Command::Configure { settings: settings.under(self.plan.rules) });
         for recipe in self.plan.menu.clone() {
             self.apply(Command::PutRecipe { recipe });
@@ -218,6 +230,9 @@ impl<'a> Simulation<'a> {
         #[cfg(test)]
         if self.index.is_multiple_of(100) {
             brigade_kitchen::invariants::check(&self.kitchen).expect("all invariants hold after every entry");
+        }
+        if let Some(log) = &mut self.log {
+            log.push(entry);
         }
         self.schedule_effects(applied)
     }

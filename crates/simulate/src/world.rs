@@ -34,13 +34,7 @@ pub struct Started {
 impl World {
     /// Creates the devices listed in `plan`.
     pub fn new(plan: &Plan) -> Self {
-        let mut machines = Vec::new();
-        for (name, kind, count, lanes) in plan.line.devices() {
-            machines.extend((1..=count).map(|n| Machine::new(format!("{name}{n}"), kind, lanes)));
-        }
-        for oven in machines.iter_mut().filter(|machine| machine.facts.can(Action::Bake)) {
-            oven.facts.conveyor = plan.line.conveyor;
-        }
+        let machines = create_machines(plan);
         let by_id = machines.iter().enumerate().map(|(n, m)| (m.id.clone(), n)).collect();
         let chance = Chance::new(plan.seed);
         let (noise_permille, bad_permille) = (plan.noise_permille, plan.failures.bad_permille);
@@ -76,7 +70,7 @@ impl World {
                 machine.tasks.remove(&attempt);
                 machine.is_changed |= !self.omits_idle_entries;
             }
-            Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => {
+            Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) | Op::SetProgram(_) => {
                 machine.record_result(instruction.id, brigade_kitchen::CommandResult::Done);
             }
         }
@@ -222,4 +216,18 @@ impl World {
             how,
         });
     }
+}
+
+pub fn create_machines(plan: &Plan) -> Vec<Machine> {
+    if let Some(floor) = plan.line.floor {
+        return floor.devices.iter().map(Machine::like).collect();
+    }
+    let mut machines = Vec::new();
+    for (name, kind, count, lanes) in plan.line.devices() {
+        machines.extend((1..=count).map(|n| Machine::new(format!("{name}{n}"), kind, lanes)));
+    }
+    for oven in machines.iter_mut().filter(|machine| machine.facts.can(Action::Bake)) {
+        oven.facts.conveyor = plan.line.conveyor;
+    }
+    machines
 }

@@ -106,6 +106,11 @@ text_id!(
     "order id"
 );
 text_id!(
+    /// Name of an oven program.
+    ProgramId,
+    "oven program"
+);
+text_id!(
     /// ID of a robot, an oven, a camera or a person with a tablet.
     DeviceId,
     "device id"

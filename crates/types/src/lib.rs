@@ -9,6 +9,8 @@ mod flaw;
 pub mod hours;
 pub mod ids;
 pub mod item;
+mod layout;
+mod photo;
 pub mod portions;
 pub mod report;
 mod size;
@@ -22,6 +24,8 @@ pub use conveyor::Conveyor;
 pub use flaw::Flaw;
 pub use ids::{DeviceId, Epoch, InstructionId, Lane, Millis, NodeId, OrderId, PizzaId, RecipeId, TokenId};
 pub use item::Item;
+pub use layout::{Layout, LayoutFlaw};
+pub use photo::Photo;
 pub use report::{
     Ages, AttemptId, CommandResult, Condition, Content, Job, Mode, Report, TaskId, TaskReport, TaskState,
 };

@@ -137,10 +137,12 @@ pub enum Job {
     InspectFinish,
     /// Throw the pizza away.
     Discard,
+    /// Take the prepared pizza from a station or a topping line. Since rules version 8.
+    Pick,
 }
 
 impl Job {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Prep,
         Self::InspectPrep,
         Self::Load,
@@ -152,6 +154,7 @@ impl Job {
         Self::Finish,
         Self::InspectFinish,
         Self::Discard,
+        Self::Pick,
     ];
 
     /// Returns the name, as used in task IDs.
@@ -165,6 +168,7 @@ impl Job {
             Self::InspectBake => "inspect-bake",
             Self::Shelve => "shelve",
             Self::Fetch => "fetch",
+            Self::Pick => "pick",
             Self::Finish => "finish",
             Self::InspectFinish => "inspect-finish",
             Self::Discard => "discard",
@@ -178,7 +182,7 @@ impl Job {
             Self::Prep => Action::Prep,
             Self::Load => Action::Load,
             Self::Bake => Action::Bake,
-            Self::Unload | Self::Fetch => Action::Unload,
+            Self::Unload | Self::Fetch | Self::Pick => Action::Unload,
             Self::Shelve => Action::Shelve,
             Self::Finish => Action::Finish,
             Self::Discard => Action::Discard,
@@ -261,6 +265,9 @@ pub struct TaskReport {
     /// report. Added in rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ages: Option<Ages>,
+    /// The photo of an inspection. Added in rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub photo: Option<crate::Photo>,
 }
 
 /// The time since a task started and since it ended, in milliseconds, as of the report.

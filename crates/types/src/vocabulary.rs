@@ -22,11 +22,14 @@ pub enum DeviceKind {
     /// A person with a tablet, who can do a robot's work.
     #[serde(rename = "human")]
     Human,
+    /// One arm that works on both sides of the ovens. Since rules version 8.
+    #[serde(rename = "robot.both")]
+    Both,
 }
 
 impl DeviceKind {
     /// All kinds, in the order in which they usually handle a pizza.
-    pub const ALL: [Self; 5] = [Self::BeforeOven, Self::Oven, Self::AfterOven, Self::Camera, Self::Human];
+    pub const ALL: [Self; 6] = [Self::BeforeOven, Self::Both, Self::Oven, Self::AfterOven, Self::Camera, Self::Human];
 
     /// Returns the name used on the wire.
     pub fn as_str(self) -> &'static str {
@@ -36,7 +39,12 @@ impl DeviceKind {
             Self::Oven => "oven",
             Self::Camera => "camera",
             Self::Human => "human",
+            Self::Both => "robot.both",
         }
+    }
+
+    pub fn is_robot(self) -> bool {
+        matches!(self, Self::BeforeOven | Self::AfterOven | Self::Both)
     }
 }
 

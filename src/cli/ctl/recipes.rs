@@ -76,9 +76,9 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
             let answer = session.client.send(Method::PUT, &path(&id), recipe).await?;
             session.print(out, &answer, |recipe: &Value| {
                 let mut fields = recipe.clone();
-                let warnings =
+                let warnings: Option<Vec<_>> =
                     fields.as_object_mut().and_then(|fields| serde_json::from_value(fields.remove("warnings")?).ok());
-                describe(&fields) + &super::spreadsheet::list_warnings(&warnings.unwrap_or_else(Vec::new))
+                describe(&fields) + &super::spreadsheet::list_warnings(&warnings.unwrap_or_default())
             })
         }
     }

@@ -65,6 +65,8 @@ pub struct Args {
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=1_000))]
     speed: u64,
     /// Simulate the devices listed in this TOML file [default: 4 robots, 4 ovens, 3 cameras]
+    ///
+    /// The names one-arm, topping-line and two-cells select a ready-made line.
     #[arg(long, value_name = "FILE")]
     line: Option<std::path::PathBuf>,
     /// Number of kitchens to run behind a main backend
@@ -253,7 +255,9 @@ async fn cook_orders(
     waiting::wait_for_orders(args, kitchen, placed.len(), replay.as_mut(), stop).await?;
     let orders = kitchen.client.list_orders("all").await.context("can't list the orders on any replica")?;
     let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
-    let report = Report::new(&placed, &orders, &record, &kills, began_ms, line, args.speed);
+    let floor = args.line.as_deref().map(super::floor::read_floor).transpose()?;
+    let bound_ms = report::compute_bound_ms(&placed, line, floor, args.speed);
+    let report = Report::new(&placed, &orders, &record, &kills, began_ms, bound_ms);
     kitchen.losses.lock().report(&report.lost_orders, &orders, &record);
     // The lower bound assumes that all orders arrive at the start.
     Ok(if replay.is_some() { Report { lower_bound_s: 0.0, efficiency: 0.0, ..report } } else { report })

@@ -8,6 +8,7 @@ use crate::cli::local::{Placed, Record};
 use crate::kitchen::Recipe;
 use crate::kitchen::limit::{Line, lower_bound};
 use crate::kitchen::recipe::built_in_menu;
+use crate::simulate::Floor;
 
 const CLOSED: [&str; 5] = ["READY", "COLLECTED", "CANCELLED", "FAILED", "RETURNED"];
 
@@ -60,8 +61,7 @@ impl Report {
         record: &Record,
         kills: &[u64],
         began_ms: u64,
-        line: Line,
-        speed: u64,
+        bound_ms: u64,
     ) -> Self {
         let ids: Vec<String> = placed.iter().map(|order| order.id.clone()).collect();
         let tally = Tally::count(orders, record, &ids);
@@ -73,7 +73,7 @@ impl Report {
         let lost_orders: Vec<_> =
             tally.lost_orders.iter().cloned().chain(own.iter().filter(is_open).map(abandon)).collect();
         let makespan_ms = record.last_packed_ms().unwrap_or(began_ms).saturating_sub(began_ms);
-        let bound_ms = lower_bound(&recipes(placed, speed), line).map_or(0, |(ms, _)| ms);
+
         Self {
             accepted: placed.len(),
             completed: ended(&["READY", "COLLECTED"]),
@@ -148,11 +148,16 @@ impl std::fmt::Display for Report {
     }
 }
 
-/// Returns the recipes of all ordered pizzas, with times scaled to the demo's speed.
-fn recipes(placed: &[Placed], speed: u64) -> Vec<Recipe> {
-    let menu = built_in_menu();
-    let named = |name: &String| menu.iter().find(|r| r.id.as_str() == name).map(|r| r.sped_up(speed));
-    placed.iter().flat_map(|order| &order.items).filter_map(named).collect()
+/// Returns the least time in which the line could make the ordered pizzas, at the demo's speed.
+pub fn compute_bound_ms(placed: &[Placed], line: Line, floor: Option<Floor>, speed: u64) -> u64 {
+    let mut menu = built_in_menu();
+    floor.iter().for_each(|floor| floor.assign_programs(&mut menu));
+    let named = |name: &String| menu.iter().find(|r| r.id.as_str() == name).cloned();
+    let pizzas: Vec<Recipe> = placed.iter().flat_map(|order| &order.items).filter_map(named).collect();
+    let layout = floor.filter(|floor| floor.devices.iter().any(|device| device.facts.declares_layout()));
+    let bound =
+        layout.map(|floor| floor.measure_workload(&pizzas).lower_bound()).or_else(|| lower_bound(&pizzas, line));
+    bound.map_or(0, |(ms, _)| ms / speed)
 }
 
 #[cfg(test)]

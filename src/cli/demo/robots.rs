@@ -41,8 +41,8 @@ impl Robots {
     pub fn of(devices: &[DeviceLine]) -> Self {
         let list =
             |kind| devices.iter().rev().filter(|d| d.kind == kind).map(|d| d.id.clone()).collect::<VecDeque<_>>();
-        let before = list(DeviceKind::BeforeOven);
-        Self { turns: if before.is_empty() { list(DeviceKind::AfterOven) } else { before }, state: State::Working }
+        let mut kinds = [DeviceKind::BeforeOven, DeviceKind::Both, DeviceKind::AfterOven].into_iter().map(list);
+        Self { turns: kinds.find(|robots| !robots.is_empty()).unwrap_or_default(), state: State::Working }
     }
 
     /// Returns the robot that has not recovered yet, if any.

@@ -5,14 +5,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
+use crate::cli::floor::read_floor;
 use crate::config::{
     AccessConfig, BackendConfig, Config, MenuConfig, NodeConfig, RaftConfig, SiteConfig, StorageConfig,
 };
 use crate::device::line::{DeviceLine, Line};
 use crate::files;
 use crate::http::access;
-use crate::kitchen::Settings;
 use crate::kitchen::ceiling::BAKE_MS_MAX;
+use crate::kitchen::recipe::built_in_menu;
+use crate::kitchen::{Action, Settings};
+use crate::simulate::Floor;
 use crate::telemetry;
 
 use super::client::Client;
@@ -76,7 +79,12 @@ impl Site {
     pub fn prepare_files(plan: &Plan) -> Result<Self> {
         // Validate the line file up front. Otherwise, an unreadable file would make only the device process fail, and the controllers would
         // be left running.
-        plan.line.as_deref().map(Line::load).transpose()?;
+        let floor = plan.line.as_deref().map(read_floor).transpose()?;
+        // A missing stage is left to the user's own devices.
+        let is_whole = |floor: &&Floor| {
+            [Action::Prep, Action::Bake, Action::Finish].iter().all(|step| floor.list_able(*step).next().is_some())
+        };
+        floor.iter().filter(is_whole).try_for_each(Floor::check)?;
         let (dir, temporary) = match &plan.keep {
             Some(dir) => (dir.clone(), None),
             None => {
@@ -106,6 +114,9 @@ impl Site {
         }
         let configure = |n: u64| site.config(n, plan.brokers.is_empty().then(|| embedded[n as usize - 1]));
         let mut configs: Vec<Config> = (1..=NODES).map(configure).collect();
+        if let Some(floor) = &floor {
+            configs.iter_mut().for_each(|config| furnish(config, floor));
+        }
         if plan.closed || plan.signed {
             site.line = Some(super::keys::secure_kitchen(&site.dir, &mut configs, plan.line.as_deref(), plan.closed)?);
         }
@@ -247,6 +258,13 @@ impl Site {
         }
         &self.dir
     }
+}
+
+/// Gives a kitchen the shelves of its line, and a menu for the ovens' programs.
+fn furnish(config: &mut Config, floor: &Floor) {
+    config.settings.shelves.extend(floor.shelves.clone());
+    config.menu.recipes = built_in_menu();
+    floor.assign_programs(&mut config.menu.recipes);
 }
 
 fn write(path: &Path, text: &str) -> Result<()> {

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use jiff::tz::TimeZone;
 
+use crate::cli::floor::parse_line;
 use crate::kitchen::Millis;
 use crate::kitchen::recipe::{BURN_PRICE, BURN_PRICE_MAX, NMinusOne, Settings};
 use crate::simulate::compare::Prices;
@@ -25,10 +26,12 @@ pub struct Args {
     ///
     /// 2/1c150:45:30/2 has one conveyor oven. Each pizza bakes for 150 s, enters at least 45 s after the previous one, and must be removed
     /// within 30 s.
-    #[arg(long, value_name = "LINE", num_args = 1.., value_delimiter = ',')]
+    ///
+    /// For any other layout, name a line file, or a ready-made one: one-arm, topping-line or two-cells.
+    #[arg(long, value_name = "LINE", num_args = 1.., value_delimiter = ',', value_parser = parse_line)]
     line: Vec<LinePlan>,
     /// Additional line layouts to compare, such as 2/5/2,3/4/2
-    #[arg(long, value_name = "LINES", num_args = 1.., value_delimiter = ',')]
+    #[arg(long, value_name = "LINES", num_args = 1.., value_delimiter = ',', value_parser = parse_line)]
     compare: Vec<LinePlan>,
     /// Find the smallest line that makes this many pizzas per hour
     ///

@@ -100,6 +100,14 @@ impl Menu {
         }
     }
 
+    /// Gives the recipes of a sample menu the oven programs of a line. The user's own recipes keep theirs.
+    pub fn adapt(&self, mut recipes: Vec<Recipe>, line: crate::simulate::LinePlan) -> Vec<Recipe> {
+        if let Some(floor) = line.floor.filter(|_| !matches!(self, Self::Given(_))) {
+            floor.assign_programs(&mut recipes);
+        }
+        recipes
+    }
+
     /// Returns the IDs and titles of the sides, which take no time on the line.
     pub fn list_sides(&self) -> Vec<String> {
         let Self::Given(recipes) = self else { return Vec::new() };

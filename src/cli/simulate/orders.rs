@@ -45,7 +45,7 @@ impl Orders {
             let day = args.day.or((args.serve.is_some() && all.count_days() > 0).then_some(Day::Busiest));
             return Ok(Self::File(day.map(|day| all.choose_day(day)).transpose()?.unwrap_or(all)));
         }
-        let kept_up = line.map_or(0.0, |line| limit_per_hour(&menu.recipes(None, args.seed), line));
+        let kept_up = line.map_or(0.0, |line| limit_per_hour(&menu.adapt(menu.recipes(None, args.seed), line), line));
         Random::new(args, args.reach.or(args.rate).unwrap_or(kept_up * LOAD_PERCENT / 100.0)).map(Self::AtRate)
     }
 

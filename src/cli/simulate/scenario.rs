@@ -43,6 +43,14 @@ pub async fn scenario(args: &Args) -> Result<Scenario> {
         None => (named.unwrap_or(Menu::BuiltIn), None),
     };
     let lines = args.lines_or(recording.as_ref().and_then(|recording| recording.line));
+    let has_file = lines.iter().any(|line| line.floor.is_some());
+    ensure!(
+        !has_file || (args.reach.is_none() && args.serve.is_none()),
+        "--reach and --serve can't add devices to a line file: edit a copy, and use --compare"
+    );
+    for line in &lines {
+        check_menu(&menu, *line)?;
+    }
     let owned = lines.first().copied().filter(|_| !args.is_new_kitchen());
     let orders = match &recording {
         Some(recording) => Orders::Replay(recording.select(recording.choose_day(args)?, &menu.recipes(None, 0))?),
@@ -63,7 +71,7 @@ impl Scenario {
 
     /// Returns the plan for one run.
     pub fn plan(&self, args: &Args, line: LinePlan, policy: Policy, seed: u64) -> Result<Plan> {
-        let menu = self.recipes(seed);
+        let menu = self.menu.adapt(self.recipes(seed), line);
         let arrivals = arrivals::scale(self.orders.arrivals(&menu, seed)?, self.demand_percent, seed);
         if arrivals.is_empty() {
             bail!("scaling demand to {}% leaves no orders: use a higher percentage", self.demand_percent);
@@ -125,6 +133,16 @@ impl Scenario {
             percent => format!("{}, scaled to {percent}%", self.orders.name()),
         }
     }
+}
+
+/// Refuses a line file whose ovens can bake nothing on the menu.
+fn check_menu(menu: &Menu, line: LinePlan) -> Result<()> {
+    let recipes = menu.adapt(menu.recipes(None, 0), line);
+    ensure!(
+        line.floor.is_none() || line.steady_rate(&recipes).is_some(),
+        "line {line} can bake none of the recipes: check their oven_program and their times"
+    );
+    Ok(())
 }
 
 fn settings(args: &Args, policy: Policy) -> Settings {

@@ -56,6 +56,8 @@ pub(super) struct Bench {
     client: Client,
     pub(super) options: Options,
     pub(super) hands: Hands,
+    /// The boot ID of an oven while it is known to run its first program.
+    pub(super) programmed_boot: Option<u64>,
     /// Epoch that the bench uses when it acts as the controller.
     pub(super) epoch: Epoch,
     /// Highest epoch seen before the bench took charge. Any leader message or lease with this epoch or a lower one comes from another
@@ -90,6 +92,7 @@ impl Bench {
             client,
             options,
             hands,
+            programmed_boot: None,
             epoch: Epoch::new(1, 1),
             epoch_before: Epoch(0),
             is_in_charge: false,

@@ -251,7 +251,7 @@ mod tests {
         assert_eq!(ids("R4.2").ok(), Some(1));
         assert!(ids("R4").is_ok_and(|count| count > 5));
         assert_eq!(ids("R1").ok(), Some(4), "R10 does not belong to R1");
-        assert_eq!(ids("G").ok(), Some(2));
+        assert_eq!(ids("G").ok(), Some(3));
         assert!(ids("R99").is_err() && ids("x").is_err());
     }
 }

@@ -94,6 +94,10 @@ impl Watch {
             && HEARTBEAT_MS.contains(&facts.hb_ms)
             && facts.orphan_ms <= ORPHAN_MS_MAX
             && !facts.lanes.is_empty()
+            && facts
+                .layout
+                .validate(facts.kind, &facts.lanes, facts.conveyor, |action| facts.action(action).is_some())
+                .is_ok()
             && of_actions;
         self.check_rule(is_fine, "M5", || ("facts within their bounds".to_owned(), format!("{facts:?}")));
     }

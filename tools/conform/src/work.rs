@@ -36,8 +36,12 @@ impl Bench {
         match self.kind() {
             DeviceKind::Oven => Action::Bake,
             DeviceKind::Camera => Action::Inspect,
-            DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Human if offers(Action::Prep) => Action::Prep,
-            DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Human => Action::Discard,
+            DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Both | DeviceKind::Human
+                if offers(Action::Prep) =>
+            {
+                Action::Prep
+            }
+            DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Both | DeviceKind::Human => Action::Discard,
         }
     }
 
@@ -57,6 +61,7 @@ impl Bench {
             ms: Some(ms),
             window_ms: bake.then_some(START_WITHIN_MS),
             travel_ms: self.facts().conveyor.map(|belt| belt.travel_ms),
+            program: self.list_programs().first().map(|program| word(program.to_string())),
             station: inspect.then(|| self.options.device.clone()),
             stage: inspect.then_some(stage),
             ..Params::default()
@@ -207,6 +212,7 @@ impl Bench {
         }
         self.end_tasks().await?;
         self.empty().await?;
+        self.select_first_program().await?;
         self.restore_settings().await
     }
 
@@ -246,7 +252,11 @@ impl Bench {
         }
         match self.kind() {
             DeviceKind::Oven => self.perform_manual_step(|hands| &mut hands.clear, "clear").await?,
-            DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Human | DeviceKind::Camera => {
+            DeviceKind::BeforeOven
+            | DeviceKind::AfterOven
+            | DeviceKind::Both
+            | DeviceKind::Human
+            | DeviceKind::Camera => {
                 let discard = self.task_of(Action::Discard, SHORT_MS);
                 let id = self.accept(&discard).await?;
                 self.allow_start(id);

@@ -139,7 +139,8 @@ fn described_path(document: &Value, path: &str) -> Option<String> {
     let asked: Vec<&str> = path.split('/').collect();
     let matches = |described: &str| {
         let parts: Vec<&str> = described.split('/').collect();
-        parts.len() == asked.len() && parts.iter().zip(&asked).all(|(d, a)| d == a || (*d == "{id}" && !a.is_empty()))
+        parts.len() == asked.len()
+            && parts.iter().zip(&asked).all(|(d, a)| d == a || (d.starts_with('{') && !a.is_empty()))
     };
     let paths = document["paths"].as_object().unwrap().keys();
     paths.filter(|described| matches(described)).min_by_key(|described| described.matches('{').count()).cloned()

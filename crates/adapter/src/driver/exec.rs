@@ -87,6 +87,7 @@ async fn read_messages(
 fn merge_result(result: &mut Message, later: Message) {
     result.done = later.done.or(result.done);
     result.verdict = result.verdict.filter(|verdict| *verdict == Verdict::Fail).or(later.verdict).or(result.verdict);
+    result.photo = later.photo.or(result.photo.take());
     result.temp_dc = later.temp_dc.or(result.temp_dc);
     result.failed = later.failed.or(result.failed.take());
     result.detail = later.detail.or(result.detail.take());

@@ -88,9 +88,13 @@ impl Driver {
 
     /// Sends `stop` or `heat_off`, with a time limit.
     pub(super) async fn send_control(&self, verb: &str, lane: Lane) -> Answer {
-        let (request, panel) = (Request::for_control(&self.panel.id, verb, lane), self.panel.clone());
+        self.send_limited(&Request::for_control(&self.panel.id, verb, lane)).await
+    }
+
+    pub(super) async fn send_limited(&self, request: &Request) -> Answer {
+        let panel = self.panel.clone();
         let listener: Listener = Arc::new(move |message| panel.apply_status(message));
-        let answer = limit_time(self.send_request(&request, &listener)).await;
+        let answer = limit_time(self.send_request(request, &listener)).await;
         if answer.is_err() {
             self.restart_program().await;
         }

@@ -12,7 +12,7 @@ use brigade_protocol::Verdict;
 /// Fields with which a machine says "no". An invalid value is an error, however the name is spelt.
 const DECISIVE: [&str; 4] = ["done", "verdict", "failed", "estop"];
 /// Fields that are only displayed. An invalid value is dropped.
-const INFORMATIVE: [&str; 3] = ["pct", "detail", "telem"];
+const INFORMATIVE: [&str; 4] = ["photo", "pct", "detail", "telem"];
 const OTHER: [&str; 9] = ["job", "temp_dc", "holds", "moved", "occupied", "mode", "stopped", "hoppers", "paused"];
 
 /// Limit that keeps the device's `state` message within its maximum size.
@@ -103,7 +103,8 @@ fn normalize(name: &str, value: Value) -> Value {
 
 fn is_valid(name: &'static str, value: &Value) -> bool {
     let fits = name != "telem" || value.to_string().len() <= TELEMETRY_BYTES_MAX;
-    fits && deserialize([(name, value.clone())].into_iter()).is_ok()
+    fits && deserialize([(name, value.clone())].into_iter())
+        .is_ok_and(|message| message.photo.is_none_or(|photo| photo.is_valid()))
 }
 
 fn deserialize(fields: impl Iterator<Item = (&'static str, Value)>) -> serde_json::Result<Message> {

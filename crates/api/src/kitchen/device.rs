@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use brigade_types::Lane;
+use brigade_types::{Lane, Layout};
 
 use super::hold::HoldView;
 use super::words::{
@@ -19,7 +19,7 @@ declare! {
     pub struct DeviceView {
         /// Device ID.
         pub id: String,
-        /// Kind of device. `robot.before_oven` prepares pizzas, and `robot.after_oven` slices and packs them.
+        /// Kind of device. `robot.before_oven` prepares pizzas, and `robot.after_oven` slices and packs them. `robot.both` may do either.
         #[schema(value_type = DeviceKindWord)]
         pub kind: Keyword,
         /// Overall state of the device.
@@ -68,6 +68,15 @@ declare! {
         pub lanes: Vec<LaneView>,
         /// Belt of a conveyor oven. Null for all other devices.
         pub conveyor: Option<ConveyorView>,
+        /// The device's programs, reach and other facts about its place in the line. Omitted if it declares none.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub layout: Option<Layout>,
+        /// Selected program of an oven that has several. Omitted if it is unknown.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub program: Option<String>,
+        /// Milliseconds until the oven has changed to `program`. Omitted unless it is changing.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub changeover_ends_in_ms: Option<u64>,
         /// Boot ID as 16 hex digits. The device chooses a new random ID each time it starts.
         pub boot: Option<String>,
         /// Highest epoch that the device has seen. It refuses instructions with a lower epoch.
@@ -127,5 +136,8 @@ declare! {
         /// Milliseconds until the pizza may fall off the belt (conveyors only). Absent if the pizza's position is unknown.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub falls_in_ms: Option<i64>,
+        /// On a topping line, the number of pizzas ahead of this lane's pizza.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub position: Option<usize>,
     }
 }

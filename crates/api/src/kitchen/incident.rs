@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 use brigade_protocol::Id;
 use brigade_types::{DeviceId, Lane, Millis};
 
+use super::photo::PhotoView;
 use super::words::QuestionWord;
 use crate::Message;
 use crate::fields::{Keyword, Keywords};
@@ -61,6 +62,9 @@ declare! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<u8>)]
         pub lane: Option<Lane>,
+        /// The camera's photo of a pizza that must be judged.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub photo: Option<PhotoView>,
         /// Time when the incident was raised (RFC 3339, UTC).
         pub raised_at: String,
         /// Milliseconds since the incident was raised.

@@ -14,6 +14,7 @@ pub mod log;
 pub mod membership;
 pub mod menu;
 pub mod order;
+pub mod photo;
 pub mod pizza;
 pub mod placing;
 pub mod production;

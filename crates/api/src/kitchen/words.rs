@@ -60,7 +60,7 @@ words! {
     /// Outcome of a request. `begun` means that a cluster change was attempted. If the change fails, a second record reports the failure.
     AuditOutcomeWord: "done" "unchanged" "begun" "refused";
     /// Kind of device.
-    DeviceKindWord: "robot.before_oven" "oven" "robot.after_oven" "camera" "human";
+    DeviceKindWord: "robot.before_oven" "oven" "robot.after_oven" "camera" "human" "robot.both";
     /// Overall state of a device.
     DeviceStateWord: "IDLE" "BUSY" "HELD" "SUSPENDED" "SUSPECT" "LOST" "STUCK" "UNCONTROLLED" "QUARANTINED" "DRAINING" "MAINTENANCE" "PENDING" "RETIRED" "PREHEATING";
     /// Whether a device belongs to the kitchen and may get work.

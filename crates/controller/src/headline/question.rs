@@ -54,6 +54,8 @@ pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
         }
         Question::NoOven(Stranded { recipe, cause, orders }) => match cause {
             Misfit::Conveyor { oven, .. } => Message::new("question.no_belt").with("device", oven),
+            Misfit::Program { program } => Message::new("question.no_program").with("program", program),
+            Misfit::NoPath(_) => Message::new("question.no_path"),
             Misfit::Temperature { .. } => Message::new("question.no_heat"),
             Misfit::Ceiling { .. } | Misfit::TooLong { .. } => Message::new("question.no_oven"),
         }

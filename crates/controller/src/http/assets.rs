@@ -16,6 +16,7 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/headline.js",
     "page/history.js",
     "page/labels.js",
+    "page/photos.js",
     "page/lazy.js",
     "page/line.js",
     "page/link.js",

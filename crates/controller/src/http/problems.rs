@@ -44,6 +44,8 @@ problems! {
     UnknownOrder = 404 "unknown-order" "Unknown order",
     /// No pizza has this ID.
     UnknownPizza = 404 "unknown-pizza" "Unknown pizza",
+    /// The pizza has no such photo, or its camera can't supply the photo.
+    MissingPhoto = 404 "missing-photo" "Missing photo",
     /// No device has this ID.
     UnknownDevice = 404 "unknown-device" "Unknown device",
     /// The incident does not exist or has already been resolved.

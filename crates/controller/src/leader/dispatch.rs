@@ -73,7 +73,13 @@ fn is_due(kitchen: &Kitchen, instruction: &Instruction, epoch: Epoch, now: Milli
     match &instruction.op {
         Op::Start(task) => in_time && kitchen.attempt(task.attempt).is_some_and(|a| a.state == AttemptState::Planned),
         Op::Cancel(attempt) => in_time || kitchen.attempt(*attempt).is_some(),
-        Op::Acknowledge(_) | Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => in_time,
+        Op::Acknowledge(_)
+        | Op::SelfTest
+        | Op::Hold
+        | Op::Resume
+        | Op::HeatOff(_)
+        | Op::ClearLane(_)
+        | Op::SetProgram(_) => in_time,
     }
 }
 
@@ -174,6 +180,7 @@ pub fn to_cmd(instruction: &Instruction, epoch: Epoch, ttl_ms: Millis) -> Cmd {
         Op::SelfTest => protocol::Op::Selftest,
         Op::HeatOff(lane) => protocol::Op::HeatOff(*lane),
         Op::ClearLane(lane) => protocol::Op::LaneClear(*lane),
+        Op::SetProgram(program) => protocol::Op::ProgramSet(program.clone()),
         Op::Hold => protocol::Op::Hold,
         Op::Resume => protocol::Op::Resume,
     };

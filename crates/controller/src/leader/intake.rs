@@ -80,6 +80,9 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if !kitchen.rules().checks_temperatures() || !kitchen.device(device).is_some_and(|d| d.facts.can(Action::Bake)) {
         report.chamber_c = None;
     }
+    if !kitchen.rules().records_photos() {
+        report.tasks.iter_mut().for_each(|task| task.photo = None);
+    }
     let recorded = memory.reports.get(device);
     let temperatures = recorded.and_then(|r| r.chamber_c).zip(report.chamber_c);
     let is_steady = temperatures.is_some_and(|(recorded_c, new_c)| !kitchen.is_temperature_news(recorded_c, new_c));
@@ -151,6 +154,14 @@ fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: 
         return MessageAction::Nothing;
     }
     let facts = to_facts(facts);
+    if facts.declares_layout() && !kitchen.rules().plans_paths() {
+        if !std::mem::replace(&mut memory.has_deferred_layout, true) {
+            tracing::warn!(
+                "Device {device} declares a layout, and can't be used until all replicas support rules version 8"
+            );
+        }
+        return MessageAction::Nothing;
+    }
     let known = kitchen.device(device).is_some_and(|d| d.facts == facts);
     if known || memory.refused.get(device) == Some(&facts) {
         return MessageAction::Nothing;
@@ -203,5 +214,6 @@ pub fn to_facts(facts: &protocol::Facts) -> kitchen::Facts {
         heartbeat_ms: facts.hb_ms,
         orphan_ms: facts.orphan_ms,
         conveyor: facts.conveyor,
+        layout: facts.layout.clone(),
     }
 }

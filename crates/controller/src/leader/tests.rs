@@ -51,6 +51,7 @@ fn facts(kind: DeviceKind) -> Facts {
         orphan_ms: 10_000,
         stages,
         conveyor: None,
+        layout: Default::default(),
         controller_keys: Vec::new(),
     }
 }
@@ -195,6 +196,7 @@ fn instruction_is_resent_until_device_confirms_it() {
         temp_dc: None,
         began_up: None,
         ended_up: None,
+        photo: None,
     };
     let report = State { tasks: vec![line], ..scene.state(2) }.to_report().report;
     scene.apply_in_tenure(Command::RecordReport { device: robot(), report });
@@ -474,6 +476,7 @@ fn ages_of(up_ms: Option<(Millis, Millis)>) -> Option<Ages> {
         temp_dc: None,
         began_up: up_ms.map(|(began, _)| began),
         ended_up: up_ms.map(|(_, ended)| ended),
+        photo: None,
     };
     let state = State { tasks: vec![line], ..scene.state(2) };
     match scene.read("robot1", Leaf::State, &state, false) {

@@ -31,7 +31,7 @@ use self::view::Identity;
 use self::world::Hands;
 use brigade_device::runtime::{self, Runtime};
 use brigade_net::tls::Acceptor;
-use brigade_protocol::Id;
+use brigade_protocol::{DeviceId, Id};
 use brigade_web::{Limits, serve_with};
 
 /// Maximum number of connections. One tablet with a few open pages needs far fewer.
@@ -43,6 +43,8 @@ pub struct Options {
     pub station: Station,
     /// Zone of the kitchen in which the person works.
     pub zone: Option<Id>,
+    /// Ovens, shelves and stations that the person serves. None means all.
+    pub reach: Option<Vec<DeviceId>>,
     /// Connection settings.
     pub device: runtime::Options,
     /// Access rules for the page.
@@ -64,7 +66,7 @@ pub async fn run(
     let identity = Identity { device, kitchen, station };
     let tablet = Tablet { desk: desk.clone(), identity, doors: Arc::new(options.doors) };
     let hands = options.is_simulated.then(|| (Hands::of(&options.device, stop.clone()), None));
-    let person = Person { station: options.station, zone: options.zone, desk, hands };
+    let person = Person { station: options.station, zone: options.zone, reach: options.reach, desk, hands };
     let session = tokio::spawn(Runtime::new(person, options.device).run(stop.clone()));
     let limits = Limits { connections_max: CONNECTIONS_MAX, ..Limits::default() };
     let served = serve_with(listener, page::router(tablet), limits, acceptor, stop.clone()).await;

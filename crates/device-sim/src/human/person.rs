@@ -7,7 +7,9 @@ use super::station::Station;
 use super::world::Hands;
 use brigade_device::session::{Notice, Session};
 use brigade_device::{Device, DeviceEvent, End, Status};
-use brigade_protocol::{Attempt, Facts, Fault, Hold, Id, Lane, Level, Millis, Mode, TaskStart, TaskState};
+use brigade_protocol::{
+    Attempt, DeviceId, Facts, Fault, Hold, Id, Lane, Layout, Level, Millis, Mode, TaskStart, TaskState,
+};
 
 /// The controllers are considered unreachable after this many heartbeat intervals without a response.
 const MISSED_HEARTBEATS_MAX: Millis = 3;
@@ -17,6 +19,7 @@ pub struct Person {
     pub station: Station,
     /// Zone of the kitchen in which the person works.
     pub zone: Option<Id>,
+    pub reach: Option<Vec<DeviceId>>,
     /// State shared with the web page on the person's tablet.
     pub desk: Arc<Shared>,
     /// A pair of values: a handle that applies the person's actions to the simulated world, and the person's current task, if any. The
@@ -26,7 +29,17 @@ pub struct Person {
 
 impl Device for Person {
     fn facts(&self) -> Facts {
-        self.station.facts(self.zone.clone())
+        Facts {
+            layout: Layout { reach: self.reach.clone(), ..Layout::default() },
+            ..self.station.facts(self.zone.clone())
+        }
+    }
+
+    /// An arm has picked the pizza that the person prepared.
+    fn on_lane_cleared(&mut self, _now: Millis, _lane: Lane) {
+        if self.station == Station::Prep {
+            self.desk.change(|desk| desk.hands = None);
+        }
     }
 
     /// While the person is away, the device is in MANUAL mode, so the controller gives it no tasks.

@@ -1,8 +1,5 @@
 //! Defines the stations where a person can stand in for a device, including each station's actions and failure reasons. Also specifies
 //! whether an action leaves the pizza in the person's hands.
-//!
-//! A person works at only one station. Otherwise, they might be holding dough when a pizza has to come out of the oven, and the pizza would
-//! burn.
 
 use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, HEARTBEAT_MS, Id, Millis, ORPHAN_MS};
 
@@ -15,6 +12,12 @@ pub enum Station {
     AfterOven,
     /// Inspects pizzas.
     Inspection,
+    /// Makes pizzas, which an arm then takes to the ovens.
+    Prep,
+    /// Takes pizzas from a topping line to the ovens.
+    Loading,
+    /// Does the work of both `loading` and `after-oven`.
+    Oven,
 }
 
 /// A reason that the person can choose when a task fails.
@@ -47,6 +50,9 @@ impl Station {
             Self::BeforeOven => &[Action::Prep, Action::Load, Action::Discard],
             Self::AfterOven => &[Action::Unload, Action::Finish, Action::Shelve, Action::Discard],
             Self::Inspection => &[Action::Inspect],
+            Self::Prep => &[Action::Prep, Action::Discard],
+            Self::Loading => &[Action::Unload, Action::Load, Action::Discard],
+            Self::Oven => &[Action::Unload, Action::Load, Action::Finish, Action::Shelve, Action::Discard],
         }
     }
 
@@ -64,6 +70,7 @@ impl Station {
             orphan_ms: ORPHAN_MS,
             stages: Vec::new(),
             conveyor: None,
+            layout: Default::default(),
             controller_keys: Vec::new(),
         }
     }
@@ -110,7 +117,7 @@ mod tests {
 
     #[test]
     fn every_station_action_has_failure_reason() {
-        for station in [Station::BeforeOven, Station::AfterOven, Station::Inspection] {
+        for station in <Station as clap::ValueEnum>::value_variants() {
             for action in station.actions() {
                 assert!(!reasons(*action).is_empty(), "{station:?}: {action}");
             }
@@ -120,7 +127,7 @@ mod tests {
     #[test]
     fn every_station_has_valid_facts() {
         use brigade_protocol::Message;
-        for station in [Station::BeforeOven, Station::AfterOven, Station::Inspection] {
+        for station in <Station as clap::ValueEnum>::value_variants() {
             let said = Message::from(station.facts(Some("line-a".parse().unwrap())));
             assert_eq!(Message::decode(said.leaf(), &said.encode()).unwrap(), said);
         }

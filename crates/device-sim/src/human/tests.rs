@@ -34,7 +34,7 @@ fn attempt(name: &str) -> Attempt {
 
 impl Bench {
     fn at(station: Station) -> Self {
-        let mut person = Person { station, zone: None, desk: Arc::new(Shared::default()), hands: None };
+        let mut person = Person { station, zone: None, reach: None, desk: Arc::new(Shared::default()), hands: None };
         let mut session = Session::new(0, BOOT, person.facts(), person.status(0));
         session.next_will();
         let outputs = session.connected(0);

@@ -142,6 +142,9 @@ impl Station {
             Self::BeforeOven => "before-oven",
             Self::AfterOven => "after-oven",
             Self::Inspection => "inspection",
+            Self::Prep => "prep",
+            Self::Loading => "loading",
+            Self::Oven => "oven",
         }
     }
 }

@@ -1,13 +1,13 @@
 //! Parses the TOML file that configures a production line of simulated devices (the line file). Also defines the demo's built-in line.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
 use crate::sim::Faults;
 use brigade_protocol::signature::PublicKey;
-use brigade_protocol::{Conveyor, DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis};
+use brigade_protocol::{Action, Conveyor, DeviceId, DeviceKind, HEARTBEAT_MS, Id, Lane, Millis, ProgramId};
 
 /// A line of simulated devices.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -40,6 +40,9 @@ pub struct Line {
     /// Seed for the devices' random behaviour, such as wrong verdicts.
     #[serde(default)]
     pub seed: u64,
+    /// The number of slots on each shelf. Only for `brigade demo` and `brigade simulate`: a real kitchen has the setting `shelves`.
+    #[serde(default)]
+    pub shelves: BTreeMap<DeviceId, Lane>,
     #[serde(rename = "device", default)]
     pub devices: Vec<DeviceLine>,
 }
@@ -60,6 +63,18 @@ pub struct DeviceLine {
     /// Belt of a conveyor oven. Its timings are scaled by `speed_pct`.
     #[serde(default)]
     pub conveyor: Option<Conveyor>,
+    /// The actions that the device performs. Default: all actions of its kind.
+    pub actions: Option<Vec<Action>>,
+    /// This field and the next five are those of `Layout`. The times are scaled by `speed_pct`.
+    pub programs: Option<Vec<ProgramId>>,
+    #[serde(default)]
+    pub changeover_ms: Millis,
+    pub reach: Option<Vec<DeviceId>>,
+    #[serde(default)]
+    pub interval_ms: Millis,
+    pub rows: Option<u8>,
+    #[serde(default)]
+    pub overlap_ms: Millis,
     /// Kitchen zone where the device is located.
     #[serde(default)]
     pub zone: Option<Id>,
@@ -113,9 +128,7 @@ pub enum Error {
 impl Line {
     /// Reads a line file.
     pub fn load(path: &Path) -> Result<Self, Error> {
-        let read = std::fs::read_to_string(path);
-        let text = read.map_err(|error| Error::Read { path: path.to_owned(), why: error.to_string() })?;
-        let line = Self::parse(&text)?;
+        let line = Self::parse(&Self::read_text(path)?)?;
         // Resolve the path relative to the line file, so that the whole directory can be moved.
         let ca = line.ca.map(|ca| path.parent().unwrap_or(Path::new("")).join(ca));
         Ok(Self { ca, ..line })
@@ -149,6 +162,13 @@ impl Line {
             lanes: lanes_default(),
             stages: stage.map(|stage| stage.parse().expect("built-in names are valid IDs")).into_iter().collect(),
             conveyor: None,
+            actions: None,
+            programs: None,
+            changeover_ms: 0,
+            reach: None,
+            interval_ms: 0,
+            rows: None,
+            overlap_ms: 0,
             zone: None,
             key: None,
             faults: Faults::default(),
@@ -165,6 +185,7 @@ impl Line {
             hb_ms,
             orphan_ms: None,
             seed: 0,
+            shelves: BTreeMap::new(),
             devices,
         }
     }
@@ -181,18 +202,20 @@ impl Line {
         if self.speed_pct == 0 || self.hb_ms == 0 {
             return Err(Error::Form { why: "speed_pct and hb_ms must be greater than 0".to_owned() });
         }
-        self.devices.iter().try_for_each(DeviceLine::check_conveyor)
+        self.devices.iter().try_for_each(DeviceLine::check)
     }
 }
 
 impl DeviceLine {
-    fn check_conveyor(&self) -> Result<(), Error> {
+    fn check(&self) -> Result<(), Error> {
         let checked = match self.conveyor {
             Some(_) if self.kind != DeviceKind::Oven => Err("has a conveyor, but only ovens can have one".to_owned()),
             Some(belt) => belt.check(),
             None => Ok(()),
         };
-        checked.map_err(|why| Error::Form { why: format!("device {} {why}", self.id) })
+        checked
+            .and_then(|()| self.check_layout())
+            .map_err(|why| Error::Form { why: format!("device {} {why}", self.id) })
     }
 }
 

@@ -5,11 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use brigade_protocol::{Conveyor, Lane, Millis};
+use brigade_protocol::{Conveyor, Lane, Layout, Millis};
 
 #[derive(Debug)]
 pub(super) struct Belt {
     conveyor: Conveyor,
+    pub layout: Layout,
     pub is_running: bool,
     moved_at: Millis,
     riders: BTreeMap<Lane, Rider>,
@@ -25,13 +26,13 @@ struct Rider {
 
 impl Belt {
     /// Creates an empty, stopped belt.
-    pub fn new(conveyor: Conveyor) -> Self {
-        Self { conveyor, is_running: false, moved_at: 0, riders: BTreeMap::new() }
+    pub fn new(conveyor: Conveyor, layout: Layout) -> Self {
+        Self { conveyor, layout, is_running: false, moved_at: 0, riders: BTreeMap::new() }
     }
 
     /// Places a pizza at the start of the belt. Returns false if the previous pizza is still in the way.
     pub fn enter(&mut self, lane: Lane) -> bool {
-        let has_room = self.riders.values().all(|rider| rider.position >= self.conveyor.spacing_ms);
+        let has_room = self.list_row(lane).all(|(_, rider)| rider.position >= self.conveyor.spacing_ms);
         if has_room {
             self.riders.insert(lane, Rider::default());
         }
@@ -42,9 +43,13 @@ impl Belt {
         self.riders.remove(&lane);
     }
 
-    /// Returns the lane of the pizza that a robot can pick up at the end of the belt, if any.
-    pub fn find_at_exit(&self) -> Option<Lane> {
-        self.riders.keys().copied().find(|lane| self.distance_to_exit(*lane) == Some(0))
+    /// Returns the lane of the pizza that a robot can pick up at the end of the row of lane `named`, if any.
+    pub fn find_at_exit(&self, named: Lane) -> Option<Lane> {
+        self.list_row(named).map(|(lane, _)| *lane).find(|lane| self.distance_to_exit(*lane) == Some(0))
+    }
+
+    fn list_row(&self, lane: Lane) -> impl Iterator<Item = (&Lane, &Rider)> {
+        self.riders.iter().filter(move |(other, _)| self.layout.find_row(**other) == self.layout.find_row(lane))
     }
 
     pub fn distance_to_exit(&self, lane: Lane) -> Option<Millis> {

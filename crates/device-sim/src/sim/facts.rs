@@ -21,7 +21,7 @@ pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Milli
             action(Action::Load, UntilStart, 8_000),
             action(Action::Discard, UntilStart, 5_000),
         ],
-        DeviceKind::Human => vec![
+        DeviceKind::Human | DeviceKind::Both => vec![
             action(Action::Prep, Always, 60_000),
             action(Action::Load, UntilStart, 8_000),
             action(Action::Unload, UntilStart, 8_000),
@@ -51,6 +51,7 @@ pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Milli
         orphan_ms: ORPHAN_MS,
         stages: Vec::new(),
         conveyor: None,
+        layout: Default::default(),
         controller_keys: Vec::new(),
     }
 }

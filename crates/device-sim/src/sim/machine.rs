@@ -67,9 +67,7 @@ impl Machine {
     /// Creates a machine that has just been powered up. Any pizzas that it held before losing power are still in its lanes.
     pub fn new(options: MachineOptions, world: Arc<World>) -> Self {
         let name = Id::from(options.id.clone());
-        if let Some(conveyor) = options.facts.conveyor {
-            world.install_belt(name.clone(), conveyor);
-        }
+        world.install(&name, &options.facts);
         let chance = StdRng::seed_from_u64(options.seed ^ options.boot);
         let (known, epochs, events, motions) = (BTreeMap::new(), BTreeMap::new(), Vec::new(), Vec::new());
         let machine =
@@ -119,13 +117,19 @@ impl Machine {
         if is_half_way && faults.fail && motion.action != Action::Bake {
             return Some(failed("JAMMED"));
         }
-        if is_half_way && !motion.is_handed_over {
+        if is_half_way && !motion.is_handed_over && self.has_approached(motion) {
             motion.is_handed_over = true;
             if let Err(mishap) = self.hand_over(&motion.order, motion.action) {
                 return Some(failed(mishap.code()));
             }
         }
         (motion.done_us >= motion.total_us).then(|| self.complete(&motion.order, motion.action, faults))
+    }
+
+    /// Returns false while a load is within the `overlap_ms` of its oven.
+    fn has_approached(&self, motion: &Motion) -> bool {
+        let slot = slot_of(&motion.order).filter(|_| motion.action == Action::Load);
+        slot.is_none_or(|slot| motion.done_us >= motion.total_us.min(1_000 * self.world.find_approach_ms(&slot.device)))
     }
 
     /// Returns the result of a bake on a conveyor, once the pizza has reached the exit or the belt has stopped.

@@ -10,7 +10,7 @@ use parking_lot::{Mutex, MutexGuard};
 use super::belt::Belt;
 use super::record::Record;
 use brigade_history::DeviceFact;
-use brigade_protocol::{Conveyor, Id, Lane, Millis};
+use brigade_protocol::{Conveyor, Facts, Id, Lane, Layout, Millis};
 
 /// A gripper, an oven slot, or a place on a shelf.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,13 +64,18 @@ struct Contents {
     pizzas: BTreeMap<Place, PizzaState>,
     heat: BTreeMap<Place, Heat>,
     belts: BTreeMap<Id, Belt>,
+    /// The occupied lanes of each topping line, starting at its end.
+    lines: BTreeMap<Id, Vec<Lane>>,
 }
 
 impl Contents {
-    /// Returns the place from which a robot actually takes a pizza when the robot is sent to `named`. On a conveyor, the robot always takes
+    /// Returns the place from which a robot actually takes a pizza when the robot is sent to `named`. On a belt, the robot always takes
     /// the pizza at the exit, so the result is that pizza's lane, or None if the exit is empty.
     fn reach(&self, named: &Place) -> Option<Place> {
-        let lane = self.belts.get(&named.device).map_or(Some(named.lane), Belt::find_at_exit)?;
+        let lane = match self.lines.get(&named.device) {
+            Some(line) => *line.first()?,
+            None => self.belts.get(&named.device).map_or(Some(named.lane), |belt| belt.find_at_exit(named.lane))?,
+        };
         Some(Place::new(named.device.clone(), lane))
     }
 
@@ -78,12 +83,18 @@ impl Contents {
         if self.pizzas.contains_key(&at) || self.belts.get_mut(&at.device).is_some_and(|belt| !belt.enter(at.lane)) {
             return Err(ImpossibleMove::Blocked);
         }
+        if let Some(line) = self.lines.get_mut(&at.device) {
+            line.push(at.lane);
+        }
         self.pizzas.insert(at, pizza);
         Ok(())
     }
 
     fn remove(&mut self, from: &Place) -> Option<Id> {
         self.heat.remove(from);
+        if let Some(line) = self.lines.get_mut(&from.device) {
+            line.retain(|lane| *lane != from.lane);
+        }
         if let Some(belt) = self.belts.get_mut(&from.device) {
             belt.remove(from.lane);
         }
@@ -164,11 +175,27 @@ impl World {
 
     /// Installs a belt in an oven, unless it already has one.
     pub fn install_belt(&self, oven: Id, conveyor: Conveyor) {
-        self.contents().belts.entry(oven).or_insert_with(|| Belt::new(conveyor));
+        self.contents().belts.entry(oven).or_insert_with(|| Belt::new(conveyor, Layout::default()));
+    }
+
+    /// Installs the belt of a conveyor oven or a topping line, unless the device already has it.
+    pub(super) fn install(&self, device: &Id, facts: &Facts) {
+        if let Some(conveyor) = facts.conveyor {
+            self.contents().belts.entry(device.clone()).or_insert_with(|| Belt::new(conveyor, facts.layout.clone()));
+        }
+        if facts.layout.interval_ms > 0 {
+            self.contents().lines.entry(device.clone()).or_default();
+        }
+    }
+
+    /// Returns the time that a robot needs at least to get a pizza onto this oven's belt.
+    pub(super) fn find_approach_ms(&self, oven: &Id) -> Millis {
+        self.contents().belts.get(oven).map_or(0, |belt| belt.layout.overlap_ms)
     }
 
     pub fn has_belt(&self, oven: &Id) -> bool {
-        self.contents().belts.contains_key(oven)
+        let contents = self.contents();
+        contents.belts.contains_key(oven) || contents.lines.contains_key(oven)
     }
 
     /// Starts or stops the belt of an oven, if it has one.
@@ -196,7 +223,7 @@ impl World {
     /// Advances time: moves the belts, and burns any pizza left in a hot slot for too long.
     pub fn pass_time(&self, now: Millis) {
         let mut contents = self.contents();
-        let Contents { pizzas, heat, belts } = &mut *contents;
+        let Contents { pizzas, heat, belts, .. } = &mut *contents;
         let mut burning: Vec<Place> =
             heat.iter().filter(|(_, heat)| now >= heat.burns_at).map(|(slot, _)| slot.clone()).collect();
         for (oven, belt) in belts {

@@ -60,6 +60,7 @@ impl Session {
             Op::Ack(attempt) => Some(self.acknowledge(now, attempt)),
             Op::HeatOff(lane) => Some(self.heat_off(now, *lane)),
             Op::LaneClear(lane) => Some(self.clear_lane(cmd, *lane)),
+            Op::ProgramSet(program) => Some(self.set_program(now, cmd, program)),
             Op::Unknown(_) => Some(CommandResult::RejectedUnsupported),
         }
     }
@@ -95,7 +96,7 @@ impl Session {
         if self.tasks.is_known(id, &task.attempt) || self.memory.knows_attempt(&task.attempt) {
             return CommandResult::Duplicate;
         }
-        if let Some(refusal) = self.refusal(task) {
+        if let Some(refusal) = self.refusal(task).or_else(|| self.find_layout_refusal(now, task)) {
             // Remember the attempt, so that it can't start later. The controller treats the refusal as proof that the attempt will never
             // run.
             self.memory.remember_attempt(now, task.attempt.clone());

@@ -8,6 +8,7 @@
 mod cluster;
 mod holding;
 mod instructions;
+mod layout;
 mod memory;
 mod output;
 mod overdue;
@@ -52,6 +53,7 @@ pub struct Session {
     /// For each lane, the incarnation and `idx` of the latest accepted task. A `lane.clear` instruction is rejected if it is older than
     /// that task.
     latest_starts: BTreeMap<protocol::Lane, (u32, u64)>,
+    selection: Option<layout::Selection>,
     memory: Memory,
     holding: Holding,
     overdue: Overdue,
@@ -84,6 +86,7 @@ impl Session {
             pulse,
             tasks,
             latest_starts: BTreeMap::new(),
+            selection: None,
             memory: Memory::default(),
             holding: Holding::default(),
             overdue,
@@ -175,6 +178,7 @@ impl Session {
                 DeviceEvent::Progress { attempt, pct } => self.is_changed |= self.tasks.progress(&attempt, pct),
                 DeviceEvent::Ended { attempt, end } => self.end(now, &attempt, end),
                 DeviceEvent::Seen(observation) => self.send(observation),
+                DeviceEvent::Photographed { attempt, photo } => self.tasks.attach_photo(&attempt, photo),
             }
         }
         // The `begins` field is not part of the published state. Copy it before comparing the old and new status, so that a change to this
@@ -184,6 +188,10 @@ impl Session {
             self.tasks.lanes_changed(&status.holds);
             self.overdue.lanes_changed(&status.holds);
             self.status = status;
+            // A person or a fault may change an oven's program.
+            if !self.is_automatic() {
+                self.selection = None;
+            }
             self.is_changed = true;
         }
         self.finish(now)

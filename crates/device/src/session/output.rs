@@ -1,6 +1,6 @@
 //! Outputs of a session: actions for the caller to carry out, and notices to log or display.
 
-use brigade_protocol::{Attempt, CommandResult, Epoch, InstructionId, Lane, Message, Millis, TaskStart};
+use brigade_protocol::{Attempt, CommandResult, Epoch, InstructionId, Lane, Message, Millis, ProgramId, TaskStart};
 
 /// An action that the caller must carry out. The order of the outputs matters.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,6 +17,8 @@ pub enum Output {
     Overdue(Lane),
     /// Oven: switch off the heat in this slot, because the bake has ended.
     HeatOff(Lane),
+    /// Oven: begin to change to this program.
+    SetProgram(ProgramId),
     /// A person has emptied this lane. After handling this output, call `Session::observe`, which publishes the lane's new state.
     LaneCleared(Lane),
     /// Run a self-test.

@@ -1,7 +1,7 @@
 //! Tracks a single task's instruction, progress and deadlines.
 
 use brigade_protocol::{
-    Action, After, Attempt, DeviceKind, Facts, Hold, InstructionId, Lane, Millis, TaskLine, TaskStart, TaskState,
+    Action, After, Attempt, DeviceKind, Facts, Hold, InstructionId, Lane, Millis, Photo, TaskLine, TaskStart, TaskState,
 };
 
 #[derive(Debug)]
@@ -17,6 +17,7 @@ pub(super) struct Task {
     pub(super) detail: String,
     /// Temperature measured when the task ended, in tenths of a degree Celsius.
     pub(super) temp_dc: Option<i32>,
+    pub(super) photo: Option<Photo>,
     pub(super) accepted_at: Millis,
     pub(super) expires_at: Millis,
     /// False while the task is waiting for its slot to be loaded.
@@ -46,6 +47,7 @@ impl Task {
             code: String::new(),
             detail: String::new(),
             temp_dc: None,
+            photo: None,
             accepted_at: now,
             expires_at: now,
             is_loaded: true,
@@ -102,6 +104,7 @@ impl Task {
             code: self.code.clone(),
             detail: self.detail.clone(),
             temp_dc: self.temp_dc,
+            photo: self.photo.clone(),
             began_up: self.began_at.map(up),
             ended_up: self.ended_at.map(up),
         }

@@ -6,7 +6,7 @@ use super::super::firmware::{End, Status};
 use super::shown::OpenTask;
 use super::task::{Task, fits};
 use brigade_protocol::{
-    Action, After, Attempt, Facts, Hold, Id, InstructionId, Lane, Lease, Millis, TaskLine, TaskStart, TaskState,
+    Action, After, Attempt, Facts, Hold, Id, InstructionId, Lane, Lease, Millis, Photo, TaskLine, TaskStart, TaskState,
 };
 
 /// Maximum number of ended but unacknowledged tasks per lane (rule 7). The same limit applies to the number of open tasks per lane, and to
@@ -232,6 +232,12 @@ impl Tasks {
             task.pct = Some(step);
         }
         is_further
+    }
+
+    pub(super) fn attach_photo(&mut self, attempt: &Attempt, photo: Photo) {
+        if let Some(task) = self.tasks.iter_mut().find(|task| task.attempt == *attempt && !task.state.is_over()) {
+            task.photo = Some(photo).filter(Photo::is_valid);
+        }
     }
 
     /// Ends a task. Returns None if the task had already ended, because tasks never return to an earlier state (rule 6).

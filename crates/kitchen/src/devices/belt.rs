@@ -1,13 +1,15 @@
 //! Tracks the pizzas on conveyor ovens. Since rules version 5.
 //!
-//! On a conveyor, a lane is not a fixed position: it identifies one pizza as it moves along the belt. All lanes share one entry and one
-//! exit. At the exit, a robot takes whichever pizza is within reach. To avoid mixing up pizzas, the kitchen assumes that each pizza reaches
+//! On a conveyor, a lane is not a fixed position: it identifies one pizza as it moves along the belt. The lanes of a row share one entry and
+//! one exit. At the exit, a robot takes whichever pizza is within reach. To avoid mixing up pizzas, the kitchen assumes that each pizza reaches
 //! the exit as late as possible and falls off as early as possible. `schedule::conveyor` decides when the entry and the exit may be used.
 
 use serde::{Deserialize, Serialize};
 
 use super::Devices;
-use crate::{Attempt, Conveyor, DeviceId, Job, Kitchen, Millis, Outcome, Pizza, Place, Question, orders, people};
+use crate::{
+    Attempt, Conveyor, DeviceId, Facts, Job, Kitchen, Millis, Outcome, Pizza, Place, Question, orders, people,
+};
 
 /// One pizza's trip through a conveyor oven. The trip begins with the load instruction and ends when the pizza leaves the belt. Discarding
 /// the pizza does not end the trip.
@@ -54,10 +56,22 @@ pub(crate) fn begin_ride(kitchen: &mut Kitchen, slot: &Place) {
 }
 
 /// Restarts the timer that enforces the spacing between pizzas on a conveyor, because a pizza may have just been put on the belt.
-pub(crate) fn restart_spacing(kitchen: &mut Kitchen, oven: &DeviceId) {
-    if let Some(belt) = kitchen.devices.conveyor(oven) {
-        kitchen.devices.get_mut(oven).expect("it was looked up above").entry_free_at = kitchen.now() + belt.spacing_ms;
+pub(crate) fn restart_spacing(kitchen: &mut Kitchen, slot: &Place) {
+    let Some(belt) = kitchen.devices.conveyor(&slot.device) else { return };
+    let now = kitchen.now();
+    let oven = kitchen.devices.get_mut(&slot.device).expect("it was looked up above");
+    // Without an overlap, the robot's approach covers a leader's clock that is faster than the belt. Keep 2% of the spacing for that.
+    let free_at = now + belt.spacing_ms - oven.facts.layout.overlap_ms.saturating_sub(belt.spacing_ms / 50);
+    match oven.facts.layout.find_row(slot.lane) {
+        0 => oven.entry_free_at = free_at,
+        row => drop(oven.rows_free_at.insert(row, free_at)),
     }
+}
+
+/// Returns true if the spacing has been running since the oven detected this load's pizza, so that it overlaps the rest of the load.
+fn overlaps_spacing(kitchen: &Kitchen, load: &Attempt) -> bool {
+    let bake = kitchen.attempts.latest(load.id.task.pizza, Job::Bake).filter(|bake| bake.started_at.is_some());
+    bake.and_then(|bake| kitchen.devices.get(&bake.device)).is_some_and(|oven| oven.facts.layout.overlap_ms > 0)
 }
 
 /// Updates a conveyor's state when an attempt that involved the conveyor ends.
@@ -71,7 +85,7 @@ pub(crate) fn update_belt(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Ou
         !matches!(outcome, Outcome::Vanished(_)) && kitchen.devices.holds(attempt.lane(), attempt.id.task.pizza);
     match attempt.id.task.job {
         Job::Load if is_held && !is_done => kitchen.devices.set_ride(slot, None),
-        Job::Load => restart_spacing(kitchen, &slot.device),
+        Job::Load if !overlaps_spacing(kitchen, attempt) => restart_spacing(kitchen, slot),
         Job::Bake if !is_done => {
             let ride = kitchen.devices.lane(slot).and_then(|lane| lane.ride);
             kitchen.devices.set_ride(slot, ride.map(|ride| Ride { is_interrupted: true, ..ride }));
@@ -96,8 +110,9 @@ pub(crate) fn report_fallen_pizzas(kitchen: &mut Kitchen) {
 
 /// Discards the pizzas in a conveyor oven if its declared belt parameters have changed, because the timings computed for those pizzas
 /// are no longer valid.
-pub(super) fn handle_belt_change(kitchen: &mut Kitchen, oven: &DeviceId, declared: Option<Conveyor>) {
-    if kitchen.devices.conveyor(oven) == declared {
+pub(super) fn handle_belt_change(kitchen: &mut Kitchen, oven: &DeviceId, declared: &Facts) {
+    let describe = |facts: &Facts| (facts.conveyor, facts.layout.count_rows(), facts.layout.overlap_ms);
+    if kitchen.devices.get(oven).is_none_or(|known| describe(&known.facts) == describe(declared)) {
         return;
     }
     let inside =

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::device::Device;
 use crate::ids::{DeviceId, Millis, RecipeId};
 use crate::message::{Denial, Violation};
+use crate::paths::Gap;
 use crate::recipe::Recipe;
 use crate::{Action, Conveyor, Kitchen, Standing};
 
@@ -16,6 +17,15 @@ use crate::{Action, Conveyor, Kitchen, Standing};
 pub const BAKE_MS_MAX: Millis = 1_800_000;
 
 impl Device {
+    /// Returns true if the oven has the recipe's program, and can bake for the recipe's time.
+    pub fn suits(&self, recipe: &Recipe) -> bool {
+        let belt = self.facts.conveyor;
+        let bake_ms = belt.map_or(recipe.bake_ms, |belt| belt.travel_ms);
+        self.longest_bake_ms().is_none_or(|limit| bake_ms <= limit)
+            && belt.is_none_or(|belt| belt.suits(recipe.bake_ms, recipe.transfer_ms))
+            && self.facts.layout.has_program(&recipe.oven_program)
+    }
+
     /// Returns the oven's declared maximum bake time, or None if it declares none or the device is not an oven.
     fn longest_bake_ms(&self) -> Option<Millis> {
         let bake = self.facts.actions.iter().find(|fact| fact.action == Action::Bake)?;
@@ -35,6 +45,10 @@ pub enum Misfit {
     TooLong { bake_ms: Millis, longest_ms: Millis },
     /// Ovens are hot, but none is within the recipe's range. This delays orders, but never refuses them. Since rules version 8.
     Temperature { min_c: i32, max_c: i32 },
+    /// No oven lists the recipe's program. Since rules version 8.
+    Program { program: String },
+    /// No suitable oven is on a complete path. Since rules version 8.
+    NoPath(Gap),
 }
 
 impl Misfit {
@@ -55,6 +69,8 @@ impl Misfit {
                     "bake_ms of recipe {id} is {bake_ms}: the ovens declare at most {longest_ms} ms (max_ms of bake)"
                 )
             }
+            Self::Program { program } => format!("recipe {id} needs the oven program {program:?}, which no oven lists"),
+            Self::NoPath(gap) => format!("recipe {id} can't be made, because {gap}"),
             Self::Temperature { min_c, max_c } => format!("recipe {id} needs an oven at {min_c} to {max_c} °C"),
         }
     }
@@ -62,16 +78,15 @@ impl Misfit {
 
 /// Returns true if the oven may bake this recipe now.
 pub(crate) fn may_bake(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> bool {
-    fits(kitchen, oven, recipe) && oven.chamber_c.is_none_or(|celsius| recipe.bakes_at(celsius))
+    fits(kitchen, oven, recipe)
+        && oven
+            .chamber_c
+            .is_none_or(|celsius| recipe.bakes_at(celsius) || super::programs::needs_changeover(kitchen, oven, recipe))
 }
 
 /// Returns true if the oven could bake this recipe at the right temperature.
 fn fits(kitchen: &Kitchen, oven: &Device, recipe: &Recipe) -> bool {
-    let belt = oven.facts.conveyor;
-    let bake_ms = belt.map_or(recipe.bake_ms, |belt| belt.travel_ms);
-    let fits_oven = oven.longest_bake_ms().is_none_or(|limit| bake_ms <= limit)
-        && belt.is_none_or(|belt| belt.suits(recipe.bake_ms, recipe.transfer_ms));
-    !kitchen.rules().limits_bakes() || (fits_oven && above_ceiling(kitchen, recipe).is_none())
+    !kitchen.rules().limits_bakes() || (oven.suits(recipe) && above_ceiling(kitchen, recipe).is_none())
 }
 
 /// Returns the first recipe field that exceeds the bake time ceiling. The ceiling also applies to `window_ms`, because the oven stays hot
@@ -102,6 +117,10 @@ pub(crate) fn find_misfit(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> 
     if ovens().next().is_none() || ovens().any(|oven| fits(kitchen, oven, recipe)) {
         return None;
     }
+    let ovens = || ovens().filter(|oven| oven.facts.layout.has_program(&recipe.oven_program));
+    if ovens().next().is_none() {
+        return Some(Misfit::Program { program: recipe.oven_program.clone() });
+    }
     let mut belts = ovens().filter_map(|d| Some((&d.id, d.facts.conveyor?)));
     Some(match belts.find(|(_, belt)| !belt.suits(recipe.bake_ms, recipe.transfer_ms)) {
         Some((oven, belt)) => Misfit::Conveyor { oven: oven.clone(), belt },
@@ -110,4 +129,16 @@ pub(crate) fn find_misfit(kitchen: &Kitchen, recipe: &Recipe) -> Option<Misfit> 
             Misfit::TooLong { bake_ms: recipe.bake_ms, longest_ms }
         }
     })
+}
+
+/// Returns the reason why a recipe has no complete path. If the pizza is needed soon, only working devices count. A kitchen that can make
+/// nothing at the moment, or still lacks a stage, has its status to say so.
+pub(crate) fn find_missing_path(kitchen: &Kitchen, recipe: &Recipe, is_needed_soon: bool) -> Option<Misfit> {
+    let status = kitchen.status();
+    if !recipe.kind.is_pizza() || [status.prep, status.bake, status.finish].iter().any(|stage| stage.of == 0) {
+        return None;
+    }
+    let must_work = is_needed_soon && status.state != crate::status::KitchenState::OutOfOrder;
+    let paths = super::find_paths(kitchen, if must_work { Device::is_up } else { Device::is_installed })?;
+    paths.find_gap(|oven| oven.suits(recipe)).map(Misfit::NoPath)
 }

@@ -45,7 +45,7 @@ impl Device {
 /// Returns the time in use after which the device must be cleaned, or None if there is none.
 fn find_limit_ms(kitchen: &Kitchen, device: &Device) -> Option<Millis> {
     let limit_ms = match device.facts.kind {
-        DeviceKind::BeforeOven | DeviceKind::AfterOven => kitchen.settings().robot_cleaning_ms,
+        DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Both => kitchen.settings().robot_cleaning_ms,
         DeviceKind::Oven => kitchen.settings().oven_cleaning_ms,
         DeviceKind::Camera | DeviceKind::Human => 0,
     };
@@ -121,6 +121,11 @@ fn advance_cleaning(kitchen: &mut Kitchen, id: &DeviceId, cleaning: Cleaning) {
 fn has_stand_in(kitchen: &Kitchen, device: &Device) -> bool {
     let mut steps = [Action::Prep, Action::Bake, Action::Finish].into_iter().filter(|action| device.facts.can(*action));
     let works = |other: &Device| other.id != device.id && other.is_up() && !kitchen.is_held(&other.id);
+    if let Some((all, others)) = super::find_paths(kitchen, Device::is_up).zip(super::find_paths(kitchen, works)) {
+        // Every other oven must keep a path, or its pizzas would burn.
+        let needed = all.list_ovens().iter().filter(|oven| oven.id != device.id).count();
+        return others.list_ovens().len() >= needed.max(1);
+    }
     steps.all(|action| kitchen.devices.values().any(|other| works(other) && other.facts.can(action)))
 }
 

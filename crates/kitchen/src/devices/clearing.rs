@@ -72,6 +72,12 @@ fn is_foreign(kitchen: &Kitchen, content: Content, device: &DeviceId, lane: Lane
 }
 
 fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: bool) {
+    let is_station =
+        kitchen.rules().plans_paths() && kitchen.devices.get(&place.device).is_some_and(|d| d.facts.is_station());
+    // The station has yet to confirm a pick.
+    if is_station && kitchen.outbox.contains_op(&place.device, &Op::ClearLane(place.lane)) {
+        return;
+    }
     let gone = match content {
         Content::Pizza(id) if !kitchen.pizzas.contains(&id) => id,
         Content::Pizza(_) | Content::Unknown => return people::ask_to_clear(kitchen, place),
@@ -84,22 +90,19 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
         work::request_removal(kitchen, gone, &place);
     }
     let Some(device) = kitchen.devices.get(&place.device) else { return };
-    if device.recovery == Recovery::Clearing && device.facts.kind != DeviceKind::Oven {
+    let is_helpless = !device.facts.can(Action::Discard) && super::has_layout(kitchen);
+    if (device.recovery == Recovery::Clearing || is_helpless) && device.facts.kind != DeviceKind::Oven {
         return people::ask_to_clear(kitchen, place);
     }
     let ms = kitchen.recipes.values().find(|r| r.kind.is_pizza()).map_or(8_000, |r| r.transfer_ms);
     if device.facts.can(Action::Discard) {
-        if may_begin {
+        if may_begin && !super::is_behind_another(kitchen, &place) {
             let start = work::build_start(kitchen, Job::Discard, vec![place], Params { ms, ..Params::default() });
             work::open_attempt(kitchen, gone, start);
         }
         return;
     }
-    let gripper = |d: &Device| {
-        let able = schedule::may_begin(kitchen, d) && d.facts.can(Action::Unload) && d.facts.can(Action::Discard);
-        let lane = able.then(|| d.free_lane()).flatten()?;
-        Some(Place { device: d.id.clone(), lane })
-    };
+    let gripper = |d: &Device| schedule::find_free_gripper(kitchen, d, &place).filter(|_| d.facts.can(Action::Discard));
     let gripper = kitchen
         .devices
         .values()

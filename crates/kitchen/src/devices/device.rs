@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::belt::Ride;
-use crate::Conveyor;
 use crate::command::Life;
 use crate::ids::{DeviceId, Epoch, InstructionId, Lane, Millis};
 use crate::message::FactsFlaw;
 use crate::recipe::SPAN_MS_MAX;
 use crate::report::{AttemptId, Condition, Content, Mode};
 use crate::vocabulary::{Action, DeviceKind};
+use crate::{Conveyor, Layout};
 
 /// Facts that a device declares about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +38,9 @@ pub struct Facts {
     /// Belt of a conveyor oven. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conveyor: Option<Conveyor>,
+    /// Since rules version 8.
+    #[serde(default, skip_serializing_if = "Layout::is_plain")]
+    pub layout: Layout,
 }
 
 /// Upper limit for `orphan_ms`, as defined by the device protocol.
@@ -76,6 +79,9 @@ impl Facts {
         if self.lanes.is_empty() || self.lanes.len() > 16 {
             return Err(FactsFlaw::Lanes { lanes: self.lanes.len() });
         }
+        self.layout
+            .validate(self.kind, &self.lanes, self.conveyor, |action| self.can(action))
+            .map_err(FactsFlaw::Layout)?;
         if !(20..=60_000).contains(&self.heartbeat_ms) {
             return Err(FactsFlaw::Heartbeat { ms: self.heartbeat_ms });
         }
@@ -104,6 +110,9 @@ pub fn actions_of(kind: DeviceKind) -> &'static [Action] {
     match kind {
         DeviceKind::BeforeOven => &[Action::Prep, Action::Load, Action::Discard],
         DeviceKind::AfterOven => &[Action::Unload, Action::Finish, Action::Discard, Action::Shelve],
+        DeviceKind::Both => {
+            &[Action::Prep, Action::Load, Action::Unload, Action::Finish, Action::Discard, Action::Shelve]
+        }
         DeviceKind::Oven => &[Action::Bake],
         DeviceKind::Camera => &[Action::Inspect],
         DeviceKind::Human => &[
@@ -176,6 +185,9 @@ pub struct LaneState {
     /// Progress of this lane's pizza, if the device is a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ride: Option<Ride>,
+    /// On a topping line, the kitchen time at which this lane's latest pizza was started. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub entered_at: Millis,
 }
 
 impl LaneState {
@@ -230,7 +242,7 @@ pub struct Device {
     /// Reason why the device is considered lost even though it sends heartbeats. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uncontrolled: Option<crate::Uncontrolled>,
-    /// Earliest kitchen time at which the next pizza may be loaded onto a conveyor. Since rules version 5.
+    /// Earliest kitchen time at which the next pizza may enter a topping line, or the first row of a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub entry_free_at: Millis,
     /// Hopper levels reported by the device. Since rules version 6.
@@ -245,6 +257,12 @@ pub struct Device {
     /// None while the device is clean, or needs no cleaning. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cleaning: Option<super::cleaning::Cleaning>,
+    /// Like `entry_free_at`, for the other rows of a conveyor. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub rows_free_at: BTreeMap<u8, Millis>,
+    /// Selected program of an oven that has several, if it is known. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub program: Option<super::programs::Program>,
 }
 
 impl Device {
@@ -282,6 +300,8 @@ impl Device {
             chamber_c: None,
             preheating_since: None,
             cleaning: None,
+            rows_free_at: BTreeMap::new(),
+            program: None,
         }
     }
 

@@ -12,13 +12,16 @@ pub mod escalations;
 mod lanes;
 pub mod learned;
 mod liveness;
+pub mod paths;
+pub mod programs;
 mod reports;
 mod temperature;
+mod topping_line;
 pub mod variation;
 
 // Entry points for other folders.
 pub(crate) use belt::{begin_ride, report_fallen_pizzas, restart_spacing, update_belt};
-pub(crate) use ceiling::{check_bake, find_misfit, may_bake};
+pub(crate) use ceiling::{check_bake, find_misfit, find_missing_path, may_bake};
 pub(crate) use cleaning::{confirm_cleaning, measure_until_cleaning, note_use, review_cleaning};
 pub(crate) use clearing::{clear_lanes, remake_missing_pizzas, self_test_passed, test_returned_devices};
 pub(crate) use control::{
@@ -34,10 +37,13 @@ pub(crate) use liveness::{
     are_devices_silent, handle_stuck_device, has_yet_to_report, judge_device, mark_hung_load_unknown,
     mark_location_unknown,
 };
+pub(crate) use paths::{find_paths, has_layout};
+pub(crate) use programs::{begin_changeover, find_program, record_program};
 pub(crate) use reports::{record_facts, record_report, resume_found_pizza};
 pub(crate) use temperature::{
     find_temperature_fault, is_in_cold_oven, is_temperature_news, restart_preheating, review_temperatures,
 };
+pub(crate) use topping_line::{enter_line, is_behind_another, measure_until_entry, restart_interval};
 
 use crate::DeviceId;
 use crate::table::{Table, owns_rows};
@@ -59,6 +65,7 @@ impl Devices {
             let Some(device) = self.rows.get_mut(&id) else { continue };
             device.lanes.values_mut().for_each(|lane| *lane = LaneState::default());
             device.rev = 0;
+            device.program = None;
             device.cleaning.iter_mut().for_each(|cleaning| cleaning.incident = None);
             (device.fence, device.uncontrolled) = (crate::Epoch(0), None);
             if matches!(device.recovery, Recovery::SelfTest(_)) {

@@ -7,7 +7,7 @@ use crate::device::{Device, Facts, Standing};
 use crate::event::Event;
 use crate::ids::DeviceId;
 use crate::incident::Question;
-use crate::message::{Denial, DeviceReason, Ending, Violation};
+use crate::message::{Denial, DeviceReason, Ending, FactsFlaw, Violation};
 use crate::pizza::{Input, PizzaState, Place};
 use crate::refusal::Refusal;
 use crate::report::{Content, Mode, Report};
@@ -23,6 +23,9 @@ pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) 
     if facts.conveyor.is_some() && !kitchen.rules().accepts_conveyors() {
         return Err(Violation::ConveyorUnsupported { device: id.clone() }.into());
     }
+    if facts.declares_layout() && !kitchen.rules().plans_paths() {
+        return Err(Violation::Facts { device: id.clone(), flaw: FactsFlaw::LayoutUnsupported }.into());
+    }
     match kitchen.devices.get(id) {
         Some(known) if known.facts == *facts && (known.standing != Standing::Retired || stays_retired) => {
             Ok(Reply::Unchanged)
@@ -33,7 +36,12 @@ pub(crate) fn record_facts(kitchen: &mut Kitchen, id: &DeviceId, facts: &Facts) 
         }
         Some(known) if known.standing != Standing::Retired => {
             directives::keep_zone_hold(kitchen, id, &facts.zone);
-            belt::handle_belt_change(kitchen, id, facts.conveyor);
+            belt::handle_belt_change(kitchen, id, facts);
+            // The stored plan may use a path that no longer exists, or miss a new one.
+            if super::has_layout(kitchen) {
+                kitchen.outlook.clear();
+                kitchen.devices.forget_program(id);
+            }
             let device = kitchen.devices.get_mut(id).expect("it was looked up above");
             for lane in &facts.lanes {
                 device.lanes.entry(*lane).or_default();
@@ -135,6 +143,7 @@ fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     if device.boot != Some(report.boot)
         && let Some(former) = device.boot.replace(report.boot)
     {
+        device.program = None;
         device.former_boots.push(former);
         let surplus = device.former_boots.len().saturating_sub(FORMER_BOOTS_MAX);
         device.former_boots.drain(..surplus);
@@ -182,8 +191,11 @@ pub(crate) fn resume_found_pizza(kitchen: &mut Kitchen, id: PizzaId, place: Plac
     let Some(device) = kitchen.devices.get(&place.device) else { return };
     let (bakes, unloads, preps) =
         (device.facts.can(Action::Bake), device.facts.can(Action::Unload), device.facts.can(Action::Prep));
+    let is_raw = kitchen.pizzas.get(&id).is_some_and(|pizza| pizza.burn_at.is_none());
     let input = if bakes {
         return;
+    } else if is_raw && device.facts.is_shared_arm() && kitchen.rules().plans_paths() {
+        Input::LoadAbandoned
     } else if unloads {
         Input::UnloadDone
     } else if preps {

@@ -44,7 +44,15 @@ pub(crate) fn check_available(
     reserved: &Amounts,
     due_in_ms: Millis,
 ) -> Result<(), Unavailable> {
-    let no_oven = devices::find_misfit(kitchen, find_timed(kitchen, recipe, item)).map(Unavailable::NoOven);
+    let timed = find_timed(kitchen, recipe, item);
+    let no_path = || {
+        devices::find_missing_path(
+            kitchen,
+            timed,
+            due_in_ms <= crate::booking::SOON_MS.max(kitchen.settings().promise_ms),
+        )
+    };
+    let no_oven = devices::find_misfit(kitchen, timed).or_else(no_path).map(Unavailable::NoOven);
     let sold_out = || find_sold_out_cause(kitchen, recipe, item, reserved, due_in_ms).map(Unavailable::SoldOut);
     no_oven.or_else(sold_out).map_or(Ok(()), Err)
 }

@@ -113,6 +113,10 @@ pub(crate) enum FactsFlaw {
     ConveyorWithoutOven { kind: DeviceKind },
     #[error("{0}")]
     Conveyor(Flaw),
+    #[error("{0}")]
+    Layout(brigade_types::LayoutFlaw),
+    #[error("declares a layout, which needs rules version 8: upgrade all replicas")]
+    LayoutUnsupported,
     #[error("declares {lanes} lanes: use 1 to 16")]
     Lanes { lanes: usize },
     #[error("declares a heartbeat interval of {ms} ms: use 20 to 60000")]

@@ -7,9 +7,11 @@
 use brigade_types::booking::{self, Booking};
 
 use super::{lifecycle, opening};
-use crate::limit::{Line, Mix, steady_rate};
+use crate::limit::{Line, SteadyRate, Workload, steady_rate};
 use crate::message::Denial;
-use crate::{Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, legacy, schedule};
+use crate::{
+    Device, Event, Item, Kitchen, Millis, NewOrder, Order, OrderId, Recipe, Refusal, devices, legacy, schedule,
+};
 
 /// Bounds on the interval between reviews of scheduled orders. Each review needs a log entry.
 const REVIEW_MS_MIN: Millis = 100;
@@ -57,9 +59,14 @@ pub(crate) fn check_room(
     replaced: Option<&OrderId>,
 ) -> Result<(), Denial> {
     let others: Vec<Booking> = kitchen.scheduled_orders().filter(|o| Some(&o.id) != replaced).map(book).collect();
-    let installed = count_installed(kitchen);
+
     let new = Booking { due_at, pizzas: kitchen.recipes.count_pizzas(items) as u32 };
-    let has_room = booking::has_room(&others, new, compute_booking_rate(kitchen, items, installed), kitchen.now());
+    let has_room = booking::has_room(
+        &others,
+        new,
+        compute_booking_rate(kitchen, items, count_installed(kitchen), Device::is_installed),
+        kitchen.now(),
+    );
     if has_room { Ok(()) } else { Err(Refusal::FullyBooked.into()) }
 }
 
@@ -71,15 +78,29 @@ fn count_installed(kitchen: &Kitchen) -> Line {
 
 /// Returns the throughput of all installed devices for one pizza of each recipe, in thousandths of a pizza per hour.
 pub(crate) fn compute_installed_rate(kitchen: &Kitchen) -> Option<u64> {
-    steady_rate(&kitchen.recipes().collect(), count_installed(kitchen)).map(|rate| rate.milli_per_hour)
+    compute_rate(kitchen, kitchen.recipes(), count_installed(kitchen), Device::is_installed)
+        .map(|rate| rate.milli_per_hour)
+}
+
+/// Returns the throughput of the devices that `counts` selects. For a plain line, `line` must have their numbers.
+fn compute_rate<'r>(
+    kitchen: &Kitchen,
+    pizzas: impl Iterator<Item = &'r Recipe>,
+    line: Line,
+    counts: fn(&Device) -> bool,
+) -> Option<SteadyRate> {
+    match devices::find_paths(kitchen, counts) {
+        Some(paths) => Workload::measure(&paths, pizzas).steady_rate(),
+        None => steady_rate(&pizzas.collect(), line),
+    }
 }
 
 /// Returns the line's throughput for a mix of pizzas that consists of all scheduled orders plus the items in `more`. If a stage has no
 /// devices, throughput is treated as unlimited.
-fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line) -> u64 {
+fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line, counts: fn(&Device) -> bool) -> u64 {
     let items = kitchen.scheduled_orders().flat_map(|order| &order.items).chain(more);
-    let mix: Mix = items.filter_map(|item| kitchen.recipes.for_item(item)).collect();
-    steady_rate(&mix, line).map_or(u64::MAX, |rate| rate.milli_per_hour)
+    compute_rate(kitchen, items.filter_map(|item| kitchen.recipes.for_item(item)), line, counts)
+        .map_or(u64::MAX, |rate| rate.milli_per_hour)
 }
 
 /// Queues the orders that are due to start, and schedules the next review.
@@ -102,7 +123,8 @@ pub(crate) fn review_scheduled_orders(kitchen: &mut Kitchen) {
 /// Returns each scheduled order with its planned finish time, earliest first.
 fn plan_scheduled_orders(kitchen: &Kitchen) -> Vec<(Millis, OrderId)> {
     let bookings: Vec<Booking> = kitchen.scheduled_orders().map(book).collect();
-    let ends = booking::plan_ends(&bookings, compute_booking_rate(kitchen, &[], schedule::line(kitchen)));
+    let ends =
+        booking::plan_ends(&bookings, compute_booking_rate(kitchen, &[], schedule::line(kitchen), Device::is_up));
     let share = |(end_at, order): (Millis, &Order)| {
         (end_at + ((order.promised_at - end_at) / 2).min(SHARED_MS_MAX), order.id.clone())
     };

@@ -253,6 +253,9 @@ pub struct Judgement {
     pub verdict: Option<Verdict>,
     /// Kitchen time of the verdict.
     pub at: Millis,
+    /// Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub photo: Option<crate::Photo>,
 }
 
 /// The outcome that is recorded if an attempt is still running when its pizza is discarded.

@@ -14,8 +14,8 @@ use crate::{devices, people, schedule};
 
 /// Maximum number of orders that an incident names.
 const NAMED_MAX: usize = 10;
-/// How long a pizza waits for an oven at its temperature before it is reported. An open door cools an oven for a moment.
-const TEMPERATURE_WAIT_MS: Millis = 300_000;
+/// How long a pizza waits for an oven before it is reported. An open door cools an oven for a moment, and a robot may soon return.
+const OVEN_WAIT_MS: Millis = 300_000;
 
 /// The orders that wait for one recipe.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +51,11 @@ fn find_cause(kitchen: &Kitchen, recipe: &Recipe) -> Option<(Misfit, Millis)> {
     if let Some(misfit) = devices::find_misfit(kitchen, recipe) {
         return Some((misfit, 0));
     }
+    let find_since =
+        || list_unbaked(kitchen, recipe).filter(|pizza| !pizza.is_scheduled).map(|pizza| pizza.since).min();
+    if let Some(misfit) = devices::find_missing_path(kitchen, recipe, true) {
+        return Some((misfit, find_since()? + OVEN_WAIT_MS));
+    }
     // The kitchen's status already reports ovens that are down or preheating.
     let ovens = || kitchen.devices.values().filter(|device| device.facts.can(Action::Bake) && device.is_up());
     let is_off_range = ovens().any(|oven| oven.chamber_c.is_some_and(|celsius| !recipe.bakes_at(celsius)));
@@ -58,10 +63,10 @@ fn find_cause(kitchen: &Kitchen, recipe: &Recipe) -> Option<(Misfit, Millis)> {
         return None;
     }
     let is_baking = |pizza: &Pizza| pizza.recipe == recipe.id && pizza.oven.is_some();
-    let since = list_unbaked(kitchen, recipe).filter(|pizza| !pizza.is_scheduled).map(|pizza| pizza.since).min()?;
+    let since = find_since()?;
     let range = recipe.bake_temp_c.unwrap_or_default();
     let cause = Misfit::Temperature { min_c: range.min, max_c: range.max };
-    (!kitchen.pizzas.list_active().any(is_baking)).then_some((cause, since + TEMPERATURE_WAIT_MS))
+    (!kitchen.pizzas.list_active().any(is_baking)).then_some((cause, since + OVEN_WAIT_MS))
 }
 
 /// Returns the stranded orders by recipe, each with the kitchen time from which they must be reported.

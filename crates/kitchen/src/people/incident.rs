@@ -232,6 +232,9 @@ pub struct Incident {
     /// Present if the incident is about a pizza, and may outlast its order. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<Subject>,
+    /// The latest photo of a pizza that must be judged. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub photo: Option<crate::Photo>,
 }
 
 /// Resolution of an incident.

@@ -24,6 +24,7 @@ pub(crate) fn raise_incident(kitchen: &mut Kitchen, question: Question, decides_
     let incident = Incident {
         id,
         subject: find_subject(kitchen, &question),
+        photo: find_photo(kitchen, &question),
         question,
         raised_at: kitchen.now(),
         raised_wall: kitchen.wall(),
@@ -32,6 +33,18 @@ pub(crate) fn raise_incident(kitchen: &mut Kitchen, question: Question, decides_
     };
     kitchen.incidents.insert(incident);
     id
+}
+
+fn find_photo(kitchen: &Kitchen, question: &Question) -> Option<crate::Photo> {
+    let Question::JudgePizza { pizza, job } = question else { return None };
+    kitchen
+        .pizzas
+        .get(pizza)?
+        .judgements
+        .iter()
+        .rev()
+        .filter(|known| known.job == *job)
+        .find_map(|known| known.photo.clone())
 }
 
 fn find_subject(kitchen: &Kitchen, question: &Question) -> Option<Subject> {
@@ -206,10 +219,10 @@ fn follow_decision(kitchen: &mut Kitchen, question: &Question, decision: &Decisi
             Decision::LaneClear,
         ) => person_cleared(kitchen, place),
         (Question::JudgePizza { pizza, job }, Decision::Good) => {
-            work::record_verdict(kitchen, *pizza, *job, Some(Verdict::Pass))
+            work::record_verdict(kitchen, *pizza, *job, Some(Verdict::Pass), None)
         }
         (Question::JudgePizza { pizza, job }, Decision::Bad) => {
-            work::record_verdict(kitchen, *pizza, *job, Some(Verdict::Fail))
+            work::record_verdict(kitchen, *pizza, *job, Some(Verdict::Fail), None)
         }
         (Question::ItemFails { pizza, .. }, Decision::Retry) => orders::retry_item(kitchen, *pizza),
         (Question::ItemFails { order, .. }, Decision::GiveUp) => {

@@ -33,16 +33,27 @@ pub(crate) fn recipe_in_oven<'a>(kitchen: &'a Kitchen, pizza: &Pizza) -> Option<
     Some(adapt_recipe(kitchen.recipes.for_pizza(pizza)?, belt))
 }
 
+/// Returns None if any row can take a pizza. Otherwise, returns the reason for the row that will be free first.
 pub(crate) fn find_entry_wait(kitchen: &Kitchen, oven: &Device) -> Option<EntryWait> {
+    let waits = (0..oven.facts.layout.count_rows()).map(|row| find_row_wait(kitchen, oven, row));
+    waits.min_by_key(|wait| wait.map(|wait| if let EntryWait::Spacing(ms) = wait { ms } else { Millis::MAX }))?
+}
+
+fn list_row(oven: &Device, row: u8) -> impl Iterator<Item = &LaneState> {
+    oven.lanes.iter().filter(move |(lane, _)| oven.facts.layout.find_row(**lane) == row).map(|(_, state)| state)
+}
+
+pub(crate) fn find_row_wait(kitchen: &Kitchen, oven: &Device, row: u8) -> Option<EntryWait> {
     oven.facts.conveyor?;
+    let free_at = if row == 0 { oven.entry_free_at } else { oven.rows_free_at.get(&row).copied().unwrap_or(0) };
     let is_unstarted = |id: &AttemptId| kitchen.attempts.get(id).is_some_and(|bake| bake.started_at.is_none());
     let uses_entry = |id: &AttemptId| id.task.job == Job::Load || (id.task.job == Job::Bake && is_unstarted(id));
     if may_have_untracked_object(kitchen, oven) {
         Some(EntryWait::Stray)
-    } else if oven.lanes.values().flat_map(|lane| &lane.busy).any(uses_entry) {
+    } else if list_row(oven, row).flat_map(|lane| &lane.busy).any(uses_entry) {
         Some(EntryWait::Loading)
     } else {
-        (oven.entry_free_at > kitchen.now()).then(|| EntryWait::Spacing(oven.entry_free_at - kitchen.now()))
+        (free_at > kitchen.now()).then(|| EntryWait::Spacing(free_at - kitchen.now()))
     }
 }
 
@@ -62,7 +73,7 @@ pub(crate) fn is_reachable(kitchen: &Kitchen, slot: &Place, reach_ms: Millis) ->
     let falls_at = |lane: &LaneState| lane.ride.map_or(0, |ride| ride.falls_at);
     let is_ahead = |lane: &LaneState| lane.content.is_some() && falls_at(lane) < falls_at(own);
     let uses_exit = |id: &AttemptId| matches!(id.task.job, Job::Unload | Job::Discard);
-    !oven.lanes.values().any(|lane| is_ahead(lane) || lane.busy.iter().any(uses_exit))
+    !list_row(oven, oven.facts.layout.find_row(slot.lane)).any(|lane| is_ahead(lane) || lane.busy.iter().any(uses_exit))
 }
 
 /// Returns true if the lane's pizza is on schedule and can't fall off the belt within `span_ms`.
@@ -70,9 +81,13 @@ fn stays_on_belt(kitchen: &Kitchen, lane: &LaneState, span_ms: Millis) -> bool {
     lane.ride.is_some_and(|ride| !ride.is_interrupted && kitchen.now() + span_ms <= ride.falls_at)
 }
 
-/// Arranges for the scheduler to run again as soon as any belt has room for another pizza.
+/// Arranges for the scheduler to run again as soon as any belt has room for another pizza, or a changeover ends.
 pub(crate) fn replan_after_spacing(kitchen: &mut Kitchen) {
-    let free_at = kitchen.devices.values().map(|oven| oven.entry_free_at).filter(|at| *at > kitchen.now()).min();
+    let timers = kitchen.devices.values().flat_map(|device| {
+        let changeover = device.program.as_ref().map(|program| program.ready_at);
+        device.rows_free_at.values().copied().chain([device.entry_free_at]).chain(changeover)
+    });
+    let free_at = timers.filter(|at| *at > kitchen.now()).min();
     if let Some(at) = free_at {
         super::replan_in(kitchen, at - kitchen.now());
     }

@@ -15,7 +15,7 @@ pub(super) fn renew_exits(kitchen: &mut Kitchen) {
             .exit
             .as_ref()
             .and_then(|e| kitchen.devices.get(&e.device))
-            .is_some_and(|d| may_take_exits(kitchen, d));
+            .is_some_and(|d| may_take_exits(kitchen, d) && reaches_oven(d, pizza));
         if kept {
             continue;
         }
@@ -31,7 +31,8 @@ pub(super) fn renew_exits(kitchen: &mut Kitchen) {
 fn find_replacement_exit(kitchen: &Kitchen, pizza: &Pizza) -> Option<Exit> {
     let recipe = &conveyor::recipe_in_oven(kitchen, pizza)?;
     let bake_end = pizza.bake_end.unwrap_or(kitchen.now());
-    let robots = reservations::plan_robots(kitchen, Pacing::Mean);
+    let mut robots = reservations::plan_robots(kitchen, Pacing::Mean);
+    robots.retain(|robot| kitchen.devices.get(robot.id).is_some_and(|device| reaches_oven(device, pizza)));
     let offer = |(n, robot): (usize, &Robot<'_>)| {
         let span = robot.exit_ms(recipe);
         let from = robot.gap(bake_end.max(kitchen.now()), 0, span);
@@ -58,6 +59,16 @@ pub(crate) fn may_take_exits(kitchen: &Kitchen, device: &Device) -> bool {
         && !device.keeps_refusing()
         && device.cleaning_phase() == devices::cleaning::Phase::InUse
         && device.facts.can(Action::Unload)
-        && device.facts.can(Action::Finish)
+        && can_release(kitchen, device)
         && !kitchen.holds.covers_zone(&device.facts.zone)
+}
+
+/// Returns true if the robot can get a baked pizza out of its gripper: by finishing it, or by passing it on through a shelf.
+pub(super) fn can_release(kitchen: &Kitchen, robot: &Device) -> bool {
+    let passes = || kitchen.settings().shelves.keys().any(|shelf| robot.facts.passes_to(shelf));
+    robot.facts.can(Action::Finish) || (kitchen.rules().plans_paths() && passes())
+}
+
+fn reaches_oven(robot: &Device, pizza: &Pizza) -> bool {
+    pizza.oven.as_ref().is_none_or(|slot| robot.facts.layout.reaches(&slot.device))
 }

@@ -3,6 +3,7 @@
 
 use crate::ids::{DeviceId, Millis};
 use crate::order::Waiting;
+use crate::paths::Gap;
 use crate::pizza::{Pizza, PizzaState, Place};
 use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, legacy, menu, status};
 
@@ -40,10 +41,18 @@ pub(crate) fn explain_device(kitchen: &Kitchen, id: &DeviceId) -> Option<Vec<Exp
     Some(vec![idle(kitchen, device)])
 }
 
-/// Explains why a conveyor can't accept a pizza at the moment.
+/// Explains why an oven or a topping line can't accept a pizza at the moment.
 fn explain_entry(kitchen: &Kitchen, oven: &Device) -> Option<Explanation> {
     let id = &oven.id;
-    Some(match conveyor::find_entry_wait(kitchen, oven)? {
+    if let Some((program, ms @ 1..)) = devices::find_program(kitchen, oven) {
+        return Some(why(
+            "changeover",
+            format!("{id} is changing to program {program}, and is ready in {}", seconds(ms)),
+            Some(ms),
+        ));
+    }
+    let on_line = Some(devices::measure_until_entry(kitchen, oven)).filter(|ms| *ms > 0).map(EntryWait::Spacing);
+    Some(match conveyor::find_entry_wait(kitchen, oven).or(on_line)? {
         EntryWait::Stray => why("belt-blocked", format!("{id} must first be cleared of a stray object"), None),
         EntryWait::Loading => why("entry-taken", format!("a pizza is being put on {id}"), None),
         EntryWait::Spacing(ms) => {
@@ -107,6 +116,9 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
         let place = Place { device: device.id.clone(), lane: *lane };
         kitchen.pizzas.list_active().find(|p| p.place() == Some(&place))
     });
+    if let Some(why) = explain_missing_path(kitchen, device).filter(|_| held.is_none()) {
+        return why;
+    }
     match held {
         Some(pizza) => explain(kitchen, pizza),
         None if device.facts.can(Action::Prep) => idle_before(kitchen, &device.id),
@@ -114,6 +126,17 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
         None if device.facts.can(Action::Unload) => idle_after(kitchen, &device.id),
         None => why("nothing-to-do", "there is nothing for it to do".to_owned(), None),
     }
+}
+
+/// Explains why a working device of a layout can't help to make a pizza.
+fn explain_missing_path(kitchen: &Kitchen, device: &Device) -> Option<Explanation> {
+    let paths = devices::find_paths(kitchen, Device::is_up).filter(|_| !device.facts.can(Action::Inspect))?;
+    if paths.gather_crew(paths.list_ovens()).includes(&device.id) {
+        return None;
+    }
+    let gap = paths.find_gap(|oven| oven.id == device.id || !device.facts.can(Action::Bake));
+    let cause = gap.map_or("check its reach, and the devices before and after it".to_owned(), |gap| gap.to_string());
+    Some(why("no-path", format!("it is on no complete path: {cause}"), None))
 }
 
 fn idle_before(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
@@ -142,6 +165,9 @@ fn idle_before(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
     };
     if let Some(why) = outlook::explain_planned_prep(kitchen) {
         return why;
+    }
+    if devices::has_layout(kitchen) {
+        return why("no-path", "no queued pizza has a complete path".to_owned(), None);
     }
     legacy::scheduler::explain_next_prep(kitchen, &waiting, Place { device: id.clone(), lane })
 }
@@ -197,7 +223,13 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     }
     match pizza.state {
         PizzaState::Queued | PizzaState::Prepped if lacks_oven(kitchen, id) => {
-            why("no-oven", format!("{id} is waiting: no available oven can bake {}", pizza.recipe), None)
+            let paths = devices::find_paths(kitchen, Device::is_up).zip(kitchen.recipes.for_pizza(pizza));
+            match paths.and_then(|(paths, recipe)| paths.find_gap(|oven| oven.suits(recipe))) {
+                Some(Gap::NoOven) | None => {
+                    why("no-oven", format!("{id} is waiting: no available oven can bake {}", pizza.recipe), None)
+                }
+                Some(gap) => why("no-path", format!("{id} is waiting: {gap}"), None),
+            }
         }
         PizzaState::Queued => {
             if !menu::has_ingredients(kitchen, id) {
@@ -210,7 +242,12 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
             let text = if first { "will be started next" } else { "is queued behind more urgent pizzas" };
             why("queued", format!("{id} {text}"), None)
         }
-        PizzaState::Prepped => why_not_loaded(kitchen, pizza),
+        PizzaState::Prepped if pizza.place().is_some_and(|place| devices::is_behind_another(kitchen, place)) => {
+            why("in-line", format!("{id} is waiting behind another pizza on its topping line"), None)
+        }
+        PizzaState::Prepped if kitchen.attempts.latest(id, crate::Job::Pick).is_none() => {
+            why_not_loaded(kitchen, pizza)
+        }
         PizzaState::Baking | PizzaState::Loading => {
             let exit = pizza.exit.as_ref().map_or("the next free robot".to_owned(), |e| {
                 format!(
@@ -284,6 +321,9 @@ fn why_not_loaded(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     }
     if let Some(why) = outlook::explain_planned_load(kitchen, pizza) {
         return why;
+    }
+    if devices::has_layout(kitchen) {
+        return why("no-path", format!("{id} is waiting: no working devices lead from its place to the counter"), None);
     }
     legacy::scheduler::explain_next_load(kitchen, pizza, recipe)
 }

@@ -36,7 +36,14 @@ pub(crate) fn ready_by_rate(kitchen: &Kitchen, items: &[Item]) -> Option<Millis>
     let mut mix = kitchen.pizzas.queue().most_urgent_work(recipe_of);
     mix.add(kitchen.pizzas.unannounced().most_urgent_work(recipe_of));
     mix.extend(items.iter().filter_map(|item| kitchen.recipes.for_item(item)));
-    let (rate, longest) = (steady_rate(&mix, limit::line(kitchen))?, mix.longest_ms()?);
+    let queued = kitchen.pizzas.queue().iter().chain(kitchen.pizzas.unannounced().iter()).take(super::LOOK_AHEAD);
+    let sample =
+        queued.filter_map(|key| recipe_of(key.2)).chain(items.iter().filter_map(|item| kitchen.recipes.for_item(item)));
+    let rate = match limit::measure_workload(kitchen, sample) {
+        Some(workload) => workload.steady_rate(),
+        None => steady_rate(&mix, limit::line(kitchen)),
+    };
+    let (rate, longest) = (rate?, mix.longest_ms()?);
     let pizzas = u64::from(kitchen.pizzas.count_open()) + kitchen.recipes.count_pizzas(items) as u64;
     Some(longest + (pizzas - 1) * 3_600_000_000 / rate.milli_per_hour)
 }

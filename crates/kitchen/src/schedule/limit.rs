@@ -5,7 +5,8 @@
 //! Divide the sum by m_k. The bound is the largest of these per-stage results, or the duration of the longest single job if that is larger.
 //! (Santos, Hunsucker and Deal, "Global lower bounds for flow shops with multiple processors", EJOR 80, 1995.)
 
-use crate::{Conveyor, Kitchen, Millis, Recipe};
+pub use super::workload::Workload;
+use crate::{Conveyor, Device, Kitchen, Millis, Recipe, devices};
 
 /// Number of waiting pizzas that are sampled to represent the whole queue.
 const MIX_MAX: usize = 64;
@@ -224,11 +225,23 @@ pub(crate) fn current_rate(kitchen: &Kitchen, now: Millis) -> u64 {
 /// each recipe.
 pub(crate) fn current_limit(kitchen: &Kitchen) -> Option<SteadyRate> {
     let waiting = kitchen.pizzas.values().filter(|p| p.is_in_queue()).take(MIX_MAX);
-    let mut mix: Mix = waiting.filter_map(|p| kitchen.recipes.for_pizza(p)).collect();
-    if mix.pizzas == 0 {
-        mix = kitchen.recipes().collect();
+    let mut pizzas: Vec<&Recipe> =
+        waiting.filter_map(|p| kitchen.recipes.for_pizza(p)).filter(|recipe| recipe.kind.is_pizza()).collect();
+    if pizzas.is_empty() {
+        pizzas = kitchen.recipes().collect();
     }
-    steady_rate_with_belts(&mix, line(kitchen), &list_belts(kitchen))
+    match measure_workload(kitchen, pizzas.iter().copied()) {
+        Some(workload) => workload.steady_rate(),
+        None => steady_rate_with_belts(&pizzas.into_iter().collect(), line(kitchen), &list_belts(kitchen)),
+    }
+}
+
+/// Returns the work that these pizzas would cause for the devices that are up, or None for a plain line.
+pub(crate) fn measure_workload<'r>(
+    kitchen: &Kitchen,
+    pizzas: impl IntoIterator<Item = &'r Recipe>,
+) -> Option<Workload> {
+    devices::find_paths(kitchen, Device::is_up).map(|paths| Workload::measure(&paths, pizzas))
 }
 
 /// Returns the conveyor ovens that are up.

@@ -25,6 +25,8 @@ pub(super) fn open_loads(kitchen: &mut Kitchen) {
         let (Some(slot), Custody::On(gripper)) = (pizza.oven.clone(), pizza.custody.clone()) else { continue };
         let is_obstructed =
             kitchen.devices.get(&slot.device).is_some_and(|oven| conveyor::may_have_untracked_object(kitchen, oven));
+        let is_out_of_reach =
+            kitchen.devices.get(&gripper.device).is_some_and(|robot| !robot.facts.layout.reaches(&slot.device));
         if let Some(load) = kitchen.attempts.latest(pizza.id, Job::Load) {
             // The robot reserved for unloading is unavailable, and there is no replacement. Cancel the load if it has not started.
             if pizza.exit.is_none() && load.started_at.is_none() {
@@ -39,7 +41,9 @@ pub(super) fn open_loads(kitchen: &mut Kitchen) {
             // Remake the pizza instead.
             Some((AttemptState::Unknown, _)) => orders::discard(kitchen, pizza.id, DiscardReason::BakeFailed, true),
             Some((AttemptState::Accepted, false)) if pizza.exit.is_none() => work::abandon_bake(kitchen, pizza.id),
-            Some((AttemptState::Accepted, false)) if is_obstructed || off_limits::is_off_limits(kitchen, &slot) => {
+            Some((AttemptState::Accepted, false))
+                if is_obstructed || is_out_of_reach || off_limits::is_off_limits(kitchen, &slot) =>
+            {
                 work::abandon_bake(kitchen, pizza.id)
             }
             Some((AttemptState::Accepted, false)) if super::lane_is_ready(kitchen, &gripper, pizza.id) => {
@@ -62,7 +66,9 @@ fn open_load(kitchen: &mut Kitchen, pizza: &Pizza, gripper: Place, slot: Place) 
 pub(crate) fn ready_to_load(kitchen: &mut Kitchen) -> Vec<Pizza> {
     let mut ready = super::in_state(kitchen, PizzaState::Prepped);
     ready.retain(|pizza| {
-        let is_ready = pizza.place().is_some_and(|gripper| super::lane_is_ready(kitchen, gripper, pizza.id));
+        let is_ready = pizza.place().is_some_and(|gripper| {
+            super::lane_is_ready(kitchen, gripper, pizza.id) && !devices::is_behind_another(kitchen, gripper)
+        });
         pizza.gate.is_none() && is_ready && !cancel_earlier_bake(kitchen, pizza.id)
     });
     ready
@@ -89,6 +95,7 @@ pub(crate) fn reserve(kitchen: &mut Kitchen, entry: Entry) {
         travel_ms: kitchen.devices.conveyor(&slot.device).map(|belt| belt.travel_ms),
         ..Params::default()
     };
+    devices::record_program(kitchen, &slot.device, &recipe.oven_program);
     let mut start = work::build_start(kitchen, Job::Bake, vec![slot.clone()], params);
     start.has_watchdog = false;
     start.after = Some(After::Loaded(slot.lane));

@@ -11,7 +11,8 @@
 //! - `robot`, `reservations`: when each after-oven robot is busy
 //! - `off_limits`: ovens and shelves that robots must not reach into
 //! - `conveyor`: when the entry and the exit of a belt may be used
-//! - `limit`: the highest possible rate
+//! - `shared_arm`: frees an arm that can't load its pizza
+//! - `limit`, `workload`: the highest possible rate
 //! - `forecast`: quotes for new orders
 //! - `explain`: the reasons why devices and pizzas are waiting
 
@@ -28,18 +29,21 @@ pub mod outlook;
 pub(crate) mod prep;
 pub(crate) mod reservations;
 pub(crate) mod robot;
+mod shared_arm;
 mod shelve;
 mod timed_unload;
 mod unload;
+mod workload;
 
 // Entry points for other folders.
 pub(crate) use conveyor::is_reachable;
 pub(crate) use exits::may_take_exits;
 pub(crate) use explain::{explain_device, explain_pizza};
 pub(crate) use forecast::{quote, ready_by_rate};
-pub(crate) use limit::{current_limit, current_rate, line, list_belts};
+pub(crate) use limit::{current_limit, current_rate, line, list_belts, measure_workload};
 pub(crate) use off_limits::is_off_limits;
 pub(crate) use outlook::{forecast_order, sample_quote};
+pub(crate) use unload::find_free_gripper;
 
 use super::ids::{Millis, PizzaId};
 use super::pizza::{Pizza, PizzaState, Place};
@@ -108,6 +112,7 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         // The remaining slots and robots are used for new work, starting with prepared pizzas.
         if kitchen.rules().plans_with_futures() {
             outlook::follow_outlook(kitchen);
+            shared_arm::free_blocked_arms(kitchen);
         } else {
             legacy::scheduler::reserve_slots(kitchen);
             legacy::scheduler::begin_preps(kitchen);

@@ -11,8 +11,9 @@ use crate::{Action, Device, Kitchen, backend, devices, menu, orders, work};
 
 /// Returns the queued pizzas that are allowed to start, most urgent first.
 pub(super) fn list_startable(kitchen: &Kitchen) -> impl Iterator<Item = &Pizza> {
-    let may_begin = kitchen.pizzas.queue().iter().filter(|(_, _, id)| {
-        backend::lease_allows(kitchen, *id) && has_oven_for(kitchen, *id) && menu::has_ingredients(kitchen, *id)
+    let ovens = list_usable_ovens(kitchen);
+    let may_begin = kitchen.pizzas.queue().iter().filter(move |(_, _, id)| {
+        backend::lease_allows(kitchen, *id) && is_bakeable(kitchen, &ovens, *id) && menu::has_ingredients(kitchen, *id)
     });
     may_begin.filter_map(|(_, _, id)| kitchen.pizzas.get(id))
 }
@@ -27,14 +28,24 @@ pub(crate) fn prep_candidates(kitchen: &Kitchen) -> Vec<&Pizza> {
 
 /// Returns true if at least one oven is allowed to bake this pizza. A pizza with no such oven is not started.
 pub(super) fn has_oven_for(kitchen: &Kitchen, id: PizzaId) -> bool {
-    let recipe = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.for_pizza(p));
+    is_bakeable(kitchen, &list_usable_ovens(kitchen), id)
+}
+
+fn list_usable_ovens(kitchen: &Kitchen) -> Vec<&Device> {
     // A conveyor may not be able to bake every recipe, so in a kitchen with a conveyor, consider only the ovens that are available now.
     // This prevents a pizza from holding up the queue when no available oven can bake it.
     let is_usable =
         |d: &Device| (d.is_up() && !conveyor::may_have_untracked_object(kitchen, d)) || !kitchen.devices.has_conveyor();
-    let mut ovens = kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d));
+    match devices::find_paths(kitchen, Device::is_up) {
+        Some(paths) => paths.list_ovens().into_iter().filter(|d| is_usable(d)).collect(),
+        None => kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d)).collect(),
+    }
+}
+
+fn is_bakeable(kitchen: &Kitchen, ovens: &[&Device], id: PizzaId) -> bool {
+    let recipe = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.for_pizza(p));
     !kitchen.rules().starts_only_bakeable_pizzas()
-        || recipe.is_some_and(|recipe| ovens.any(|oven| devices::may_bake(kitchen, oven, recipe)))
+        || recipe.is_some_and(|recipe| ovens.iter().any(|oven| devices::may_bake(kitchen, oven, recipe)))
 }
 
 pub(crate) fn is_begun(kitchen: &Kitchen, pizza: &Pizza) -> bool {
@@ -51,6 +62,7 @@ pub(crate) fn begin_prep(kitchen: &mut Kitchen, id: PizzaId, robot: Place) {
     let params = Params { ms: recipe.prep_ms, recipe: Some(pizza.recipe.to_string()), ..Params::default() };
     let start = work::build_start(kitchen, Job::Prep, vec![robot.clone()], params);
     work::open_attempt(kitchen, id, start);
+    devices::enter_line(kitchen, &robot);
     kitchen.pizzas.set_custody(id, Custody::On(robot));
     orders::apply_pizza_input(kitchen, id, Input::PrepOpened);
 }

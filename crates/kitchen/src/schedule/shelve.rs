@@ -1,4 +1,5 @@
 //! Puts a pizza on a shelf if its robot is needed to save another pizza from burning. Fetches the shelved pizza once a robot is free.
+//! A robot that can't finish pizzas shelves all of them.
 
 use super::{off_limits, outlook, unload};
 use crate::ids::DeviceId;
@@ -6,22 +7,35 @@ use crate::outbox::Params;
 use crate::pizza::{Pizza, Place};
 use crate::recipe::Recipe;
 use crate::report::Job;
-use crate::{Action, Device, Kitchen, legacy, work};
+use crate::{Action, Device, Kitchen, devices, legacy, work};
 
 /// Shelves a pizza if that frees its robot to save another pizza from burning. Returns false if the pizza should be finished instead.
 pub(super) fn shelve(kitchen: &mut Kitchen, pizza: &Pizza, gripper: &Place, recipe: &Recipe) -> bool {
-    let able = kitchen.devices.get(&gripper.device).is_some_and(|d| d.facts.can(Action::Shelve));
-    if !able || !shelving_prevents_burn(kitchen, &gripper.device, pizza, recipe) {
+    let Some(robot) = kitchen.devices.get(&gripper.device) else { return false };
+    let must_pass = kitchen.rules().plans_paths() && !robot.facts.can(Action::Finish);
+    if !(must_pass || robot.facts.can(Action::Shelve) && shelving_prevents_burn(kitchen, &robot.id, pizza, recipe)) {
         return false;
     }
-    let Some(slot) = work::free_shelf_slots(kitchen).into_iter().find(|slot| !off_limits::is_off_limits(kitchen, slot))
-    else {
-        return false;
-    };
+    let Some(slot) = choose_shelf_slot(kitchen, robot) else { return must_pass };
     let params = Params { ms: recipe.transfer_ms, shelf: Some(slot.clone()), ..Params::default() };
     let start = work::build_start(kitchen, Job::Shelve, vec![gripper.clone(), slot], params);
     work::open_attempt(kitchen, pizza.id, start);
     true
+}
+
+/// Prefers a shelf that has a working finisher. The shelves of a robot that passes its pizzas on are reserved for such robots.
+fn choose_shelf_slot(kitchen: &Kitchen, robot: &Device) -> Option<Place> {
+    let any = |holds: &dyn Fn(&Device) -> bool| {
+        kitchen.rules().plans_paths() && kitchen.devices.values().any(|d| d.is_up() && holds(d))
+    };
+    let may_use = |shelf: &DeviceId| {
+        robot.facts.can_at(Action::Shelve, shelf)
+            && (robot.facts.passes_to(shelf) || !any(&|other| other.facts.passes_to(shelf)))
+    };
+    let slots = work::free_shelf_slots(kitchen)
+        .into_iter()
+        .filter(|slot| may_use(&slot.device) && !off_limits::is_off_limits(kitchen, slot));
+    slots.min_by_key(|slot| !any(&|other| other.facts.finishes_from(&slot.device)))
 }
 
 /// Returns true if shelving this pizza instead of finishing it would keep another one from burning.
@@ -41,16 +55,21 @@ pub(super) fn fetch_shelved(kitchen: &mut Kitchen) {
             continue;
         }
         let idle = |d: &Device| {
-            let able = super::may_begin(kitchen, d) && d.facts.can(Action::Unload) && d.facts.can(Action::Finish);
-            let lane = able.then(|| d.free_lane()).flatten()?;
+            let gripper = unload::find_free_gripper(kitchen, d, &slot).filter(|_| d.facts.can(Action::Finish))?;
             let needed = if kitchen.rules().plans_with_futures() {
                 !outlook::may_fetch(kitchen, &d.id, &recipe)
             } else {
                 unload::is_needed_elsewhere(kitchen, &d.id, &pizza, &recipe)
             };
-            (!needed).then(|| Place { device: d.id.clone(), lane })
+            (!needed).then_some(gripper)
         };
-        let Some(gripper) = kitchen.devices.values().find_map(idle) else { return };
+        let Some(gripper) = kitchen.devices.values().find_map(idle) else {
+            // In a layout, another robot may reach the next pizza.
+            if devices::has_layout(kitchen) {
+                continue;
+            }
+            return;
+        };
         let params = Params { ms: recipe.transfer_ms, oven: Some(slot.clone()), ..Params::default() };
         let start = work::build_start(kitchen, Job::Fetch, vec![gripper, slot], params);
         work::open_attempt(kitchen, id, start);

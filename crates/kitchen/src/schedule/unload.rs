@@ -59,10 +59,9 @@ pub(super) fn unloader(kitchen: &Kitchen, pizza: &Pizza, recipe: &Recipe) -> Opt
     if pizza.oven.as_ref().is_some_and(|slot| !conveyor::is_reachable(kitchen, slot, recipe.transfer_ms / 2)) {
         return None;
     }
+    let slot = pizza.oven.as_ref()?;
     let gripper = |d: &Device| {
-        let able = super::may_begin(kitchen, d) && d.facts.can(Action::Unload);
-        let lane = able.then(|| d.free_lane()).flatten()?;
-        Some(Place { device: d.id.clone(), lane })
+        find_free_gripper(kitchen, d, slot).filter(|_| exits::can_release(kitchen, d) || !kitchen.rules().plans_paths())
     };
     let reserved = pizza.exit.as_ref().and_then(|e| kitchen.devices.get(&e.device));
     if let Some(place) = reserved.and_then(gripper) {
@@ -71,18 +70,29 @@ pub(super) fn unloader(kitchen: &Kitchen, pizza: &Pizza, recipe: &Recipe) -> Opt
     let free: Vec<Place> = kitchen.devices.values().filter_map(gripper).collect();
     let (needed, unneeded): (Vec<Place>, Vec<Place>) =
         free.into_iter().partition(|place| is_needed_elsewhere(kitchen, &place.device, pizza, recipe));
-    unneeded.into_iter().chain(needed).next()
+    // In a layout, the other pizza may have no robot but its own.
+    let may_borrow = reserved.is_none() || !devices::has_layout(kitchen);
+    unneeded.into_iter().chain(needed.into_iter().filter(|_| may_borrow)).next()
+}
+
+/// Returns the gripper with which a robot can take a pizza from this place now. A shared arm does one thing at a time.
+pub(crate) fn find_free_gripper(kitchen: &Kitchen, robot: &Device, place: &Place) -> Option<Place> {
+    let is_able = super::may_begin(kitchen, robot) && robot.facts.can_at(Action::Unload, &place.device);
+    let lane = is_able.then(|| robot.free_lane()).flatten()?;
+    let is_spare_lane =
+        robot.lanes.keys().next() != Some(&lane) && robot.facts.is_shared_arm() && devices::has_layout(kitchen);
+    (!is_spare_lane).then(|| Place { device: robot.id.clone(), lane })
 }
 
 /// Returns true if another pizza could burn while this robot is handling `pizza`.
 pub(super) fn is_needed_elsewhere(kitchen: &Kitchen, robot: &DeviceId, pizza: &Pizza, recipe: &Recipe) -> bool {
     let busy_ms = devices::expected_ms(kitchen, robot, Action::Unload, recipe.transfer_ms)
         + kitchen.learned.pace(robot, Action::Finish, &recipe.id).mean_ms(recipe.finish_ms);
-    let done_at = kitchen.now() + busy_ms;
+    let (done_at, may_delay) = (kitchen.now() + busy_ms, !devices::has_layout(kitchen));
     kitchen.pizzas.list_active().filter(|p| p.id != pizza.id).any(|p| {
         let waits = matches!(p.state, PizzaState::Baking | PizzaState::Baked);
         let by_it = p.exit.as_ref().is_some_and(|e| e.device == *robot);
-        let window_ms = conveyor::recipe_in_oven(kitchen, p).map_or(0, |r| r.window_ms);
+        let window_ms = conveyor::recipe_in_oven(kitchen, p).filter(|_| may_delay).map_or(0, |r| r.window_ms);
         waits && by_it && p.bake_end.is_some_and(|end| done_at > end + window_ms / 2)
     })
 }

@@ -7,7 +7,7 @@ use crate::access::{TOKENS_MAX, is_display_name};
 use crate::attempt::AttemptState;
 use crate::pizza::{Custody, PizzaState, Place};
 use crate::report::{Job, TaskId};
-use crate::{Kitchen, PizzaId, schedule, work};
+use crate::{Kitchen, PizzaId, devices, schedule, work};
 
 /// An invariant. The error describes the violation.
 pub type Invariant = fn(&Kitchen) -> Result<(), String>;
@@ -16,7 +16,7 @@ pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 pub const EXPENSIVE: &str = "derived indexes follow the rows";
 
 /// All invariants with their names.
-pub const ALL: [(&str, Invariant); 21] = [
+pub const ALL: [(&str, Invariant); 22] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
     ("a step has at most one unfenced attempt", one_attempt_per_step),
@@ -28,6 +28,7 @@ pub const ALL: [(&str, Invariant); 21] = [
     ("nothing that stayed in its oven too long goes to a guest", no_burnt_pizza_continues),
     ("at most one robot works at each end of a conveyor", one_robot_per_belt_end),
     ("pizzas on a conveyor keep their distance", rides_are_spaced),
+    ("no task is opened out of reach, out of order or with a wrong program", new_attempts_follow_layout),
     ("pizzas have the options and allergens of their items", crate::menu::pizzas_match_items),
     ("reserved ingredients are those of the queued pizzas", crate::menu::demand_matches_pizzas),
     ("a shortage has been reported to a person", crate::menu::shortages_are_reported),
@@ -182,7 +183,8 @@ fn one_robot_per_belt_end(k: &Kitchen) -> Result<(), String> {
         else {
             continue;
         };
-        if let Some(other) = seen.insert((&slot.device, attempt.id.task.job == Job::Load), attempt.id) {
+        let row = k.devices.get(&slot.device).map(|oven| oven.facts.layout.find_row(slot.lane));
+        if let Some(other) = seen.insert((&slot.device, row, attempt.id.task.job == Job::Load), attempt.id) {
             return Err(format!("{other} and {} are at the same end of {}", attempt.id, slot.device));
         }
     }
@@ -192,10 +194,34 @@ fn one_robot_per_belt_end(k: &Kitchen) -> Result<(), String> {
 fn rides_are_spaced(k: &Kitchen) -> Result<(), String> {
     for oven in k.devices.values() {
         let Some(belt) = oven.facts.conveyor else { continue };
-        let mut falls: Vec<_> = oven.lanes.values().filter_map(|lane| Some(lane.ride?.falls_at)).collect();
+        let mut falls: Vec<_> = oven
+            .lanes
+            .iter()
+            .filter_map(|(n, lane)| Some((oven.facts.layout.find_row(*n), lane.ride?.falls_at)))
+            .collect();
         falls.sort_unstable();
-        if falls.windows(2).any(|pair| pair[1] - pair[0] < belt.spacing_ms) {
+        if falls.windows(2).any(|pair| {
+            pair[0].0 == pair[1].0 && pair[1].1 - pair[0].1 < belt.spacing_ms - oven.facts.layout.overlap_ms
+        }) {
             return Err(format!("the pizzas on {} fall at {falls:?}", oven.id));
+        }
+    }
+    Ok(())
+}
+
+fn new_attempts_follow_layout(k: &Kitchen) -> Result<(), String> {
+    for instruction in k.outbox.values().filter(|instruction| instruction.id.index == k.index()) {
+        let (crate::Op::Start(task), Some(device)) = (&instruction.op, k.devices.get(&instruction.device)) else {
+            continue;
+        };
+        let layout = &device.facts.layout;
+        let is_open = |place: &Place| layout.reaches(&place.device) && !devices::is_behind_another(k, place);
+        let is_selected = |name: &str| {
+            devices::find_program(k, device).is_some_and(|(own, left_ms)| own.as_str() == name && left_ms == 0)
+        };
+        let runs = |name: &String| layout.has_program(name) && (!layout.has_several_programs() || is_selected(name));
+        if !task.params.oven.iter().chain(&task.params.shelf).all(is_open) || !task.params.program.iter().all(runs) {
+            return Err(format!("{} was told to do {task:?}", device.id));
         }
     }
     Ok(())

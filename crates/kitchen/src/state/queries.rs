@@ -2,7 +2,7 @@
 
 use crate::dish::Amounts;
 use crate::ids::IngredientId;
-use crate::limit::{Belt, Line, SteadyRate};
+use crate::limit::{Belt, Line, SteadyRate, Workload};
 use crate::menu::{Outlook, SoldOutCause, Unavailable};
 use crate::schedule::explain::Explanation;
 use crate::schedule::forecast::Quote;
@@ -154,6 +154,16 @@ impl Kitchen {
     /// recipe.
     pub fn current_limit(&self) -> Option<SteadyRate> {
         schedule::current_limit(self)
+    }
+
+    /// Returns the work that these pizzas would cause for the devices that are up. None for a plain line, which `line` describes.
+    pub fn measure_workload<'r>(&self, pizzas: impl IntoIterator<Item = &'r Recipe>) -> Option<Workload> {
+        schedule::measure_workload(self, pizzas)
+    }
+
+    /// Returns the program of an oven that has several, and the time until it can bake with that program.
+    pub fn find_program<'k>(&'k self, oven: &'k crate::Device) -> Option<(&'k crate::ids::ProgramId, Millis)> {
+        devices::find_program(self, oven)
     }
 
     /// Returns the conveyor ovens that are up.

@@ -66,6 +66,9 @@ pub struct Attempt {
     /// How long holds have interrupted the attempt. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub held: Option<HeldTime>,
+    /// The photo that a camera reported with its verdict. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub photo: Option<crate::Photo>,
 }
 
 /// The time that a running attempt has spent on hold.

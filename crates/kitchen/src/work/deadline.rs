@@ -91,6 +91,7 @@ fn is_dead_letter(kitchen: &Kitchen, instruction: &crate::Instruction) -> bool {
         | crate::Op::Hold
         | crate::Op::Resume
         | crate::Op::ClearLane(_)
+        | crate::Op::SetProgram(_)
         | crate::Op::HeatOff(_) => true,
     }
 }

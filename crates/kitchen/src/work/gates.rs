@@ -12,7 +12,7 @@ use crate::pizza::{DiscardReason, Input, Judgement, Pizza, PizzaState, Place};
 use crate::recipe::{Gate, Recipe};
 use crate::report::{AttemptId, Job, TaskId, TaskReport, TaskState};
 use crate::vocabulary::Verdict;
-use crate::{Action, Kitchen, devices, orders, people, schedule};
+use crate::{Action, Kitchen, Photo, devices, orders, people, schedule};
 
 /// Maximum number of inconclusive inspections per step.
 const INSPECTIONS_MAX: u8 = 2;
@@ -23,9 +23,15 @@ pub(super) fn gate_of(recipe: &Recipe, job: Job) -> Gate {
         Job::InspectPrep => recipe.gates.prep,
         Job::InspectBake => recipe.gates.bake,
         Job::InspectFinish => recipe.gates.finish,
-        Job::Prep | Job::Load | Job::Bake | Job::Unload | Job::Shelve | Job::Fetch | Job::Finish | Job::Discard => {
-            Gate::None
-        }
+        Job::Prep
+        | Job::Pick
+        | Job::Load
+        | Job::Bake
+        | Job::Unload
+        | Job::Shelve
+        | Job::Fetch
+        | Job::Finish
+        | Job::Discard => Gate::None,
     }
 }
 
@@ -35,7 +41,15 @@ fn stage_of(job: Job) -> &'static str {
         Job::InspectPrep => "prep",
         Job::InspectBake => "bake",
         Job::InspectFinish => "finish",
-        Job::Prep | Job::Load | Job::Bake | Job::Unload | Job::Shelve | Job::Fetch | Job::Finish | Job::Discard => "",
+        Job::Prep
+        | Job::Pick
+        | Job::Load
+        | Job::Bake
+        | Job::Unload
+        | Job::Shelve
+        | Job::Fetch
+        | Job::Finish
+        | Job::Discard => "",
     }
 }
 
@@ -84,6 +98,7 @@ fn start_inspection(kitchen: &mut Kitchen, pizza: &Pizza) {
     if let Some((camera, ms)) = free {
         let params = Params {
             ms,
+            recipe: kitchen.rules().records_photos().then(|| pizza.recipe.to_string()),
             station: station_of(kitchen, pizza),
             stage: Some(stage_of(gate.job).to_owned()),
             ..Params::default()
@@ -108,17 +123,25 @@ fn station_of(kitchen: &Kitchen, pizza: &Pizza) -> Option<Place> {
 }
 
 /// Records the verdict of an inspection. `verdict` is None if the inspection ended without one.
-pub(crate) fn record_verdict(kitchen: &mut Kitchen, id: PizzaId, job: Job, verdict: Option<Verdict>) {
+pub(crate) fn record_verdict(
+    kitchen: &mut Kitchen,
+    id: PizzaId,
+    job: Job,
+    verdict: Option<Verdict>,
+    photo: Option<Photo>,
+) {
     let at = kitchen.now();
     let is_late = kitchen.pizzas.get(&id).is_some_and(|p| p.gate.as_ref().is_none_or(|g| g.job != job));
     if is_late && verdict == Some(Verdict::Fail) && kitchen.rules().accepts_late_rejections() {
         return reject(kitchen, id, job);
     }
     let Some(looks) = kitchen.pizzas.count_inspection(id, job) else { return };
-    kitchen.pizzas.add_judgement(id, Judgement { job, verdict, at });
+    let is_referred = photo.as_ref().is_some_and(|photo| photo.review);
+    kitchen.pizzas.add_judgement(id, Judgement { job, verdict, at, photo });
     match verdict {
         Some(Verdict::Pass) => close_gate(kitchen, id),
         Some(Verdict::Fail) => reject(kitchen, id, job),
+        Some(Verdict::Unsure) if is_referred => ask_for_verdict(kitchen, id, job),
         Some(Verdict::Unsure) | None if looks >= INSPECTIONS_MAX => handle_missing_verdict(kitchen, id),
         Some(Verdict::Unsure) | None => {}
     }
@@ -131,7 +154,7 @@ pub(crate) fn accept_late_rejection(kitchen: &mut Kitchen, task: &TaskReport) {
     let TaskId { pizza, job } = task.attempt.task;
     let is_rejection = job.action() == Action::Inspect && task.state == TaskState::Finished && task.code == "FAIL";
     if is_rejection && kitchen.rules().accepts_late_rejections() {
-        record_verdict(kitchen, pizza, job, Some(Verdict::Fail));
+        record_verdict(kitchen, pizza, job, Some(Verdict::Fail), task.photo.clone());
     }
 }
 
@@ -165,11 +188,18 @@ pub(super) fn handle_missing_verdict(kitchen: &mut Kitchen, id: PizzaId) {
         outcome::request_cancel(kitchen, look);
     }
     if !required {
-        kitchen.pizzas.add_judgement(id, Judgement { job: gate.job, verdict: None, at: kitchen.now() });
+        kitchen.pizzas.add_judgement(id, Judgement { job: gate.job, verdict: None, at: kitchen.now(), photo: None });
         kitchen.event(Event::Unverified { pizza: id, step: stage_of(gate.job).to_owned() });
         close_gate(kitchen, id);
-    } else if gate.incident.is_none() {
-        let incident = people::raise_incident(kitchen, Question::JudgePizza { pizza: id, job: gate.job }, None);
+    } else {
+        ask_for_verdict(kitchen, id, gate.job);
+    }
+}
+
+/// Asks a person to judge a pizza, unless that question is already open.
+fn ask_for_verdict(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
+    if kitchen.pizzas.get(&id).and_then(|pizza| pizza.gate.as_ref()).is_some_and(|gate| gate.incident.is_none()) {
+        let incident = people::raise_incident(kitchen, Question::JudgePizza { pizza: id, job }, None);
         kitchen.pizzas.await_manual_verdict(id, incident);
     }
 }

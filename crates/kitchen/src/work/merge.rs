@@ -31,10 +31,11 @@ fn merge_task(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
     let (state, started) = (attempt.state, attempt.started_at.is_some());
     let fenced = !kitchen.pizzas.contains(&task.attempt.task.pizza) && task.attempt.task.job != Job::Discard;
     let code = task.code.clone();
-    if task.temp_dc.is_some()
+    if (task.temp_dc.is_some() || task.photo.is_some())
         && let Some(attempt) = kitchen.attempts.get_mut(&task.attempt)
     {
         attempt.temp_dc = task.temp_dc;
+        attempt.photo.clone_from(&task.photo);
     }
     match task.state {
         TaskState::Waiting if state == AttemptState::Planned => {
@@ -105,7 +106,9 @@ fn forget_acknowledged(kitchen: &mut Kitchen, id: &DeviceId, tasks: &[TaskReport
     let over = |op: &Op| match op {
         Op::Acknowledge(attempt) => !listed(attempt),
         Op::Cancel(attempt) => !kitchen.attempts.contains(attempt) && !listed(attempt),
-        Op::Start(_) | Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) => false,
+        Op::Start(_) | Op::SelfTest | Op::Hold | Op::Resume | Op::HeatOff(_) | Op::ClearLane(_) | Op::SetProgram(_) => {
+            false
+        }
     };
     let done: Vec<InstructionId> =
         kitchen.outbox.iter().filter(|(_, i)| i.device == *id && over(&i.op)).map(|(n, _)| *n).collect();
@@ -161,6 +164,14 @@ fn merge_result(
         (Op::Hold | Op::Resume | Op::ClearLane(_), _) | (Op::HeatOff(_), CommandResult::Done) => {
             kitchen.outbox.remove(&instruction);
         }
+        (Op::SetProgram(name), CommandResult::Done) => {
+            kitchen.outbox.remove(&instruction);
+            devices::record_program(kitchen, id, name.as_str());
+        }
+        (Op::SetProgram(_), _) => {
+            kitchen.outbox.remove(&instruction);
+            devices::record_refusal(kitchen, id, "PROGRAM_REFUSED");
+        }
         (Op::HeatOff(lane), _) => {
             kitchen.outbox.remove(&instruction);
             disputes::heat_off_rejected(kitchen, &Place { device: id.clone(), lane: *lane });
@@ -199,6 +210,9 @@ fn start_refused(kitchen: &mut Kitchen, id: &DeviceId, attempt: AttemptId, resul
         }
     };
     outcome::end_attempt(kitchen, attempt, &Outcome::NotStarted(code.to_owned()));
+    if result == CommandResult::RejectedMode {
+        kitchen.devices.forget_program(id);
+    }
     let is_device_fault = matches!(
         result,
         CommandResult::RejectedUnsupported | CommandResult::RejectedInvalid | CommandResult::RejectedOccupied

@@ -15,6 +15,7 @@ pub mod observations;
 mod opening;
 pub mod outbox;
 mod outcome;
+mod picks;
 mod shelves;
 mod steps;
 
@@ -29,7 +30,8 @@ pub(crate) use merge::{merge_results, merge_tasks};
 pub(crate) use observations::record_observation;
 pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms};
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
-pub(crate) use shelves::{ask_about_shelf_of, free_shelf_slots, is_on_shelf, shelved};
+pub(crate) use picks::begin_pick;
+pub(crate) use shelves::{ask_about_shelf_of, free_shelf_slots, is_on_shelf, list_shelf_slots, shelved};
 pub(crate) use steps::abandon_bake;
 
 use crate::report::{AttemptId, Job, TaskId};
@@ -60,8 +62,7 @@ impl Attempts {
     /// Returns the attempts for a pizza.
     pub(crate) fn of(&self, pizza: PizzaId) -> impl Iterator<Item = &Attempt> {
         let first = AttemptId { task: TaskId { pizza, job: Job::Prep }, number: 0 };
-        let last = AttemptId { task: TaskId { pizza, job: Job::Discard }, number: u32::MAX };
-        self.rows.range(first..=last).map(|(_, attempt)| attempt)
+        self.rows.range(first..).map(|(_, attempt)| attempt).take_while(move |attempt| attempt.id.task.pizza == pizza)
     }
 
     /// Returns the IDs of the attempts for a pizza.

@@ -38,7 +38,7 @@ pub(crate) fn record_observation(
     let (id, verdict) = (pizza.id, observation.verdict);
     let is_awaited = pizza.gate.as_ref().is_some_and(|gate| gate.job == job && gate.incident.is_none());
     let can_wait = pizza.gate.is_none() && gates::waits_for_verdict(pizza.state) && job == find_last_inspection(pizza);
-    kitchen.pizzas.add_judgement(id, Judgement { job, verdict: Some(verdict), at: kitchen.now() });
+    kitchen.pizzas.add_judgement(id, Judgement { job, verdict: Some(verdict), at: kitchen.now(), photo: None });
     match verdict {
         // The result of the inspection overrides the observation. Without a result, the rejection stands.
         Verdict::Fail if is_awaited => {}

@@ -70,6 +70,7 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
         times: None,
         was_held: false,
         held: None,
+        photo: None,
     };
     kitchen.devices.occupy_lanes(&attempt);
     kitchen.attempts.insert(attempt);

@@ -44,6 +44,8 @@ pub enum Op {
     HeatOff(Lane),
     /// Tell the device that a person has emptied this lane. Since rules version 6.
     ClearLane(Lane),
+    /// For ovens with a changeover: change to this program. Since rules version 8.
+    SetProgram(crate::ids::ProgramId),
 }
 
 /// A task to start.
@@ -76,7 +78,7 @@ pub enum After {
 pub struct Params {
     /// Planned duration.
     pub ms: Millis,
-    /// For a prep or finish task, the recipe.
+    /// For a prep, finish or inspect task, the recipe.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recipe: Option<String>,
     /// For a bake, the oven program.
@@ -88,7 +90,7 @@ pub struct Params {
     /// Travel time of the belt, for a bake on a conveyor. Since rules version 5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub travel_ms: Option<Millis>,
-    /// For a load, unload or discard task, the oven and its slot. For an unload task, this can also be a shelf slot.
+    /// For a load, unload or discard task, the oven and its slot. For an unload task, this can also be a shelf slot or a station's lane.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oven: Option<Place>,
     /// For a shelve task, the shelf and its slot.

@@ -1,6 +1,6 @@
 //! Updates lanes, devices and pizzas when an attempt starts or ends.
 
-use super::{disputes, opening, shelves, steps};
+use super::{disputes, opening, picks, shelves, steps};
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
 use crate::incident::Question;
@@ -27,6 +27,7 @@ pub(super) fn attempt_started(kitchen: &mut Kitchen, id: AttemptId) {
     }
     if first {
         let device = attempt.device.clone();
+        devices::restart_interval(kitchen, id, &device);
         kitchen.event(Event::AttemptStarted { attempt: id, device });
     }
     if id.task.job == Job::Bake {
@@ -43,7 +44,7 @@ fn bake_started(kitchen: &mut Kitchen, id: AttemptId, first: bool) {
     let (slot, bake_ms) = (attempt.lane().clone(), attempt.typ_ms);
     let began_at = attempt.times.and_then(|times| times.began_at).unwrap_or(now);
     if first {
-        devices::restart_spacing(kitchen, &slot.device);
+        devices::restart_spacing(kitchen, &slot);
     }
     let Some(&Pizza { state, unmeasured, .. }) = kitchen.pizzas.get(&pizza_id) else { return };
     kitchen.pizzas.touch(pizza_id);
@@ -76,6 +77,10 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
         Outcome::Succeeded(_) | Outcome::NotStarted(_) | Outcome::Vanished(_) => None,
     };
     devices::update_belt(kitchen, &attempt, outcome);
+    if attempt.started_at.is_none() {
+        devices::restart_interval(kitchen, id, &attempt.device);
+    }
+    picks::release_station(kitchen, &attempt, outcome);
     mark_lanes_empty(kitchen, &attempt, outcome);
     if kitchen.pizzas.contains(&id.task.pizza) {
         steps::continue_pizza(kitchen, &attempt, outcome);

@@ -19,12 +19,15 @@ pub(crate) fn is_on_shelf(kitchen: &Kitchen, place: &Place) -> bool {
 
 /// Returns the shelf slots that are free.
 pub(crate) fn free_shelf_slots(kitchen: &Kitchen) -> Vec<Place> {
-    let slots = kitchen
+    list_shelf_slots(kitchen).filter(|slot| shelf_slot_is_free(kitchen, slot)).collect()
+}
+
+pub(crate) fn list_shelf_slots(kitchen: &Kitchen) -> impl Iterator<Item = Place> {
+    kitchen
         .settings()
         .shelves
         .iter()
-        .flat_map(|(shelf, slots)| (0..*slots).map(|lane| Place { device: shelf.clone(), lane }));
-    slots.filter(|slot| shelf_slot_is_free(kitchen, slot)).collect()
+        .flat_map(|(shelf, slots)| (0..*slots).map(|lane| Place { device: shelf.clone(), lane }))
 }
 
 fn shelf_slot_is_free(kitchen: &Kitchen, slot: &Place) -> bool {

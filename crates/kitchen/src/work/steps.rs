@@ -1,6 +1,6 @@
 //! Decides what happens to a pizza after each step: where it is now, and whether it continues or is remade.
 
-use super::{burning, gates, outcome, shelves};
+use super::{burning, gates, outcome, picks, shelves};
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
 use crate::pizza::{Custody, DiscardReason, Input, PizzaState, Place};
@@ -10,7 +10,7 @@ use crate::vocabulary::Verdict;
 use crate::{Kitchen, Life, devices, orders};
 
 /// Maximum number of attempts at one step. After that, the pizza is remade.
-const TRIES_MAX: u32 = 5;
+pub(super) const TRIES_MAX: u32 = 5;
 
 /// Dispatches the outcome of an attempt to the handler for its job.
 pub(super) fn continue_pizza(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
@@ -23,6 +23,7 @@ pub(super) fn continue_pizza(kitchen: &mut Kitchen, attempt: &Attempt, outcome: 
         Job::InspectPrep | Job::InspectBake | Job::InspectFinish => after_inspection(kitchen, attempt, outcome),
         Job::Shelve => shelves::after_shelve(kitchen, attempt, outcome),
         Job::Fetch => shelves::after_fetch(kitchen, attempt, outcome),
+        Job::Pick => picks::after_pick(kitchen, attempt, outcome),
         Job::Discard => {}
     }
 }
@@ -270,7 +271,7 @@ fn after_inspection(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome)
         }
         Outcome::Failed(_) | Outcome::NotStarted(_) | Outcome::Vanished(_) => None,
     };
-    gates::record_verdict(kitchen, attempt.id.task.pizza, attempt.id.task.job, verdict);
+    gates::record_verdict(kitchen, attempt.id.task.pizza, attempt.id.task.job, verdict, attempt.photo.clone());
 }
 
 /// Cancels the bake for a pizza that the robot is still holding. Once the bake attempt has ended, the load is abandoned as well.

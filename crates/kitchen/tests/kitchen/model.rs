@@ -74,6 +74,7 @@ pub struct ModelDevice {
     pub hoppers: brigade_kitchen::dish::Amounts,
     /// Temperature that an oven reports at the end of a bake, in tenths of a degree Celsius.
     pub temp_dc: Option<i32>,
+    pub photo: Option<brigade_kitchen::Photo>,
     /// Temperature that an oven reports for its chamber, in degrees Celsius.
     pub chamber_c: Option<i32>,
     /// Start and end times that an oven reports for finished bakes.
@@ -105,6 +106,7 @@ impl ModelDevice {
             actions: actions_of(kind).iter().map(action).collect(),
             stages: Vec::new(),
             conveyor: None,
+            layout: Default::default(),
             heartbeat_ms: 1_000,
             orphan_ms: 10_000,
         };
@@ -120,6 +122,7 @@ impl ModelDevice {
             held: false,
             hoppers: BTreeMap::new(),
             temp_dc: None,
+            photo: None,
             chamber_c: None,
             ages: None,
             measures_times: false,
@@ -190,7 +193,7 @@ impl ModelDevice {
                 self.answer(instruction.id, result);
             }
             Op::Acknowledge(_) => {}
-            Op::SelfTest => {
+            Op::SelfTest | Op::SetProgram(_) => {
                 let idle = self.tasks.values().all(|t| t.state.is_over());
                 let result = if idle { CommandResult::Done } else { CommandResult::RejectedBusy };
                 self.answer(instruction.id, result);
@@ -403,6 +406,9 @@ impl ModelDevice {
         let good = match (task.task.action, other) {
             (Action::Load, Some(slot)) if !world.lanes.contains_key(&slot) => world.carry(pizza, &own, slot),
             (Action::Load, _) => false,
+            (Action::Shelve, _) => {
+                self.tasks[&id].task.params.shelf.clone().is_some_and(|slot| world.carry(pizza, &own, slot))
+            }
             (Action::Unload, Some(slot)) => {
                 self.names.insert(own.lane, pizza);
                 world.carry(pizza, &slot, own)
@@ -456,6 +462,7 @@ impl ModelDevice {
             detail: String::new(),
             temp_dc: self.temp_dc.filter(|_| t.task.action == Action::Bake && t.state.is_over()),
             ages: self.ages_of(t),
+            photo: self.photo.clone().filter(|_| t.state.is_over()),
         };
         let mut report = Report {
             boot: self.boot,

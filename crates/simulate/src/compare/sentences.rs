@@ -113,6 +113,9 @@ impl Comparison {
 
 /// Describes a line, for example "2 prep robots, 4 ovens and 1 finishing robot".
 pub fn describe_line(line: LinePlan) -> String {
+    if let Some(floor) = line.floor {
+        return crate::words::count(floor.devices.len(), "device");
+    }
     join(Stage::ALL.map(|stage| count(stage.count(line), "", stage)).to_vec())
 }
 

@@ -63,12 +63,15 @@ fn have_same_oven_type(a: LinePlan, b: LinePlan) -> bool {
 /// Returns the stages at which `line` has more devices than `owned`. Returns an empty list if the two lines differ in any other way.
 pub fn list_grown_stages(owned: LinePlan, line: LinePlan) -> Vec<Stage> {
     let keeps_all = Stage::ALL.iter().all(|stage| stage.count(line) >= stage.count(owned));
-    let only_grows = keeps_all && have_same_oven_type(owned, line) && owned.cameras == line.cameras;
+    let only_grows = keeps_all
+        && owned.floor.or(line.floor).is_none()
+        && have_same_oven_type(owned, line)
+        && owned.cameras == line.cameras;
     Stage::ALL.into_iter().filter(|stage| only_grows && stage.count(line) > stage.count(owned)).collect()
 }
 
 /// Adds the minimum number of devices that `line` needs to reach a theoretical throughput of `pizzas_per_hour`. Returns None if a stage
-/// would need too many devices.
+/// would need too many devices, or if the line comes from a file.
 pub fn grow_to_rate(mut line: LinePlan, menu: &[Recipe], pizzas_per_hour: f64) -> Option<LinePlan> {
     loop {
         let rate = line.steady_rate(menu)?;
@@ -80,7 +83,7 @@ pub fn grow_to_rate(mut line: LinePlan, menu: &[Recipe], pizzas_per_hour: f64) -
             Bottleneck::Bake | Bottleneck::LongestJob => Stage::Oven,
             Bottleneck::Finish => Stage::Finish,
         };
-        line = (stage.count(line) < DEVICES_MAX).then(|| stage.grow(line))?;
+        line = (stage.count(line) < DEVICES_MAX && line.floor.is_none()).then(|| stage.grow(line))?;
     }
 }
 

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use brigade_kitchen::DeviceKind;
+
 use super::super::plan::Plan;
 use super::super::result::{Outcome, Span};
+use super::super::world::create_machines;
 use super::{COLOURS, FAILED, LEFT, ROW, Scale, TOP, clock, cross, escaped, line, text};
 
 /// A lane of a device.
@@ -18,17 +21,27 @@ pub struct Row {
 /// Returns all lanes, including unused ones, because the chart should also show idle devices.
 pub fn rows(plan: &Plan) -> Vec<Row> {
     let mut rows = Vec::new();
-    let headings = ["Prep robots", "Ovens", "Finishing robots", "Cameras"];
-    for ((prefix, _, count, lanes), heading) in plan.line.devices().into_iter().zip(headings) {
-        for number in 1..=count {
-            for lane in 0..lanes as u8 {
-                let device = format!("{prefix}{number}");
-                let name = if lanes == 1 { device.clone() } else { format!("{device}.{lane}") };
-                rows.push(Row { device, lane, name, heading: (number == 1 && lane == 0).then_some(heading) });
-            }
+    let mut previous = None;
+    for machine in create_machines(plan) {
+        let (device, kind, lanes) = (machine.id.to_string(), machine.facts.kind, machine.facts.lanes);
+        for lane in lanes.iter().copied() {
+            let name = if lanes.len() == 1 { device.clone() } else { format!("{device}.{lane}") };
+            let heading = (previous.replace(kind) != Some(kind)).then(|| name_kind(kind));
+            rows.push(Row { device: device.clone(), lane, name, heading });
         }
     }
     rows
+}
+
+fn name_kind(kind: DeviceKind) -> &'static str {
+    match kind {
+        DeviceKind::BeforeOven => "Prep robots",
+        DeviceKind::Both => "Arms",
+        DeviceKind::Oven => "Ovens",
+        DeviceKind::AfterOven => "Finishing robots",
+        DeviceKind::Camera => "Cameras",
+        DeviceKind::Human => "People",
+    }
 }
 
 /// Draws the rows and all tasks.

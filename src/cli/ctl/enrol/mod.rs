@@ -85,6 +85,9 @@ pub enum Kind {
     /// Takes pizzas out of ovens and finishes them
     #[value(name = "robot.after_oven")]
     AfterOven,
+    /// One arm that loads and unloads ovens
+    #[value(name = "robot.both")]
+    Both,
     /// Bakes pizzas
     Oven,
     /// Inspects pizzas
@@ -98,6 +101,7 @@ impl Kind {
         match self {
             Self::BeforeOven => "robot.before_oven",
             Self::AfterOven => "robot.after_oven",
+            Self::Both => "robot.both",
             Self::Oven => "oven",
             Self::Camera => "camera",
             Self::Human => "human",

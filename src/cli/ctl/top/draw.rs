@@ -45,7 +45,10 @@ pub fn draw(frame: &mut Frame, screen: &Screen) {
 fn kitchen(frame: &mut Frame, area: Rect, screen: &Screen) {
     let capacity = screen.seen.kitchen.capacity;
     let columns = [
-        (head::stage("before the ovens", capacity.prep), line::robots(screen, "robot.before_oven")),
+        (
+            head::stage("before the ovens", capacity.prep),
+            [line::robots(screen, "robot.before_oven"), line::robots(screen, "robot.both")].concat(),
+        ),
         (head::stage("ovens", capacity.bake), line::ovens(screen)),
         (head::stage("after the ovens", capacity.finish), line::robots(screen, "robot.after_oven")),
     ];

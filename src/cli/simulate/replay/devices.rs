@@ -18,6 +18,7 @@ struct Device {
     standing: String,
     lanes: Vec<IgnoredAny>,
     conveyor: Option<Conveyor>,
+    layout: Option<IgnoredAny>,
 }
 
 impl Devices {
@@ -28,7 +29,8 @@ impl Devices {
             self.items.iter().filter(move |d| d.kind == kind && !["PENDING", "RETIRED"].contains(&d.standing.as_str()))
         };
         let count = |kind| u32::try_from(list(kind).count()).ok().filter(|count| *count > 0);
-        let oven = list("oven").next()?;
+        let is_plain = count("robot.both").is_none() && self.items.iter().all(|device| device.layout.is_none());
+        let oven = list("oven").next().filter(|_| is_plain)?;
         let are_alike =
             list("oven").all(|other| (other.lanes.len(), other.conveyor) == (oven.lanes.len(), oven.conveyor));
         Some(LinePlan {
@@ -38,6 +40,7 @@ impl Devices {
             conveyor: oven.conveyor,
             after: count("robot.after_oven")?,
             cameras: 0,
+            floor: None,
         })
     }
 }

@@ -35,6 +35,10 @@ impl World {
         match (fact.event.as_str(), slot) {
             ("started", _) if fact.op.as_deref() == Some("prep") => self.add_pizza(line, pizza, gripper),
             ("placed", Some(slot)) => self.move_pizza(line, pizza, &gripper, slot),
+            // The record of a preparation does not name the station's lane.
+            ("picked", Some((station, _))) if fact.task.as_ref().is_some_and(|task| task.ends_with("-pick")) => {
+                self.move_pizza(line, pizza, &(station, None), gripper)
+            }
             ("picked", Some(slot)) => self.move_pizza(line, pizza, &slot, gripper),
             ("shelved", Some(slot)) => self.move_pizza(line, pizza, &gripper, slot),
             ("packed" | "discarded" | "cleared" | "dropped", _) => {

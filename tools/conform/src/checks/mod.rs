@@ -11,6 +11,7 @@ mod connecting;
 mod forgery;
 mod forms;
 mod holding;
+mod layout;
 mod lease;
 mod once;
 mod places;
@@ -109,6 +110,10 @@ checks! {
     "O1" places::oven_reports_pizza_being_baked;
     "O3" places::occupied_slot_does_not_count_as_loaded;
     "O4" places::bake_for_another_belt_is_rejected;
+    "O5" layout::unlisted_program_is_rejected;
+    "O6" layout::programs_are_not_mixed;
+    "O7" layout::program_changes_only_on_request;
+    "G3" layout::transfer_out_of_reach_is_rejected;
     "G1" places::gripper_reports_its_pizza;
     "M9" forms::recent_results_are_reported;
     "M12" forms::heartbeats_contain_current_rev;

@@ -226,6 +226,7 @@ impl FlawedDevice {
                 Output::Start(task) => self.machine.start(self.now, &task),
                 Output::Stop(attempt) => self.machine.stop(self.now, &attempt),
                 Output::Hold(is_held) => self.machine.hold(self.now, is_held),
+                Output::SetProgram(program) => self.machine.set_program(self.now, &program),
                 Output::HeatOff(lane) => self.machine.heat_off(self.now, lane),
                 Output::Overdue(lane) => self.machine.on_overdue(self.now, lane),
                 Output::NextBroker if self.flaw == Flaw::NeverSwitchesBroker => {}

@@ -29,6 +29,9 @@ const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
     ("human", DeviceKind::Human, &["O1", "O2", "O3", "O4", "R5.6", "R9.4", "R9.5", "R9.7", "R9.8", "R9.9"]),
 ];
 
+/// Rules that apply only to devices with programs or a reach.
+const LAYOUT_RULES: [&str; 4] = ["G3", "O5", "O6", "O7"];
+
 /// Starts a single simulated device.
 fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     let mut line = Line::built_in(kitchen.parse().unwrap(), vec![broker.to_owned()]);
@@ -37,7 +40,7 @@ fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     let zone = Some("line-a".parse().unwrap());
     let id: DeviceId = "device1".parse().unwrap();
     let (lanes, stages, faults) = (vec![0], vec![], Faults::default());
-    line.devices = vec![DeviceLine { id, kind, lanes, stages, conveyor: None, zone, key: None, faults }];
+    line.devices = vec![DeviceLine { id, kind, lanes, stages, zone, faults, ..line.devices.remove(0) }];
     line::start(line, CancellationToken::new()).unwrap()
 }
 
@@ -95,7 +98,7 @@ async fn judge_simulated_devices() {
     });
     for (name, report, other_kinds) in futures::future::join_all(judged).await {
         eprintln!("{name}: {}", report.summary());
-        assert_conforms(&name, &report, other_kinds);
+        assert_conforms(&name, &report, &[other_kinds, &LAYOUT_RULES].concat());
     }
 }
 
@@ -110,7 +113,11 @@ async fn judge_robot() {
     let reports = futures::future::join_all(judged).await;
     for (broker, report) in brokers.iter().zip(&reports) {
         // The robot does not verify signatures or cluster IDs.
-        assert_conforms(broker.name(), report, &[KINDS[0].2, &["R2.12", "R12.1", "R12.2", "R12.3", "R12.4"]].concat());
+        assert_conforms(
+            broker.name(),
+            report,
+            &[KINDS[0].2, &LAYOUT_RULES, &["R2.12", "R12.1", "R12.2", "R12.3", "R12.4"]].concat(),
+        );
     }
 }
 

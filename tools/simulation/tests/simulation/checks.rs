@@ -130,6 +130,10 @@ impl Checks {
         }
     }
 
+    pub fn is_moving(&self, id: &DeviceId) -> bool {
+        self.running.values().any(|(at, _)| at == id.as_str())
+    }
+
     /// Records that two devices now share this ID. Until a person resolves the conflict, the kitchen can't tell them apart. It may wrongly
     /// conclude that an attempt has ended, or run two attempts at the same time. Some checks therefore skip both devices.
     pub fn add_twin(&mut self, id: &DeviceId) {

@@ -246,12 +246,14 @@ impl Simulation {
                     machine.start(now, &task);
                 }
                 self.check_timer(&task);
+                self.check_layout(device, &task);
                 self.ambush_start(device, &task);
                 self.wake_device(device, 1);
             }
             Output::Stop(attempt) => machine.stop(now, &attempt),
             Output::Hold(is_held) => machine.hold(now, is_held),
             Output::Overdue(lane) => machine.on_overdue(now, lane),
+            Output::SetProgram(program) => self.note_changeover(device, &program),
             Output::HeatOff(lane) => machine.heat_off(now, lane),
             Output::LaneCleared(lane) => machine.on_lane_cleared(now, lane),
             Output::Selftest => machine.selftest(now),

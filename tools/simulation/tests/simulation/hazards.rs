@@ -2,7 +2,7 @@
 
 use brigade_kitchen::DeviceId;
 
-use crate::run::{LINE, Simulation};
+use crate::run::Simulation;
 use crate::storm::Fault;
 
 impl Simulation {
@@ -26,7 +26,7 @@ impl Simulation {
     /// The simulation duplicates only camera IDs, because cameras hold no pizzas. Two simulated robots with the same ID would share one
     /// gripper, which is physically impossible.
     pub fn plug_in_twin(&mut self) {
-        let twin = LINE.len();
+        let twin = self.count_installed();
         if self.unplugged.is_some() || self.devices[twin].running.is_some() {
             return;
         }
@@ -41,7 +41,7 @@ impl Simulation {
     /// A delayed report from a boot that the kitchen never saw raises the same question. The cook then finds only one device, and restarts
     /// it as the question asks.
     pub fn unplug_twin(&mut self, id: &DeviceId) {
-        let twin = LINE.len();
+        let twin = self.count_installed();
         if self.devices[twin].running.is_none() || self.devices[twin].id != *id || self.unplugged.is_some() {
             if let Some(only) = self.devices.iter().position(|d| d.id == *id && d.running.is_some()) {
                 self.lose_power(only);

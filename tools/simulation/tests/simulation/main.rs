@@ -19,6 +19,7 @@ mod fleet;
 mod golden;
 mod hazards;
 mod honesty;
+mod layouts;
 mod many;
 mod menu;
 mod node;
@@ -123,7 +124,7 @@ const MUST_BE_SEEN: [&str; 76] = [
 #[test]
 fn every_order_ends_and_nothing_runs_twice_despite_faults() {
     let plan = Plan::from_environment();
-    let seen = run_many(&plan);
+    let seen = run_many(&plan, &run::run);
     if plan.is_usual() {
         let missing: Vec<&&str> = MUST_BE_SEEN.iter().filter(|what| !seen.0.contains_key(**what)).collect();
         assert!(

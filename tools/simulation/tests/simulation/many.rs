@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use crate::run::{Outcome, run};
+use crate::run::Outcome;
 use crate::seen::Seen;
 
 /// Default number of seeds.
@@ -46,7 +46,7 @@ impl Plan {
 }
 
 /// Runs the seeds, and returns the events that occurred. If any seeds fail, runs the first of them again to print its trace, then panics.
-pub fn run_many(plan: &Plan) -> Seen {
+pub fn run_many(plan: &Plan, run: &(dyn Fn(u64, bool) -> Outcome + Sync)) -> Seen {
     let (began, next) = (Instant::now(), AtomicU64::new(plan.from));
     let (all, failed) = (Mutex::new((Seen::default(), 0)), Mutex::new(Vec::new()));
     let bar = bar(plan.count);
@@ -89,11 +89,11 @@ pub fn run_many(plan: &Plan) -> Seen {
     if std::env::var_os("SEEN").is_some() {
         seen.0.iter().for_each(|(what, times)| println!("{times:>9}  {what}"));
     }
-    report_failures(failed.into_inner().expect("no run panicked"));
+    report_failures(failed.into_inner().expect("no run panicked"), run);
     seen
 }
 
-fn report_failures(mut failed: Vec<Outcome>) {
+fn report_failures(mut failed: Vec<Outcome>, run: &dyn Fn(u64, bool) -> Outcome) {
     failed.sort_by_key(|outcome| outcome.seed);
     for outcome in &failed {
         println!("seed {} failed: {}", outcome.seed, outcome.failure.as_deref().unwrap_or_default());
@@ -101,7 +101,7 @@ fn report_failures(mut failed: Vec<Outcome>) {
     let Some(first) = failed.first() else { return };
     let again = run(first.seed, true);
     panic!(
-        "{}\n\n{} of the seeds failed; seed {}: {}\nreplay: SEED={} make long-simulate",
+        "{}\n\n{} of the seeds failed; seed {}: {}\nreplay: SEED={} make long-simulate, or long-layouts",
         again.trace.tail(TAIL),
         failed.len(),
         first.seed,

@@ -4,7 +4,7 @@
 use brigade_kitchen::dish::{Amounts, RecipeOption};
 use brigade_kitchen::item::{Choice, Part, Quantity};
 use brigade_kitchen::menu::{Article, Mark};
-use brigade_kitchen::recipe::built_in_menu;
+
 use brigade_kitchen::{Command, DeviceKind, Item, MenuChange, NewOrder, Recipe, Rules};
 
 use crate::raft::Purpose;
@@ -40,7 +40,7 @@ impl Simulation {
             uses: [(id("truffle"), self.chance.between(5, 15))].into(),
             allergens: [id(["milk", "nuts"][self.chance.below(2)])].into(),
             options: [(id("olives"), olives)].into(),
-            ..built_in_menu()[0].sped_up(self.speed)
+            ..self.list_menu()[0].sped_up(self.speed)
         }
     }
 

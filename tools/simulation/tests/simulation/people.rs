@@ -4,7 +4,7 @@
 use brigade_device_sim::sim::Place;
 use brigade_history::DeviceFact;
 use brigade_kitchen::ceiling::BAKE_MS_MAX;
-use brigade_kitchen::recipe::{Recipe, built_in_menu};
+use brigade_kitchen::recipe::Recipe;
 use brigade_kitchen::{
     Command, Content, Decision, Directive, Incident, Millis, NewOrder, OrderId, PizzaId, Question, RecipeId, Refusal,
     Reply, Rules, pizza,
@@ -25,7 +25,7 @@ impl Simulation {
     /// Places a new order, or cancels an existing one.
     pub fn client(&mut self) {
         // With this pause between orders, the line runs at two thirds of its capacity.
-        let pause_ms = self.chance.between(40_000, 280_000) / self.speed;
+        let pause_ms = self.chance.between(40_000, 280_000) * if self.layout.is_some() { 2 } else { 1 } / self.speed;
         if !self.is_healed {
             self.agenda.at(self.now + pause_ms, Event::Client);
         }
@@ -98,7 +98,9 @@ impl Simulation {
                 }
             }
             Some(Reply::Refused(Refusal::OrderEnded { .. })) => self.orders[order].acknowledged = true,
-            Some(Reply::Refused(Refusal::Invalid { what })) if what.contains("ceiling") => {
+            Some(Reply::Refused(Refusal::Invalid { what }))
+                if what.contains("ceiling") || self.layout.is_some() && what.contains("recipe") =>
+            {
                 self.agenda.at(self.now + 20_000, Event::Retry { order })
             }
             // The kitchen can't meet the requested ready time, so the guest resubmits the order without one. An earlier request with the
@@ -293,10 +295,12 @@ impl Simulation {
     /// Slightly changes the preparation and baking times of a random recipe.
     fn changed_recipe(&mut self) -> Command {
         self.seen.count("recipes changed");
-        let menu = built_in_menu();
+        let menu = self.list_menu();
         let dish = menu[self.chance.below(menu.len())].sped_up(self.speed);
         let pct = self.chance.between(80, 125);
-        let recipe = Recipe { prep_ms: dish.prep_ms * pct / 100, bake_ms: dish.bake_ms * pct / 100, ..dish };
+        // A belt that is the only oven fixes the baking time.
+        let bake_pct = if self.find_only_belt().is_some() { 100 } else { pct };
+        let recipe = Recipe { prep_ms: dish.prep_ms * pct / 100, bake_ms: dish.bake_ms * bake_pct / 100, ..dish };
         Command::PutRecipe { recipe }
     }
 
@@ -305,7 +309,10 @@ impl Simulation {
         let Some(node) = self.in_charge() else { return };
         self.restock(node);
         self.limit_bakes(node, BAKE_MS_MAX);
-        let idle = |d: &brigade_kitchen::Device| d.lanes.values().all(|l| l.content != Some(Content::Unknown));
+        // A ready-made line may have no spare for a device, so even one that holds an unknown object can't be left for later.
+        let idle = |d: &brigade_kitchen::Device| {
+            self.layout.is_some() || d.lanes.values().all(|l| l.content != Some(Content::Unknown))
+        };
         let kitchen = &self.nodes[node].kitchen;
         let stuck = |d: &&brigade_kitchen::Device| d.held || d.standing != brigade_kitchen::Standing::Adopted;
         let devices: Vec<_> = kitchen.devices().filter(stuck).filter(|d| idle(d)).map(|d| d.id.clone()).collect();

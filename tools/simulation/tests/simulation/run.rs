@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use brigade_device_sim::line::Line;
 use brigade_device_sim::sim::{Place, Record, World};
-use brigade_kitchen::recipe::{NMinusOne, Settings, built_in_menu};
+use brigade_kitchen::recipe::{NMinusOne, Settings};
 use brigade_kitchen::{Command, DeviceKind, Entry, Millis, RecipeId, Rules};
 
 use crate::agenda::{Agenda, Event};
@@ -44,6 +45,8 @@ pub struct Simulation {
     pub raft: Raft,
     pub nodes: Vec<Node>,
     pub devices: Vec<crate::device::SimDevice>,
+    /// Set if the line comes from a line file instead of `LINE`.
+    pub layout: Option<crate::layouts::Layout>,
     pub world: Arc<World>,
     /// Grippers and oven slots that were occupied when the sensors were last checked.
     pub occupied: Vec<Place>,
@@ -84,7 +87,10 @@ pub struct Outcome {
 
 /// Runs the simulation with the given seed. Records the trace if `is_shown` is true.
 pub fn run(seed: u64, is_shown: bool) -> Outcome {
-    let mut sim = Simulation::new(seed, is_shown, None);
+    finish(seed, Simulation::new(seed, is_shown, None))
+}
+
+pub fn finish(seed: u64, mut sim: Simulation) -> Outcome {
     sim.run_to_end();
     Outcome { seed, failure: sim.failure, seen: sim.seen, trace: sim.trace, virtual_ms: sim.now }
 }
@@ -120,12 +126,21 @@ impl Simulation {
     /// Creates a kitchen whose properties are derived from the seed. If `calm` is `Some(rules)`, the kitchen uses that rules version, and
     /// runs at real-time speed without faults.
     pub fn new(seed: u64, is_shown: bool, calm: Option<Rules>) -> Self {
+        Self::with_line(seed, is_shown, calm, None)
+    }
+
+    /// Returns the number of devices, without the spare camera.
+    pub fn count_installed(&self) -> usize {
+        self.devices.len() - 1
+    }
+
+    pub fn with_line(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>) -> Self {
         let mut chance = Chance::new(seed);
         let brokers = 1 + chance.below(3);
         let choice = [1, 2, 4, 8][chance.below(4)];
         let speed = if calm.is_some() { 1 } else { choice };
         // Some kitchens start with an old rules version, and are upgraded during the fault phase.
-        let choice = if chance.happens(2_500) { Rules::FIRST } else { Rules::NEWEST };
+        let choice = if chance.happens(2_500) && line.is_none() { Rules::FIRST } else { Rules::NEWEST };
         let knows = calm.unwrap_or(choice);
         let nodes = (0..3).map(|_| Node::new(brokers, clock(&mut chance), knows)).collect();
         let mut device = |&(id, kind, stage, lanes): &(&str, DeviceKind, Option<&str>, u8)| {
@@ -143,6 +158,7 @@ impl Simulation {
             raft: Raft::default(),
             nodes,
             devices,
+            layout: None,
             world: Arc::new(World::new(Record::in_virtual_time())),
             occupied: Vec::new(),
             wills: BTreeMap::new(),
@@ -167,6 +183,9 @@ impl Simulation {
         };
         let fault_plan = FaultPlan::random(&mut sim);
         sim.fault_plan = if calm.is_some() { sim.fault_plan } else { fault_plan };
+        if let Some(line) = line {
+            sim.install_line(line);
+        }
         sim.open();
         sim
     }
@@ -178,7 +197,7 @@ impl Simulation {
             }
         }
         self.agenda.at(10, Event::RaftWatch);
-        for device in 0..LINE.len() {
+        for device in 0..self.count_installed() {
             self.power_up(device);
         }
         if self.fault_plan.every_ms > 0 && self.chance.happens(2_500) {
@@ -192,10 +211,11 @@ impl Simulation {
         let n_minus_one =
             [NMinusOne::Off, NMinusOne::Shelf, NMinusOne::Strict, NMinusOne::Priced][self.chance.below(4)];
         let shelf = self.chance.happens(5_000).then(|| ("shelf1".parse().expect("a valid ID"), 2));
-        let shelves = shelf.into_iter().collect();
+        let shelves =
+            shelf.into_iter().chain(self.layout.iter().flat_map(|layout| layout.line.shelves.clone())).collect();
         let settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, ..Settings::default() };
         self.propose(leader, Command::Configure { settings }, None, Purpose::Other);
-        for recipe in built_in_menu() {
+        for recipe in self.list_menu() {
             self.recipes.push(recipe.id.clone());
             self.propose(leader, Command::PutRecipe { recipe: recipe.sped_up(speed) }, None, Purpose::Other);
         }

@@ -6,7 +6,7 @@ use brigade_kitchen::Millis;
 
 use crate::agenda::Event;
 use crate::bus::NetworkFaults;
-use crate::run::{LINE, Simulation};
+use crate::run::Simulation;
 
 const HOUR_MS: Millis = 3_600_000;
 
@@ -164,7 +164,7 @@ impl Simulation {
             self.crash(node, true);
             self.repair_later(Fault::Dead(node), 10_000, 25_000);
         }
-        for device in 0..LINE.len() {
+        for device in 0..self.count_installed() {
             self.lose_power(device);
             self.repair_later(Fault::NoPower(device), 10_000, 25_000);
         }
@@ -218,7 +218,7 @@ impl Simulation {
     }
 
     fn break_device(&mut self) {
-        let device = self.chance.below(LINE.len());
+        let device = self.chance.below(self.count_installed());
         match self.chance.below(10) {
             0 | 1 => {
                 self.seen.count("devices without power");
@@ -230,8 +230,8 @@ impl Simulation {
             }
             4 => self.press_stop(device),
             5 => self.plug_in_twin(),
-            6 | 7 if LINE[device].1 == DeviceKind::Camera => self.blur_camera(device),
-            6 | 7 if LINE[device].1 == DeviceKind::Oven => {
+            6 | 7 if self.devices[device].facts.kind == DeviceKind::Camera => self.blur_camera(device),
+            6 | 7 if self.devices[device].facts.kind == DeviceKind::Oven => {
                 self.seen.count("cold ovens");
                 self.devices[device].knobs.change(|f| f.cold = true);
                 self.wake_device(device, 1);
@@ -348,7 +348,7 @@ impl Simulation {
                 self.repair(fault);
             }
         }
-        (0..LINE.len()).for_each(|device| self.power_up(device));
+        (0..self.count_installed()).for_each(|device| self.power_up(device));
         self.repair(Fault::NetworkFaults);
     }
 }

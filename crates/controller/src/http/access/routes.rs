@@ -78,7 +78,7 @@ pub const OPEN: [Rule; 8] = [
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 95] = [
+pub const RULES: [Rule; 97] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -97,6 +97,8 @@ pub const RULES: [Rule; 95] = [
     ("POST", "/v1/quotes", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}/label", READ_ORDERS),
+    ("GET", "/v1/pizzas/{id}/photos", READ_ORDERS),
+    ("GET", "/v1/pizzas/{id}/photos/{sha256}", READ_ORDERS),
     ("GET", "/v1/pizzas/{id}/explanation", READ_ORDERS),
     ("POST", "/v1/pizzas/{id}/remake", OPERATE),
     ("POST", "/v1/pizzas/{id}/write-off", OPERATE),

@@ -95,7 +95,10 @@ impl Page {
             promises,
         );
         let menu = kitchen.recipes().collect();
-        let limit = brigade_kitchen::limit::steady_rate_with_belts(&menu, kitchen.line(), &kitchen.list_belts())
+        let plain = || brigade_kitchen::limit::steady_rate_with_belts(&menu, kitchen.line(), &kitchen.list_belts());
+        let limit = kitchen
+            .measure_workload(kitchen.recipes())
+            .map_or_else(plain, |workload| workload.steady_rate())
             .map_or(0, |r| r.milli_per_hour / 1_000);
         self.gauge(
             "brigade_pizzas_per_hour",

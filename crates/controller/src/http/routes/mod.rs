@@ -32,6 +32,7 @@ mod order_changes;
 mod orders;
 mod overrides;
 mod page;
+mod photos;
 mod pizzas;
 mod quotes;
 mod recipes;
@@ -82,6 +83,8 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(order_changes::cancel_pizza))
         .routes(routes!(pizzas::show))
         .routes(routes!(labels::show))
+        .routes(routes!(photos::list))
+        .routes(routes!(photos::show))
         .routes(routes!(pizzas::remake))
         .routes(routes!(pizzas::write_off))
         .routes(routes!(quotes::explain_pizza))

@@ -4,7 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use brigade_kitchen::device::{LaneState, Quarantine, Recovery};
-use brigade_kitchen::{Content, Conveyor, Device, HoldTarget, Kitchen, Lane, Millis};
+use brigade_kitchen::{Content, Conveyor, Device, HoldTarget, Kitchen, Lane, Layout, Millis};
 
 use super::hold::HoldView;
 use super::time::until;
@@ -17,6 +17,7 @@ brigade_api::define_device_views!();
 
 impl DeviceView {
     pub fn of(device: &Device, kitchen: &Kitchen, now: Millis) -> Self {
+        let program = kitchen.find_program(device);
         Self {
             id: device.id.to_string(),
             kind: device.facts.kind.as_str(),
@@ -36,8 +37,11 @@ impl DeviceView {
             errors: device.errors.clone(),
             temperature_c: device.chamber_c,
             actions: device.facts.actions.iter().map(|a| a.action.as_str()).collect(),
-            lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(*lane, state, kitchen, now)).collect(),
+            lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(device, *lane, state, kitchen, now)).collect(),
             conveyor: device.facts.conveyor.map(ConveyorView::of),
+            layout: Some(&device.facts.layout).filter(|layout| !layout.is_plain()).cloned(),
+            program: program.map(|(name, _)| name.to_string()),
+            changeover_ends_in_ms: program.map(|(_, ms)| (kitchen.now() + ms).saturating_sub(now)).filter(|ms| *ms > 0),
             boot: device.boot.map(|boot| format!("{boot:016x}")),
             fence: device.fence.0,
             cleaning_due_in_ms: kitchen.measure_until_cleaning(device),
@@ -68,7 +72,7 @@ impl QuarantineView {
 }
 
 impl LaneView {
-    fn of(lane: Lane, state: &LaneState, kitchen: &Kitchen, now: Millis) -> Self {
+    fn of(device: &Device, lane: Lane, state: &LaneState, kitchen: &Kitchen, now: Millis) -> Self {
         let content = state.content.map(|content| match content {
             Content::Unknown => "unknown".to_owned(),
             Content::Pizza(pizza) => pizza.to_string(),
@@ -78,6 +82,8 @@ impl LaneView {
         let timeouts =
             state.busy.iter().filter_map(|id| kitchen.attempt(*id)).filter_map(|a| Some(a.started_at? + a.max_ms?));
         let times_out_in_ms = timeouts.min().map(|at| until(at, now));
-        Self { lane, content, attempts, incident: state.blocked, times_out_in_ms, falls_in_ms }
+        let ahead = device.lanes.values().filter(|other| !other.is_free() && other.entered_at < state.entered_at);
+        let position = (device.facts.layout.interval_ms > 0 && !state.is_free()).then(|| ahead.count());
+        Self { lane, content, position, attempts, incident: state.blocked, times_out_in_ms, falls_in_ms }
     }
 }

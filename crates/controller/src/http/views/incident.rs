@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_api::kitchen::photo::PhotoView;
 use brigade_kitchen::incident::{Incident, Question};
 use brigade_kitchen::{Decision, Escalation, Kitchen, Lane, Millis, Misfit, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
@@ -33,6 +34,10 @@ impl IncidentView {
             ingredient: None,
             devices: Vec::new(),
             lane: None,
+            photo: match (&incident.question, &incident.photo) {
+                (Question::JudgePizza { pizza, .. }, Some(photo)) => Some(PhotoView::of(*pizza, photo)),
+                _ => None,
+            },
             raised_at: rfc3339(incident.raised_wall),
             raised_ago_ms: until(now, incident.raised_at),
             decides_itself_in_ms: incident.decides_itself_at.map(|at| until(at, now)),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use brigade_kitchen::limit::{Belt, Line, Mix, lower_bound, steady_rate_with_belts};
+use brigade_kitchen::limit::{Belt, Line, Mix, Workload, lower_bound, steady_rate_with_belts};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{HoldTarget, Kitchen, Millis, Recipe, RecipeId};
 
@@ -31,6 +31,8 @@ pub struct Backlog {
     recipes: BTreeMap<RecipeId, Recipe>,
     line: Line,
     belts: Vec<Belt>,
+    /// For a line with a layout: the work of the queued pizzas, or of the menu if none are queued.
+    workload: Option<Workload>,
     current_rate: u64,
 }
 
@@ -39,8 +41,14 @@ impl Backlog {
     pub fn of(kitchen: &Kitchen, now: Millis) -> Self {
         let queued = kitchen.pizzas().filter(|p| p.is_in_queue()).map(|p| p.recipe.clone());
         let recipes = kitchen.recipes().map(|r| (r.id.clone(), r.clone()));
+        let queued: Vec<RecipeId> = queued.collect();
+        let pizzas = queued
+            .iter()
+            .filter_map(|id| kitchen.recipe(id))
+            .chain(kitchen.recipes().take_while(|_| queued.is_empty()));
         Self {
-            queued: queued.collect(),
+            workload: kitchen.measure_workload(pizzas),
+            queued,
             recipes: recipes.collect(),
             line: kitchen.line(),
             belts: kitchen.list_belts(),
@@ -58,7 +66,10 @@ impl Backlog {
         if mix.pizzas() == 0 {
             mix = self.recipes.values().collect();
         }
-        let limit = steady_rate_with_belts(&mix, self.line, &self.belts)?;
+        let limit = self
+            .workload
+            .as_ref()
+            .map_or_else(|| steady_rate_with_belts(&mix, self.line, &self.belts), Workload::steady_rate)?;
         let per_hour = |milli: u64| milli as f64 / 1_000.0;
         Some(RateView {
             pizzas_per_hour: per_hour(self.current_rate),
@@ -72,7 +83,9 @@ impl Backlog {
     /// Returns the minimum time to make the queued pizzas. None if a stage has no capacity.
     pub fn limit(&self) -> Option<LimitView> {
         let pizzas = self.pizzas();
-        let (lower_bound_ms, by) = lower_bound(&pizzas, self.line)?;
+        let plain = lower_bound(&pizzas, self.line)?;
+        let (lower_bound_ms, by) =
+            self.workload.as_ref().filter(|_| !pizzas.is_empty()).map_or(plain, Workload::lower_bound);
         Some(LimitView { queued_pizzas: pizzas.len(), lower_bound_ms, bounded_by: by.as_str() })
     }
 }

@@ -103,7 +103,7 @@ pub(crate) fn record_cleaning(kitchen: &mut Kitchen, device: &Device, word: &Rem
     let column = match device.facts.kind {
         DeviceKind::Oven => "oven",
         DeviceKind::AfterOven => "finish_device",
-        DeviceKind::BeforeOven | DeviceKind::Camera | DeviceKind::Human => "prep_device",
+        DeviceKind::BeforeOven | DeviceKind::Both | DeviceKind::Camera | DeviceKind::Human => "prep_device",
     };
     let why = if word.reason.is_empty() { String::new() } else { format!(" ({})", word.reason) };
     let known = BTreeMap::from([

@@ -4,11 +4,12 @@
 //! the current state before each decision.
 //!
 //! Files:
-//! - `survey`, `stations`, `times`: translate pizzas, devices and recipes for the planner
+//! - `survey`, `stations`, `times`, `layout`: translate pizzas, devices and recipes for the planner
 //! - `quotes`: forecasts, and their calibration
 //! - `reasons`: explanations based on the stored plan
 //! - `shelf`: whether a robot has time to finish a pizza
 
+mod layout;
 mod quotes;
 mod reasons;
 mod shelf;
@@ -28,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use crate::pizza::Exit;
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
-use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, devices, menu, status};
+use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, devices, menu, status, work};
 
 use super::conveyor::adapt_recipe;
 use super::load::Entry;
@@ -39,6 +40,8 @@ use survey::Survey;
 
 /// Number of queued pizzas in a plan. Up to 50% more may be added to avoid splitting the last order.
 const PLANNED: usize = 20;
+/// In a layout, each step takes more effort. A shorter plan that is searched well makes more pizzas.
+const PLANNED_IN_LAYOUT: usize = 10;
 /// Lower and upper limits on the search budget for one decision. The budget is measured in bookings. A booking is one attempt by the
 /// planner to place a step on its timeline.
 const EFFORT_MIN: u64 = 200;
@@ -70,6 +73,9 @@ struct PlannedStep {
     /// Number of less urgent pizzas that were started before this one.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     overtaken: i64,
+    /// See `brigade_planner::Step`. Since rules version 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    avoid: Option<u16>,
 }
 
 /// The row that holds the plan. It exists only while there are pizzas to plan.
@@ -116,7 +122,7 @@ pub(super) fn follow_outlook(kitchen: &mut Kitchen) {
     if let Some(at) = kitchen.outlook.current().and_then(|outlook| outlook.review_at) {
         super::replan_in(kitchen, at - kitchen.now());
     }
-    if !ready.is_empty() {
+    if !ready.is_empty() || devices::has_layout(kitchen) {
         conveyor::replan_after_spacing(kitchen);
     }
 }
@@ -138,8 +144,17 @@ fn renew_outlook(kitchen: &mut Kitchen, ready: &[PizzaId]) {
 
     let steps = list_steps(kitchen, &survey, &decision);
     let entries: Vec<Entry> = decision.loads.iter().filter_map(|load| build_entry(kitchen, &survey, load)).collect();
-    let preps: Vec<_> =
-        decision.preps.iter().map(|(job, n)| (survey.jobs[*job].id, survey.grippers[*n].clone())).collect();
+    let name = |(job, gripper): &(usize, usize)| (survey.jobs[*job].id, survey.grippers[*gripper].clone());
+    let [preps, picks] = [&decision.preps, &decision.picks].map(|tasks| tasks.iter().map(name).collect::<Vec<_>>());
+    let name_changeover = |(job, oven): &(usize, usize)| {
+        Some((
+            survey.ovens[*oven].device.id.clone(),
+            kitchen.recipes.for_pizza(survey.jobs[*job])?.oven_program.parse().ok()?,
+        ))
+    };
+    let changeovers: Vec<_> = decision.changeovers.iter().filter_map(name_changeover).collect();
+    changeovers.into_iter().for_each(|(oven, program)| devices::begin_changeover(kitchen, &oven, program));
+    picks.into_iter().for_each(|(pizza, gripper)| work::begin_pick(kitchen, pizza, gripper));
     entries.into_iter().for_each(|entry| load::reserve(kitchen, entry));
     preps.iter().for_each(|(pizza, gripper)| prep::begin_prep(kitchen, *pizza, gripper.clone()));
 
@@ -153,11 +168,12 @@ fn renew_outlook(kitchen: &mut Kitchen, ready: &[PizzaId]) {
 
 /// Returns the most urgent pizzas that can be started.
 fn list_next_pizzas(kitchen: &Kitchen) -> Vec<&Pizza> {
-    let count = PLANNED.max(kitchen.status().prep.up as usize).min(LOOK_AHEAD);
+    let planned = if devices::has_layout(kitchen) { PLANNED_IN_LAYOUT } else { PLANNED };
+    let count = planned.max(kitchen.status().prep.up as usize).min(LOOK_AHEAD);
     let mut waiting = prep::list_startable(kitchen);
     let mut next: Vec<&Pizza> = waiting.by_ref().take(count).collect();
     let last = next.last().map(|pizza| pizza.id.order);
-    next.extend(waiting.by_ref().take(PLANNED / 2).take_while(|pizza| Some(pizza.id.order) == last));
+    next.extend(waiting.by_ref().take(planned / 2).take_while(|pizza| Some(pizza.id.order) == last));
     // If an oven can't bake any of the selected pizzas, add some that it can bake, so that it does not sit idle.
     for oven in kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && d.is_up()) {
         let suits =
@@ -208,7 +224,7 @@ fn hash_situation(kitchen: &Kitchen, ready: &[PizzaId]) -> u64 {
             .chain(d.chamber_c.map(|celsius| celsius as u64))
             .fold(0, mix)
     });
-    active.chain(queued).chain(devices).fold(0, mix)
+    active.chain(queued).chain(devices).chain(layout::list_layout_state(kitchen)).fold(0, mix)
 }
 
 fn list_steps(kitchen: &Kitchen, survey: &Survey<'_>, decision: &Decision) -> Vec<PlannedStep> {
@@ -220,6 +236,7 @@ fn list_steps(kitchen: &Kitchen, survey: &Survey<'_>, decision: &Decision) -> Ve
             pizza,
             at: resolve_time(kitchen, *at),
             reason: (*wait).into(),
+            avoid: step.avoid,
             hold_until: if step.hold_until > 0 { resolve_time(kitchen, step.hold_until) } else { 0 },
             overtaken: overtaken + find_planned_step(kitchen, pizza).map_or(0, |before| before.overtaken),
         }

@@ -16,6 +16,9 @@ pub(super) enum Reason {
     Together,
     Risk,
     Reserve,
+    Program,
+    Shelf,
+    Arm,
 }
 
 impl From<Wait> for Reason {
@@ -26,6 +29,9 @@ impl From<Wait> for Reason {
             Wait::Together => Self::Together,
             Wait::Risk => Self::Risk,
             Wait::Reserve => Self::Reserve,
+            Wait::Program => Self::Program,
+            Wait::Shelf => Self::Shelf,
+            Wait::Arm => Self::Arm,
         }
     }
 }
@@ -38,6 +44,9 @@ pub(in crate::schedule) fn explain_planned_load(kitchen: &Kitchen, pizza: &Pizza
         Reason::Exit => ("exit-taken", "no robot could take it out in time if it were loaded now"),
         Reason::Together => ("together", "it would otherwise get cold before the rest of its order is ready"),
         Reason::Risk => ("burn-risk", "timings vary, and the risk of burning a pizza outweighs the delay"),
+        Reason::Program => ("changeover", "its oven must change its program first"),
+        Reason::Shelf => ("shelf-full", "the shelf would have no room for it after the bake"),
+        Reason::Arm => ("arm-reserved", "the arm must stay free to take pizzas out in time"),
         Reason::Reserve => ("n-1", "if it were loaded now, the loss of an after-oven robot could burn a pizza (n-1)"),
     };
     Some(why(reason, format!("{} is waiting: {text}", pizza.id), Some(step.at.saturating_sub(kitchen.now()))))
@@ -60,7 +69,9 @@ pub(in crate::schedule) fn explain_planned_start(kitchen: &Kitchen, pizza: &Pizz
             );
             Some(why("overtaken", text, Some(left)))
         }
-        None if step.reason == Reason::Together => explain_planned_load(kitchen, pizza),
+        None if matches!(step.reason, Reason::Together | Reason::Program | Reason::Shelf | Reason::Arm) => {
+            explain_planned_load(kitchen, pizza)
+        }
         None => Some(why("queued", start, Some(left))),
     }
 }

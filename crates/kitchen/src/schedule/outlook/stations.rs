@@ -1,6 +1,6 @@
 //! Adds the available devices to a `Survey`. A lane's `free_at` time is set to 0 only if a task can start in that lane immediately.
 
-use brigade_planner::{Belt, Gripper, Ms, Slot, Time};
+use brigade_planner::{Belt, Gripper, Ms, RobotSet, Slot, Time};
 
 use crate::device::LaneState;
 use crate::schedule::CLEARING_MS;
@@ -17,13 +17,13 @@ const RETURN_MS: Ms = 5_000;
 impl<'k> Survey<'k> {
     pub(super) fn add_device(&mut self, device: &'k Device) {
         let kitchen = self.kitchen;
-        if device.facts.can(Action::Prep) {
+        if device.facts.can(Action::Prep) || (self.has_layout && device.facts.can(Action::Load)) {
             self.add_grippers(device);
         }
         if device.facts.can(Action::Bake) && device.is_up() && !conveyor::may_have_untracked_object(kitchen, device) {
             self.add_oven(device);
         }
-        if exits::may_take_exits(kitchen, device) {
+        if exits::may_take_exits(kitchen, device) && !(self.has_layout && self.robots.len() == RobotSet::CAPACITY) {
             self.robots.push(Station::new(kitchen, device, Action::Finish, Some(Action::Unload)));
             self.line.robots.push(Time::default());
         }
@@ -32,7 +32,8 @@ impl<'k> Survey<'k> {
     /// Adds a robot's grippers to the planner's input. A robot that is being drained is included, because it still loads the pizzas that it
     /// holds.
     fn add_grippers(&mut self, robot: &'k Device) {
-        for (lane, state) in robot.lanes.iter().filter(|(_, state)| robot.is_up() || !state.is_free()) {
+        let hands = if self.has_layout && robot.facts.is_shared_arm() { 1 } else { robot.lanes.len() };
+        for (lane, state) in robot.lanes.iter().take(hands).filter(|(_, state)| robot.is_up() || !state.is_free()) {
             self.line.grippers.push(Gripper { free_at: self.estimate_wait(robot, state) });
             self.grippers.push(Place { device: robot.id.clone(), lane: *lane });
             self.loaders.push(Station::new(self.kitchen, robot, Action::Prep, Some(Action::Load)));
@@ -40,12 +41,22 @@ impl<'k> Survey<'k> {
     }
 
     fn add_oven(&mut self, oven: &'k Device) {
-        let usable = oven.lanes.iter().filter(|(_, state)| state.blocked.is_none());
+        (0..oven.facts.layout.count_rows()).for_each(|row| self.add_row(oven, row));
+        self.ovens.push(Station::new(self.kitchen, oven, Action::Bake, None));
+    }
+
+    /// Adds the entrance of one row of a conveyor, or all slots of any other oven.
+    fn add_row(&mut self, oven: &'k Device, row: u8) {
+        let layout = &oven.facts.layout;
+        let usable =
+            oven.lanes.iter().filter(|(lane, state)| state.blocked.is_none() && layout.find_row(**lane) == row);
         let mut lanes: Vec<_> = usable.map(|(lane, state)| (self.estimate_wait(oven, state), *lane)).collect();
-        let belt =
-            oven.facts.conveyor.map(|belt| Belt { spacing_ms: belt.spacing_ms as Ms, lanes: lanes.len() as i64 });
+        let belt = oven
+            .facts
+            .conveyor
+            .map(|belt| Belt { spacing_ms: (belt.spacing_ms - layout.overlap_ms) as Ms, lanes: lanes.len() as i64 });
         if let Some(belt) = belt {
-            let entry_at = match conveyor::find_entry_wait(self.kitchen, oven) {
+            let entry_at = match conveyor::find_row_wait(self.kitchen, oven, row) {
                 None => 0,
                 Some(EntryWait::Spacing(ms)) => ms as Ms,
                 Some(EntryWait::Loading | EntryWait::Stray) => 1 + belt.spacing_ms,
@@ -56,11 +67,10 @@ impl<'k> Survey<'k> {
             self.line.slots.push(Slot { oven: self.ovens.len(), free_at, belt });
             self.slots.push(Place { device: oven.id.clone(), lane });
         }
-        self.ovens.push(Station::new(self.kitchen, oven, Action::Bake, None));
     }
 
     /// Returns the minimum time until a lane is free, ignoring any pizzas that occupy it. The time needed for those pizzas is added later.
-    fn estimate_wait(&self, device: &Device, lane: &LaneState) -> Ms {
+    pub(super) fn estimate_wait(&self, device: &Device, lane: &LaneState) -> Ms {
         let is_known = |content| matches!(content, Content::Pizza(id) if self.kitchen.pizzas.contains(&id));
         let needs_person = lane.blocked.is_some() || self.kitchen.holds.covers_zone(&device.facts.zone);
         if needs_person || !lane.content.is_none_or(is_known) {

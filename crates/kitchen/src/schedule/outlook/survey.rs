@@ -21,6 +21,8 @@ pub(super) struct Survey<'k> {
     pub ovens: Vec<Station<'k>>,
     pub robots: Vec<Station<'k>>,
     pub jobs: Vec<&'k Pizza>,
+    pub has_layout: bool,
+    pub programs: Vec<&'k str>,
     /// Each recipe, with the grippers that may be used for it.
     recipes: Vec<(&'k Recipe, Vec<bool>)>,
     /// Order numbers.
@@ -32,9 +34,24 @@ impl<'k> Survey<'k> {
     pub fn new(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
         let line =
             Line { overtake_ms: kitchen.settings().overtake_ms as Ms, risk: assess_risk(kitchen), ..Line::default() };
-        let (grippers, loaders, slots, ovens, robots, jobs, recipes, orders) = Default::default();
-        let mut survey = Self { kitchen, line, grippers, loaders, slots, ovens, robots, jobs, recipes, orders };
+        let (grippers, loaders, slots, ovens, robots, jobs, recipes, orders, programs) = Default::default();
+        let has_layout = devices::has_layout(kitchen);
+        let mut survey = Self {
+            kitchen,
+            line,
+            grippers,
+            loaders,
+            slots,
+            ovens,
+            robots,
+            jobs,
+            has_layout,
+            programs,
+            recipes,
+            orders,
+        };
         kitchen.devices.values().for_each(|device| survey.add_device(device));
+        survey.line.layout = has_layout.then(|| survey.describe_layout());
         for pizza in kitchen.pizzas.list_active() {
             survey.add_active(pizza, ready.contains(&pizza.id));
         }
@@ -48,6 +65,9 @@ impl<'k> Survey<'k> {
             PizzaState::Prepping | PizzaState::Prepped => self.add_held(pizza, recipe, is_ready),
             PizzaState::Loading | PizzaState::Baking | PizzaState::Baked => self.add_stay(pizza, recipe),
             PizzaState::Shelved if self.kitchen.attempts.latest(pizza.id, Job::Fetch).is_none() => {
+                if self.has_layout {
+                    return self.add_passed(pizza, recipe, 0, |slot| Some(slot) == pizza.place());
+                }
                 let shelved = (self.index_recipe(recipe, Vec::new()), self.index_order(pizza));
                 self.line.shelved.push(shelved);
                 Some(())
@@ -60,13 +80,23 @@ impl<'k> Survey<'k> {
     }
 
     fn add_held(&mut self, pizza: &'k Pizza, recipe: &'k Recipe, is_ready: bool) -> Option<()> {
-        let gripper = find_place(&self.grippers, pizza.place())?;
+        let mut gripper = find_place(&self.grippers, pizza.place())?;
         let elapsed = -super::measure_until(self.kitchen, pizza.since);
         let prep = self.loaders[gripper].estimate_prep(recipe).time;
         // If preparation is overdue, assume that the longer it has been overdue, the more time it still needs.
         let remaining = prep.deduct(elapsed).mean.max(elapsed - 2 * prep.mean);
-        let ready_at =
-            if pizza.state == PizzaState::Prepping { remaining } else { Ms::from(!is_ready) * (1 + elapsed) };
+        let is_in_line = pizza.place().is_some_and(|place| devices::is_behind_another(self.kitchen, place));
+        let mut ready_at = match pizza.state {
+            PizzaState::Prepping => remaining,
+            _ if is_in_line => 1,
+            _ => Ms::from(!is_ready) * (1 + elapsed),
+        };
+        if let Some(pick) = self.kitchen.attempts.latest(pizza.id, Job::Pick) {
+            let station = std::mem::replace(&mut gripper, find_place(&self.grippers, Some(pick.lane()))?);
+            ready_at = self.estimate_transfer_end(gripper, recipe, pick.started_at);
+            self.occupy_station(station, ready_at);
+        }
+        self.occupy_arm(gripper, ready_at + self.loaders[gripper].estimate_prep(recipe).load_ms);
         let stale_at = pizza.stale_at.map(|at| super::measure_until(self.kitchen, at));
         let allowed =
             self.loaders.iter().enumerate().map(|(n, loader)| n == gripper || loader.device.is_up()).collect();
@@ -86,24 +116,32 @@ impl<'k> Survey<'k> {
         let kitchen = self.kitchen;
         let Some(recipe) = kitchen.recipes.for_pizza(pizza) else { return };
         let robots = || self.loaders.iter().map(|loader| loader.device);
-        let is_able = |robot: &crate::Device| robot.is_up() && menu::can_supply(kitchen, pizza, &robot.id);
+        let is_able = |robot: &crate::Device| {
+            robot.is_up() && (!robot.facts.can(Action::Prep) || menu::can_supply(kitchen, pizza, &robot.id))
+        };
         let is_preferred = |robot: &crate::Device| is_able(robot) && !pizza.failed_on.contains(&robot.id);
         let has_choice =
             robots().zip(&self.line.grippers).any(|(robot, lane)| is_preferred(robot) && lane.free_at == 0);
-        let allowed = robots().map(|robot| if has_choice { is_preferred(robot) } else { is_able(robot) }).collect();
+        let preferred = has_choice.then(|| robots().map(is_preferred).collect());
+        let able = (!has_choice || self.has_layout).then(|| robots().map(is_able).collect());
         let overtaken = super::find_planned_step(kitchen, pizza.id).map_or(0, |step| step.overtaken);
-        self.add_job(pizza, recipe, allowed, planner::Job { overtaken, ..Default::default() });
+        // In a layout, the preferred robots may have no path.
+        for allowed in preferred.into_iter().chain(able) {
+            if self.add_job(pizza, recipe, allowed, planner::Job { overtaken, ..Default::default() }) {
+                break;
+            }
+        }
     }
 
-    fn add_job(&mut self, pizza: &'k Pizza, recipe: &'k Recipe, allowed: Vec<bool>, job: planner::Job) {
+    /// Returns false if the pizza has no path.
+    fn add_job(&mut self, pizza: &'k Pizza, recipe: &'k Recipe, allowed: Vec<bool>, job: planner::Job) -> bool {
         let job = planner::Job { recipe: self.index_recipe(recipe, allowed), order: self.index_order(pizza), ..job };
-        let times = &self.line.recipes[job.recipe];
-        if times.preps.iter().any(Option::is_some)
-            && self.line.slots.iter().any(|slot| times.bakes[slot.oven].is_some())
-        {
+        let has_path = self.line.has_path(&job);
+        if has_path {
             self.line.jobs.push(job);
             self.jobs.push(pizza);
         }
+        has_path
     }
 
     fn add_stay(&mut self, pizza: &'k Pizza, recipe: &'k Recipe) -> Option<()> {
@@ -125,7 +163,19 @@ impl<'k> Survey<'k> {
             Bake { end: bake.end.deduct(bake.timer - timer), timer, ..bake }
         };
         let slot = find_place(&self.slots, pizza.oven.as_ref()).filter(|_| oven.facts.conveyor.is_none());
-        let stay = Stay { recipe: self.index_recipe(recipe, Vec::new()), order: self.index_order(pizza), slot, bake };
+        let barred = self.list_barred(&oven.id);
+        if self.has_layout && barred.list_others(self.robots.len()).next().is_none() {
+            return None;
+        }
+        let robot = pizza.exit.as_ref().filter(|_| self.has_layout).and_then(|exit| self.find_robot(&exit.device));
+        let stay = Stay {
+            recipe: self.index_recipe(recipe, Vec::new()),
+            order: self.index_order(pizza),
+            slot,
+            bake,
+            barred,
+            robot,
+        };
         self.line.stays.push(stay);
         Some(())
     }
@@ -136,10 +186,15 @@ impl<'k> Survey<'k> {
         let Some(gripper) = find_place(&self.grippers, load.map(|load| load.lane()).or(pizza.place())) else {
             return 0;
         };
-        let began_at = load.and_then(|load| load.started_at).map_or(0, |at| super::measure_until(self.kitchen, at));
-        let end = (began_at + self.loaders[gripper].estimate_prep(recipe).load_ms).max(1);
+        let end = self.estimate_transfer_end(gripper, recipe, load.and_then(|load| load.started_at));
         self.line.grippers[gripper].free_at = end;
+        self.occupy_arm(gripper, end);
         end
+    }
+
+    fn estimate_transfer_end(&self, gripper: usize, recipe: &Recipe, started_at: Option<crate::Millis>) -> Ms {
+        let began_at = started_at.map_or(0, |at| super::measure_until(self.kitchen, at));
+        (began_at + self.loaders[gripper].estimate_prep(recipe).load_ms).max(1)
     }
 
     /// Adds a pizza that an after-oven robot is working on.
@@ -160,6 +215,13 @@ impl<'k> Survey<'k> {
             self.line.slots[slot].free_at = self.line.slots[slot].free_at.max(transfer.mean);
         }
         self.line.robots[robot] = std::cmp::max_by_key(self.line.robots[robot], busy, |time| time.mean);
+        if self.robots[robot].passes {
+            let facts = &self.robots[robot].device.facts;
+            let target = attempt.filter(|attempt| attempt.id.task.job == Job::Shelve).map(|shelve| &shelve.touches[1]);
+            return self.add_passed(pizza, recipe, busy.mean, |slot| {
+                target.map_or(facts.passes_to(&slot.device), |own| own == slot)
+            });
+        }
         let order = self.index_order(pizza);
         self.line.orders[order].packed_at.push(busy.mean);
         Some(())
@@ -193,6 +255,8 @@ impl<'k> Survey<'k> {
             exits: self.robots.iter().map(|robot| robot.estimate_exit(recipe)).collect(),
             stale_ms: recipe.stale_ms as Ms,
         });
+        let program = self.index_program(&recipe.oven_program);
+        self.line.layout.iter_mut().for_each(|layout| layout.programs.push(program));
         self.recipes.push((recipe, allowed));
         self.recipes.len() - 1
     }
@@ -225,7 +289,7 @@ impl<'k> Survey<'k> {
         let recall = |job: usize| {
             let position = self.jobs.get(job).and_then(|pizza| stored.iter().position(|step| step.pizza == pizza.id));
             let hold_until = position.map_or(0, |n| super::measure_until(self.kitchen, stored[n].hold_until).max(0));
-            (position.unwrap_or(usize::MAX), Step { job, hold_until })
+            (position.unwrap_or(usize::MAX), Step { job, hold_until, avoid: position.and_then(|n| stored[n].avoid) })
         };
         let mut plan: Vec<(usize, Step)> = (0..self.line.jobs.len()).map(recall).collect();
         plan.sort_by_key(|(position, _)| *position);

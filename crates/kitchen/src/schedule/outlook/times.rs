@@ -17,6 +17,8 @@ pub(super) struct Station<'k> {
     transfer: Variation,
     /// Transfer time declared by the device, or 0 once the kitchen has learned the device's actual speed.
     declared_ms: Millis,
+    /// True if the device shelves its baked pizzas instead of finishing them.
+    pub passes: bool,
 }
 
 impl<'k> Station<'k> {
@@ -27,6 +29,7 @@ impl<'k> Station<'k> {
         Self {
             device,
             own,
+            passes: work == Action::Finish && !device.facts.can(work),
             work: refine(work, own),
             transfer: transfer
                 .map(|action| refine(action, kitchen.learned.find(&device.id, action)))
@@ -65,7 +68,9 @@ impl<'k> Station<'k> {
 
     pub fn estimate_exit(&self, recipe: &Recipe) -> Exit {
         let verdict_ms = if recipe.gates.bake == Gate::None { 0 } else { VERDICT_MS as Ms };
-        let finish = self.estimate_work(recipe, recipe.finish_ms).delay(verdict_ms);
+        let release =
+            if self.passes { self.estimate_transfer(recipe) } else { self.estimate_work(recipe, recipe.finish_ms) };
+        let finish = release.delay(verdict_ms);
         Exit { unload: self.estimate_transfer(recipe), finish }
     }
 }

@@ -127,3 +127,29 @@ pub fn observe_defects(line: &mut Line) {
         line.send_in_tenure(json!({ "record_observation": { "device": "cam1", "observation": observation } }));
     }
 }
+
+pub fn use_layout(line: &mut Line) {
+    if !line.supports(Rules::LAYOUTS) {
+        return;
+    }
+    line.add_recipe_for("mild");
+    line.place("toppings", DeviceKind::BeforeOven, 3, "prep discard", json!({ "interval_ms": 3_000 }));
+    line.place("arm", DeviceKind::Both, 1, "unload load finish discard", json!({ "reach": ["toppings", "deck"] }));
+    line.place("deck", DeviceKind::Oven, 2, "bake", json!({ "programs": ["hot", "mild"], "changeover_ms": 9_000 }));
+    ["b1", "b2"].into_iter().for_each(|robot| drop(line.direct(robot, Directive::Drain)));
+    line.pass(1_000);
+    line.order("laid-out", &["plain", "mild", "plain", "mild"]);
+    line.finish_work();
+    ["b1", "b2"].into_iter().for_each(|robot| drop(line.direct(robot, Directive::Resume)));
+    ["toppings", "arm", "deck"].into_iter().for_each(|id| drop(line.direct(id, Directive::Retire)));
+}
+
+pub fn refer_with_photo(line: &mut Line) {
+    if line.supports(Rules::PHOTOS) {
+        line.device("cam1").photo = Some(crate::photos::take_photo(true));
+        line.device("cam1").faults.verdicts = (1, "UNSURE");
+        line.order("doubtful", &["seen"]);
+        line.finish_work();
+        line.device("cam1").photo = None;
+    }
+}

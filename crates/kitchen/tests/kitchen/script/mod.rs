@@ -18,7 +18,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 24] = [
+const CHAPTERS: [fn(&mut Line); 26] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -40,6 +40,8 @@ const CHAPTERS: [fn(&mut Line); 24] = [
     counter::serve_whole_orders,
     counter::clean_devices,
     devices::retire_and_adopt,
+    devices::use_layout,
+    devices::refer_with_photo,
     devices::bake_on_conveyor,
     orders::fill_archive,
     devices::meet_rival,

@@ -1,0 +1,46 @@
+//! Tracks the order and the spacing of the pizzas on a topping line. Since rules version 8.
+//!
+//! As on a conveyor oven, a lane identifies a pizza, not a position. Only the pizza that started first can be taken from the line's end.
+
+use crate::device::LaneState;
+use crate::{Attempt, AttemptId, Device, DeviceId, Job, Kitchen, Millis, Place};
+
+fn find_line<'k>(kitchen: &'k Kitchen, id: &DeviceId) -> Option<&'k Device> {
+    kitchen.devices.get(id).filter(|device| device.facts.layout.interval_ms > 0)
+}
+
+/// Gives a lane the last position on its line. Called when the line is told to prepare a pizza there.
+pub(crate) fn enter_line(kitchen: &mut Kitchen, place: &Place) {
+    if find_line(kitchen, &place.device).is_some() {
+        let now = kitchen.now();
+        kitchen.devices.change_lane(place, |lane| lane.entered_at = now);
+    }
+}
+
+/// Restarts the interval of a line, because an attempt may have just put a pizza on it.
+pub(crate) fn restart_interval(kitchen: &mut Kitchen, attempt: AttemptId, id: &DeviceId) {
+    if let Some(line) = find_line(kitchen, id).filter(|_| attempt.task.job == Job::Prep) {
+        let free_at = kitchen.now() + line.facts.layout.interval_ms;
+        kitchen.devices.get_mut(id).expect("it was looked up above").entry_free_at = free_at;
+    }
+}
+
+/// Returns the time until the next pizza may start on a line. It is 0 for any other device.
+pub(crate) fn measure_until_entry(kitchen: &Kitchen, line: &Device) -> Millis {
+    let is_entering = |attempt: &Attempt| {
+        attempt.device == line.id && attempt.id.task.job == Job::Prep && attempt.started_at.is_none()
+    };
+    match line.facts.layout.interval_ms {
+        0 => 0,
+        interval_ms if kitchen.attempts.values().any(is_entering) => interval_ms,
+        _ => line.entry_free_at.saturating_sub(kitchen.now()),
+    }
+}
+
+/// Returns true if the lane is on a topping line, and something may be ahead of it. An unknown object may be anywhere.
+pub(crate) fn is_behind_another(kitchen: &Kitchen, place: &Place) -> bool {
+    let Some(line) = find_line(kitchen, &place.device) else { return false };
+    let Some(own) = line.lanes.get(&place.lane) else { return false };
+    let is_ahead = |lane: &LaneState| lane.blocked.is_some() || (!lane.is_free() && lane.entered_at < own.entered_at);
+    line.lanes.values().any(is_ahead)
+}
