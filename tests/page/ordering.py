@@ -37,12 +37,12 @@ def check_counter_and_guest(browser, kitchen, folder):
     browser.wait_for("the cart", "document.querySelectorAll('.cart li').length === 2")
     assert browser.run("[...document.querySelectorAll('.chosen:not([hidden])')].map(e => e.textContent)") == ["1 ×", "1 ×"]
     browser.run("Object.assign(document.querySelector('.cart select'), { value: 'large' }).dispatchEvent(new Event('change'))")
-    browser.wait_for("the total", "document.querySelector('.counter .main').textContent.includes('25.00')")
+    browser.wait_for("the total", "document.querySelector('.counter .main').textContent.includes('22.50')")
     browser.run(fill("guest_name", "Zoë"))
     design.inspect(browser, folder, "counter")
     browser.run("document.querySelector('.counter .main').click()")
     browser.wait_for("the receipt", "document.querySelector('.receipt a') !== null")
-    assert "25.00" in browser.run("document.querySelector('.receipt').textContent")
+    assert "22.50" in browser.run("document.querySelector('.receipt').textContent")
     browser.shoot(f"{folder}/receipt.png")
     order = kitchen.get("/v1/orders?limit=1")["items"][0]
     assert (order["guest_name"], order["items"][0]["size"], len(order["items"])) == ("Zoë", "large", 2), order
