@@ -74,7 +74,7 @@ pub struct Recipe {
     /// Heading under which the menu lists the dish.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub category: String,
-    /// How long a packed pizza keeps. None if there is no limit.
+    /// Maximum time between packing and hand-out. None if there is no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub holding_ms: Option<Millis>,
     /// True if the recipe has been removed from the menu. A removed recipe is still stored, because open orders may need it and its version

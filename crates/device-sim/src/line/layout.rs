@@ -14,7 +14,7 @@ pub const READY_MADE: [(&str, &str); 3] = [
 ];
 
 impl Line {
-    /// Returns the text of a line file. If there is no such file, `path` may be the name of a ready-made one.
+    /// Reads the line file at `path`, or the ready-made line with that name. A file takes precedence.
     pub fn read_text(path: &Path) -> Result<String, Error> {
         let ready_made = READY_MADE.iter().find(|(name, _)| Path::new(name) == path && !path.is_file());
         let text = ready_made.map_or_else(|| std::fs::read_to_string(path), |(_, text)| Ok((*text).to_owned()));

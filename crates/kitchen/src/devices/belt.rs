@@ -55,13 +55,18 @@ pub(crate) fn begin_ride(kitchen: &mut Kitchen, slot: &Place) {
     }
 }
 
+/// Returns the time from one pizza's arrival on a row until a robot may start to load the next one.
+pub(crate) fn measure_entry_pause(oven: &Facts, belt: Conveyor) -> Millis {
+    // Without an overlap, the robot's approach covers a leader's clock that is faster than the belt. Keep 2% of the spacing for that.
+    belt.spacing_ms - oven.layout.overlap_ms.saturating_sub(belt.spacing_ms / 50)
+}
+
 /// Restarts the timer that enforces the spacing between pizzas on a conveyor, because a pizza may have just been put on the belt.
 pub(crate) fn restart_spacing(kitchen: &mut Kitchen, slot: &Place) {
     let Some(belt) = kitchen.devices.conveyor(&slot.device) else { return };
     let now = kitchen.now();
     let oven = kitchen.devices.get_mut(&slot.device).expect("it was looked up above");
-    // Without an overlap, the robot's approach covers a leader's clock that is faster than the belt. Keep 2% of the spacing for that.
-    let free_at = now + belt.spacing_ms - oven.facts.layout.overlap_ms.saturating_sub(belt.spacing_ms / 50);
+    let free_at = now + measure_entry_pause(&oven.facts, belt);
     match oven.facts.layout.find_row(slot.lane) {
         0 => oven.entry_free_at = free_at,
         row => drop(oven.rows_free_at.insert(row, free_at)),

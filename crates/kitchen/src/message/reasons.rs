@@ -141,6 +141,6 @@ pub(crate) enum Ending {
     OrderMoved,
     #[error("no order is stranded any more")]
     NoOrderStranded,
-    #[error("it is no longer due")]
+    #[error("the device no longer needs cleaning")]
     NotDue,
 }

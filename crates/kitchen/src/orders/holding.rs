@@ -16,7 +16,7 @@ use crate::{
     schedule,
 };
 
-/// An incident that nobody has answered closes itself after this time, so that orders which are never collected can't fill the state.
+/// Time after which an unanswered incident is closed. Otherwise, incidents for uncollected orders would accumulate.
 const UNANSWERED_MS: Millis = 24 * 3_600_000;
 
 /// A packed pizza that is still within its limit.

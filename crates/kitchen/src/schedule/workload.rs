@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::limit::{Bottleneck, SteadyRate};
+use crate::devices::belt::measure_entry_pause;
 use crate::paths::{Crew, Paths};
 use crate::{Action, Device, DeviceId, Millis, Recipe};
 
@@ -131,6 +132,6 @@ fn count_places(device: &Device) -> u64 {
 fn measure_cycle_ms(device: &Device, transfer_ms: Millis) -> Millis {
     let layout = &device.facts.layout;
     let entry_ms =
-        device.facts.conveyor.map_or(layout.interval_ms, |belt| belt.spacing_ms + transfer_ms - layout.overlap_ms);
+        device.facts.conveyor.map_or(layout.interval_ms, |belt| measure_entry_pause(&device.facts, belt) + transfer_ms);
     entry_ms * count_places(device) / u64::from(layout.count_rows())
 }

@@ -12,7 +12,7 @@ pub(crate) use lists::{
 pub(crate) use money::{format_money, parse_money, take_currency};
 pub(crate) use names::{Names, find_similar, fold, has_word, is_one_of, make_id, read_title};
 
-/// The text of a cell that says that there is no value.
+/// The word that marks a cell as deliberately empty.
 pub(crate) const NONE: &str = "none";
 
 pub(crate) fn is_none(text: &str) -> bool {

@@ -3,6 +3,7 @@
 use brigade_planner::{Belt, Gripper, Ms, RobotSet, Slot, Time};
 
 use crate::device::LaneState;
+use crate::devices::belt::measure_entry_pause;
 use crate::schedule::CLEARING_MS;
 use crate::schedule::conveyor::EntryWait;
 use crate::schedule::{conveyor, exits};
@@ -54,7 +55,7 @@ impl<'k> Survey<'k> {
         let belt = oven
             .facts
             .conveyor
-            .map(|belt| Belt { spacing_ms: (belt.spacing_ms - layout.overlap_ms) as Ms, lanes: lanes.len() as i64 });
+            .map(|belt| Belt { spacing_ms: measure_entry_pause(&oven.facts, belt) as Ms, lanes: lanes.len() as i64 });
         if let Some(belt) = belt {
             let entry_at = match conveyor::find_row_wait(self.kitchen, oven, row) {
                 None => 0,
