@@ -6,7 +6,9 @@ import { formatTime } from "./words.js";
 
 const STEPS = ["accepted", "preparing", "baking", "packing", "ready"];
 const ASK_MS = 2_000, OLD_MS = 15_000;
-const [id, key = ""] = location.hash.slice(1).split("/");
+// Messengers percent-encode the link, and include the punctuation or tracking parameters that follow it. A key ends with 32 digits.
+const fragment = location.hash.replace(/%(?:25)*([0-7][\da-f])/gi, (_, code) => String.fromCharCode(parseInt(code, 16)));
+const [, id = "-", key = ""] = fragment.match(/^#([^/]+)\/(.*?~[\da-f]{32})/) ?? [];
 
 let bases = ["."], order = null, readAt = Date.now(), isUnknown = false;
 

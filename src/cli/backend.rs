@@ -44,6 +44,9 @@ pub struct Args {
     /// Address to listen on [default: 127.0.0.1:8080]
     #[arg(long, value_name = "ADDRESS")]
     listen: Option<SocketAddr>,
+    /// Check the configuration and its files, and exit
+    #[arg(long)]
+    check: bool,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -131,13 +134,20 @@ pub async fn run(args: Args) -> ExitCode {
         eprintln!("brigade: `backend init` writes its own configuration: use --dir, --address and --port");
         return ExitCode::from(INVALID_CONFIGURATION);
     }
-    let options = match args.options() {
+    let options = match args
+        .options()
+        .and_then(|options| if args.check { super::backend_file::check_files(options) } else { Ok(options) })
+    {
         Ok(options) => options,
         Err(error) => {
             eprintln!("brigade: {}", super::format_error(&error));
             return ExitCode::from(INVALID_CONFIGURATION);
         }
     };
+    if args.check {
+        println!("The configuration is valid");
+        return ExitCode::SUCCESS;
+    }
     let result = match args.command {
         None => serve_until_stopped(options).await,
         Some(Command::Init(init)) => return setup::backend::run(init).await,
@@ -285,12 +295,12 @@ async fn register(options: Options, kitchen: protocol::Id, token_file: Option<&P
 
 /// Reads an externally generated token. Rejects short tokens, because they could be guessed.
 fn read_token(path: &Path) -> Result<String> {
-    let text = std::fs::read_to_string(path).with_context(|| format!("--token-file {}", path.display()))?;
-    let token = text.trim();
+    let token = brigade_net::input::read_secret(path).with_context(|| format!("--token-file {}", path.display()))?;
+
     anyhow::ensure!(
         token.len() >= TOKEN_LENGTH_MIN && token.chars().all(|c| c.is_ascii_graphic()),
         "--token-file {} must contain one token of at least {TOKEN_LENGTH_MIN} characters, without spaces",
         path.display()
     );
-    Ok(token.to_owned())
+    Ok(token)
 }

@@ -3,26 +3,38 @@
 
 use std::path::Path;
 
+use anyhow::Context;
 use figment::Figment;
 use figment::providers::Serialized;
 
 use crate::backend::Options;
 
 use crate::config::environment::read_settings;
-use crate::config::error::{self, Error};
+use crate::config::{Error, document};
+use crate::tls::{Dialer, Identity};
 
 /// Reads the file and the environment variables. Does not check that values are in range: `Options::faults` does that later, after the
 /// command-line arguments have been applied.
 pub fn read(path: Option<&Path>) -> Result<Options, Error> {
-    let text = path.map(std::fs::read_to_string).transpose();
     let shown = path.unwrap_or(Path::new("the environment"));
-    let text = text.map_err(|source| Error::File { path: shown.to_owned(), source })?.unwrap_or_default();
-    let file: toml::Table = toml::from_str(&text).map_err(|why| error::syntax(shown, &text, &why))?;
+    let unreadable = |why| Error::Value(format!("the configuration file {} can't be read: {why}", shown.display()));
+    let text = path.map(brigade_net::input::read_text).transpose().map_err(unreadable)?.unwrap_or_default();
+    let file = document::parse_table(shown, &text)?;
     // Ignore variables such as BRIGADE_BACKEND__URL (two underscores), which belong to the controller's configuration.
     let environment = read_settings("BRIGADE_BACKEND_").filter(|key| !key.starts_with("_")).split("__");
     let figment =
         Figment::from(Serialized::defaults(Options::default())).merge(Serialized::defaults(file)).merge(environment);
-    figment.extract().map_err(|why: figment::Error| error::form(shown, &why))
+    figment.extract().map_err(|why: figment::Error| document::locate_error(shown, &text, &why))
+}
+
+/// Loads the files that the options name, which a backend does only when it serves.
+pub(super) fn check_files(options: Options) -> anyhow::Result<Options> {
+    if let (Some(cert), Some(key)) = (&options.tls_cert, &options.tls_key) {
+        Identity::load(cert, key).context("tls_cert and tls_key")?;
+    }
+    options.ca.as_deref().map(Dialer::trusting).transpose().context("ca")?;
+    options.webhooks.ca.as_deref().map(Dialer::trusting).transpose().context("webhooks.ca")?;
+    Ok(options)
 }
 
 #[cfg(test)]

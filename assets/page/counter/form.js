@@ -74,7 +74,7 @@ class Counter {
       count > 0 ? h("ul.cart", { key: "cart" }, lines.map(line => line.draw(this.changed, () => lines.splice(lines.indexOf(line), 1)))) : h("p.soft.cart", { key: "empty" }, t("counter.empty")),
       h("div.guest-fields", { key: "fields" }, field("guest_name", { maxlength: 100 }),
         field("time", { type: "time", oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { draft.time = target.value; this.changed(); } }),
-        field("note", { maxlength: 200 }), draft.time && field("date", { type: "date", value: today, min: today, required: true })),
+        field("note", { maxlength: 3000 }), draft.time && field("date", { type: "date", value: today, min: today, required: true })),
       draft.fault && h("p.bad", { key: "fault", role: "alert" }, draft.fault),
       h("button.main", { key: "place", type: "submit", disabled: draft.isBusy || count === 0 }, [t("counter.place", { count }), formatTotal(lines)].filter(Boolean).join(" · ")));
   }

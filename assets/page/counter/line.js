@@ -66,7 +66,7 @@ export class Line {
         h("button.quiet.end.wishes", { key: "wishes", type: "button", "aria-expanded": String(this.showsToppings), onclick: on(() => { this.showsToppings = !this.showsToppings; }) }, t(options.length > 0 ? "counter.toppings" : "counter.add_note"))),
       !this.showsToppings && (chosen.length > 0 || this.note) && h("p", { key: "chosen" }, [...chosen, this.note && `“${this.note}”`].filter(Boolean).join(", ")),
       this.showsToppings && h("div.toppings-list", { key: "toppings" }, options.map(([id, option]) => this.#drawTopping(id, option, on)),
-        h("input", { "aria-label": t("counter.item_note"), placeholder: t("counter.item_note"), maxlength: 100, value: this.note, oninput: on(note => { this.note = note; }) })),
+        h("input", { "aria-label": t("counter.item_note"), placeholder: t("counter.item_note"), maxlength: 3000, value: this.note, oninput: on(note => { this.note = note; }) })),
       h("small.soft.allergens", { key: "allergens" }, t("menu.contains", { allergens: this.listAllergens() || t("menu.undeclared") })));
   }
 

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
-use toml::{Table, Value};
+use toml::de::{DeTable, DeValue};
+use toml::{Spanned, Table};
 
 use super::Error;
 use brigade_device_sim::line::{self, DeviceLine, Line};
@@ -49,7 +50,7 @@ impl Cell {
     /// Like `read_file`, but takes the top-level keys that the file lacks from `defaults`.
     pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<Self, Error> {
         let unreadable = |error: std::io::Error| line::Error::Read { path: path.to_owned(), why: error.to_string() };
-        let mut cell = Self::parse_with_defaults(&std::fs::read_to_string(path).map_err(unreadable)?, defaults)?;
+        let mut cell = Self::parse_with_defaults(&brigade_net::input::read_text(path).map_err(unreadable)?, defaults)?;
         if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
             cell.line.ca = cell.line.ca.map(|ca| dir.join(ca));
             cell.machines.iter_mut().for_each(|machine| machine.dir = Some(dir.to_owned()));
@@ -61,13 +62,19 @@ impl Cell {
         Self::parse_with_defaults(text, Table::new())
     }
 
-    fn parse_with_defaults(text: &str, mut table: Table) -> Result<Self, Error> {
-        // Let `Line::parse` describe any syntax error, because its messages do not reveal secrets.
-        let describe = |_| Line::parse(text).expect_err("a line file must be valid TOML");
-        table.extend(toml::from_str::<Table>(text).map_err(describe)?);
-        let devices = table.get_mut("device").and_then(Value::as_array_mut).into_iter().flatten();
-        let machines = devices.map(extract_machine).collect::<Result<_, _>>()?;
-        Ok(Self { line: Line::parse(&table.to_string()).map_err(list_machine_keys)?, machines, is_simulated: false })
+    fn parse_with_defaults(text: &str, defaults: Table) -> Result<Self, Error> {
+        let (defaults, describe) = (defaults.to_string(), |error| line::Error::of_toml(text, error));
+        let mut table = DeTable::parse(text).map_err(describe)?;
+        for (key, value) in DeTable::parse(&defaults).expect("it was written as TOML").into_inner() {
+            table.get_mut().entry(key).or_insert(value);
+        }
+        let machines = match table.get_mut().get_mut("device").map(Spanned::get_mut) {
+            Some(DeValue::Array(devices)) => {
+                devices.iter_mut().map(extract_machine).collect::<Result<_, _>>().map_err(describe)?
+            }
+            _ => Vec::new(),
+        };
+        Ok(Self { line: Line::from_table(text, table).map_err(list_machine_keys)?, machines, is_simulated: false })
     }
 
     pub(super) fn devices(&self) -> impl Iterator<Item = (&DeviceLine, &Machine)> {
@@ -128,10 +135,12 @@ fn is_http(url: &str) -> bool {
     reqwest::Url::parse(url).is_ok_and(|url| matches!(url.scheme(), "http" | "https"))
 }
 
-fn extract_machine(device: &mut Value) -> Result<Machine, Error> {
-    let take = |key: &str| Some((key.to_owned(), device.as_table_mut()?.remove(key)?));
-    let table: Table = MACHINE_KEYS.into_iter().filter_map(take).collect();
-    table.try_into().map_err(|error| Error::Config(format!("invalid [[device]] table: {error}")))
+fn extract_machine(device: &mut Spanned<DeValue<'_>>) -> Result<Machine, toml::de::Error> {
+    let mut own = DeTable::new();
+    if let DeValue::Table(table) = device.get_mut() {
+        own.extend(MACHINE_KEYS.into_iter().filter_map(|key| table.remove_entry(key)));
+    }
+    Machine::deserialize(toml::Deserializer::from(Spanned::new(device.span(), own)))
 }
 
 fn list_machine_keys(mut error: line::Error) -> line::Error {

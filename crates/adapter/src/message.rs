@@ -59,16 +59,24 @@ impl Request {
         let convert = |(name, value): (String, Value)| {
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             let is_note = ["note", "order_note"].contains(&name.as_str());
-            (format!("DEVICE_{}", name.to_uppercase()), if is_note { strip_symbols(&text) } else { text })
+            (format!("DEVICE_{}", name.to_uppercase()), if is_note { disarm_symbols(&text) } else { text })
         };
         list_fields(self).into_iter().chain([seconds]).map(convert).collect()
     }
 }
 
-/// Replaces ASCII symbols other than commas and full stops with spaces. Scripts often pass variables to `ssh`, `eval` or a robot's
-/// scripting language, where quotes or semicolons in a guest's note could be used to inject code.
-fn strip_symbols(note: &str) -> String {
-    note.replace(|c: char| c.is_control() || (c.is_ascii_punctuation() && !matches!(c, ',' | '.')), " ")
+/// Replaces the ASCII symbols that a shell interprets with their full-width forms, which a person reads alike. Scripts often pass
+/// variables to `ssh`, `eval` or a robot's scripting language, where quotes or semicolons in a guest's note could inject code.
+fn disarm_symbols(note: &str) -> String {
+    /// Distance from an ASCII symbol to its full-width form.
+    const FULL_WIDTH: u32 = 0xfee0;
+    let convert = |c: char| match c {
+        ',' | '.' | '/' | '-' | '+' | '%' | ':' => c,
+        _ if c.is_ascii_punctuation() => char::from_u32(u32::from(c) + FULL_WIDTH).unwrap_or(' '),
+        _ if c.is_control() => ' ',
+        _ => c,
+    };
+    note.chars().map(convert).collect()
 }
 
 fn list_fields(object: &impl Serialize) -> Map<String, Value> {

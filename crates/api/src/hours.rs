@@ -109,7 +109,7 @@ impl From<&Hours> for HoursBody {
 
 fn read_exception((date, periods): (&String, &Vec<String>)) -> Result<Exception, FieldError> {
     let field = format!("exceptions.{date:.20}");
-    let day = parse_rfc3339(date).filter(|_| !date.contains('T')).map(|wall| (wall / DAY_MS) as u32);
+    let day = parse_rfc3339(date).filter(|_| matches!(crate::WrittenTime::parse(date), Some(crate::WrittenTime::Date(day)) if day.to_string() == *date)).map(|wall| (wall / DAY_MS) as u32);
     let day = day.ok_or_else(|| FieldError::new(&field, "use a date such as 2027-12-25"))?;
     Ok(Exception { day, periods: read_periods(&field, periods)? })
 }

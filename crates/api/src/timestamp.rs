@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{parse_rfc3339, rfc3339};
+use crate::{WrittenTime, rfc3339};
 
 /// A date, or a timestamp with `Z` or a UTC offset. The year must be 1970 or later. Leap days (29 February) and leap seconds are accepted,
 /// even though this schema's `pattern` does not allow them.
@@ -25,8 +25,16 @@ impl TryFrom<String> for Timestamp {
     type Error = &'static str;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
-        let wall = parse_rfc3339(&text).filter(|_| text.contains('T'));
-        wall.map(Self).ok_or("invalid time: give a date, a time and a zone, such as 2027-03-14T19:00:00+01:00")
+        match WrittenTime::parse(&text) {
+            Some(WrittenTime::Instant(wall_ms)) => Ok(Self(wall_ms)),
+            Some(WrittenTime::Local(_)) => {
+                Err("the time has no zone: add Z or an offset, as in 2027-03-14T19:00+01:00")
+            }
+            Some(WrittenTime::Date(_)) => {
+                Err("the date has no time: add a time and a zone, as in 2027-03-14T19:00+01:00")
+            }
+            None => Err("invalid time: use ISO 8601 with a zone, such as 2027-03-14T19:00+01:00"),
+        }
     }
 }
 

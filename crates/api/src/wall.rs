@@ -2,9 +2,11 @@
 
 use std::num::NonZeroU8;
 
+use time::format_description::well_known::Iso8601;
 use time::format_description::well_known::iso8601::{Config, EncodedConfig, TimePrecision};
-use time::format_description::well_known::{Iso8601, Rfc3339};
 use time::{Duration, OffsetDateTime};
+
+use crate::{WrittenTime, resolve_local};
 
 /// Time format with exactly three fractional digits (milliseconds).
 const MILLISECONDS: EncodedConfig =
@@ -19,12 +21,13 @@ pub fn rfc3339(wall_ms: u64) -> String {
     time.format(&Iso8601::<MILLISECONDS>).expect("every time in UTC before the year 10000 can be formatted")
 }
 
-/// Parses `2026-07-28`, `2026-07-28T12:34:56Z` or `2026-07-28T12:34:56.789-06:00` into milliseconds since 1970. Returns None for years
-/// before 1970.
+/// Parses a time with a UTC offset, or a date as midnight UTC, into milliseconds since 1970. Returns None for years before 1970.
 pub fn parse_rfc3339(text: &str) -> Option<u64> {
-    let time = if text.contains('T') { text.to_owned() } else { format!("{text}T00:00:00Z") };
-    let time = OffsetDateTime::parse(&time, &Rfc3339).ok().filter(|time| time.year() >= 1970)?;
-    u64::try_from(time.unix_timestamp_nanos().max(0) / 1_000_000).ok()
+    match WrittenTime::parse(text)? {
+        WrittenTime::Instant(wall_ms) => Some(wall_ms),
+        WrittenTime::Date(date) => resolve_local(date.into(), &jiff::tz::TimeZone::UTC).ok(),
+        WrittenTime::Local(_) => None,
+    }
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use brigade_protocol::Millis;
 use brigade_web::access::{FAILURES_PER_MIN, REQUESTS_PER_S, token};
+use brigade_web::calendar::Calendar;
 use brigade_web::telemetry;
 
 use crate::import::{Mapping, Platform};
@@ -80,8 +81,37 @@ pub struct Options {
     /// Mappings from other platforms' products to menu items.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub imports: BTreeMap<Platform, Mapping>,
+    /// The business day that a date in a query means.
+    #[serde(skip_serializing_if = "SiteOptions::is_default")]
+    pub site: SiteOptions,
     /// Options for the backend's own log.
     pub log: telemetry::Options,
+}
+
+/// The head office's business day.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct SiteOptions {
+    /// Name of an IANA time zone.
+    pub time_zone: String,
+    /// Local time at which a business day begins, as `HH:MM`.
+    pub day_starts_at: String,
+}
+
+impl Default for SiteOptions {
+    fn default() -> Self {
+        Self { time_zone: "UTC".to_owned(), day_starts_at: "00:00".to_owned() }
+    }
+}
+
+impl SiteOptions {
+    fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(crate) fn to_calendar(&self) -> Calendar {
+        Calendar::new(&self.time_zone, &self.day_starts_at).unwrap_or_default()
+    }
 }
 
 /// Options for scheduled backups.
@@ -145,6 +175,7 @@ impl Default for Options {
             connections: 16,
             webhooks: Default::default(),
             imports: BTreeMap::new(),
+            site: SiteOptions::default(),
             log: telemetry::Options::default(),
         }
     }
@@ -175,6 +206,8 @@ impl Options {
         let out = ranges.into_iter().filter(|(_, value, min, max)| !(min..=max).contains(&value));
         let mut faults: Vec<String> =
             out.map(|(key, value, min, max)| format!("{key} is {value}: use {min} to {max}")).collect();
+        faults.extend(Calendar::new(&self.site.time_zone, &self.site.day_starts_at).err());
+        faults.extend(self.backup.dir.as_ref().and_then(|dir| brigade_net::input::find_tilde("backup.dir", dir)));
         let zones = self.imports.values().filter_map(|mapping| mapping.time_zone.as_ref());
         for zone in zones.filter(|zone| jiff::tz::TimeZone::get(zone).is_err()) {
             faults.push(format!("imports: time_zone is {zone:?}: use a name such as Europe/Rome"));

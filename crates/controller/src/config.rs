@@ -8,6 +8,7 @@ mod access;
 mod backend_link;
 mod broker_user;
 mod check;
+pub mod document;
 mod embedded_access;
 pub mod environment;
 pub mod error;
@@ -268,20 +269,21 @@ impl Config {
 
     /// Reads the configuration from a file and the environment, without running `check`.
     pub fn read(path: &Path) -> Result<Self, Error> {
-        let text = std::fs::read_to_string(path).map_err(|source| Error::File { path: path.to_owned(), source })?;
+        let text =
+            brigade_net::input::read_text(path).map_err(|source| Error::File { path: path.to_owned(), source })?;
         Self::parse(path, &text)
     }
 
     /// Parses the text of a configuration file and applies the environment variables. `path` is used only in error
     /// messages.
     pub fn parse(path: &Path, text: &str) -> Result<Self, Error> {
-        let file: toml::Table = toml::from_str(text).map_err(|why| error::syntax(path, text, &why))?;
+        let file = document::parse_table(path, text)?;
         // Variables such as BRIGADE_BACKEND_LEASE_MS belong to the main backend. The controller's own backend settings
         // use a double underscore, as in BRIGADE_BACKEND__URLS.
         let environment = environment::read_settings("BRIGADE_").split("__").ignore(&NON_CONFIG_KEYS);
         let environment = environment.filter(|key| !key.as_str().to_ascii_lowercase().starts_with("backend_"));
         let figment = Figment::from(Serialized::defaults(file)).merge(environment);
-        figment.extract().map_err(|why: figment::Error| error::form(path, &why))
+        figment.extract().map_err(|why: figment::Error| document::locate_error(path, text, &why))
     }
 
     /// Returns the first error in the configuration, if there is one.

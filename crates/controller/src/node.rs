@@ -55,7 +55,11 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     let access = config.access_options()?;
     let signing_key = config.read_signing_key()?;
     let webhook_sender = brigade_web::webhook::Sender::new(config.webhooks.clone()).context("webhooks.ca")?;
-    config.unsafe_notes().iter().for_each(|note| warn!("{note}"));
+    config
+        .unsafe_notes()
+        .into_iter()
+        .chain(crate::config::environment::list_near_misses())
+        .for_each(|note| warn!("{note}"));
     let _own = claim(&config.data_dir)?;
     let Opened { tls, broker, peers, api, chronicle, node } = open(&config).await?;
     let (peers_dialer, dialer) = dialers(tls.as_ref());

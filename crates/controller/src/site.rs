@@ -3,14 +3,14 @@
 use std::net::SocketAddr;
 
 use jiff::Timestamp;
-use jiff::civil::{Date, DateTime, Time};
+use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use brigade_kitchen::hours::{OFFSETS_MAX, Offset, Zone};
 use brigade_kitchen::text::is_control;
 use brigade_web::Fault;
-use brigade_web::timestamp::parse_timestamp;
+use brigade_web::calendar::{Calendar, load_zone, parse_day_start};
 
 /// Maximum length of a title, in characters.
 const TITLE_LENGTH_MAX: usize = 100;
@@ -48,16 +48,14 @@ impl SiteConfig {
         let demo_url = self.demo_url.as_deref().filter(|url| !is_loopback_url(url));
         let demo_url =
             demo_url.map(|_| "site.demo_url: use a loopback URL such as \"http://127.0.0.1:7409\"".to_owned());
-        [title, demo_url, self.load_zone().err(), self.parse_day_start().err()].into_iter().flatten()
+        [title, demo_url, load_zone(&self.time_zone).err(), parse_day_start(&self.day_starts_at).err()]
+            .into_iter()
+            .flatten()
     }
 
     /// Parses the query parameter `name` into milliseconds since 1970. A date is interpreted as the start of that business day.
     pub fn parse_timestamp(&self, name: &str, text: Option<&str>) -> Result<Option<u64>, Fault> {
-        let wall_ms = parse_timestamp(name, text)?;
-        match text.and_then(|text| Date::strptime("%Y-%m-%d", text).ok()) {
-            Some(date) => self.find_day_start(date).map(Some).map_err(Fault::BadQuery),
-            None => Ok(wall_ms),
-        }
+        self.to_calendar().parse_parameter(name, text)
     }
 
     /// Formats a time of day, such as `19:04`. Times in UTC are labelled as such, because UTC is the default and is rarely the reader's
@@ -69,28 +67,22 @@ impl SiteConfig {
 
     /// Returns the date of the business day that contains this time.
     pub fn find_business_day(&self, wall_ms: u64) -> Date {
-        let local = self.to_local(wall_ms);
-        let is_early = self.parse_day_start().is_ok_and(|start| local.time() < start);
-        local.date().yesterday().ok().filter(|_| is_early).unwrap_or(local.date())
+        self.to_calendar().find_day(wall_ms)
     }
 
     pub(crate) fn to_local(&self, wall_ms: u64) -> DateTime {
         let time = i64::try_from(wall_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-        self.load_zone().unwrap_or(TimeZone::UTC).to_datetime(time.unwrap_or(Timestamp::MAX))
+        self.to_calendar().zone.to_datetime(time.unwrap_or(Timestamp::MAX))
     }
 
     /// Returns the start of a business day, in milliseconds since 1970.
     pub fn find_day_start(&self, date: Date) -> Result<u64, String> {
-        // Daylight saving time can skip or repeat the start time. If it is skipped, the day starts later by the length of the gap. If it
-        // occurs twice, the first occurrence is used.
-        let start = self.load_zone()?.to_timestamp(date.to_datetime(self.parse_day_start()?));
-        // Only the last days of the year 9999 are out of range.
-        Ok(start.map_or(u64::MAX, |start| u64::try_from(start.as_millisecond()).unwrap_or(0)))
+        Ok(Calendar::new(&self.time_zone, &self.day_starts_at)?.find_day_start(date))
     }
 
     /// Returns the time zone with its offsets, from the start of the year before `wall_ms` for twelve years.
     pub fn tabulate_zone(&self, wall_ms: u64) -> Zone {
-        let (zone, year) = (self.load_zone().unwrap_or(TimeZone::UTC), self.to_local(wall_ms).year());
+        let (zone, year) = (self.to_calendar().zone, self.to_local(wall_ms).year());
         let begin = |year| Date::new(year, 1, 1).and_then(|day| TimeZone::UTC.to_timestamp(day.at(0, 0, 0, 0)));
         let (first, last) =
             (begin(year - 1).unwrap_or(Timestamp::UNIX_EPOCH), begin(year + 11).unwrap_or(Timestamp::MAX));
@@ -104,20 +96,12 @@ impl SiteConfig {
     }
 
     pub(crate) fn describe_business_day(&self, zone: Zone) -> brigade_kitchen::BusinessDay {
-        let start = self.parse_day_start().unwrap_or_default();
+        let start = self.to_calendar().day_start;
         brigade_kitchen::BusinessDay { zone, starts_minute: start.hour() as u16 * 60 + start.minute() as u16 }
     }
 
-    fn load_zone(&self) -> Result<TimeZone, String> {
-        let name = &self.time_zone;
-        TimeZone::get(name)
-            .map_err(|_| format!("site.time_zone {name:?} is unknown: use a name such as \"America/Chicago\""))
-    }
-
-    fn parse_day_start(&self) -> Result<Time, String> {
-        let text = &self.day_starts_at;
-        Time::strptime("%H:%M", text)
-            .map_err(|_| format!("site.day_starts_at is {text:?}: use a time such as \"04:00\""))
+    pub(crate) fn to_calendar(&self) -> Calendar {
+        Calendar::new(&self.time_zone, &self.day_starts_at).unwrap_or_default()
     }
 }
 

@@ -104,6 +104,10 @@ impl Rules {
     pub const LAYOUTS: Self = Self(8);
     /// A verdict can have a photo, and a camera can refer a pizza to a person (`work::gates`).
     pub const PHOTOS: Self = Self(8);
+    /// The limit of a note counts characters instead of bytes (`brigade_types::item`).
+    pub const LONG_NOTES: Self = Self(8);
+    /// No field of a food-safety record starts a spreadsheet formula (`orders::food_safety`).
+    pub const ESCAPED_RECORDS: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -273,6 +277,21 @@ predicates! {
     plans_paths: Self::LAYOUTS,
     /// An inspection names its recipe, and its verdict keeps the photo.
     records_photos: Self::PHOTOS,
+    /// A note may be longer than the copy that devices get.
+    accepts_long_notes: Self::LONG_NOTES,
+    /// A field of a food-safety record that would start a formula begins with an apostrophe.
+    escapes_records: Self::ESCAPED_RECORDS,
+}
+
+impl Rules {
+    /// Rejects a note that this version does not allow.
+    pub fn validate_note(self, note: &str) -> Result<(), brigade_types::Flaw> {
+        if self.accepts_long_notes() {
+            crate::item::validate_note(note)
+        } else {
+            crate::item::validate_short_note(note)
+        }
+    }
 }
 
 impl Default for Rules {

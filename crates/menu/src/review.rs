@@ -121,10 +121,12 @@ impl Review {
     }
 }
 
-fn read_dish(id: &str, fields: Fields) -> Result<Recipe, Fault> {
+fn read_dish(id: &str, mut fields: Fields) -> Result<Recipe, Fault> {
+    brigade_types::dish::clean_titles(&mut fields);
     let refuse = |field: &str, why: String| Fault { field: field.to_owned(), why };
     id.parse::<RecipeId>().map_err(|error| refuse("id", error.to_string()))?;
-    let recipe = read_recipe(id, &Value::Object(fields))?;
+    let recipe = read_recipe(id, &Value::Object(fields))
+        .map_err(|fault| refuse(&fault.field, brigade_api::wording::reword_error(&fault.why)))?;
     if recipe.is_removed { Err(refuse("is_removed", "leave the dish out instead".to_owned())) } else { Ok(recipe) }
 }
 

@@ -3,6 +3,7 @@
 pub mod clock;
 pub mod exit;
 pub mod files;
+pub mod input;
 #[cfg(feature = "server")]
 pub mod listener;
 #[cfg(feature = "server")]

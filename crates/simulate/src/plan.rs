@@ -98,7 +98,11 @@ impl std::str::FromStr for LinePlan {
             (None, Some((ovens, slots))) => (ovens, slots, None),
             (None, None) => (*ovens, "1", None),
         };
-        let number = |text: &str| text.parse::<u32>().ok().filter(|n| *n <= 200).ok_or_else(bad);
+        let number = |text: &str| match text.trim().parse::<u32>() {
+            Ok(count @ ..=200) => Ok(count),
+            Ok(count) => Err(BadPlan(format!("{count} is too many: the limit for each number of a line is 200"))),
+            Err(_) => Err(bad()),
+        };
         let cameras = match rest {
             [] => 0,
             [cameras] => number(cameras)?,

@@ -114,6 +114,19 @@ pub fn complete_side(id: &str, fields: &mut serde_json::Map<String, serde_json::
     }
 }
 
+/// Applies `clean_line` to the names in a recipe, size or option in JSON.
+pub fn clean_titles(fields: &mut serde_json::Map<String, serde_json::Value>) {
+    for (name, value) in fields {
+        match (name.as_str(), value) {
+            ("title" | "category", serde_json::Value::String(text)) => *text = crate::text::clean_line(text),
+            ("sizes" | "options", serde_json::Value::Object(choices)) => {
+                choices.values_mut().filter_map(|choice| choice.as_object_mut()).for_each(clean_titles);
+            }
+            _ => {}
+        }
+    }
+}
+
 /// A topping or another choice that a recipe offers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

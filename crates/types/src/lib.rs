@@ -6,6 +6,7 @@ mod conveyor;
 pub mod dish;
 pub mod encoding;
 mod flaw;
+pub mod formula;
 pub mod hours;
 pub mod ids;
 pub mod item;

@@ -1,4 +1,6 @@
-//! Finds and escapes characters that could be used to inject a fake line, control a terminal, or hide or reorder text.
+//! Finds, cleans and escapes characters that could be used to inject a fake line, control a terminal, or hide or reorder text.
+
+use serde::{Deserialize, Deserializer};
 
 use crate::Flaw;
 
@@ -21,6 +23,27 @@ pub(crate) fn validate_text(name: &str, text: &str) -> Result<(), Flaw> {
         Some(c) => Err(Flaw::ControlCharacter { field: name.to_owned(), code_point: u32::from(c) }),
         None => Ok(()),
     }
+}
+
+/// Returns a person's text as one line: line breaks become a space, and invisible marks are dropped. A text without either is unchanged.
+/// Characters that nobody types or pastes, such as NUL and ESC, stay, so that validation refuses them.
+pub fn clean_line(text: &str) -> String {
+    let is_break = |c: char| is_control(c) && c.is_whitespace();
+    let visible = text.replace(|c: char| is_control(c) && !c.is_control() && !is_break(c), "");
+    if !visible.contains(is_break) {
+        return visible;
+    }
+    visible.split(is_break).map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ")
+}
+
+/// Reads a person's text in a request with `clean_line`. Null is an empty text.
+pub fn read_line<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    read_optional_line(deserializer).map(Option::unwrap_or_default)
+}
+
+/// Like `read_line`, for a field in which an empty text differs from none.
+pub fn read_optional_line<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    Ok(Option::<String>::deserialize(deserializer)?.as_deref().map(clean_line))
 }
 
 /// Replaces each line break and tab with a space.

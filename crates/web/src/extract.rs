@@ -12,6 +12,8 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use serde::de::DeserializeOwned;
 
+use brigade_api::json;
+
 /// Tells a client what to do if its request has no `Idempotency-Key` header.
 pub const SEND_KEY: &str =
     "send an idempotency-key header with an ID of your choice, and send the same ID when you retry";
@@ -84,6 +86,7 @@ pub fn parse_json<T: DeserializeOwned>(headers: &HeaderMap, bytes: &[u8]) -> Res
     if !is_json(headers) {
         return Err(Fault::NotDeclared);
     }
+    let bytes = json::skip_mark(bytes);
     // Check explicitly that the body is an object. Without this check, serde would accept an array of field values in place of a struct,
     // and would report malformed JSON as a type error.
     if !bytes.trim_ascii_start().starts_with(b"{") {
@@ -92,15 +95,15 @@ pub fn parse_json<T: DeserializeOwned>(headers: &HeaderMap, bytes: &[u8]) -> Res
             Err(error) => Fault::Malformed(error),
         });
     }
-    serde_json::from_slice(bytes).map_err(|error| match error.classify() {
-        serde_json::error::Category::Data if error.to_string().starts_with("unknown field") => {
-            Fault::UnknownField(error)
-        }
-        serde_json::error::Category::Data => Fault::Invalid(error),
-        serde_json::error::Category::Io | serde_json::error::Category::Syntax | serde_json::error::Category::Eof => {
-            Fault::Malformed(error)
-        }
-    })
+    json::parse(bytes).map_err(classify_error)
+}
+
+fn classify_error(error: serde_json::Error) -> Fault {
+    match error.is_data() {
+        true if json::is_unknown_field(&error) => Fault::UnknownField(error),
+        true => Fault::Invalid(error),
+        false => Fault::Malformed(error),
+    }
 }
 
 /// Like `parse_json`, but `edit` may first change the object's fields. It returns true if it has done so.
@@ -110,9 +113,8 @@ pub fn parse_edited_json<T: DeserializeOwned>(
     edit: impl FnOnce(&mut serde_json::Map<String, serde_json::Value>) -> bool,
 ) -> Result<T, Fault> {
     let mut fields = parse_json(headers, bytes)?;
-    // An error in the original bytes names the client's own line and column.
     if edit(&mut fields) {
-        parse_json(headers, serde_json::Value::Object(fields).to_string().as_bytes())
+        json::convert_edited(fields.into(), bytes).map_err(classify_error)
     } else {
         parse_json(headers, bytes)
     }

@@ -4,6 +4,7 @@
 //! This crate does not depend on the kitchen or the main backend. The controller's `http` module and the backend use it.
 
 pub mod access;
+pub mod calendar;
 mod describe;
 mod escape;
 pub mod extract;
@@ -22,7 +23,7 @@ pub mod telemetry;
 pub mod timestamp;
 pub mod webhook;
 
-pub use brigade_api::{FieldError, Items, Message, parse_rfc3339, rfc3339};
+pub use brigade_api::{FieldError, Items, Message, parse_rfc3339, rfc3339, wording};
 pub use describe::{Conventions, Header, Shape, complete, stream_message};
 pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
 pub use host::is_allowed_host;

@@ -47,6 +47,7 @@ pub async fn renew_certificate(authority: Option<PathBuf>, certificate: Option<P
 }
 
 fn read_authority(options: &Options) -> Result<Option<String>> {
-    let read = |path: PathBuf| std::fs::read_to_string(&path).with_context(|| format!("can't read {}", path.display()));
+    let read =
+        |path: PathBuf| brigade_net::input::read_text(&path).with_context(|| format!("can't read {}", path.display()));
     options.tls_authority.as_ref().map(|dir| read(dir.join(CA))).transpose()
 }

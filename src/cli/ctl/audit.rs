@@ -9,6 +9,7 @@ use brigade_api::kitchen::audit::{AuditPage, AuditView};
 
 use super::orders::escape;
 use super::table::table;
+use super::time_argument::parse_limit;
 use super::{Failure, Out, Session, parse, raw_items, text, time};
 
 /// Maximum number of records per request.
@@ -32,10 +33,10 @@ pub struct Audit {
     #[arg(long, value_enum)]
     outcome: Option<Outcome>,
     /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
-    #[arg(long)]
+    #[arg(long, value_parser = parse_limit)]
     from: Option<String>,
     /// End before this business day or time.
-    #[arg(long)]
+    #[arg(long, value_parser = parse_limit)]
     to: Option<String>,
     /// Number of recent records to show; 0 shows all.
     #[arg(long, default_value_t = 50)]

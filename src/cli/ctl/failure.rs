@@ -104,6 +104,9 @@ impl std::fmt::Display for Refused {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let text = |name: &str| escape_controls(self.problem[name].as_str().unwrap_or_default());
         write!(f, "{}: {}", text("title"), text("detail"))?;
+        if self.problem["file"].is_string() {
+            return write!(f, "\nHint: correct {}", text("file"));
+        }
         write!(f, "\nHint: {}", hint(&self.word).unwrap_or_else(|| hint_for_status(&self.problem["status"])))
     }
 }

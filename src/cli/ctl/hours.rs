@@ -54,10 +54,7 @@ pub async fn run(session: &Session, hours: Hours, out: Out<'_>) -> Result<(), Fa
     let answer = match hours {
         Hours::Show => session.client.get(PATH).await?,
         Hours::Remove => session.client.send(Method::DELETE, PATH, json!({})).await?,
-        Hours::Put { file } => {
-            let document = super::recipes::read(&file)?;
-            session.client.send(Method::PUT, PATH, document.get("hours").unwrap_or(&document).clone()).await?
-        }
+        Hours::Put { file } => super::json_file::JsonFile::read(&file)?.enter("hours").put(session, PATH).await?,
         Hours::Set(day) => change(session, |hours| day.apply_to(hours)).await?,
         Hours::Unset { date } => {
             change(session, |hours| drop(hours["exceptions"].as_object_mut().map(|dates| dates.remove(&date)))).await?

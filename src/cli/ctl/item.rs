@@ -28,16 +28,28 @@ impl Pizzas {
 
 /// Parses `RECIPE[,size=SIZE][,OPTION[/left|/right][=QUANTITY]]...[,note=TEXT]`. The kitchen validates the values.
 fn parse_item(argument: &str) -> Result<Value, String> {
-    let Some((recipe, _)) = argument.split_once(',') else { return Ok(argument.into()) };
-    let (fields, note) = argument.split_once(",note=").unwrap_or((argument, ""));
-    let (mut size, mut options) = (None, Vec::new());
-    for field in fields.split(',').skip(1) {
+    let Some((recipe, rest)) = argument.split_once(',') else { return Ok(argument.trim().into()) };
+    let parts: Vec<&str> = rest.split(',').collect();
+    let note_at = parts.iter().position(|part| part.trim_start().starts_with("note="));
+    let (fields, note) = parts.split_at(note_at.unwrap_or(parts.len()));
+    if let Some(field) = note.iter().skip(1).map(|part| part.trim()).find(|part| is_field(part)) {
+        return Err(format!("{field} would become part of the note: put note= last"));
+    }
+    let note = note.join(",").trim_start().replacen("note=", "", 1);
+    let (recipe, mut size, mut options) = (recipe.trim(), None, Vec::new());
+    for field in fields.iter().map(|field| field.trim()) {
         match field.strip_prefix("size=") {
+            Some(_) if size.is_some() => return Err("size is given twice: keep one".to_owned()),
             Some(id) => size = Some(id),
             None => options.push(parse_option(field)?),
         }
     }
     Ok(json!({ "recipe": recipe, "size": size, "options": options, "note": note }))
+}
+
+/// Returns true for a text that is written like a size or an option, and unlike a phrase.
+fn is_field(text: &str) -> bool {
+    !text.contains(' ') && (text.contains('=') || text.ends_with("/left") || text.ends_with("/right"))
 }
 
 fn parse_option(field: &str) -> Result<Value, String> {

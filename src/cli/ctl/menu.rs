@@ -23,8 +23,8 @@ pub enum Menu {
     SoldOut {
         #[command(flatten)]
         article: Article,
-        /// Expiry time of the sold-out mark, such as 2026-07-28T18:00:00+02:00. [default: none]
-        #[arg(long, value_name = "TIME")]
+        /// Time or business day at which the mark ends: 18:00 or 2026-07-28. [default: none]
+        #[arg(long, value_name = "TIME", value_parser = super::time_argument::parse_expiry)]
         until: Option<String>,
     },
     /// Remove a sold-out mark.

@@ -23,8 +23,8 @@ pub enum Change {
     Edit {
         /// Order ID.
         id: String,
-        /// New time at which the order should be ready, such as 2027-03-14T19:00:00+01:00.
-        #[arg(long, value_name = "TIME", group = "edit")]
+        /// New time at which the order should be ready, such as 19:00 or 2027-03-14T19:00+01:00.
+        #[arg(long, value_name = "TIME", group = "edit", value_parser = super::time_argument::parse_due_time)]
         ready_at: Option<String>,
         /// Make the order as soon as possible.
         #[arg(long, group = "edit", conflicts_with = "ready_at")]

@@ -95,8 +95,8 @@ impl Default for Orders {
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Details {
-    /// Schedule the order to be ready at this time, such as 2027-03-14T19:00:00+01:00.
-    #[arg(long, value_name = "TIME", conflicts_with = "within_s")]
+    /// Schedule the order to be ready at this time, such as 19:00 or 2027-03-14T19:00+01:00.
+    #[arg(long, value_name = "TIME", conflicts_with = "within_s", value_parser = super::time_argument::parse_due_time)]
     ready_at: Option<String>,
     /// Short number that staff call out.
     #[arg(long)]

@@ -1,7 +1,7 @@
 //! `brigade ctl recipes` and `brigade ctl settings`: show and replace the menu's recipes and the site's settings. `put` reads a complete
 //! JSON document, as printed with `--json`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Subcommand;
 use reqwest::Method;
@@ -11,6 +11,7 @@ use brigade_api::Items;
 use brigade_api::kitchen::recipe::RecipeView;
 
 use super::confirm::Confirm;
+use super::json_file::JsonFile;
 use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, span, text};
@@ -69,11 +70,14 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
             session.print(out, &answer, super::menu::describe)
         }
         Recipes::Put { id, file } => {
-            let mut recipe = read(&file)?;
+            let mut recipe = JsonFile::read(&file)?;
             // The file may be the output of `show`, so remove its `id` and `version` fields. The ID is sent in the URL path, and the
             // kitchen assigns the version.
-            recipe.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
-            let answer = session.client.send(Method::PUT, &path(&id), recipe).await?;
+            recipe.body.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
+            let answer = recipe.put(session, &path(&id)).await?;
+            if answer["version"] == 1 {
+                warn_of_twin(session, &id).await;
+            }
             session.print(out, &answer, |recipe: &Value| {
                 let mut fields = recipe.clone();
                 let warnings: Option<Vec<_>> =
@@ -88,7 +92,7 @@ pub async fn settings(session: &Session, settings: Settings, out: Out<'_>) -> Re
     let path = "/v1/kitchen/settings";
     let answer = match settings {
         Settings::Show => session.client.get(path).await?,
-        Settings::Put { file } => session.client.send(Method::PUT, path, read(&file)?).await?,
+        Settings::Put { file } => JsonFile::read(&file)?.put(session, path).await?,
     };
     session.print(out, &answer, describe)
 }
@@ -97,9 +101,13 @@ fn path(id: &str) -> String {
     format!("/v1/recipes/{}", escape(id))
 }
 
-pub(super) fn read(path: &Path) -> Result<Value, Failure> {
-    let text = std::fs::read_to_string(path).map_err(|why| Failure::File { path: path.to_owned(), why })?;
-    serde_json::from_str(&text).map_err(|why| Failure::File { path: path.to_owned(), why: why.into() })
+/// Warns if another recipe's ID differs only in its capitals, because the user has probably meant that one.
+async fn warn_of_twin(session: &Session, id: &str) {
+    let recipes = session.client.get("/v1/recipes").await.unwrap_or_default();
+    let mut ids = super::raw_items(&recipes).iter().filter_map(|recipe| recipe["id"].as_str());
+    if let Some(twin) = ids.find(|other| *other != id && other.eq_ignore_ascii_case(id)) {
+        eprintln!("Warning: {id} is a second recipe beside {twin}. To undo this: brigade ctl recipes remove {id}");
+    }
 }
 
 fn list(recipes: &Items<RecipeView>) -> String {

@@ -33,7 +33,7 @@ pub fn check_machine(path: &Path) -> Vec<Finding> {
         "secrets are private, and directories are writable",
     ));
     findings.extend(check_certificates(&config));
-    let authority = config.tls.as_ref().and_then(|tls| std::fs::read_to_string(tls.dir.join(CA)).ok());
+    let authority = config.tls.as_ref().and_then(|tls| brigade_net::input::read_text(tls.dir.join(CA)).ok());
     findings.extend(
         authority.map(|pem| Finding::ok("certificates", format!("CA fingerprint {}", format_fingerprint(&pem)))),
     );

@@ -37,7 +37,8 @@ impl Menu {
             "reference" => Ok(Self::Reference),
             path => {
                 let help = "--menu must be built-in, reference or a file";
-                let bytes = std::fs::read(path).with_context(|| format!("can't read the menu file {path} ({help})"))?;
+                let bytes = brigade_net::input::read_bytes(path, brigade_menu::FILE_BYTES_MAX)
+                    .with_context(|| format!("can't read the menu file {path} ({help})"))?;
                 if is_spreadsheet(path, &bytes) {
                     return Self::import(&bytes).with_context(|| format!("the menu {path}"));
                 }
@@ -64,7 +65,7 @@ impl Menu {
     /// Parses TOML or JSON. Other sections are ignored, so a controller's configuration file also works.
     fn parse(text: &str) -> Result<Self> {
         let file: Value = match text.trim_start().starts_with('{') {
-            true => serde_json::from_str(text).context(FORMAT)?,
+            true => brigade_api::json::parse(text.as_bytes()).context(FORMAT)?,
             false => toml::from_str(text).context(FORMAT)?,
         };
         reject_stray_recipes(&file)?;
@@ -167,7 +168,7 @@ fn parse_recipe(recipe: &Value) -> Result<Recipe> {
     for (name, value) in times.map(|(name, ms)| (name, json!(ms))).into_iter().chain(names) {
         fields.entry(name).or_insert(value);
     }
-    Ok(serde_json::from_value(fields.into())?)
+    Ok(brigade_api::json::convert(fields.into(), "")?)
 }
 
 /// Replaces a field such as `bake_s` with `bake_ms`.

@@ -17,6 +17,10 @@ use super::replay::{Day, Replayed};
 
 /// Default order rate, as a percentage of the maximum throughput of the first production line being simulated.
 const LOAD_PERCENT: f64 = 80.0;
+/// Maximum size of a file of orders. A pizzeria's year takes 3 MB.
+pub(super) const FILE_BYTES_MAX: usize = 256 << 20;
+/// Maximum number of pizzas in random orders, all of which are held in memory.
+const RANDOM_PIZZAS_MAX: f64 = 1_000_000.0;
 
 /// Source of the orders.
 #[derive(Clone)]
@@ -130,6 +134,12 @@ impl Random {
         let peak = args.peak_at.map(|(from, until)| since_start(from)..since_start(until));
         let is_inside = peak.as_ref().is_none_or(|peak| !peak.is_empty() && peak.end <= span_ms);
         ensure!(is_inside, "--peak-at is outside the ordering period: change it, or change --from or --until");
+        let peak_ms = peak.as_ref().map_or(span_ms / 3, |peak| peak.end - peak.start);
+        let pizzas = pizzas_per_hour * (span_ms as f64 + (args.peak - 1.0) * peak_ms as f64) / 3_600_000.0;
+        ensure!(
+            pizzas <= RANDOM_PIZZAS_MAX,
+            "these orders have {pizzas:.0} pizzas, but the limit is {RANDOM_PIZZAS_MAX}: lower --rate, --hours or --peak"
+        );
         let rate = Rate { pizzas_per_hour, span_ms, peak: args.peak, items_max: args.items_max };
         Ok(Self { rate, start_ms: args.from, peak })
     }

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::item::{read_items, read_optional_items};
+use brigade_types::text::{read_line, read_optional_line};
 use brigade_types::{Item, Millis};
 
 use crate::Timestamp;
@@ -20,9 +21,9 @@ declare! {
         #[serde(deserialize_with = "read_items")]
         #[schema(min_items = 1, max_items = 1_000)]
         pub items: Vec<Item>,
-        /// The guest's note for the whole order: one line of at most 500 bytes.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
-        #[schema(max_length = 500)]
+        /// The guest's note for the whole order. Line breaks become spaces.
+        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+        #[schema(max_length = 3_000)]
         pub note: String,
         /// Priority of the order. Orders with a higher number are made first.
         #[serde(default)]
@@ -36,15 +37,15 @@ declare! {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub ready_at: Option<Timestamp>,
         /// The shop's own short number, such as `7`. Staff call it out instead of the kitchen's daily number. It need not be unique.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
         #[schema(max_length = 16)]
         pub display_number: String,
         /// Name of the guest.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
         #[schema(max_length = 100)]
         pub guest_name: String,
         /// The shop's own reference for the order, in any format, such as `Shop/0042`.
-        #[serde(default, skip_serializing_if = "String::is_empty")]
+        #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
         #[schema(max_length = 255)]
         pub reference: String,
     }
@@ -83,8 +84,8 @@ pub struct EditBody {
     #[schema(min_items = 1, max_items = 1_000)]
     pub items: Option<Vec<Item>>,
     /// The guest's note for the whole order. An empty text removes the note.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(max_length = 500)]
+    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 3_000)]
     pub note: Option<String>,
     /// Time at which the order should be ready, at most 30 days ahead. Null means as soon as possible.
     #[serde(default, deserialize_with = "crate::fields::read_nullable", skip_serializing_if = "Option::is_none")]

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use brigade_api::backend::audit::AuditOutcomeWord;
-use brigade_web::timestamp::{Moment, parse_timestamp};
+use brigade_web::timestamp::Moment;
 use brigade_web::{page_limit, rfc3339};
 
 use crate::Backend;
@@ -74,8 +74,8 @@ pub async fn list(
     Query(query): Query<AuditQuery>,
 ) -> Result<JsonBody<AuditPage>, Problem> {
     let limit = page_limit(query.limit, 50, 500)?;
-    let from = parse_timestamp("from", query.from.as_deref())?.unwrap_or(0);
-    let to = parse_timestamp("to", query.to.as_deref())?.unwrap_or(u64::MAX);
+    let (from, to) = backend.options().site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
+    let (from, to) = (from.unwrap_or(0), to.unwrap_or(u64::MAX));
     let filter = AuditFilter {
         actor: query.actor,
         action: query.action,

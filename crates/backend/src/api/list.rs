@@ -14,7 +14,7 @@ use crate::orders::order::State as OrderState;
 use crate::store::{OrderFilter, OrderRow};
 use brigade_protocol as protocol;
 use brigade_web::page_limit;
-use brigade_web::timestamp::{Moment, parse_timestamp};
+use brigade_web::timestamp::Moment;
 
 use super::extract::{Client, Query};
 use super::problems::{Kind, Problem};
@@ -70,7 +70,7 @@ pub async fn list(
     Query(query): Query<ListQuery>,
 ) -> Result<JsonBody<OrderPage>, Problem> {
     let limit = page_limit(query.limit, 50, LIMIT_MAX)?;
-    let filter = query.to_filter(&client, limit)?;
+    let filter = query.to_filter(&backend, &client, limit)?;
     let rows = backend.store().orders(&filter).await?;
     let next = rows.last().filter(|_| rows.len() == limit).map(cursor);
     Ok(JsonBody(OrderPage { items: rows.iter().map(|row| OrderView::of(row, &backend)).collect(), next }))
@@ -93,7 +93,7 @@ pub async fn export(
     Client(client): Client,
     Query(query): Query<ListQuery>,
 ) -> Result<Response, Problem> {
-    let mut filter = query.to_filter(&client, LIMIT_MAX)?;
+    let mut filter = query.to_filter(&backend, &client, LIMIT_MAX)?;
     let place = backend.0.limits.streams.take(client.key());
     let place = place
         .ok_or_else(|| Problem::new(Kind::TooManyStreams, "this token has too many streams: use the list instead"))?;
@@ -117,8 +117,8 @@ pub async fn export(
 }
 
 impl ListQuery {
-    fn to_filter(&self, client: &Caller, limit: usize) -> Result<OrderFilter, Problem> {
-        let (from, to) = (parse_timestamp("from", self.from.as_deref())?, parse_timestamp("to", self.to.as_deref())?);
+    fn to_filter(&self, backend: &Backend, client: &Caller, limit: usize) -> Result<OrderFilter, Problem> {
+        let (from, to) = backend.options().site.to_calendar().parse_period(self.from.as_deref(), self.to.as_deref())?;
         Ok(OrderFilter {
             states: states(self.status.as_deref().unwrap_or("all"))?,
             owner: client.holder.scope(),

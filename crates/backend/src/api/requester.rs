@@ -13,7 +13,7 @@ use brigade_web::access::token::format_actor;
 
 use crate::access::Caller;
 use crate::store::AuditEntry;
-use brigade_types::text::{is_control, join_lines};
+use brigade_types::text::{clean_line, is_control};
 
 use super::extract::key_of;
 use super::problems::{Kind, Problem};
@@ -27,10 +27,10 @@ impl Word {
     }
 
     pub fn add_to(self, entry: &mut AuditEntry) -> Result<(), Problem> {
-        if let Some(actor) = check_text("actor", self.actor, 100)? {
+        if let Some(actor) = check_text("actor", self.actor.as_deref().map(clean_line), 100)? {
             entry.actor = format_actor(&entry.name, Some(&actor));
         }
-        if let Some(reason) = check_text("reason", self.reason.as_deref().map(join_lines), 200)? {
+        if let Some(reason) = check_text("reason", self.reason.as_deref().map(clean_line), 200)? {
             entry.reason = reason;
         }
         Ok(())

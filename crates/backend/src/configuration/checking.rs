@@ -41,7 +41,12 @@ pub(crate) enum ConfigurationError {
 /// Checks the entries of `new` that differ from `old`, which may be from before such checks. Returns the rules version that they need.
 pub(super) fn check_entries(new: &Document, old: &Document) -> Result<Rules, FieldError> {
     let name = |path: String| {
-        move |fault: Fault| FieldError::new([path, fault.field].join(".").trim_end_matches('.'), fault.why)
+        move |fault: Fault| {
+            FieldError::new(
+                [path, fault.field].join(".").trim_end_matches('.'),
+                brigade_api::wording::reword_error(&fault.why),
+            )
+        }
     };
     let mut rules = Rules::FIRST;
     for (id, body) in new.recipes.iter().filter(|(id, body)| old.recipes.get(*id) != Some(body)) {

@@ -139,6 +139,9 @@ impl Backend {
     fn check_edit(&self, row: &OrderRow, edit: &OrderEdit) -> Result<Option<Claim>, ChangeError> {
         let (directory, now) = (self.directory(), self.now());
         let (items, details) = edit.apply_to(row.find_target());
+        if brigade_types::item::check_order(&items, &details.note).is_err() {
+            return Err(row.refuse("its items and its note would be too large together: place another order"));
+        }
         let is_moved = details.ready_wall != row.body.ready_wall();
         let added = subtract_items(&items, &row.body.items);
         check_recipes(&directory, &added)?;

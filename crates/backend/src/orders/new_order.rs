@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use brigade_protocol::{Id, Item, Millis, item};
+use brigade_types::text::read_line;
 use brigade_types::ticket::{OrderDetails, Ticket};
 use brigade_web::Timestamp;
 
@@ -25,9 +26,9 @@ pub struct NewOrder {
     #[serde(deserialize_with = "item::read_items")]
     #[schema(min_items = 1, max_items = 100)]
     pub items: Vec<Item>,
-    /// The guest's note for the whole order: one line of at most 500 bytes.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    #[schema(max_length = 500)]
+    /// The guest's note for the whole order. Line breaks become spaces.
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
+    #[schema(max_length = 3_000)]
     pub note: String,
     /// Priority: higher values go first; the default is 0.
     #[serde(default)]
@@ -47,15 +48,15 @@ pub struct NewOrder {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ready_at: Option<Timestamp>,
     /// Short number that staff call out, such as `7`. It need not be unique.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 16)]
     pub display_number: String,
     /// Name of the guest.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 100)]
     pub guest_name: String,
     /// The shop's own identifier for the order, in any format, such as `Shop/0042`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 255)]
     pub reference: String,
 }
@@ -73,7 +74,7 @@ impl NewOrder {
         if !(1_000..=PROMISE_MS_MAX).contains(&self.promise_ms) {
             return Some(format!("promise_ms is {}: use 1000 to {PROMISE_MS_MAX}", self.promise_ms));
         }
-        let texts = item::check_note(&self.note).and_then(|()| self.ticket().check());
+        let texts = item::check_order(&self.items, &self.note).and_then(|()| self.ticket().check());
         Self::find_item_fault(&self.items).or(texts.err()).or_else(|| self.place.and_then(|place| place.fault()))
     }
 

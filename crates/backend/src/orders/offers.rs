@@ -17,6 +17,10 @@ use crate::exchange::directory::Listing;
 
 /// Like `check_menu`. For a kitchen that reports no menu, also checks the recipes that it has last quoted.
 pub(super) fn check_offers(wanted: &Wanted<'_>, kitchen: &Listing<'_>) -> Result<(), Exclusion> {
+    let mut notes = wanted.items.iter().map(|item| item.note.as_str()).chain([wanted.note]);
+    if notes.any(|note| kitchen.find_rules().validate_note(note).is_err()) {
+        return Err(Exclusion::TooOld);
+    }
     let quoted = Some(&kitchen.row.menu).filter(|quoted| kitchen.report.menu.is_empty() && !quoted.is_empty());
     let mut recipes = wanted.items.iter().map(|item| Id::from(&item.recipe));
     match quoted.and_then(|quoted| recipes.find(|recipe| !quoted.contains(recipe))) {

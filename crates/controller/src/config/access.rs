@@ -106,16 +106,15 @@ fn is_public_name(name: &str) -> bool {
 
 /// Reads a token from a file and returns its hash.
 fn read(path: &Path) -> Result<TokenHash, String> {
-    let text = std::fs::read_to_string(path);
+    let text = brigade_net::input::read_secret(path);
     let text = text.map_err(|error| format!("access.admin_token_file {} can't be read: {error}", path.display()))?;
-    let (token, length) = (text.trim(), text.trim().chars().count());
-    if length < TOKEN_LENGTH_MIN || token.contains(char::is_whitespace) {
+    if text.len() < TOKEN_LENGTH_MIN || !text.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(format!(
             "access.admin_token_file {} does not contain a valid token: use one word of at least {TOKEN_LENGTH_MIN} characters, such as the output of `openssl rand -hex 32`",
             path.display()
         ));
     }
-    Ok(access::hash(token))
+    Ok(access::hash(&text))
 }
 
 #[cfg(test)]

@@ -120,9 +120,8 @@ impl BackendConfig {
 
     fn read_token(&self) -> Result<String, String> {
         match (&self.token, &self.token_file) {
-            (Some(token), None) => Ok(token.trim().to_owned()),
-            (None, Some(path)) => std::fs::read_to_string(path)
-                .map(|token| token.trim().to_owned())
+            (Some(token), None) => Ok(brigade_net::input::trim_secret(token).to_owned()),
+            (None, Some(path)) => brigade_net::input::read_secret(path)
                 .map_err(|error| format!("backend.token_file {} can't be read: {error}", path.display())),
             (Some(_), Some(_)) => Err("backend: use token or token_file, not both".to_owned()),
             (None, None) if self.mode == Mode::Pull => {

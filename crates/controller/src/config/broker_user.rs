@@ -49,7 +49,8 @@ impl BrokerUser {
                 "broker_user still has the placeholder password from the examples: create a new one with `openssl rand -hex 32`"
                     .to_owned(),
             ),
-            Ok(_) => None,
+            Ok(password) if password.is_empty() && self.password_file.is_some() => Some("broker_user.password_file is empty".to_owned()),
+Ok(_) => None,
             Err(why) => Some(why),
         }
     }
@@ -57,8 +58,7 @@ impl BrokerUser {
     fn read_password(&self) -> Result<String, String> {
         match (&self.password, &self.password_file) {
             (Some(password), None) => Ok(password.clone()),
-            (None, Some(path)) => std::fs::read_to_string(path)
-                .map(|password| password.trim_end_matches(['\r', '\n']).to_owned())
+            (None, Some(path)) => brigade_net::input::read_secret(path)
                 .map_err(|error| format!("broker_user.password_file {} can't be read: {error}", path.display())),
             (Some(_), Some(_)) => Err("broker_user: use password or password_file, not both".to_owned()),
             (None, None) => Err("broker_user: password or password_file is missing".to_owned()),

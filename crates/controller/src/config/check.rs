@@ -150,6 +150,10 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
         Error::Value(format!("log.filter is {filter:?}: {error}. A valid example is \"info,openraft=warn\""))
     }));
     menu(config, faults);
+    let backups = config.backup.as_ref().map(|backup| ("backup.dir", &backup.dir));
+    for (key, dir) in [("data_dir", &config.data_dir)].into_iter().chain(backups) {
+        faults.extend(brigade_net::input::find_tilde(key, dir).map(Error::Value));
+    }
     faults.extend(config.site.faults().map(Error::Value));
     faults.extend(config.tls.as_ref().and_then(|tls| tls.load().err()));
     faults.extend(config.traces.as_ref().and_then(|traces| traces.fault()).map(Error::Value));
@@ -247,6 +251,7 @@ pub(super) fn notes(config: &Config) -> Vec<String> {
         notes.push("only one node is not a witness: if it fails, no other node can take charge".to_owned());
     }
     notes.extend(unsafe_notes(config));
+    notes.extend(super::environment::list_near_misses());
     if config.tls.is_none() && config.embedded_broker.is_some_and(|address| !address.ip().is_loopback()) {
         notes
             .push("embedded_broker has no TLS: device keys are sent unencrypted. Set tls.dir to enable TLS".to_owned());

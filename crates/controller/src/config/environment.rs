@@ -18,6 +18,16 @@ pub(super) fn list_service_variables() -> Vec<String> {
     found.map(|(name, _)| name).collect()
 }
 
+/// Warns of variables such as `BRIGADE_BACKEND_URLS`. They can't be errors, because a main backend on this machine may need them.
+pub(crate) fn list_near_misses() -> impl Iterator<Item = String> {
+    let keys = ["MODE", "URLS", "TOKEN", "TOKEN_FILE", "CA", "WAIT_MS", "LEASE_MARGIN_MS", "ACCEPT_CONFIGURATION"];
+    std::env::vars_os().filter_map(move |(name, _)| {
+        let key = name.to_str()?.strip_prefix("BRIGADE_BACKEND_").filter(|key| !key.starts_with('_'))?;
+        let meant = brigade_api::wording::find_similar(key, keys.into_iter(), str::to_uppercase)?;
+        Some(format!("a controller ignores BRIGADE_BACKEND_{key}: did you mean BRIGADE_BACKEND__{meant}?"))
+    })
+}
+
 fn is_service_variable(name: &str, value: &str) -> bool {
     let is_port = |text: &str| text.parse::<u16>().is_ok();
     let is_url = matches!(value.split_once("://"), Some(("tcp" | "udp" | "sctp", _)));

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use figment::error::Kind;
 
+use brigade_api::wording::{name_type, name_value, suggest};
 use brigade_kitchen::NodeId;
 
 /// Names of the configuration tables that contain a secret. A user may mistakenly write `table = "secret"` instead of setting a key inside
@@ -21,9 +22,7 @@ pub enum Error {
     )]
     File { path: PathBuf, source: std::io::Error },
     /// The file is not valid TOML.
-    #[error(
-        "{path}, line {line}, column {column}: {why}. The file must be valid TOML; see cluster/node1.toml for an example"
-    )]
+    #[error("{path}, line {line}, column {column}: {why}. The file must be valid TOML")]
     Syntax {
         path: PathBuf,
         /// Line number, starting at 1.
@@ -96,7 +95,12 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
     };
     let why = match &error.kind {
         Kind::UnknownField(name, known) => {
-            format!("the key {:?} is unknown: correct or remove it. Known keys: {}", within(name), known.join(", "))
+            let hint = suggest(name, known.iter().copied());
+            format!(
+                "the key {:?} is unknown{hint}: correct or remove it. Known keys: {}",
+                within(name),
+                known.join(", ")
+            )
         }
         Kind::MissingField(name) => {
             format!("the key {:?} is missing: add it (see docs/reference/configuration.md)", within(name))
@@ -113,15 +117,15 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
             format!("{:?} is not a table: docs/reference/configuration.md lists its keys", keys.join("."))
         }
         Kind::InvalidType(found, expected) | Kind::InvalidValue(found, expected) => {
-            format!("{:?} is {found}: use {expected}", keys.join("."))
+            format!("{:?} is {}: use {}", keys.join("."), name_value(&found.to_string()), name_type(expected))
         }
         Kind::Message(why) => format!("{:?}: {}", keys.join("."), why.lines().collect::<Vec<_>>().join(" ")),
         other => format!("{:?}: {other}", keys.join(".")),
     };
     let of_environment = error.metadata.as_ref().is_some_and(|m| m.name.contains("environment"));
     let place = match &error.kind {
-        Kind::UnknownField(name, _) if of_environment => variable(&within(name)),
-        _ if of_environment => variable(&keys.join(".")),
+        Kind::UnknownField(name, _) if of_environment => variable(error, &within(name)),
+        _ if of_environment => variable(error, &keys.join(".")),
         _ => path.display().to_string(),
     };
     Error::Form { place, why }
@@ -133,6 +137,8 @@ fn is_secret(key: &str) -> bool {
 }
 
 /// Returns the name of a key's environment variable, for error messages.
-fn variable(key: &str) -> String {
-    format!("environment variable BRIGADE_{}", key.replace('.', "__").to_uppercase())
+fn variable(error: &figment::Error, key: &str) -> String {
+    // The name of the source has the variables' prefix in backticks.
+    let prefix = error.metadata.as_ref().and_then(|source| source.name.split('`').nth(1)).unwrap_or("BRIGADE_");
+    format!("environment variable {prefix}{}", key.replace('.', "__").to_uppercase())
 }

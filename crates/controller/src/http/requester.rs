@@ -8,7 +8,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 
 use brigade_kitchen::AuditContext;
-use brigade_kitchen::text::join_lines;
+use brigade_kitchen::text::clean_line;
 
 use super::access::Caller;
 use super::extract::check_text;
@@ -62,12 +62,12 @@ impl Requester {
             said.clone().filter(|said| !said.trim().is_empty()).or_else(|| header.clone())
         };
         let actor = said_or(&said.actor, &self.word.actor);
-        let actor = actor.map(|actor| check_text("actor", actor, ACTOR_LENGTH_MAX)).transpose()?;
+        let actor = actor.map(|actor| check_text("actor", clean_line(&actor), ACTOR_LENGTH_MAX)).transpose()?;
         let reason = said_or(&said.reason, &self.word.reason).unwrap_or_default();
         Ok(AuditContext {
             actor: self.caller.actor(actor.as_deref()),
             role: self.caller.token_role(),
-            reason: check_text("reason", join_lines(&reason), REASON_LENGTH_MAX)?,
+            reason: check_text("reason", clean_line(&reason), REASON_LENGTH_MAX)?,
             ..AuditContext::default()
         })
     }

@@ -226,7 +226,7 @@ fn to_params(params: &Params) -> protocol::Params {
 }
 
 fn convert_details(details: brigade_kitchen::menu::Details) -> protocol::Params {
-    let text = |note: String| Some(note).filter(|note| !note.is_empty());
+    let text = |note: String| Some(protocol::item::shorten_note(&note)).filter(|note| !note.is_empty());
     protocol::Params {
         size: details.item.size,
         options: details.item.options,

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
+use toml::Spanned;
+use toml::de::DeTable;
 
 use crate::sim::Faults;
 use brigade_protocol::signature::PublicKey;
@@ -136,7 +138,12 @@ impl Line {
 
     /// Parses and checks the text of a line file.
     pub fn parse(text: &str) -> Result<Self, Error> {
-        let line: Self = toml::from_str(text).map_err(|error| parse_error(text, &error))?;
+        Self::from_table(text, DeTable::parse(text).map_err(|error| Error::of_toml(text, error))?)
+    }
+
+    /// Reads a table that has been parsed from `text`, and perhaps edited. An error shows the line in `text`.
+    pub fn from_table(text: &str, table: Spanned<DeTable<'_>>) -> Result<Self, Error> {
+        let line = Self::deserialize(toml::Deserializer::from(table)).map_err(|error| Error::of_toml(text, error))?;
         line.check()?;
         Ok(line)
     }
@@ -219,17 +226,22 @@ impl DeviceLine {
     }
 }
 
-fn parse_error(text: &str, error: &toml::de::Error) -> Error {
-    // Truncate the message, because it quotes the invalid part of the file, which can be very long.
-    let mut why: String = error.to_string().trim().chars().take(ERROR_CHARS_MAX).collect();
-    let line = text.bytes().take(error.span().map_or(0, |span| span.start)).filter(|byte| *byte == b'\n').count();
-    if text.lines().nth(line).is_some_and(|line| line.replace([' ', '\t'], "").contains("key=")) {
-        why = format!("line {} is not shown, because it contains a key. Keys must be in double quotes", line + 1);
-    }
-    let key = error.message().strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
-    match key {
-        Some(key) => Error::UnknownKey { key: key.to_owned(), why },
-        None => Error::Form { why },
+impl Error {
+    /// Converts an error in the file with this text. The message never reveals a key.
+    pub fn of_toml(text: &str, mut error: toml::de::Error) -> Self {
+        error.set_input(Some(text));
+        let whole = error.to_string().replace(error.message(), &brigade_web::wording::reword_error(error.message()));
+        // Truncate the message, because it quotes the invalid part of the file, which can be very long.
+        let mut why: String = whole.trim().chars().take(ERROR_CHARS_MAX).collect();
+        let line = text.bytes().take(error.span().map_or(0, |span| span.start)).filter(|byte| *byte == b'\n').count();
+        if text.lines().nth(line).is_some_and(|line| line.replace([' ', '\t'], "").contains("key=")) {
+            why = format!("line {} is not shown, because it contains a key. Keys must be in double quotes", line + 1);
+        }
+        let key = error.message().strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
+        match key {
+            Some(key) => Error::UnknownKey { key: key.to_owned(), why },
+            None => Error::Form { why },
+        }
     }
 }
 

@@ -77,6 +77,8 @@ pub(crate) fn admit_items(
     // A fault in any item is reported before a shortage.
     for (item, recipe) in items.iter().zip(&recipes) {
         devices::check_bake(kitchen, find_timed(kitchen, recipe, item))?;
+        item.validate_options()?;
+        kitchen.rules().validate_note(&item.note)?;
         check_options(item, recipe)?;
     }
     let mut reserved = stock::sum_reserved(kitchen);
@@ -125,7 +127,6 @@ pub(crate) fn count_pizzas_left<'a>(
 }
 
 fn check_options(item: &Item, recipe: &Recipe) -> Result<(), Denial> {
-    item.validate()?;
     if let Some(option) = recipe.find_unknown_option(item) {
         return Err(Refusal::UnknownOption { recipe: recipe.id.clone(), option: option.clone() }.into());
     }

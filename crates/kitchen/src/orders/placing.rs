@@ -124,7 +124,7 @@ pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder, source: Source) -> Result
     if new.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) && new.ready_wall.is_none() {
         return Err(Violation::LongPromise { max: PROMISE_MS_MAX }.into());
     }
-    crate::item::validate_note(&new.note)?;
+    kitchen.rules().validate_note(&new.note)?;
     let later_ms = new.ready_wall.map(|_| later::compute_due_in_ms(kitchen, new));
     menu::admit_items(kitchen, &new.items, &[], later_ms.unwrap_or(0))?;
     opening::check_hours(kitchen, source, new.ready_wall, kitchen.wall())?;
@@ -135,6 +135,13 @@ pub(crate) fn admit(kitchen: &Kitchen, new: &NewOrder, source: Source) -> Result
     match kitchen.recipes.count_pizzas(&new.items) {
         0 => Ok(()),
         pizzas => check_open_pizzas(kitchen, pizzas).and_then(|()| admit_in_time(kitchen, new)),
+    }
+}
+
+impl Kitchen {
+    /// Refuses an order that is empty, or has more pizzas than the settings allow.
+    pub fn check_item_count(&self, items: &[crate::Item]) -> Result<(), Refusal> {
+        Ok(check_item_count(self, items)?)
     }
 }
 

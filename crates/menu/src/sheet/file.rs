@@ -10,8 +10,8 @@ use brigade_api::menu::MenuFinding;
 use brigade_types::text::is_control;
 
 use super::columns::{HEADER_ROWS_MAX, rate_header};
-use super::writing::starts_formula;
 use crate::FILE_BYTES_MAX;
+use brigade_types::formula::unescape_cell;
 
 const ROWS_MAX: usize = 100_000;
 const COLUMNS_MAX: usize = 200;
@@ -140,7 +140,7 @@ fn split_rows(text: &str, separator: u8) -> impl Iterator<Item = (usize, csv::St
 fn unquote_cell(cell: &str) -> &str {
     let quoted = cell.strip_prefix(' ').and_then(|cell| cell.trim().strip_prefix('"')?.strip_suffix('"'));
     let cell = quoted.unwrap_or(cell);
-    cell.strip_prefix('\'').filter(|rest| starts_formula(rest)).unwrap_or(cell)
+    unescape_cell(cell)
 }
 
 fn read_workbook(bytes: &[u8]) -> Result<Vec<Sheet>, Box<MenuFinding>> {

@@ -3,6 +3,7 @@
 use rust_xlsxwriter::{Format, Workbook, XlsxError};
 
 use brigade_types::dish::count_minor_digits;
+use brigade_types::formula::starts_formula;
 
 use crate::values::format_money;
 
@@ -26,11 +27,6 @@ impl Cell {
     pub fn is_empty(&self) -> bool {
         matches!(self, Self::Text(text) if text.is_empty())
     }
-}
-
-/// Returns true if a text needs an apostrophe in a CSV file. A text that looks escaped needs one too, so that it is read back unchanged.
-pub(super) fn starts_formula(text: &str) -> bool {
-    text.trim_start_matches('\'').starts_with(['=', '+', '-', '@'])
 }
 
 pub(super) fn write_csv(rows: &[Vec<Cell>]) -> Vec<u8> {

@@ -30,9 +30,7 @@ pub(crate) fn make_id(name: &str) -> String {
 
 /// Returns the candidate that `text` most likely misspells.
 pub(crate) fn find_similar<'a>(text: &str, candidates: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    let text = format!("{:.100}", fold(text));
-    let distances = candidates.take(1_000).map(|candidate| (strsim::osa_distance(&text, &fold(candidate)), candidate));
-    distances.min().filter(|(distance, _)| *distance <= (text.len() / 3).min(2)).map(|(_, candidate)| candidate)
+    brigade_api::wording::find_similar(text, candidates, fold)
 }
 
 /// Returns the title of a dish, size or option, or its ID if it has none.

@@ -47,7 +47,7 @@ impl Authority {
     /// Loads an existing CA.
     pub fn load(certificate: &Path, key: &Path) -> Result<Self, Error> {
         let text =
-            |path: &Path| std::fs::read_to_string(path).map_err(|source| Error::File { path: path.to_owned(), source });
+            |path: &Path| crate::input::read_text(path).map_err(|source| Error::File { path: path.to_owned(), source });
         let form =
             |path: &Path, what, why: rcgen::Error| Error::Form { path: path.to_owned(), what, why: why.to_string() };
         let pair = KeyPair::from_pem(&text(key)?).map_err(|why| form(key, "private key", why))?;

@@ -12,7 +12,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsStream;
 
-use super::{Error, read};
+use super::{Error, read_bytes};
 
 /// Minimum length of the secret. An attacker with a stolen certificate can obtain proofs and test guesses against them offline.
 const SECRET_BYTES_MIN: usize = 32;
@@ -36,7 +36,9 @@ impl fmt::Debug for ClusterSecret {
 
 impl ClusterSecret {
     pub fn load(path: &Path, is_optional: bool) -> Result<Self, Error> {
-        let text = read(path)?;
+        // A secret that is not one line of ASCII, such as random bytes, is used as it is.
+        let line = crate::input::read_secret(path).ok().filter(|line| line.is_ascii());
+        let text = line.map_or_else(|| read_bytes(path), |line| Ok(line.into_bytes()))?;
         if text.trim_ascii().len() < SECRET_BYTES_MIN {
             return Err(Error::WeakSecret { path: path.to_owned() });
         }

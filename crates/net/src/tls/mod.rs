@@ -108,8 +108,15 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
+/// Reads a PEM file. The text around its sections may have any encoding.
 fn read(path: &Path) -> Result<Vec<u8>, Error> {
-    std::fs::read(path).map_err(|source| Error::File { path: path.to_owned(), source })
+    let (text, _) = brigade_types::encoding::decode(&read_bytes(path)?);
+    Ok(text.lines().flat_map(|line| [line.trim(), "\n"]).collect::<String>().into_bytes())
+}
+
+fn read_bytes(path: &Path) -> Result<Vec<u8>, Error> {
+    crate::input::read_bytes(path, crate::input::TEXT_BYTES_MAX)
+        .map_err(|source| Error::File { path: path.to_owned(), source })
 }
 
 /// Reads all certificates in a file. Fails if there are none.

@@ -27,9 +27,9 @@ struct Fields {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 12)]
     options: Vec<Choice>,
-    /// The guest's note for this pizza: one line of at most 500 bytes.
+    /// The guest's note for this pizza. Line breaks become spaces.
     #[serde(default, skip_serializing_if = "String::is_empty")]
-    #[schema(max_length = 500)]
+    #[schema(max_length = 3_000)]
     note: String,
     /// Number of such dishes. Default: 1. Responses list each of them as an item of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -40,7 +40,7 @@ struct Fields {
 /// An item with its quantity.
 struct Line(Item, u16);
 
-/// Reads the items of a request. An item with a quantity becomes that many items.
+/// Reads the items of a request, and cleans their notes. An item with a quantity becomes that many items.
 pub fn read_items<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Item>, D::Error> {
     multiply_out(Vec::deserialize(deserializer)?)
 }
@@ -52,7 +52,8 @@ pub fn read_optional_items<'de, D: Deserializer<'de>>(deserializer: D) -> Result
 
 fn multiply_out<E: Error>(lines: Vec<Line>) -> Result<Vec<Item>, E> {
     let mut items = Vec::with_capacity(lines.len());
-    for Line(item, quantity) in lines {
+    for Line(mut item, quantity) in lines {
+        item.note = crate::text::clean_line(&item.note);
         if quantity != 1 {
             // An item that is yet to be checked could be arbitrarily large.
             item.check().map_err(E::custom)?;

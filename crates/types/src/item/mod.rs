@@ -3,6 +3,7 @@
 
 mod choice;
 mod format;
+mod note;
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,13 +13,13 @@ use crate::ids::{BadId, OptionId, RecipeId};
 
 pub use choice::{Choice, Part, QUANTITY_MAX, Quantity};
 pub use format::{read_items, read_optional_items};
+pub use note::{NOTE_BYTES_MAX, NOTE_CHARS_MAX, check_note, shorten_note, validate_note, validate_short_note};
 
 /// Maximum number of options per item. This limit and `NOTE_BYTES_MAX` ensure that an instruction never exceeds 4,096 bytes, the most that
 /// devices accept.
 pub const OPTIONS_MAX: usize = 12;
-pub const NOTE_BYTES_MAX: usize = 500;
-/// Maximum size of an order's items as JSON. The whole order must fit into a log entry of 64 KiB.
-const ITEMS_BYTES_MAX: usize = 56_000;
+/// Maximum size of an order's items and note as JSON. The whole order must fit into a log entry of 64 KiB.
+const ORDER_BYTES_MAX: usize = 56_500;
 
 /// One pizza of an order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +45,11 @@ impl Item {
 
     /// Like `check`, but with a typed error.
     pub fn validate(&self) -> Result<(), Flaw> {
+        self.validate_options().and_then(|()| validate_note(&self.note))
+    }
+
+    /// Like `validate`, but without the note.
+    pub fn validate_options(&self) -> Result<(), Flaw> {
         if self.options.len() > OPTIONS_MAX {
             return Err(Flaw::TooManyOptions { options: self.options.len(), max: OPTIONS_MAX });
         }
@@ -52,7 +58,7 @@ impl Item {
                 return Err(Flaw::RepeatedOption { option: choice.id.clone() });
             }
         }
-        validate_note(&self.note)
+        Ok(())
     }
 
     /// Returns the size and the options as text, such as `large, 2 x olives (left half)`.
@@ -68,28 +74,19 @@ pub fn describe_extras(size: Option<&OptionId>, options: &[Choice]) -> String {
     words.join(", ")
 }
 
-/// Rejects a note that is too long or contains control characters.
-pub fn check_note(note: &str) -> Result<(), String> {
-    validate_note(note).map_err(|flaw| flaw.to_string())
-}
-
-/// Like `check_note`, but with a typed error.
-pub fn validate_note(note: &str) -> Result<(), Flaw> {
-    let bytes = note.len() + note.matches(['"', '\\']).count();
-    if bytes > NOTE_BYTES_MAX {
-        return Err(Flaw::LongNote { bytes, max: NOTE_BYTES_MAX });
-    }
-    crate::text::validate_text("note", note)
-}
-
 /// Validates an order's items and note. Skips checks that require the menu.
 pub fn check_order(items: &[Item], note: &str) -> Result<(), String> {
-    items.iter().try_for_each(Item::check)?;
-    let bytes = serde_json::to_vec(items).map_or(0, |json| json.len());
-    if bytes > ITEMS_BYTES_MAX {
-        return Err(format!("items has {bytes} bytes in JSON: use at most {ITEMS_BYTES_MAX}, or split the order"));
+    for (n, item) in items.iter().enumerate() {
+        item.check().map_err(|why| format!("item {}: {why}", n + 1))?;
     }
-    check_note(note)
+    check_note(note)?;
+    let bytes = serde_json::to_vec(items).map_or(0, |json| json.len()) + note::count_json_bytes(note);
+    if bytes > ORDER_BYTES_MAX {
+        return Err(format!(
+            "items and note have {bytes} bytes in JSON: use at most {ORDER_BYTES_MAX}, or split the order"
+        ));
+    }
+    Ok(())
 }
 
 /// Returns true if an order has no sizes, options or notes, and is therefore compatible with earlier releases.

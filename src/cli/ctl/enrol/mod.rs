@@ -195,7 +195,7 @@ fn authority(session: &Session, config: &Config) -> Result<Option<String>, Failu
         let why = "the brokers use TLS, so the device needs their CA certificate: add --ca certs/ca.pem";
         return Err(Failure::Enrol(why.to_owned()));
     };
-    std::fs::read_to_string(path).map(Some).map_err(at(path))
+    brigade_net::input::read_text(path).map(Some).map_err(at(path))
 }
 
 /// Refuses to enrol a new device if the kitchen does not sign its messages, unless `allow_unsigned_devices` is set.
@@ -215,7 +215,7 @@ fn require_signing(enrol: &Enrol, config: &Config, passwords: &Passwords) -> Res
 fn write_rules(enrol: &Enrol, config: &Config) -> Result<Written, Failure> {
     let path = enrol.dir.join(RULES);
     let written = write_once(&path, &rules::rules(config))?;
-    let present = std::fs::read_to_string(&path).map_err(at(&path))?;
+    let present = brigade_net::input::read_text(&path).map_err(at(&path))?;
     let missing = rules::missing_node_rules(config, &present);
     if !enrol.controller || missing.is_empty() {
         return Ok(written);
@@ -256,7 +256,7 @@ impl Written {
 }
 
 fn write_once(path: &Path, text: &str) -> Result<Written, Failure> {
-    match std::fs::read_to_string(path) {
+    match brigade_net::input::read_text(path) {
         Ok(present) if present == text => Ok(Written::Same),
         Ok(_) => Ok(Written::Differs),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {

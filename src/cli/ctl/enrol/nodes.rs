@@ -66,7 +66,7 @@ pub fn read_public_keys(dir: &Path) -> Result<Vec<PublicKey>, Failure> {
 }
 
 fn read_secret(path: &Path) -> Result<Option<String>, Failure> {
-    match std::fs::read_to_string(path) {
+    match brigade_net::input::read_text(path) {
         Ok(text) => Ok(Some(text.trim().to_owned())),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(at(path)(error)),

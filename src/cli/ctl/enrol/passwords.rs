@@ -20,7 +20,7 @@ pub struct Passwords {
 impl Passwords {
     /// Reads a password file. A missing file is treated as empty.
     pub fn read(path: &Path) -> io::Result<Self> {
-        let text = match std::fs::read_to_string(path) {
+        let text = match brigade_net::input::read_text(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             text => text?,
         };

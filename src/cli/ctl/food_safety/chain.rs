@@ -3,12 +3,13 @@
 //! The last field of each line is the SHA-256 hash of everything before the line's last comma. The second-to-last field is the hash of the
 //! previous line.
 
-use std::io::{self, BufRead};
+use std::io::{self, BufRead, Read};
 
 use sha2::{Digest, Sha256};
 
 /// Value of the `previous` field in a kitchen's first record.
 const GENESIS: &str = "0000000000000000000000000000000000000000000000000000000000000000";
+const LINE_BYTES_MAX: usize = 1 << 20;
 /// Start and end of the header line.
 const HEADER: (&str, &str) = ("format,seq,", ",previous,hash");
 
@@ -26,20 +27,33 @@ pub struct Checked {
 }
 
 /// Verifies a file. If the chain is broken, the inner error describes the first problem and gives its line number.
-pub fn check(file: impl BufRead) -> io::Result<Result<Checked, String>> {
+pub fn check(mut file: impl BufRead) -> io::Result<Result<Checked, String>> {
     let mut checked = Checked { records: 0, first: 0, last: 0, hash: GENESIS.to_owned() };
-    let mut lines = file.lines();
+    let mut lines = std::iter::from_fn(|| read_line(&mut file).transpose());
     let header = lines.next().transpose()?.unwrap_or_default();
-    let header = header.trim_end_matches('\r');
+    let header = header.trim_start_matches('\u{feff}');
     if !(header.starts_with(HEADER.0) && header.ends_with(HEADER.1)) {
         return Ok(Err("the first line is not the header of a food-safety export".to_owned()));
     }
     for (n, line) in lines.enumerate() {
-        if let Err(why) = checked.check_next(line?.trim_end_matches('\r')) {
+        let line = line?;
+        if !line.is_empty()
+            && let Err(why) = checked.check_next(&line)
+        {
             return Ok(Err(format!("line {}: {why}", n + 2)));
         }
     }
     Ok(Ok(checked))
+}
+
+/// Returns the next line without the spaces at its end. A file may hold years of records, so only the length of a line is limited.
+fn read_line(file: &mut impl BufRead) -> io::Result<Option<String>> {
+    let mut line = String::new();
+    match file.take(LINE_BYTES_MAX as u64).read_line(&mut line)? {
+        0 => Ok(None),
+        LINE_BYTES_MAX => Err(io::Error::new(io::ErrorKind::InvalidData, "a line is longer than the limit of 1 MiB")),
+        _ => Ok(Some(line.trim_end().to_owned())),
+    }
 }
 
 impl Checked {

@@ -15,6 +15,7 @@ use serde_json::{Map, Value, json};
 use brigade_api::kitchen::food_safety::FoodPage;
 
 use super::orders::escape;
+use super::time_argument::parse_limit;
 use super::{Failure, Out, Session, text};
 use crate::clock::wall_ms;
 use crate::files;
@@ -29,10 +30,10 @@ pub enum FoodSafety {
     /// Export the food-safety records as CSV.
     Export {
         /// Start at this business day or time: 2026-07-28 or 2026-07-28T12:34:56-06:00.
-        #[arg(long)]
+        #[arg(long, value_parser = parse_limit)]
         from: Option<String>,
         /// End before this business day or time.
-        #[arg(long)]
+        #[arg(long, value_parser = parse_limit)]
         to: Option<String>,
         /// Output file. [default: standard output]
         #[arg(long)]

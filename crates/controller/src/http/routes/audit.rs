@@ -106,8 +106,8 @@ impl Wanted {
 pub async fn list(State(api): State<Api>, Query(query): Query<AuditQuery>) -> Result<Answer<AuditPage>, Problem> {
     let limit = page_limit(query.limit, 50, PAGE_MAX)?;
     let site = &api.sources().cluster.site;
-    let from = site.parse_timestamp("from", query.from.as_deref())?.unwrap_or(0);
-    let to = site.parse_timestamp("to", query.to.as_deref())?.unwrap_or(u64::MAX);
+    let (from, to) = site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
+    let (from, to) = (from.unwrap_or(0), to.unwrap_or(u64::MAX));
     let seen = api.read(query.consistency, |kitchen, _| kitchen.meta().audited).await?;
     api.wait_until_written(seen.index).await?;
     let before = query.cursor.unwrap_or(u64::MAX).min(seen.body + 1);

@@ -6,7 +6,7 @@ use brigade_api::kitchen::stock::{ArticleKind, AvailableBody, SoldOutBody};
 use brigade_kitchen::menu::{Article, Mark};
 use brigade_kitchen::{AuditContext, Command, MenuChange, RecipeId};
 use brigade_protocol::Id as IdText;
-use brigade_web::{parse_rfc3339, rfc3339};
+use brigade_web::rfc3339;
 
 use crate::http::answer::Answer;
 use crate::http::extract::{Existing, Id, Json, MaybeJson, Plain, Query};
@@ -46,8 +46,9 @@ pub async fn mark_sold_out(
     requester: Requester,
     Json(body): Json<SoldOutBody>,
 ) -> Result<Answer<MenuView>, Problem> {
-    let invalid = || Problem::new(Kind::Invalid, "until is not a time: use the form 2026-07-28T18:00:00+02:00");
-    let until_wall = body.until.map(|text| parse_rfc3339(&text).ok_or_else(invalid)).transpose()?;
+    let calendar = api.sources().cluster.site.to_calendar();
+    let until_wall = body.until.map(|text| calendar.parse_moment(&text)).transpose();
+    let until_wall = until_wall.map_err(|why| Problem::new(Kind::Invalid, format!("until: {why}")))?;
     let change = until_wall.map(|wall| format!("sold out until {}", rfc3339(wall))).unwrap_or_default();
     let asked = AuditContext { change, ..requester.audit_context(&Word { actor: body.actor, reason: body.reason })? };
     let article = name_article(body.kind, body.id);

@@ -10,6 +10,7 @@ use brigade_api::Timestamp;
 use brigade_kitchen::item::read_items;
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
+use brigade_kitchen::text::read_line;
 use brigade_kitchen::{
     ArchivedOrder, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
 };

@@ -49,6 +49,7 @@ fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteVi
         .map(|time| check_time(time.0, wall_ms()))
         .transpose()
         .map_err(|why| Problem::new(Kind::Invalid, why))?;
+    kitchen.check_item_count(&body.items)?;
     kitchen.admit_items(&body.items, &[], due_in_ms.unwrap_or(0))?;
     kitchen.check_hours(body.ready_at.map(|time| time.0), wall_ms())?;
     due_in_ms.map_or(Ok(()), |ms| kitchen.check_room(&body.items, now + ms, None))?;

@@ -2,8 +2,9 @@
 
 use axum::extract::{Request, State};
 
-use brigade_kitchen::dish::complete_side;
+use brigade_kitchen::dish::{clean_titles, complete_side};
 use brigade_kitchen::{AuditContext, Command, RecipeId, Reply};
+use brigade_menu::DISHES_MAX;
 use brigade_protocol::Id as IdText;
 use brigade_web::extract;
 
@@ -74,15 +75,19 @@ pub async fn put(
 ) -> Result<Answer<RecipeView>, Problem> {
     let (headers, bytes) = extract::body(request, &()).await?;
     let body: RecipeBody = extract::parse_edited_json(&headers, &bytes, |fields| {
-        let count = fields.len();
+        let sent = fields.clone();
+        clean_titles(fields);
         complete_side(id.as_str(), fields);
         // A client may send back the response to its last request.
-        fields.remove("warnings").is_some() || fields.len() != count
+        fields.remove("warnings").is_some() || *fields != sent
     })?;
     let recipe = body.named(id.clone());
     recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
     let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).cloned());
     let (is_new, warnings) = (before.is_none(), brigade_menu::list_warnings(before.as_ref(), &recipe));
+    if is_new && api.node().with_kitchen(|kitchen| kitchen.recipes().count()) >= DISHES_MAX {
+        return Err(Problem::new(Kind::Invalid, format!("the menu has {DISHES_MAX} dishes: remove one first")));
+    }
     let describe = |before| changes(&RecipeView::of(&before), &RecipeView::of(&recipe), &["version"]);
     let change = before.map_or("new".to_owned(), describe);
     let reply =

@@ -92,7 +92,7 @@ pub(super) fn record_pizzas(kitchen: &mut Kitchen, ended: &ArchivedOrder) {
         let chain = &kitchen.orders.food;
         let wall = kitchen.wall();
         let fields = pizza.fields(chain, wall, &ended.order, &incidents);
-        let line = text::seal(&fields, chain.head());
+        let line = text::seal(&escape_fields(&fields, kitchen.rules()), chain.head());
         append_record(kitchen, KeptRecord { wall, line });
     }
 }
@@ -119,7 +119,7 @@ pub(crate) fn record_cleaning(kitchen: &mut Kitchen, device: &Device, word: &Rem
     ]);
     let fields: Vec<String> =
         COLUMNS[..COLUMNS.len() - 2].iter().map(|name| known.get(name).cloned().unwrap_or_default()).collect();
-    let line = text::seal(&fields, chain.head());
+    let line = text::seal(&escape_fields(&fields, kitchen.rules()), chain.head());
     append_record(kitchen, KeptRecord { wall, line });
 }
 
@@ -134,4 +134,10 @@ fn append_record(kitchen: &mut Kitchen, record: KeptRecord) {
 /// Converts a kitchen time to wall-clock time. `known` and `known_wall` give the same reference point on both clocks.
 fn wall_of(moment: Millis, known: Millis, known_wall: u64) -> u64 {
     known_wall.saturating_add(moment).saturating_sub(known)
+}
+
+/// The hash covers the text of a record, so a formula must be escaped now and not in an export.
+fn escape_fields(fields: &[String], rules: crate::Rules) -> Vec<String> {
+    let escape = if rules.escapes_records() { crate::formula::escape_cell } else { str::to_owned };
+    fields.iter().map(|field| escape(field)).collect()
 }

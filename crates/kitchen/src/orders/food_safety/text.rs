@@ -1,7 +1,7 @@
 //! The canonical text of a record: one line of CSV (RFC 4180). The last field is the SHA-256 hash of everything before the last
 //! comma.
 //!
-//! Records are kept for years, so any change to their text needs a new `FORMAT`. Fields never contain line breaks, so any tool
+//! Records are kept for years, so any change to their columns needs a new `FORMAT`. Fields never contain line breaks, so any tool
 //! that reads text line by line can verify the records.
 
 use sha2::{Digest, Sha256};

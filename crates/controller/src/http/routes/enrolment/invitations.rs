@@ -111,9 +111,11 @@ fn read_purpose(body: &NewInvitationBody) -> Result<Purpose, Problem> {
     match (body.kind, &body.name, role) {
         (InvitationKind::Node, ..) if is_plain => Ok(Purpose::Node),
         (InvitationKind::Device, ..) if is_plain => Ok(Purpose::Devices),
-        (InvitationKind::Person, Some(name), Some(role)) => {
-            Ok(Purpose::Person { name: check_text("name", name.trim().to_owned(), 48)?, role, is_root: body.root })
-        }
+        (InvitationKind::Person, Some(name), Some(role)) => Ok(Purpose::Person {
+            name: check_text("name", brigade_kitchen::text::clean_line(name.trim()), 48)?,
+            role,
+            is_root: body.root,
+        }),
         (InvitationKind::Person, ..) => {
             Err(Problem::new(Kind::Invalid, "a person needs a name, and a role such as viewer, operator or admin"))
         }

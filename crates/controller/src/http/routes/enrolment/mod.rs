@@ -55,7 +55,7 @@ async fn show_authority(State(api): State<Api>) -> Result<Response, Problem> {
 
 impl Api {
     fn read_authority(&self) -> Option<String> {
-        std::fs::read_to_string(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA)).ok()
+        brigade_net::input::read_text(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA)).ok()
     }
 
     /// Returns the configuration and the key directory, if this node can admit machines.

@@ -15,6 +15,7 @@ use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
 
 use brigade_kitchen::food_safety::{COLUMNS, Chain, text};
+use brigade_kitchen::formula::unescape_cell;
 
 use crate::http::answer::INDEX_HEADER;
 use crate::http::extract::{Consistency, Query};
@@ -99,8 +100,7 @@ pub async fn list(
     Query(query): Query<FoodQuery>,
 ) -> Result<Response, Problem> {
     let site = &api.sources().cluster.site;
-    let (from, to) =
-        (site.parse_timestamp("from", query.from.as_deref())?, site.parse_timestamp("to", query.to.as_deref())?);
+    let (from, to) = site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
     let chain = api.read(query.consistency, |kitchen, _| kitchen.meta().food.clone()).await?;
     api.wait_until_written(chain.index).await?;
     let reader = Reader::new(&api);
@@ -134,7 +134,7 @@ fn page(records: &[Record], range: Range, chain: &Chain) -> FoodPage {
 fn item(record: &Record) -> Map<String, Value> {
     let fields = text::fields(&record.line).unwrap_or_default();
     let named = COLUMNS.iter().zip(fields).filter(|(_, field)| !field.is_empty());
-    let named = named.map(|(name, field)| ((*name).to_owned(), Value::from(field)));
+    let named = named.map(|(name, field)| ((*name).to_owned(), Value::from(unescape_cell(&field))));
     named.chain([("line".to_owned(), Value::from(record.line.as_str()))]).collect()
 }
 

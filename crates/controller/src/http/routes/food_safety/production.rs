@@ -10,6 +10,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use brigade_api::kitchen::production::{Production, ProductionRow};
 use brigade_kitchen::food_safety::{COLUMNS, text};
+use brigade_kitchen::formula::{escape_cell, unescape_cell};
 use brigade_net::clock::wall_ms;
 use brigade_web::timestamp::Moment;
 use brigade_web::{parse_rfc3339, rfc3339};
@@ -91,11 +92,10 @@ pub async fn show(
     let site = &api.sources().cluster.site;
     let today = site.find_business_day(wall_ms());
     let yesterday = today.yesterday().ok().and_then(|date| site.find_day_start(date).ok());
-    let from = site.parse_timestamp("from", query.from.as_deref())?.or(yesterday);
-    let to = site.parse_timestamp("to", query.to.as_deref())?;
+    let (from, to) = site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
     let records = api.read(query.consistency, |kitchen, _| kitchen.meta().food.records).await?;
     api.wait_until_written(records.index).await?;
-    let range = Reader::new(&api).range(from, to, None, records.body).await?;
+    let range = Reader::new(&api).range(from.or(yesterday), to, None, records.body).await?;
     let items: Vec<_> = count(&api, range, query.by).await?.into_values().collect();
     if query.format.unwrap_or_else(|| accepted(&headers)) == Format::Csv {
         return Ok(
@@ -122,7 +122,9 @@ async fn count(api: &Api, mut range: Range, by: Grouping) -> Result<Totals, Prob
 
 fn add(totals: &mut Totals, line: &str, by: Grouping, site: &SiteConfig) {
     let fields = text::fields(line).unwrap_or_default();
-    let field = |name| COLUMNS.iter().zip(&fields).find(|(column, _)| **column == name).map_or("", |(_, text)| text);
+    let field = |name| {
+        COLUMNS.iter().zip(&fields).find(|(column, _)| **column == name).map_or("", |(_, text)| unescape_cell(text))
+    };
     if field("ended") == "CLEANED" {
         return;
     }
@@ -143,8 +145,9 @@ fn add(totals: &mut Totals, line: &str, by: Grouping, site: &SiteConfig) {
 }
 
 fn to_csv(rows: &[ProductionRow]) -> String {
-    // No escaping is needed, because dates and IDs contain no commas or quotes.
-    let line = |r: &ProductionRow| format!("{},{},{},{},{}\r\n", r.day, r.group, r.packed, r.discarded, r.burnt);
+    // No quotes are needed, because dates and IDs contain no commas or quotes.
+    let line =
+        |r: &ProductionRow| format!("{},{},{},{},{}\r\n", r.day, escape_cell(&r.group), r.packed, r.discarded, r.burnt);
     "day,group,packed,discarded,burnt\r\n".to_owned() + &rows.iter().map(line).collect::<String>()
 }
 

@@ -1,0 +1,75 @@
+//! Reads the JSON that users send or save. The APIs, the importers and `brigade ctl` share this reader.
+//!
+//! A byte-order mark is skipped, a duplicate key is an error, and `null` means absent unless the field gives it a meaning. The message of
+//! an error begins with the path of its field, such as `items[0].note`.
+
+mod duplicates;
+mod lines;
+
+use serde::de::{DeserializeOwned, Error as _};
+use serde_json::{Error, Value};
+use serde_path_to_error::Segment;
+
+use crate::wording::reword_error;
+pub use lines::add_line;
+
+/// Maximum number of different fields whose `null` is dropped. Each costs one more pass over the document.
+const NULL_FIELDS_MAX: usize = 48;
+
+/// Parses a document.
+pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
+    let bytes = skip_mark(bytes);
+    duplicates::check_keys(bytes)?;
+    serde_json::from_slice(bytes).or_else(|_| convert_edited(serde_json::from_slice(bytes)?, bytes))
+}
+
+/// Converts a document that has been parsed from `original`, and perhaps edited. An error names the line in the original.
+pub fn convert_edited<T: DeserializeOwned>(value: Value, original: &[u8]) -> Result<T, Error> {
+    convert(value, "").map_err(|error| Error::custom(add_line(&error.to_string(), original)))
+}
+
+/// Converts the part of a document that is at `path`.
+pub fn convert<T: DeserializeOwned>(mut value: Value, path: &str) -> Result<T, Error> {
+    let mut passes = 0..NULL_FIELDS_MAX;
+    loop {
+        let error = match serde_path_to_error::deserialize(&value) {
+            Ok(converted) => return Ok(converted),
+            Err(error) => error,
+        };
+        let (segments, why) = (Vec::from_iter(error.path()), error.inner().to_string());
+        if !(why.starts_with("invalid type: null") && passes.next().is_some() && drop_nulls(&mut value, &segments)) {
+            let field = format!("{path}.{}", error.path()).replace(".[", "[");
+            return Err(Error::custom(match field.trim_matches('.') {
+                "" => reword_error(&why),
+                field => format!("{field:.200}: {}", reword_error(&why)),
+            }));
+        }
+    }
+}
+
+/// Returns true if the error is about a field that the type does not have.
+pub fn is_unknown_field(error: &Error) -> bool {
+    let message = error.to_string();
+    message.split_once("unknown field `").is_some_and(|(path, _)| !path.contains(": found "))
+}
+
+/// Returns the bytes after a UTF-8 byte-order mark.
+pub fn skip_mark(bytes: &[u8]) -> &[u8] {
+    bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes)
+}
+
+/// Removes the field at `path` if it is null, in all elements of the lists on the way. Returns true if there was any.
+fn drop_nulls(value: &mut Value, path: &[&Segment]) -> bool {
+    match (value, path) {
+        (Value::Object(fields), [Segment::Map { key }]) => {
+            fields.get(key).is_some_and(Value::is_null) && fields.remove(key).is_some()
+        }
+        (Value::Object(fields), [Segment::Map { key }, rest @ ..]) => {
+            fields.get_mut(key).is_some_and(|inner| drop_nulls(inner, rest))
+        }
+        (Value::Array(all), [Segment::Seq { .. }, rest @ ..]) => {
+            all.iter_mut().fold(false, |found, inner| found | drop_nulls(inner, rest))
+        }
+        _ => false,
+    }
+}
