@@ -17,9 +17,13 @@ declare! {
         #[serde(default)]
         #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$")]
         pub shop: Option<String>,
-        /// Replace the secret of an existing webhook. The receiver may reject messages until it has the new secret. Those messages are retried.
+        /// Replace the secret of an existing webhook. For 24 hours, messages are signed with both secrets.
         #[serde(default)]
         pub rotate_secret: bool,
+        /// Up to 8 headers that the receiver requires, such as `Authorization`. Default: the present ones, unless the URL changes.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<std::collections::BTreeMap<String, String>>)]
+        pub headers: Option<brigade_types::webhook::Headers>,
     }
 }
 
@@ -41,6 +45,12 @@ declare! {
         pub delivered: u64,
         /// Number of abandoned messages in the delivery log.
         pub failed: u64,
+        /// True after the receiver has answered 410. Messages then wait until the webhook is put again, or a redelivery is requested.
+        #[serde(default)]
+        pub disabled: bool,
+        /// Names of the extra headers. Their values are never returned.
+        #[serde(default)]
+        pub headers: Vec<String>,
         /// Key for verifying signatures. It is returned only once, when it is generated.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub secret: Option<String>,

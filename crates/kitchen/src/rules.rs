@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::access::Role;
 use super::command::{Command, Directive};
 use super::item::is_plain_order;
+use super::webhooks::WebhookChange;
 use super::{Decision, OrderChange};
 
 /// Version of the state machine's behaviour.
@@ -108,6 +109,8 @@ impl Rules {
     pub const LONG_NOTES: Self = Self(8);
     /// No field of a food-safety record starts a spreadsheet formula (`orders::food_safety`).
     pub const ESCAPED_RECORDS: Self = Self(8);
+    /// A webhook's receiver can require headers, ask for a pause, and rely on two secrets during a rotation (`webhooks`).
+    pub const WEBHOOK_ENDPOINTS: Self = Self(8);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(8);
 }
@@ -277,6 +280,8 @@ predicates! {
     plans_paths: Self::LAYOUTS,
     /// An inspection names its recipe, and its verdict keeps the photo.
     records_photos: Self::PHOTOS,
+    /// A webhook keeps the state of its receiver.
+    tracks_endpoints: Self::WEBHOOK_ENDPOINTS,
     /// A note may be longer than the copy that devices get.
     accepts_long_notes: Self::LONG_NOTES,
     /// A field of a food-safety record that would start a formula begins with an apostrophe.
@@ -347,6 +352,9 @@ impl Command {
             Self::LimitBakes { .. } | Self::DirectDevice { directive: Directive::HeatOff, .. } => Rules::SAFE_FOOD,
             Self::AddToken { new, .. } if new.role == Role::Shop => Rules::SAFE_FOOD,
             Self::NoteAuditSent { .. } => Rules::OWNED_HOLDS,
+            Self::ChangeWebhook(WebhookChange::PutWithHeaders { .. } | WebhookChange::RecordFailure { .. }) => {
+                Rules::WEBHOOK_ENDPOINTS
+            }
             Self::ChangeWebhook(_) => Rules::WEBHOOKS,
             Self::IdentifyCluster { .. }
             | Self::NoteRival(_)

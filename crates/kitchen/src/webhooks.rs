@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-pub use brigade_types::webhook::{Delivery, DeliveryState, FAILURES_MAX, Notice, Secret, SendResult, Webhook};
+pub use brigade_types::webhook::{
+    Delivery, DeliveryState, Endpoint, FAILURES_MAX, Headers, Notice, Retry, Secret, SendResult, Webhook,
+};
 
 use crate::message::{Denial, Detail, Message, Violation};
 use crate::state::clock::Clock;
@@ -36,16 +38,20 @@ pub enum WebhookChange {
     Redeliver { id: String, number: Option<u64> },
     /// Records the result of an attempt to send a delivery. Has no effect unless the delivery's attempt count still equals `attempts`.
     RecordAttempt { id: String, number: u64, attempts: u32, result: SendResult },
+    /// Like `Put`, but also replaces the headers that the receiver requires. Since rules version 8.
+    PutWithHeaders { webhook: Webhook, rotate_secret: bool, headers: Headers },
+    /// Like `RecordAttempt`, for a failure. Since rules version 8.
+    RecordFailure { id: String, number: u64, attempts: u32, result: SendResult, retry: Retry },
 }
 
 impl WebhookChange {
     /// Returns the action, object and detail for the audit log.
     pub(crate) fn describe(&self) -> Option<(&'static str, String, Option<Message>)> {
         let (action, id, number) = match self {
-            Self::Put { webhook, .. } => ("put_webhook", &webhook.id, None),
+            Self::Put { webhook, .. } | Self::PutWithHeaders { webhook, .. } => ("put_webhook", &webhook.id, None),
             Self::Remove { id } => ("remove_webhook", id, None),
             Self::Redeliver { id, number } => ("redeliver_webhook", id, *number),
-            Self::RecordAttempt { .. } => return None,
+            Self::RecordAttempt { .. } | Self::RecordFailure { .. } => return None,
         };
         Some((action, format!("webhooks/{id}"), number.map(|number| Detail::WebhookDelivery { number }.into())))
     }
@@ -56,6 +62,9 @@ pub struct WebhookRow {
     pub webhook: Webhook,
     /// Number of stored deliveries in each state, in the order of `DeliveryState::ALL`.
     pub counts: [u64; 3],
+    /// Since rules version 8.
+    #[serde(default, skip_serializing_if = "Endpoint::is_default")]
+    pub endpoint: Endpoint,
 }
 
 /// Amount by which a restore advances webhook delivery numbers. The numbers must never go backwards, because a receiver may ignore any
@@ -97,7 +106,9 @@ impl Webhooks {
     /// Returns the deliveries that may be sent at `now`. Only the oldest pending delivery of each order qualifies.
     pub fn list_due_deliveries(&self, id: &str, now: Millis) -> impl Iterator<Item = &Delivery> {
         let mut orders = BTreeSet::new();
+        let is_open = self.find(id).is_ok_and(|row| row.endpoint.takes_messages(now));
         self.list_deliveries(id, DeliveryState::Pending)
+            .take_while(move |_| is_open)
             .filter(move |d| orders.insert(&d.notice.order) && d.due_at <= now)
     }
 
@@ -137,16 +148,31 @@ impl Webhooks {
 
     pub(crate) fn change(&mut self, change: &WebhookChange, clock: &Clock, rules: Rules) -> Result<Reply, Denial> {
         match change {
-            WebhookChange::Put { webhook, rotate_secret } => self.put(webhook.clone(), *rotate_secret),
+            WebhookChange::Put { webhook, rotate_secret } => {
+                self.put(webhook.clone(), *rotate_secret, None, clock.wall(), rules)
+            }
+            WebhookChange::PutWithHeaders { webhook, rotate_secret, headers } => {
+                self.put(webhook.clone(), *rotate_secret, Some(headers.clone()), clock.wall(), rules)
+            }
             WebhookChange::Remove { id } => self.remove(id),
             WebhookChange::Redeliver { id, number } => self.redeliver(id, *number, clock.wall(), rules),
-            WebhookChange::RecordAttempt { id, number, attempts, result } => {
-                Ok(self.record_delivery(id, *number, *attempts, result, clock, rules).unwrap_or(Reply::Unchanged))
-            }
+            WebhookChange::RecordAttempt { id, number, attempts, result } => Ok(self
+                .record_delivery(id, *number, *attempts, (result, Retry::default()), clock, rules)
+                .unwrap_or(Reply::Unchanged)),
+            WebhookChange::RecordFailure { id, number, attempts, result, retry } => Ok(self
+                .record_delivery(id, *number, *attempts, (result, *retry), clock, rules)
+                .unwrap_or(Reply::Unchanged)),
         }
     }
 
-    fn put(&mut self, mut webhook: Webhook, rotate_secret: bool) -> Result<Reply, Denial> {
+    fn put(
+        &mut self,
+        mut webhook: Webhook,
+        rotate_secret: bool,
+        headers: Option<Headers>,
+        wall: u64,
+        rules: Rules,
+    ) -> Result<Reply, Denial> {
         let known = self.rows.get(&webhook.id);
         if known.is_none() && self.rows.len() >= WEBHOOKS_MAX {
             return Err(Violation::TooManyWebhooks { max: WEBHOOKS_MAX }.into());
@@ -154,7 +180,11 @@ impl Webhooks {
         if let Some(known) = known.filter(|_| !rotate_secret) {
             webhook.secret = known.webhook.secret.clone();
         }
-        if known.is_some_and(|row| row.webhook == webhook) {
+        let mut endpoint = known.map(|row| row.endpoint.clone()).unwrap_or_default();
+        if rules.tracks_endpoints() {
+            endpoint.follow_change(known.map(|row| &row.webhook), &webhook, headers, wall);
+        }
+        if known.is_some_and(|row| row.webhook == webhook && row.endpoint == endpoint) {
             return Ok(Reply::Unchanged);
         }
         if known.is_some_and(|row| row.webhook.shop != webhook.shop) {
@@ -162,7 +192,7 @@ impl Webhooks {
             self.remove(&webhook.id)?;
         }
         let counts = self.rows.get(&webhook.id).map_or([0; 3], |row| row.counts);
-        self.rows.insert(webhook.id.clone(), WebhookRow { webhook, counts });
+        self.rows.insert(webhook.id.clone(), WebhookRow { webhook, counts, endpoint });
         Ok(Reply::Done)
     }
 
@@ -184,6 +214,9 @@ impl Webhooks {
             Some(number) => vec![number],
             None => self.list_delivery_numbers(id, &[DeliveryState::Pending, DeliveryState::Failed]),
         };
+        if rules.tracks_endpoints() {
+            self.rows.get_mut(&id.to_owned()).expect("it was found above").endpoint.resume();
+        }
         for number in numbers {
             let Some(delivery) = self.take_delivery(id, number) else { continue };
             self.store_delivery(
@@ -201,13 +234,14 @@ impl Webhooks {
         id: &str,
         number: u64,
         attempts: u32,
-        result: &SendResult,
+        (result, retry): (&SendResult, Retry),
         clock: &Clock,
         rules: Rules,
     ) -> Option<Reply> {
         self.find_delivery(id, number).filter(|d| d.state == DeliveryState::Pending && d.attempts == attempts)?;
         let mut delivery = self.take_delivery(id, number)?;
         delivery.record_attempt(result.clone(), clock.now());
+        self.rows.get_mut(&id.to_owned())?.endpoint.postpone(&mut delivery, retry, clock.now());
         self.store_delivery(id, delivery, clock.wall(), rules);
         Some(Reply::Done)
     }
@@ -261,7 +295,7 @@ fn count_max(state: DeliveryState) -> u64 {
 
 /// Checks that every delivery belongs to a webhook and is included in that webhook's counts.
 pub(crate) fn check_deliveries(kitchen: &crate::Kitchen) -> Result<(), String> {
-    for WebhookRow { webhook, counts } in kitchen.webhooks.values() {
+    for WebhookRow { webhook, counts, .. } in kitchen.webhooks.values() {
         let stored =
             DeliveryState::ALL.map(|state| kitchen.webhooks.list_deliveries(&webhook.id, state).count() as u64);
         if stored != *counts {

@@ -1,10 +1,13 @@
 //! Webhooks and their deliveries, as stored by the kitchen and the main backend. The `webhook` crate sends the deliveries.
 
+mod endpoint;
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
 use crate::Millis;
+pub use endpoint::{Endpoint, Headers, Retry};
 
 /// Maximum delay between attempts. The delay starts at one second, and doubles after each failure.
 const PAUSE_MS_MAX: Millis = 600_000;

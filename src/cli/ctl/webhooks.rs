@@ -1,5 +1,8 @@
 //! `brigade ctl webhooks`: manages the webhooks of a kitchen or of the main backend. Both have the same routes.
 
+use std::io;
+use std::path::{Path, PathBuf};
+
 use clap::{Args, Subcommand};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -12,6 +15,7 @@ use super::confirm::Confirm;
 use super::orders::escape;
 use super::table::table;
 use super::{Failure, Out, Session, span, text};
+use crate::kitchen::webhooks::Headers;
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Webhooks {
@@ -30,6 +34,9 @@ pub enum Webhooks {
         /// Replace the secret, and print the new one.
         #[arg(long)]
         rotate_secret: bool,
+        /// File with one `Name: value` line per header that the receiver requires.
+        #[arg(long, value_name = "FILE")]
+        headers_file: Option<PathBuf>,
     },
     /// Remove a webhook, including its pending messages.
     Remove {
@@ -70,8 +77,10 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
         Webhooks::List => {
             session.print(out, &client.get("/v1/webhooks").await?, |all: &WebhookList| format_webhooks(&all.items))
         }
-        Webhooks::Put { id, url, shop, rotate_secret } => {
-            let body = json!(WebhookBody { url, shop, rotate_secret });
+        Webhooks::Put { id, url, shop, rotate_secret, headers_file } => {
+            let headers =
+                headers_file.map(|path| read_headers(&path).map_err(|why| Failure::File { path, why })).transpose()?;
+            let body = json!(WebhookBody { url, shop, rotate_secret, headers });
             session.print(out, &client.send(Method::PUT, &path(&id), body).await?, format_stored)
         }
         Webhooks::Remove { id, confirm } => {
@@ -95,11 +104,34 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
     }
 }
 
+/// The headers come from a file, because other users can see a command's arguments.
+fn read_headers(path: &Path) -> io::Result<Headers> {
+    let mut headers = Headers::default();
+    for (line, number) in
+        brigade_net::input::read_text(path)?.lines().zip(1..).filter(|(line, _)| !line.trim().is_empty())
+    {
+        let refuse = |why| io::Error::new(io::ErrorKind::InvalidData, format!("line {number} {why}"));
+        let (name, value) = line.split_once(':').ok_or_else(|| refuse("must have the form `Name: value`"))?;
+        if headers.0.insert(name.trim().to_lowercase(), value.trim().to_owned()).is_some() {
+            return Err(refuse("repeats a header"));
+        }
+    }
+    Ok(headers)
+}
+
 fn format_webhooks(webhooks: &[WebhookView]) -> String {
     let row = |w: &WebhookView| {
-        [text(&w.id), text(&w.url), text(&w.shop), text(w.pending), text(w.delivered), text(w.failed)]
+        [
+            text(&w.id),
+            text(&w.url),
+            text(&w.shop),
+            text(w.pending),
+            text(w.delivered),
+            text(w.failed),
+            text(if w.disabled { "disabled" } else { "enabled" }),
+        ]
     };
-    table(["WEBHOOK", "URL", "SHOP", "PENDING", "DELIVERED", "FAILED"], webhooks.iter().map(row))
+    table(["WEBHOOK", "URL", "SHOP", "PENDING", "DELIVERED", "FAILED", "STATE"], webhooks.iter().map(row))
 }
 
 fn format_stored(webhook: &WebhookView) -> String {

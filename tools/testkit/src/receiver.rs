@@ -36,7 +36,8 @@ impl Receiver {
         let handle = move |headers: HeaderMap, body: String| async move {
             requests.send_modify(|all| all.push(Request { headers, body }));
             let status = status.wait_for(|status| *status != STALL).await.map_or(503, |status| *status);
-            (StatusCode::from_u16(status).unwrap(), [("location", "/moved")])
+            let header = if status == 429 { ("retry-after", "1800") } else { ("location", "/moved") };
+            (StatusCode::from_u16(status).unwrap(), [header])
         };
         tokio::spawn(axum::serve(listener, axum::Router::new().fallback(handle)).into_future());
         receiver
@@ -55,7 +56,7 @@ impl Receiver {
 }
 
 impl Request {
-    fn header(&self, name: &str) -> &str {
+    pub fn header(&self, name: &str) -> &str {
         self.headers[name].to_str().unwrap()
     }
 
@@ -66,7 +67,8 @@ impl Request {
     pub fn is_signed_with(&self, secret: &Value) -> bool {
         let key = BASE64_STANDARD.decode(secret.as_str().unwrap().strip_prefix("whsec_").unwrap()).unwrap();
         let (id, timestamp) = (self.header("webhook-id"), self.header("webhook-timestamp").parse().unwrap());
-        sign_message(&Secret(key.try_into().unwrap()), id, timestamp, &self.body) == self.header("webhook-signature")
+        let expected = sign_message(&Secret(key.try_into().unwrap()), id, timestamp, &self.body);
+        self.header("webhook-signature").split(' ').any(|signature| signature == expected)
     }
 }
 

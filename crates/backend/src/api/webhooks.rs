@@ -30,7 +30,7 @@ use super::tokens::NO_STORE;
 pub async fn list(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Webhooks>, Problem> {
     let mut items = Vec::new();
     for webhook in backend.store().list_webhooks().await? {
-        items.push(WebhookView::of(&webhook, backend.store().count_deliveries(&webhook.id).await?, None));
+        items.push(describe_webhook(&backend, &webhook, None).await?);
     }
     Ok(JsonBody(Webhooks { items }))
 }
@@ -69,7 +69,10 @@ pub async fn put(
         backend.options().webhooks.check_target(&body.url).await.map_err(|e| Problem::new(Kind::WebhookTarget, e))?;
     let webhook = body.build_webhook(id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let (generated, entry) = (webhook.secret.clone(), entry.with_detail(body.describe_change(&url)));
-    backend.store().write(move |c| Box::pin(store::put_webhook(c, webhook, body.rotate_secret, entry))).await?;
+    backend
+        .store()
+        .write(move |c| Box::pin(store::put_webhook_with_headers(c, webhook, body.rotate_secret, body.headers, entry)))
+        .await?;
     let view = read_webhook(&backend, &id, Some(&generated)).await?;
     let status = if view.secret.is_some() { StatusCode::CREATED } else { StatusCode::OK };
     Ok((status, NO_STORE, view).into_response())
@@ -154,5 +157,15 @@ async fn read_webhook(
     generated: Option<&Secret>,
 ) -> Result<JsonBody<WebhookView>, Problem> {
     let webhook = find_webhook(backend, id).await?;
-    Ok(JsonBody(WebhookView::of(&webhook, backend.store().count_deliveries(&webhook.id).await?, generated)))
+    describe_webhook(backend, &webhook, generated).await.map(JsonBody)
+}
+
+async fn describe_webhook(
+    backend: &Backend,
+    webhook: &Webhook,
+    generated: Option<&Secret>,
+) -> Result<WebhookView, Problem> {
+    let endpoint = backend.store().read_endpoint(webhook).await?.unwrap_or_default();
+    Ok(WebhookView::of(webhook, backend.store().count_deliveries(&webhook.id).await?, generated)
+        .with_endpoint(&endpoint))
 }

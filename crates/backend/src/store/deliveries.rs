@@ -7,11 +7,11 @@ use sqlx::any::AnyRow;
 use sqlx::{AnyConnection, AssertSqlSafe};
 
 use brigade_net::clock::wall_ms;
-use brigade_types::webhook::{Delivery, DeliveryState, SendResult};
+use brigade_types::webhook::{Delivery, DeliveryState, Endpoint, Retry, SendResult};
 use brigade_web::webhook::api::DeliveryQuery;
 use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue};
 
-use super::webhooks::webhook_of;
+use super::webhooks::{endpoint_of, lock_webhook, save_endpoint, webhook_of};
 use super::{AuditEntry, Error, Store, add_audit, int, json, number, text, to_json};
 
 /// Duration of a claim: twice the timeout for a delivery attempt.
@@ -40,10 +40,15 @@ pub async fn redeliver(
 ) -> Result<bool, Error> {
     let sql = "UPDATE deliveries SET state = 'pending', failures = 0, due_wall = 0, queued_wall = $3 \
                WHERE webhook = $1 AND (seq = $2 OR ($2 < 0 AND state <> 'delivered'))";
-    let query = sqlx::query(sql).bind(id).bind(number.map_or(-1, int)).bind(int(wall_ms()));
+    let locked = lock_webhook(connection, &id).await?;
+    let query = sqlx::query(sql).bind(&id).bind(number.map_or(-1, int)).bind(int(wall_ms()));
     let done = query.execute(&mut *connection).await?;
     if number.is_some() && done.rows_affected() == 0 {
         return Ok(false);
+    }
+    if let Some((_, mut endpoint)) = locked {
+        endpoint.resume();
+        save_endpoint(connection, &id, &endpoint).await?;
     }
     add_audit(connection, &entry.with_detail(number.map(|n| format!("delivery {n}")).unwrap_or_default())).await?;
     Ok(true)
@@ -91,16 +96,41 @@ impl Store {
         query.fetch_all(&self.read).await?.iter().map(delivery_of).collect()
     }
 
-    /// Replaces a delivery using compare-and-set. Returns false on a conflict.
     async fn update_delivery(&self, new: Delivery, attempts: u32, due_wall: Option<u64>) -> Result<bool, Error> {
-        let sql = "UPDATE deliveries SET state = $1, attempts = $2, failures = $3, due_wall = $4, result = $5 \
-                   WHERE seq = $6 AND attempts = $7 AND $8 IN (-1, due_wall)";
-        let query =
-            sqlx::query(sql).bind(new.state.as_str()).bind(i64::from(new.attempts)).bind(i64::from(new.failures));
-        let query = query.bind(int(new.due_at)).bind(to_json(&new.last)).bind(int(new.number));
-        let query = query.bind(i64::from(attempts)).bind(due_wall.map_or(-1, int));
-        self.write(move |c| Box::pin(async move { Ok(query.execute(c).await?.rows_affected() == 1) })).await
+        self.write(move |c| Box::pin(replace_delivery(c, new, attempts, due_wall))).await
     }
+}
+
+/// Replaces a delivery using compare-and-set. Returns false on a conflict.
+async fn replace_delivery(
+    connection: &mut AnyConnection,
+    new: Delivery,
+    attempts: u32,
+    due_wall: Option<u64>,
+) -> Result<bool, Error> {
+    let sql = "UPDATE deliveries SET state = $1, attempts = $2, failures = $3, due_wall = $4, result = $5 \
+                   WHERE seq = $6 AND attempts = $7 AND $8 IN (-1, due_wall)";
+    let query = sqlx::query(sql).bind(new.state.as_str()).bind(i64::from(new.attempts)).bind(i64::from(new.failures));
+    let query = query.bind(int(new.due_at)).bind(to_json(&new.last)).bind(int(new.number));
+    let query = query.bind(i64::from(attempts)).bind(due_wall.map_or(-1, int));
+    Ok(query.execute(connection).await?.rows_affected() == 1)
+}
+
+async fn save_failure(
+    connection: &mut AnyConnection,
+    Job { webhook, mut delivery }: Job,
+    result: SendResult,
+    retry: Retry,
+) -> Result<(), Error> {
+    let (attempts, wall) = (delivery.attempts, wall_ms());
+    delivery.record_attempt(result, wall);
+    if let Some((_, mut endpoint)) =
+        lock_webhook(connection, &webhook.id).await?.filter(|(stored, _)| *stored == webhook)
+    {
+        endpoint.postpone(&mut delivery, retry, wall);
+        save_endpoint(connection, &webhook.id, &endpoint).await?;
+    }
+    replace_delivery(connection, delivery, attempts, None).await.map(drop)
 }
 
 impl Queue for Store {
@@ -115,6 +145,9 @@ impl Queue for Store {
                    AND shop = $4) AND shop = $4 ORDER BY seq LIMIT $3";
         let mut jobs = Vec::new();
         for row in sqlx::query(busy).fetch_all(&self.read).await? {
+            if !endpoint_of(&row)?.takes_messages(wall_ms()) {
+                continue;
+            }
             let webhook = webhook_of(&row)?;
             let query = sqlx::query(due).bind(&webhook.id).bind(int(wall_ms())).bind(IN_FLIGHT_MAX as i64);
             let query = query.bind(webhook.shop.clone().unwrap_or_default());
@@ -128,6 +161,15 @@ impl Queue for Store {
     async fn claim_job(&self, Job { delivery, .. }: &Job) -> Result<bool, Error> {
         let claimed = Delivery { due_at: wall_ms() + CLAIM_MS, ..delivery.clone() };
         self.update_delivery(claimed, delivery.attempts, Some(delivery.due_at)).await
+    }
+
+    async fn find_endpoint(&self, job: &Job) -> Result<Option<Endpoint>, Error> {
+        self.read_endpoint(&job.webhook).await
+    }
+
+    async fn record_failure(&self, job: &Job, result: SendResult, retry: Retry) -> Result<(), Error> {
+        let job = job.clone();
+        self.write(move |c| Box::pin(save_failure(c, job, result, retry))).await
     }
 
     async fn record_result(&self, job: &Job, result: SendResult) -> Result<(), Error> {

@@ -7,13 +7,14 @@ use super::Error;
 use super::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 6] = [
+const MIGRATIONS: [(&str, &str); 7] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
     ("webhooks", include_str!("webhooks.sql")),
     ("areas, groups and rollouts", include_str!("chain.sql")),
     ("recovery, retention and scale", include_str!("scale.sql")),
+    ("refused imports and webhook endpoints", include_str!("platforms.sql")),
 ];
 
 /// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.

@@ -86,6 +86,7 @@ pub(crate) use recovery::{
 pub(crate) use retention::{delete_old_logs, delete_old_orders, erase_guests, merge_counts};
 pub(crate) use rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
 pub(crate) use tallies::{Tally, add_tally, prune_tallies};
+pub(crate) use webhooks::put_webhook_with_headers;
 
 /// A connection inside a transaction.
 pub type Connection = AnyConnection;

@@ -3,7 +3,7 @@
 use sqlx::AnyConnection;
 use sqlx::any::AnyRow;
 
-use brigade_types::webhook::{DeliveryState, Webhook};
+use brigade_types::webhook::{DeliveryState, Endpoint, Headers, Webhook};
 
 use super::{AuditEntry, Error, Store, add_audit, json, number, text, to_json};
 
@@ -12,7 +12,37 @@ pub(super) fn webhook_of(row: &AnyRow) -> Result<Webhook, Error> {
     Ok(Webhook { id: text(row, "id")?, url: text(row, "url")?, shop, secret: json(&text(row, "secret")?, "a secret")? })
 }
 
+pub(super) fn endpoint_of(row: &AnyRow) -> Result<Endpoint, Error> {
+    json(&text(row, "endpoint")?, "an endpoint")
+}
+
+/// Locks a webhook until the transaction ends, and returns it.
+pub(super) async fn lock_webhook(
+    connection: &mut AnyConnection,
+    id: &str,
+) -> Result<Option<(Webhook, Endpoint)>, Error> {
+    let query = sqlx::query("UPDATE webhooks SET endpoint = endpoint WHERE id = $1 RETURNING *").bind(id);
+    query.fetch_optional(connection).await?.map(|row| Ok((webhook_of(&row)?, endpoint_of(&row)?))).transpose()
+}
+
+pub(super) async fn save_endpoint(connection: &mut AnyConnection, id: &str, endpoint: &Endpoint) -> Result<(), Error> {
+    sqlx::query("UPDATE webhooks SET endpoint = $1 WHERE id = $2")
+        .bind(to_json(endpoint))
+        .bind(id)
+        .execute(connection)
+        .await?;
+    Ok(())
+}
+
 impl Store {
+    /// Returns None if the webhook has been changed or removed.
+    pub(crate) async fn read_endpoint(&self, webhook: &Webhook) -> Result<Option<Endpoint>, Error> {
+        match sqlx::query("SELECT * FROM webhooks WHERE id = $1").bind(&webhook.id).fetch_optional(&self.read).await? {
+            Some(row) if webhook_of(&row)? == *webhook => endpoint_of(&row).map(Some),
+            Some(_) | None => Ok(None),
+        }
+    }
+
     pub async fn list_webhooks(&self) -> Result<Vec<Webhook>, Error> {
         sqlx::query("SELECT * FROM webhooks ORDER BY id").fetch_all(&self.read).await?.iter().map(webhook_of).collect()
     }
@@ -42,6 +72,21 @@ pub async fn put_webhook(
     rotate_secret: bool,
     entry: AuditEntry,
 ) -> Result<(), Error> {
+    put_webhook_with_headers(connection, new, rotate_secret, None, entry).await
+}
+
+/// Like `put_webhook`. If there are `headers`, they replace those that the receiver requires.
+pub(crate) async fn put_webhook_with_headers(
+    connection: &mut AnyConnection,
+    mut new: Webhook,
+    rotate_secret: bool,
+    headers: Option<Headers>,
+    entry: AuditEntry,
+) -> Result<(), Error> {
+    let (before, endpoint) = lock_webhook(connection, &new.id).await?.unzip();
+    new.secret = before.as_ref().filter(|_| !rotate_secret).map_or(new.secret, |before| before.secret.clone());
+    let mut endpoint = endpoint.unwrap_or_default();
+    endpoint.follow_change(before.as_ref(), &new, headers, brigade_net::clock::wall_ms());
     // Delete any deliveries left over from an earlier webhook with this ID. A delivery can be left over if an order changes while the
     // webhook is being removed.
     delete_orphans(connection, &new.id).await?;
@@ -51,8 +96,9 @@ pub async fn put_webhook(
     sqlx::query(sql).bind(&new.id).bind(&shop).execute(&mut *connection).await?;
     let sql = "INSERT INTO webhooks (id, url, shop, secret) VALUES ($1, $2, $3, $4) ON CONFLICT (id) DO UPDATE \
                SET url = $2, shop = $3, secret = CASE WHEN $5 = 1 THEN $4 ELSE webhooks.secret END";
-    let query = sqlx::query(sql).bind(new.id).bind(new.url).bind(shop);
+    let query = sqlx::query(sql).bind(&new.id).bind(new.url).bind(shop);
     query.bind(to_json(&new.secret)).bind(i64::from(rotate_secret)).execute(&mut *connection).await?;
+    save_endpoint(connection, &new.id, &endpoint).await?;
     add_audit(connection, &entry).await
 }
 

@@ -5,6 +5,7 @@ use brigade_backend::store::{Store, expire_deliveries};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::Progress;
 use brigade_testkit::receiver;
+use brigade_web::webhook::Queue;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -45,6 +46,30 @@ both! {
         receiver.wait_until(|all| all.iter().any(|request| request.is_signed_with(&rotated["secret"]))).await;
         api.delete(&api.operator, "/v1/webhooks/w").await;
         assert_eq!(put_webhook(api, "w", json!({ "url": receiver.url })).await["delivered"], 0);
+    }
+
+    async fn receiver_gets_its_header_and_both_signatures_and_can_stop_messages(site: Site) {
+        site.options = Options { webhooks: allow_loopback(), ..site.options };
+        site.first = site.another().await;
+        let (api, receiver) = (&site.first, Receiver::start(410).await);
+        let old = put_webhook(api, "w", json!({ "url": receiver.url, "headers": { "x-login": "shop" } })).await;
+        api.register("k1").await;
+        api.place("o1").await;
+        wait_for("410", || async { column(&api.get("/v1/webhooks").await, "disabled") == [true] }).await;
+        api.place("o2").await;
+        assert!(api.backend.store().list_due().await.unwrap().is_empty());
+
+        receiver.respond_with(429);
+        let new = put_webhook(api, "w", json!({ "url": receiver.url, "rotate_secret": true })).await;
+        let is_postponed = |ms: &Value| ms.as_u64() > Some(1_000_000);
+        let read_pauses = async || column(&api.get("/v1/webhooks/w/deliveries").await, "due_in_ms");
+        wait_for("429", || async { read_pauses().await.iter().any(is_postponed) }).await;
+        api.place("o3").await;
+        assert!(api.backend.store().list_due().await.unwrap().is_empty());
+        let last = receiver.wait_until(|_| true).await.pop().unwrap();
+        assert!(last.is_signed_with(&old["secret"]) && last.is_signed_with(&new["secret"]));
+        assert_eq!(last.header("x-login"), "shop");
+        assert_eq!(put_webhook(api, "w", json!({ "url": receiver.url.clone() + "2" })).await["headers"], json!([]));
     }
 
     async fn changed_shop_drops_deliveries(site: Site) {

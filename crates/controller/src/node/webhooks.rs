@@ -7,7 +7,7 @@ use anyhow::Result;
 use tokio_util::sync::CancellationToken;
 
 use brigade_kitchen::Command;
-use brigade_kitchen::webhooks::{SendResult, Webhook, WebhookChange, render_delivery};
+use brigade_kitchen::webhooks::{Endpoint, Retry, SendResult, Webhook, WebhookChange, render_delivery};
 use brigade_replica::RaftNode;
 use brigade_web::webhook::{IN_FLIGHT_MAX, Job, Queue, Sender, dispatch};
 
@@ -53,6 +53,24 @@ impl Queue for ReplicatedQueue {
                     == Some(delivery)
         });
         Ok(is_current && self.may_send())
+    }
+
+    async fn find_endpoint(&self, Job { webhook, .. }: &Job) -> Result<Option<Endpoint>> {
+        let row = self.0.with_kitchen(|kitchen| kitchen.webhooks().find(&webhook.id).ok().cloned());
+        Ok(row.filter(|row| row.webhook == *webhook).map(|row| row.endpoint))
+    }
+
+    async fn record_failure(&self, job: &Job, result: SendResult, retry: Retry) -> Result<()> {
+        if !self.0.with_kitchen(|kitchen| kitchen.rules().tracks_endpoints())
+            || self.find_endpoint(job).await?.is_none()
+        {
+            return self.record_result(job, result).await;
+        }
+        let (id, number, attempts) = (job.webhook.id.clone(), job.delivery.number, job.delivery.attempts);
+        self.0
+            .propose(Command::ChangeWebhook(WebhookChange::RecordFailure { id, number, attempts, result, retry }), None)
+            .await?;
+        Ok(())
     }
 
     async fn record_result(&self, Job { webhook, delivery }: &Job, result: SendResult) -> Result<()> {

@@ -6,7 +6,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::access::token::check_name;
 use crate::{Fault, page_limit, rfc3339};
-use brigade_types::webhook::{Delivery, DeliveryState, Secret, Webhook};
+use brigade_types::webhook::{Delivery, DeliveryState, Endpoint, Secret, Webhook};
 
 use super::message::{WebhookMessage, format_secret, identify_message};
 
@@ -18,6 +18,7 @@ impl WebhookBody {
     /// Builds the webhook with a newly generated secret. `url` is the result of `Options::check_target`.
     pub fn build_webhook(&self, id: &str, url: &Url) -> Result<Webhook, String> {
         self.shop.as_deref().map(check_name).transpose().map_err(|why| format!("shop: {why}"))?;
+        self.headers.as_ref().map(super::headers::convert_headers).transpose()?;
         Ok(Webhook { id: id.to_owned(), url: url.to_string(), shop: self.shop.clone(), secret: Secret(rand::random()) })
     }
 
@@ -40,7 +41,12 @@ impl WebhookView {
     pub fn of(webhook: &Webhook, [pending, delivered, failed]: [u64; 3], generated: Option<&Secret>) -> Self {
         let Webhook { id, url, shop, secret } = webhook.clone();
         let secret = generated.filter(|generated| **generated == secret).map(format_secret);
-        Self { id, url, shop, pending, delivered, failed, secret }
+        Self { id, url, shop, pending, delivered, failed, disabled: false, headers: Vec::new(), secret }
+    }
+
+    /// Adds the state of the receiver.
+    pub fn with_endpoint(self, endpoint: &Endpoint) -> Self {
+        Self { disabled: endpoint.is_disabled, headers: endpoint.headers.0.keys().cloned().collect(), ..self }
     }
 }
 

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tracing::{debug, warn};
 
-use brigade_types::webhook::{Delivery, FAILURES_MAX, SendResult, Webhook};
+use brigade_types::webhook::{Delivery, Endpoint, FAILURES_MAX, Retry, SendResult, Webhook};
 
 use super::Sender;
 
@@ -40,6 +40,21 @@ pub trait Queue: Clone + Send + Sync + 'static {
     fn claim_job(&self, job: &Job) -> impl Future<Output = Result<bool, Self::Error>> + Send;
 
     fn record_result(&self, job: &Job, result: SendResult) -> impl Future<Output = Result<(), Self::Error>> + Send;
+
+    /// Returns the state of the job's receiver, or None if the webhook has changed since the job was listed.
+    fn find_endpoint(&self, _job: &Job) -> impl Future<Output = Result<Option<Endpoint>, Self::Error>> + Send {
+        async { Ok(Some(Endpoint::default())) }
+    }
+
+    /// Like `record_result`, for a failed attempt.
+    fn record_failure(
+        &self,
+        job: &Job,
+        result: SendResult,
+        _retry: Retry,
+    ) -> impl Future<Output = Result<(), Self::Error>> + Send {
+        self.record_result(job, result)
+    }
 }
 
 /// Sends deliveries until the future is dropped.
@@ -80,14 +95,20 @@ async fn run_job(queue: impl Queue, sender: Arc<Sender>, job: Job) -> Job {
 }
 
 async fn try_job<Q: Queue>(queue: &Q, sender: &Sender, job: &Job) -> Result<(), Q::Error> {
+    let Some(endpoint) = queue.find_endpoint(job).await? else { return Ok(()) };
     if !queue.claim_job(job).await? {
         return Ok(());
     }
-    let result = sender.send_message(job).await;
-    if !result.is_delivered {
+    let (result, retry) = sender.send_to_endpoint(job, &endpoint).await;
+    if result.is_delivered {
+        return queue.record_result(job, result).await;
+    }
+    if retry.is_gone {
+        warn!("The receiver of webhook {} is gone (410): put the webhook again, or remove it", job.webhook.id);
+    } else {
         log_failure(job, &result.text);
     }
-    queue.record_result(job, result).await
+    queue.record_failure(job, result, retry).await
 }
 
 /// Logs only the first and the last failure of a delivery.

@@ -6,6 +6,7 @@
 
 pub mod api;
 mod dispatch;
+mod headers;
 mod message;
 mod sender;
 mod targets;

@@ -5,13 +5,14 @@ use std::error::Error;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use reqwest::{Client, StatusCode, redirect};
+use reqwest::{Client, Response, StatusCode, redirect};
 
 use brigade_net::clock::wall_ms;
 use brigade_net::tls::{self, Dialer};
 use brigade_types::text::escape_controls;
-use brigade_types::webhook::SendResult;
+use brigade_types::webhook::{Endpoint, Retry, SendResult};
 
+use super::headers::{convert_headers, read_retry_after};
 use super::message::{WebhookMessage, identify_message, sign_message};
 use super::{Job, Options};
 
@@ -20,6 +21,7 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 /// Maximum length of the result text. The limit is needed because results are stored, and an error message can include text from the
 /// receiver's certificate.
 const RESULT_CHARS_MAX: usize = 200;
+const JITTER_PCT_MAX: u8 = 20;
 
 pub struct Sender {
     options: Options,
@@ -36,29 +38,52 @@ impl Sender {
     }
 
     pub async fn send_message(&self, job: &Job) -> SendResult {
-        let (is_delivered, text) = match self.post_message(job).await {
+        self.send_to_endpoint(job, &Endpoint::default()).await.0
+    }
+
+    /// Sends a message as its receiver requires. Also returns when to try again, should the attempt have failed.
+    pub async fn send_to_endpoint(&self, job: &Job, endpoint: &Endpoint) -> (SendResult, Retry) {
+        let response = self.post_message(job, endpoint).await;
+        let retry = Retry {
+            jitter_pct: rand::random_range(0..=JITTER_PCT_MAX),
+            after_ms: response
+                .as_ref()
+                .ok()
+                .and_then(|response| read_retry_after(response.headers(), wall_ms()))
+                .unwrap_or(0),
+            is_gone: response.as_ref().is_ok_and(|response| response.status() == StatusCode::GONE),
+        };
+        let (is_delivered, text) = match response.map(|response| response.status()) {
             Ok(status) if status.is_redirection() => (false, format!("{status}: register the final URL instead")),
             Ok(status) => (status.is_success(), status.to_string()),
             Err(error) => (false, describe_cause(&*error)),
         };
-        SendResult { wall: wall_ms(), is_delivered, text }
+        (SendResult { wall: wall_ms(), is_delivered, text }, retry)
     }
 
-    async fn post_message(&self, Job { webhook, delivery }: &Job) -> Result<StatusCode, Box<dyn Error + Send + Sync>> {
+    async fn post_message(
+        &self,
+        Job { webhook, delivery }: &Job,
+        endpoint: &Endpoint,
+    ) -> Result<Response, Box<dyn Error + Send + Sync>> {
         // Check the URL again, because the address check in the client's DNS resolver does not run for literal IP addresses. The
         // configuration may also have changed since the webhook was registered.
         let url = self.options.parse_target(&webhook.url)?;
         let (id, timestamp_s) = (identify_message(delivery), wall_ms() / 1_000);
         let body = serde_json::to_string(&WebhookMessage::of(delivery))?;
+        let old = endpoint.old_secret.iter().filter(|(_, until)| wall_ms() < *until).map(|(secret, _)| secret);
+        let secrets = [&webhook.secret].into_iter().chain(old);
+        let signatures: Vec<_> = secrets.map(|secret| sign_message(secret, &id, timestamp_s, &body)).collect();
         let request = self
             .client
             .get_or_init(|| self.build_client())
             .post(url)
+            .headers(convert_headers(&endpoint.headers)?)
             .header("content-type", "application/json")
-            .header("webhook-signature", sign_message(&webhook.secret, &id, timestamp_s, &body))
+            .header("webhook-signature", signatures.join(" "))
             .header("webhook-id", id)
             .header("webhook-timestamp", timestamp_s);
-        Ok(request.body(body).send().await.map_err(reqwest::Error::without_url)?.status())
+        Ok(request.body(body).send().await.map_err(reqwest::Error::without_url)?)
     }
 
     fn build_client(&self) -> Client {

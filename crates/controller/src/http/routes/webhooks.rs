@@ -30,7 +30,11 @@ use crate::http::state::Api;
 )]
 pub async fn list(State(api): State<Api>) -> Result<Answer<Webhooks>, Problem> {
     let read = api.read(Consistency::Linearizable, |kitchen, _| {
-        kitchen.webhooks().values().map(|row| WebhookView::of(&row.webhook, row.counts, None)).collect()
+        kitchen
+            .webhooks()
+            .values()
+            .map(|row| WebhookView::of(&row.webhook, row.counts, None).with_endpoint(&row.endpoint))
+            .collect()
     });
     Ok(read.await?.map(|items| Webhooks { items }))
 }
@@ -61,7 +65,11 @@ pub async fn put(
     let webhook = body.build_webhook(id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
     let generated = webhook.secret.clone();
     let asked = AuditContext { change: body.describe_change(&url), ..requester.context_from_headers()? };
-    api.write(asked, Command::ChangeWebhook(WebhookChange::Put { webhook, rotate_secret: body.rotate_secret })).await?;
+    let change = match body.headers {
+        Some(headers) => WebhookChange::PutWithHeaders { webhook, rotate_secret: body.rotate_secret, headers },
+        None => WebhookChange::Put { webhook, rotate_secret: body.rotate_secret },
+    };
+    api.write(asked, Command::ChangeWebhook(change)).await?;
     let answer = read_webhook(&api, &id, Some(&generated))?;
     let status = if answer.body.secret.is_some() { StatusCode::CREATED } else { StatusCode::OK };
     Ok((status, [(header::CACHE_CONTROL, "no-store")], answer).into_response())
@@ -141,5 +149,5 @@ pub async fn redeliver(
 
 fn read_webhook(api: &Api, id: &IdText, generated: Option<&Secret>) -> Result<Answer<WebhookView>, Problem> {
     let row = api.read_now(|kitchen, _| Ok(kitchen.webhooks().find(id.as_str())?.clone())).transpose()?;
-    Ok(row.map(|row| WebhookView::of(&row.webhook, row.counts, generated)))
+    Ok(row.map(|row| WebhookView::of(&row.webhook, row.counts, generated).with_endpoint(&row.endpoint)))
 }

@@ -1,6 +1,6 @@
 //! Chapters of the script about tokens, webhooks, the audit log and holds.
 
-use brigade_kitchen::webhooks::{Secret, SendResult, Webhook, WebhookChange};
+use brigade_kitchen::webhooks::{Headers, Retry, Secret, SendResult, Webhook, WebhookChange};
 use brigade_kitchen::{Command, Directive, PizzaState, Role, Rules};
 use serde_json::json;
 
@@ -77,6 +77,15 @@ fn deliver_webhooks(line: &mut Line) {
     }
     change(line, WebhookChange::Redeliver { id: "kept".into(), number: Some(1) });
     change(line, WebhookChange::Remove { id: "removed".into() });
+    if line.kitchen().rules().tracks_endpoints() {
+        let webhook =
+            Webhook { secret: Secret([8; 32]), ..line.kitchen().webhooks().find("kept").unwrap().webhook.clone() };
+        let headers = Headers([("x-login".to_owned(), "shop".to_owned())].into());
+        change(line, WebhookChange::PutWithHeaders { webhook, rotate_secret: true, headers });
+        let result = SendResult { wall: line.kitchen().wall(), is_delivered: false, text: "410 Gone".to_owned() };
+        let retry = Retry { jitter_pct: 7, after_ms: 60_000, is_gone: true };
+        change(line, WebhookChange::RecordFailure { id: "kept".into(), number: 1, attempts: 2, result, retry });
+    }
 }
 
 pub fn hold_and_stop(line: &mut Line) {
