@@ -11,14 +11,25 @@ export const labelButton = o => h("button.quiet.end", { onclick: () => showLabel
 
 async function showLabels(order) {
   const dialog = document.getElementById("labels");
-  const pictures = await Promise.all(order.pizzas.map(fetchLabel)).catch(error => [h("p.bad", { role: "alert" }, describeFailure(error))]);
+  const pictures = await Promise.all(order.pizzas.map(pizza => fetchLabels(pizza))).catch(error => [h("p.bad", { role: "alert" }, describeFailure(error))]);
   patch(dialog, [h("div.row", {}, h("h2", { id: "labels-title" }, t("labels.title")), h("button.main.end", { onclick: () => print() }, t("labels.print")),
-    h("button", { onclick: () => dialog.close() }, t("dialog.close"))), ...pictures]);
+    h("button", { onclick: () => dialog.close() }, t("dialog.close"))), ...pictures.flat()]);
   dialog.showModal();
 }
 
-async function fetchLabel(pizza) {
-  const answer = await request(`${link.at}/v1/pizzas/${pizza.id}/label?consistency=stale`, { limitMs: 10_000 });
-  const bytes = Array.from(new Uint8Array(await answer.arrayBuffer()), byte => String.fromCharCode(byte));
-  return h("img", { key: pizza.id, alt: nameDish(pizza.recipe), src: `data:image/png;base64,${btoa(bytes.join(""))}` });
+/** Returns the labels of one box, from this page on. */
+async function fetchLabels(pizza, page = 1) {
+  const answer = await request(`${link.at}/v1/pizzas/${pizza.id}/label?consistency=stale&page=${page}`, { limitMs: 10_000 });
+  const file = await answer.arrayBuffer(), bytes = Array.from(new Uint8Array(file), byte => String.fromCharCode(byte)).join("");
+  setPaperSize(new DataView(file), bytes.indexOf("pHYs") + 4);
+  const picture = h("img", { key: `${pizza.id}/${page}`, alt: nameDish(pizza.recipe), src: `data:image/png;base64,${btoa(bytes)}` });
+  return [picture, ...page < Number(answer.headers.get("brigade-pages")) ? await fetchLabels(pizza, page + 1) : []];
+}
+
+/** Makes the printed page as large as a PNG. Its header has the size in dots, and `densityAt` is the offset of its dots per metre. */
+function setPaperSize(png, densityAt) {
+  const [width, height] = [16, 20].map(at => 1_000 * png.getUint32(at) / png.getUint32(densityAt));
+  const sheet = new CSSStyleSheet();
+  sheet.replaceSync(`@page label { size: ${width}mm ${height}mm; } #labels { --width: ${width}mm; --height: ${height}mm; }`);
+  document.adoptedStyleSheets = [sheet];
 }

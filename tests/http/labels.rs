@@ -1,6 +1,7 @@
 //! Tests box labels. After running the tests with `UPDATE_GOLDEN=1`, inspect tests/golden/label.png and scan its QR code.
 
-use brigade_controller::label::Label;
+use brigade_api::Language;
+use brigade_controller::label::{Label, Stock};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
@@ -41,6 +42,24 @@ fn png_and_zpl_output_match_golden_image() {
 }
 
 #[test]
+fn long_note_continues_on_labels_of_same_size() {
+    for (size, dpi, start) in [
+        ("100x75", 203, "^XA^PW800^LL600"),
+        ("50 × 25 mm", 300, "^XA^PW591^LL295"),
+        ("4x2in", 600, "^XA^PW2400^LL1200"),
+    ] {
+        let stock = Stock::new(Some(size), Some(dpi)).unwrap();
+        let draw =
+            |end| Label { notes: vec!["李".repeat(1_200) + end], ..build_example() }.draw_on(stock, Language::De);
+        let (one, other) = (draw("a"), draw("b"));
+        let pages = one.count_pages();
+        assert!(pages > 1 && one.encode_zpl().matches(start).count() == pages, "{size}");
+        assert!(one.select_page(pages).unwrap().encode_png() != other.select_page(pages).unwrap().encode_png());
+    }
+    assert!(Stock::new(Some("4x6"), None).unwrap_err().contains("4x6in"));
+}
+
+#[test]
 fn long_note_is_not_truncated_in_any_writing_system() {
     let sample: String = ('\0'..=char::MAX).step_by(997).chain('\u{590}'..'\u{700}').collect();
     for text in ["word ".repeat(99), "x".repeat(3_000), "لا الله ﷲ لاَ".repeat(20), sample] {
@@ -67,7 +86,14 @@ async fn label_shows_order_and_recipe_fields() {
     let order = kitchen.put("/v1/orders/o1", order).await.expect(StatusCode::CREATED);
     let pizza = order["pizzas"][0]["id"].as_str().unwrap();
     let extras = "Large, 2 x Olives (left half)".to_owned();
-    let expected = Label { code: format!("o1/{pizza}"), extras, ..example }.draw();
+    let example = Label { code: format!("o1/{pizza}"), extras, ..example };
+    let expected = example.draw();
+    let german = Label { position: "1 von 2".into(), extras: "Large, 2 x Olives (linke Hälfte)".into(), ..example };
+    let german = german.draw_on(Stock::new(Some("57x32"), Some(300)).unwrap(), Language::De).encode_zpl();
+    assert!(
+        kitchen.get(&format!("/v1/pizzas/{pizza}/label?format=zpl&size=57x32&dpi=300&language=de")).await.text
+            == german
+    );
     assert!(kitchen.get(&format!("/v1/pizzas/{pizza}/label?format=zpl")).await.text == expected.encode_zpl());
     ctl(&kitchen.url(1, ""), &["label", pizza, "--out", file.path().to_str().unwrap()]).await.unwrap();
     assert!(std::fs::read(file.path()).unwrap() == expected.encode_png());

@@ -24,7 +24,7 @@ mod written_time;
 
 pub use field_error::FieldError;
 pub use items::Items;
-pub use message::Message;
+pub use message::{Language, Message};
 pub use timestamp::{Moment, Timestamp};
 pub use wall::{parse_rfc3339, rfc3339};
 pub use written_time::{WrittenTime, resolve_local};

@@ -10,6 +10,19 @@ static ENGLISH: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     serde_json::from_str(include_str!("../../../assets/text/en.json")).expect("a test checks that the file is valid")
 });
 
+static GERMAN: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("../../../assets/text/de.json")).expect("a test checks that the file is valid")
+});
+
+/// A language for which there are translations.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum Language {
+    #[default]
+    En,
+    De,
+}
+
 /// A language-independent message. Its translations are in `/text/en.json` and `/text/de.json`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Message {
@@ -30,11 +43,19 @@ impl Message {
         self
     }
 
-    /// Returns the English text. If `count` is 1, uses the singular form (key suffix `.one`), provided that the message has one.
     pub fn to_english(&self) -> String {
+        self.translate(Language::En)
+    }
+
+    /// Returns the text, or the key if there is none. If `count` is 1, uses the singular form (key suffix `.one`), provided that the message has one.
+    pub fn translate(&self, language: Language) -> String {
+        let texts = match language {
+            Language::En => &ENGLISH,
+            Language::De => &GERMAN,
+        };
         let is_one = self.values.get("count").is_some_and(|count| count == "1");
-        let singular = ENGLISH.get(&format!("{}.one", self.key)).filter(|_| is_one);
-        let mut parts = singular.or(ENGLISH.get(&self.key)).unwrap_or(&self.key).split('{');
+        let singular = texts.get(&format!("{}.one", self.key)).filter(|_| is_one);
+        let mut parts = singular.or(texts.get(&self.key)).unwrap_or(&self.key).split('{');
         let start = parts.next().unwrap_or_default().to_owned();
         parts
             .filter_map(|part| part.split_once('}'))

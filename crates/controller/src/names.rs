@@ -1,7 +1,9 @@
 //! The names by which staff and guests know orders and dishes. An ID is the last resort, for data that has nothing better.
 
+use brigade_api::{Language, Message};
 use brigade_kitchen::ids::OptionId;
 use brigade_kitchen::incident::Subject;
+use brigade_kitchen::item::{Choice, Part, Quantity};
 use brigade_kitchen::{Item, Kitchen, Order, RecipeId};
 
 /// Returns the number that staff call out: the shop's own, or else the daily number. None for an older order that has neither.
@@ -31,9 +33,24 @@ pub fn name_option(item: &Item, id: &OptionId, kitchen: &Kitchen) -> String {
 }
 
 /// Returns an item's size and options, such as `Large, 2 x Olives (left half)`.
-pub fn describe_extras(item: &Item, kitchen: &Kitchen) -> String {
-    let options = item.options.iter().map(|choice| choice.describe(&name_option(item, &choice.id, kitchen)));
+pub fn translate_extras(item: &Item, kitchen: &Kitchen, language: Language) -> String {
+    let options =
+        item.options.iter().map(|choice| translate_choice(choice, name_option(item, &choice.id, kitchen), language));
     name_size(item, kitchen).into_iter().chain(options).collect::<Vec<_>>().join(", ")
+}
+
+fn translate_choice(choice: &Choice, name: String, language: Language) -> String {
+    let say = |key, name| Message::new(key).with("name", name).translate(language);
+    let amount = match choice.quantity {
+        _ if !choice.is_added() => say("item.without", name),
+        quantity if quantity == Quantity::default() => name,
+        quantity => format!("{quantity} x {name}"),
+    };
+    match choice.part {
+        Part::Whole => amount,
+        Part::Left => say("item.left", amount),
+        Part::Right => say("item.right", amount),
+    }
 }
 
 fn choose_name(title: Option<&String>, id: &str) -> String {

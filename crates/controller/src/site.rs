@@ -27,11 +27,28 @@ pub struct SiteConfig {
     pub day_starts_at: String,
     /// URL of the `brigade demo` control API, such as `http://127.0.0.1:7409`. Not set in real kitchens.
     pub demo_url: Option<String>,
+    /// Language of the labels. Default: English.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<brigade_api::Language>,
+    /// Size of the labels, such as `100x75` or `4x6in`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label_size: Option<String>,
+    /// Resolution of the label printer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub label_dpi: Option<u16>,
 }
 
 impl Default for SiteConfig {
     fn default() -> Self {
-        Self { title: None, time_zone: "UTC".to_owned(), day_starts_at: "00:00".to_owned(), demo_url: None }
+        Self {
+            title: None,
+            time_zone: "UTC".to_owned(),
+            day_starts_at: "00:00".to_owned(),
+            demo_url: None,
+            language: None,
+            label_size: None,
+            label_dpi: None,
+        }
     }
 }
 
@@ -48,7 +65,10 @@ impl SiteConfig {
         let demo_url = self.demo_url.as_deref().filter(|url| !is_loopback_url(url));
         let demo_url =
             demo_url.map(|_| "site.demo_url: use a loopback URL such as \"http://127.0.0.1:7409\"".to_owned());
-        [title, demo_url, load_zone(&self.time_zone).err(), parse_day_start(&self.day_starts_at).err()]
+        let stock = crate::label::Stock::new(self.label_size.as_deref(), self.label_dpi)
+            .err()
+            .map(|why| format!("site.label_{why}"));
+        [title, demo_url, stock, load_zone(&self.time_zone).err(), parse_day_start(&self.day_starts_at).err()]
             .into_iter()
             .flatten()
     }

@@ -13,9 +13,18 @@ use super::{Failure, Out, Session};
 pub struct Label {
     /// Pizza ID, such as 17.2.0. `orders show` lists the IDs.
     pizza: String,
-    /// File format; zpl is for 203 dpi Zebra printers.
+    /// File format; zpl is for Zebra printers.
     #[arg(long, default_value = "png", value_parser = ["png", "zpl"])]
     format: String,
+    /// Width and height, such as 57x32 (mm) or 4x6in. [default: the site's]
+    #[arg(long)]
+    size: Option<String>,
+    /// Resolution of the printer. [default: the site's]
+    #[arg(long, value_parser = ["203", "300", "600"])]
+    dpi: Option<String>,
+    /// Language of the label. [default: the site's]
+    #[arg(long, value_parser = ["en", "de"])]
+    language: Option<String>,
     /// Output file. [default: standard output, or PIZZA.FORMAT if standard output is a terminal]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -23,7 +32,11 @@ pub struct Label {
 
 pub(super) async fn run(session: &Session, label: Label, out: Out<'_>) -> Result<(), Failure> {
     let (pizza, format) = (escape(&label.pizza), label.format);
-    let file = session.client.download(&format!("/v1/pizzas/{pizza}/label?format={format}"), || Ok(Vec::new())).await?;
+    let choices = [("size", label.size), ("dpi", label.dpi), ("language", label.language)];
+    let query: String =
+        choices.into_iter().filter_map(|(name, value)| Some(format!("&{name}={}", escape(&value?)))).collect();
+    let file =
+        session.client.download(&format!("/v1/pizzas/{pizza}/label?format={format}{query}"), || Ok(Vec::new())).await?;
     let Some(path) = label.out.or_else(|| io::stdout().is_terminal().then(|| format!("{pizza}.{format}").into()))
     else {
         return Ok(out.write_all(&file)?);

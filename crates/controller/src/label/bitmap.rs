@@ -1,53 +1,74 @@
 //! A monochrome bitmap and its file encodings.
 
-/// Width in dots.
-pub const WIDTH: usize = 800;
-/// Minimum height in dots.
-pub const HEIGHT: usize = 600;
-const ROW_BYTES: usize = WIDTH / 8;
-/// Number of blank rows below the lowest black dot.
-const BOTTOM_MARGIN: usize = 12;
+use super::Stock;
 
-/// One bit per dot, stored row by row. A set bit is black.
-pub struct Bitmap(Vec<u8>);
+/// Maximum size of a graphic field in ZPL.
+const FIELD_BYTES_MAX: usize = 99_999;
+
+/// One or more labels, one below the other.
+pub struct Bitmap {
+    stock: Stock,
+    /// One bit per dot, stored row by row. A set bit is black.
+    dots: Vec<u8>,
+}
 
 impl Bitmap {
-    pub(crate) fn new() -> Self {
-        Self(vec![0; ROW_BYTES * HEIGHT])
+    pub(crate) fn new(stock: Stock) -> Self {
+        Self { stock, dots: vec![0; stock.width.div_ceil(8) * stock.height] }
     }
 
-    pub(crate) fn height(&self) -> usize {
-        self.0.len() / ROW_BYTES
+    fn count_row_bytes(&self) -> usize {
+        self.stock.width.div_ceil(8)
     }
 
-    /// Fills a rectangle with black. The bitmap grows downwards if necessary.
+    fn list_pages(&self) -> std::slice::Chunks<'_, u8> {
+        self.dots.chunks(self.count_row_bytes() * self.stock.height)
+    }
+
+    pub fn count_pages(&self) -> usize {
+        self.list_pages().len()
+    }
+
+    /// Returns one label. The first has the number 1.
+    pub fn select_page(&self, number: usize) -> Option<Self> {
+        Some(Self { stock: self.stock, dots: self.list_pages().nth(number.checked_sub(1)?)?.to_vec() })
+    }
+
+    /// Fills a rectangle with black. Labels are added if necessary.
     pub(crate) fn fill_box(&mut self, left: usize, top: usize, width: usize, height: usize) {
-        self.0.resize(self.height().max(top + height + BOTTOM_MARGIN) * ROW_BYTES, 0);
+        let row_bytes = self.count_row_bytes();
+        self.dots.resize(self.dots.len().max((top + height).next_multiple_of(self.stock.height) * row_bytes), 0);
         for y in top..top + height {
-            for x in left..WIDTH.min(left + width) {
-                self.0[y * ROW_BYTES + x / 8] |= 0x80 >> (x % 8);
+            for x in left..self.stock.width.min(left + width) {
+                self.dots[y * row_bytes + x / 8] |= 0x80 >> (x % 8);
             }
         }
     }
 
     pub fn encode_png(&self) -> Vec<u8> {
-        let mut file = Vec::new();
-        let mut encoder = png::Encoder::new(&mut file, WIDTH as u32, self.height() as u32);
+        let (mut file, density) = (Vec::new(), self.stock.dots_per_metre as u32);
+        let mut encoder =
+            png::Encoder::new(&mut file, self.stock.width as u32, (self.count_pages() * self.stock.height) as u32);
         encoder.set_depth(png::BitDepth::One);
-        encoder.set_pixel_dims(Some(png::PixelDimensions { xppu: 8_000, yppu: 8_000, unit: png::Unit::Meter }));
-        let inverted: Vec<u8> = self.0.iter().map(|byte| !byte).collect();
+        encoder.set_pixel_dims(Some(png::PixelDimensions { xppu: density, yppu: density, unit: png::Unit::Meter }));
+        let inverted: Vec<u8> = self.dots.iter().map(|byte| !byte).collect();
         let written = encoder.write_header().and_then(|mut writer| writer.write_image_data(&inverted));
         written.expect("the data matches the dimensions, and is written to memory");
         file
     }
 
-    /// Encodes the bitmap as ZPL. A graphic field holds at most 99,999 bytes, so a long label is split into several fields.
+    /// Encodes each label as a ZPL format of its own, because a die-cut label can't be lengthened.
     pub fn encode_zpl(&self) -> String {
+        let Stock { width, height, .. } = self.stock;
+        self.list_pages().map(|page| format!("^XA^PW{width}^LL{height}\n{}^XZ\n", self.format_fields(page))).collect()
+    }
+
+    fn format_fields(&self, page: &[u8]) -> String {
+        let (row_bytes, rows) = (self.count_row_bytes(), FIELD_BYTES_MAX / self.count_row_bytes());
         let format_field = |(n, band): (usize, &[u8])| {
             let hex: String = band.iter().map(|byte| format!("{byte:02X}")).collect();
-            format!("^FO0,{}^GFA,{bytes},{bytes},{ROW_BYTES},{hex}^FS\n", n * HEIGHT, bytes = band.len())
+            format!("^FO0,{}^GFA,{bytes},{bytes},{row_bytes},{hex}^FS\n", n * rows, bytes = band.len())
         };
-        let fields: String = self.0.chunks(ROW_BYTES * HEIGHT).enumerate().map(format_field).collect();
-        format!("^XA^PW{WIDTH}^LL{}\n{fields}^XZ\n", self.height())
+        page.chunks(row_bytes * rows).enumerate().map(format_field).collect()
     }
 }

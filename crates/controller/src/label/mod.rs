@@ -1,23 +1,26 @@
-//! Draws the label for a pizza box: 100 x 75 mm at 8 dots per mm (203 dpi). Used by the kitchen's API.
+//! Draws the label for a pizza box. Lengths and scales in constants are for 203 dpi. Used by the kitchen's API.
 //!
 //! The PNG and ZPL outputs contain the same bitmap, so a printer needs no fonts and never interprets text as a command. Text is never
-//! truncated, because a note may mention an allergy. Instead, the text is scaled down and, as a last resort, the label is made longer.
+//! truncated, because a note may mention an allergy. Instead, the text is scaled down and, as a last resort, continues on further labels.
 
 mod bitmap;
+mod stock;
 mod text;
 
 use qrcodegen::{QrCode, QrCodeEcc};
 
+use brigade_api::{Language, Message};
+
 pub use bitmap::Bitmap;
-use bitmap::{HEIGHT, WIDTH};
+pub use stock::Stock;
 use text::Pen;
 
 const MARGIN: usize = 24;
-/// Width and height of the area for the QR code, including its quiet zone.
+/// Largest width and height of the area for the QR code, including its quiet zone.
 const CODE_SIZE: usize = 224;
 /// Candidate text sizes, largest first. Each candidate has three scale factors: one for the order number, one for the guest's name and the
-/// dish, and one for the details. The first candidate whose text fits on the label is used.
-const SCALES: [[usize; 3]; 4] = [[7, 3, 3], [7, 3, 2], [4, 2, 2], [4, 2, 1]];
+/// dish, and one for the details.
+const SCALES: [[usize; 3]; 5] = [[7, 3, 3], [7, 3, 2], [4, 2, 2], [4, 2, 1], [3, 1, 1]];
 
 /// The content of a label. Empty fields are omitted.
 #[derive(Clone, Debug, Default)]
@@ -36,47 +39,59 @@ pub struct Label {
 }
 
 impl Label {
+    /// Draws an English label of the default size.
     pub fn draw(&self) -> Bitmap {
-        let [larger @ .., smallest] = SCALES;
-        let fitting = larger.into_iter().map(|scales| self.draw_at(scales)).find(|bitmap| bitmap.height() == HEIGHT);
-        fitting.unwrap_or_else(|| self.draw_at(smallest))
+        self.draw_on(Stock::default(), Language::En)
     }
 
-    fn draw_at(&self, [number, heading, detail]: [usize; 3]) -> Bitmap {
-        let mut pen = Pen::new(WIDTH - MARGIN - CODE_SIZE);
+    /// Draws the text as large as it can be on the fewest labels.
+    pub fn draw_on(&self, stock: Stock, language: Language) -> Bitmap {
+        let [larger @ .., smallest] = SCALES;
+        let densest = self.draw_at(smallest, stock, language);
+        let mut others = larger.into_iter().map(|scales| self.draw_at(scales, stock, language));
+        others.find(|bitmap| bitmap.count_pages() <= densest.count_pages()).unwrap_or(densest)
+    }
+
+    fn draw_at(&self, [number, heading, detail]: [usize; 3], stock: Stock, language: Language) -> Bitmap {
+        let margin = stock.convert(MARGIN);
+        let code_size = stock.convert(CODE_SIZE).min(stock.width / 3).min(stock.height / 2);
+        let mut pen = Pen::new(stock, stock.width - margin - code_size, format!("{} · {}", self.number, self.position));
         let number = pen.fit_scale(&self.number).clamp(2, number);
         pen.write_bold(&self.number, number);
         pen.write_plain(&self.guest_name, heading);
-        pen.write_plain(&self.position, 2);
-        (pen.top, pen.width) = (pen.top.max(CODE_SIZE), WIDTH - 2 * MARGIN);
+        pen.write_plain(&self.position, heading.min(2));
+        (pen.top, pen.width) = (pen.top.max(code_size), stock.width - 2 * margin);
         pen.draw_rule();
         pen.write_bold(&self.dish, heading);
         pen.write_plain(&self.extras, detail);
-        pen.write_bold(&self.describe_allergens(), detail);
+        pen.write_bold(&self.describe_allergens(language), detail);
         for note in self.notes.iter().filter(|note| !note.is_empty()) {
-            pen.write_plain(&format!("Note: {note}"), detail);
+            pen.write_plain(&Message::new("label.note").with("note", note).translate(language), detail);
         }
-        draw_code(&mut pen.bitmap, &self.code);
+        draw_code(&mut pen.bitmap, &self.code, stock.width - code_size, code_size);
         pen.bitmap
     }
 
     /// Returns the allergen text for the label. A recipe that declares no allergens may still contain some, so the label never says "none".
-    fn describe_allergens(&self) -> String {
-        format!(
-            "Allergens: {}",
-            if self.allergens.is_empty() { "ask our staff".to_owned() } else { self.allergens.join(", ") }
-        )
+    fn describe_allergens(&self, language: Language) -> String {
+        let name = |tag: &String| {
+            let message = Message::new(&format!("allergen.{tag}"));
+            Some(message.translate(language)).filter(|name| *name != message.key).unwrap_or_else(|| tag.clone())
+        };
+        let names: Vec<_> = self.allergens.iter().map(name).collect();
+        let key = if names.is_empty() { "label.ask_allergens" } else { "label.allergens" };
+        Message::new(key).with("names", names.join(", ")).translate(language)
     }
 }
 
-fn draw_code(bitmap: &mut Bitmap, text: &str) {
+fn draw_code(bitmap: &mut Bitmap, text: &str, left: usize, area_size: usize) {
     let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Medium) else { return };
     let size = code.size() as usize;
     // The quiet zone is four modules wide on each side.
-    let scale = CODE_SIZE / (size + 8);
-    let inset = (CODE_SIZE - size * scale) / 2;
+    let scale = area_size / (size + 8);
+    let inset = (area_size - size * scale) / 2;
     for (x, y) in (0..size * size).map(|n| (n % size, n / size)).filter(|(x, y)| code.get_module(*x as i32, *y as i32))
     {
-        bitmap.fill_box(WIDTH - CODE_SIZE + inset + x * scale, inset + y * scale, scale, scale);
+        bitmap.fill_box(left + inset + x * scale, inset + y * scale, scale, scale);
     }
 }

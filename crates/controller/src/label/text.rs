@@ -8,7 +8,7 @@ use unicode_normalization::char::is_combining_mark;
 use unicode_width::UnicodeWidthChar;
 use unifont_bitmap::Unifont;
 
-use super::{Bitmap, MARGIN};
+use super::{Bitmap, MARGIN, Stock};
 
 const GLYPH_HEIGHT: usize = 16;
 
@@ -20,21 +20,40 @@ pub struct Pen {
     /// Maximum width of a line, in dots.
     pub width: usize,
     font: Box<Unifont>,
+    stock: Stock,
+    /// Names the box at the top of each further label.
+    heading: String,
 }
 
 impl Pen {
-    pub fn new(width: usize) -> Self {
-        Self { bitmap: Bitmap::new(), top: MARGIN / 2, width, font: Box::new(Unifont::open()) }
+    pub fn new(stock: Stock, width: usize, heading: String) -> Self {
+        let (top, font) = (stock.convert(MARGIN / 2), Box::new(Unifont::open()));
+        Self { bitmap: Bitmap::new(stock), top, width, font, stock, heading }
     }
 
     /// Returns the largest scale at which the text fits on one line.
     pub fn fit_scale(&mut self, text: &str) -> usize {
-        self.width / self.measure_text(text).max(1)
+        let scale_max = self.width / self.measure_text(text).max(1);
+        (1..).take_while(|scale| self.stock.convert(*scale) <= scale_max).count()
     }
 
     pub fn draw_rule(&mut self) {
-        self.bitmap.fill_box(MARGIN, self.top, self.width, 3);
-        self.top += 12;
+        self.make_room(self.stock.convert(12));
+        self.bitmap.fill_box(self.stock.convert(MARGIN), self.top, self.width, self.stock.convert(3));
+        self.top += self.stock.convert(12);
+    }
+
+    /// Continues on the next label, unless this one has room for `height` more dots.
+    fn make_room(&mut self, height: usize) {
+        let (pages, margin) = (self.bitmap.count_pages(), self.stock.convert(MARGIN / 2));
+        if self.top + height + margin <= pages * self.stock.height {
+            return;
+        }
+        self.top = pages * self.stock.height + margin;
+        self.bitmap.fill_box(self.stock.convert(MARGIN), self.top, self.width, 1);
+        self.top += margin / 2;
+        let scale = self.stock.convert(1);
+        self.draw_line(&format!("({}) {}", pages + 1, self.heading), scale, scale + 1);
     }
 
     pub fn write_plain(&mut self, text: &str, scale: usize) {
@@ -47,19 +66,25 @@ impl Pen {
 
     /// Draws a paragraph. `stroke` is the width of a glyph's vertical strokes, in dots.
     fn write_paragraph(&mut self, text: &str, scale: usize, stroke: usize) {
+        let (scale, stroke) = (self.stock.convert(scale), self.stock.convert(stroke));
         let text = ar_reshaper::reshape_line(text.nfc().filter(|c| is_visible(*c)).collect::<String>());
         let directions = ParagraphBidiInfo::new(&text, None);
         for line in self.break_lines(&text, self.width / scale) {
-            let (mut left, mut right) = (MARGIN, MARGIN);
-            for c in directions.reorder_line(line).chars() {
-                // A combining mark is drawn over the previous letter.
-                if let width @ 1.. = self.measure_glyph(c) {
-                    (left, right) = (right, right + width * scale);
-                }
-                self.draw_glyph(c, left, scale, stroke);
-            }
-            self.top += (GLYPH_HEIGHT + 1) * scale;
+            self.make_room(GLYPH_HEIGHT * scale);
+            self.draw_line(&directions.reorder_line(line), scale, stroke);
         }
+    }
+
+    fn draw_line(&mut self, line: &str, scale: usize, stroke: usize) {
+        let [mut left, mut right] = [self.stock.convert(MARGIN); 2];
+        for c in line.chars() {
+            // A combining mark is drawn over the previous letter.
+            if let width @ 1.. = self.measure_glyph(c) {
+                (left, right) = (right, right + width * scale);
+            }
+            self.draw_glyph(c, left, scale, stroke);
+        }
+        self.top += (GLYPH_HEIGHT + 1) * scale;
     }
 
     /// Splits the text into lines, breaking at spaces where possible.

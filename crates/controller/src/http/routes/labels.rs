@@ -7,7 +7,8 @@ use serde::Deserialize;
 use tokio::sync::Semaphore;
 use utoipa::{IntoParams, ToSchema};
 
-use crate::label::Label;
+use crate::label::{Bitmap, Label, Stock};
+use brigade_api::{Language, Message};
 use brigade_kitchen::{ArchivedOrder, Kitchen, Order, Pizza, PizzaId};
 
 use super::pizzas::{find_closed_order, find_open_order, unknown};
@@ -15,7 +16,7 @@ use crate::http::access::Caller;
 use crate::http::extract::{Consistency, Id, PizzaPath, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::names::{describe_extras, name_order, name_recipe};
+use crate::names::{name_order, name_recipe, translate_extras};
 
 /// Labels are rendered one at a time, so that a flood of requests can't starve the leader of CPU time.
 static DRAWING: Semaphore = Semaphore::const_new(1);
@@ -27,6 +28,16 @@ pub struct LabelQuery {
     /// File format. Default: `png`.
     #[param(inline)]
     format: LabelFormat,
+    /// Width and height, from `50x25` to `110x210` in millimetres, or like `4x6in`. Default: `site.label_size`, or `100x75`.
+    size: Option<String>,
+    /// Resolution: 203, 300 or 600. Default: `site.label_dpi`, or 203.
+    dpi: Option<u16>,
+    /// Language. Default: `site.language`, or `en`.
+    #[param(inline)]
+    language: Option<Language>,
+    /// Return only this label of several. Default: all, which a PNG shows one below the other.
+    #[param(minimum = 1)]
+    page: Option<usize>,
     /// Consistency level for the read. Use `stale` to get a label even without a quorum. Default: `linearizable`.
     #[param(inline)]
     consistency: Consistency,
@@ -42,7 +53,7 @@ enum LabelFormat {
 
 /// `GET /v1/pizzas/{id}/label`: returns the label for a pizza's box.
 ///
-/// The label measures 100 x 75 mm at 203 dpi. It is made longer only if the text does not fit at the smallest font size. The QR code
+/// Text that does not fit at the smallest font size continues on further labels, which `brigade-pages` counts. The QR code
 /// contains the order ID and the pizza ID, separated by a slash. Discarded pizzas have no label.
 #[utoipa::path(
     get,
@@ -53,6 +64,7 @@ enum LabelFormat {
     responses((
         status = 200,
         description = "The label, as PNG or ZPL.",
+        headers(("brigade-pages" = String, description = "Number of labels for this box.")),
         content((Vec<u8> = "image/png"), (String = "text/plain")),
     )),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::Storage]))),
@@ -63,17 +75,31 @@ pub async fn show(
     Id(id): Id<PizzaId>,
     Query(query): Query<LabelQuery>,
 ) -> Result<Response, Problem> {
-    let label = find_label(&api, &caller, id, query.consistency).await?.ok_or_else(|| unknown(id))?;
+    let site = &api.sources().cluster.site;
+    let stock = Stock::new(query.size.as_deref().or(site.label_size.as_deref()), query.dpi.or(site.label_dpi));
+    let stock = stock.map_err(|why| Problem::new(Kind::BadQuery, why))?;
+    let language = query.language.or(site.language).unwrap_or_default();
+    let label = find_label(&api, &caller, id, query.consistency, language).await?.ok_or_else(|| unknown(id))?;
     let permit = DRAWING.acquire().await;
     let drawn = tokio::task::spawn_blocking(move || {
         let _permit = permit;
-        match query.format {
-            LabelFormat::Png => ("image/png", label.draw().encode_png()),
-            LabelFormat::Zpl => ("text/plain", label.draw().encode_zpl().into_bytes()),
-        }
+        encode_label(label.draw_on(stock, language), &query)
     });
-    let (media, file) = drawn.await.map_err(|_| Problem::new(Kind::Stopping, "use another replica"))?;
-    Ok(([(header::CONTENT_TYPE, media), (header::CACHE_CONTROL, "no-store")], file).into_response())
+    drawn.await.map_err(|_| Problem::new(Kind::Stopping, "use another replica"))?
+}
+
+fn encode_label(all: Bitmap, query: &LabelQuery) -> Result<Response, Problem> {
+    let pages = all.count_pages();
+    let select = |page| {
+        all.select_page(page).ok_or_else(|| Problem::new(Kind::BadQuery, format!("page is {page}: use 1 to {pages}")))
+    };
+    let bitmap = query.page.map(select).transpose()?.unwrap_or(all);
+    let (media, file) = match query.format {
+        LabelFormat::Png => ("image/png", bitmap.encode_png()),
+        LabelFormat::Zpl => ("text/plain", bitmap.encode_zpl().into_bytes()),
+    };
+    Ok(([(header::CONTENT_TYPE, media), (header::CACHE_CONTROL, "no-store")], [("brigade-pages", pages)], file)
+        .into_response())
 }
 
 async fn find_label(
@@ -81,27 +107,33 @@ async fn find_label(
     caller: &Caller,
     id: PizzaId,
     consistency: Consistency,
+    language: Language,
 ) -> Result<Option<Label>, Problem> {
-    let open = api.read(consistency, |k, _| build_label(k, find_open_order(caller, id, k)?, k.pizza(id)?)).await?;
+    let open =
+        api.read(consistency, |k, _| build_label(k, language, find_open_order(caller, id, k)?, k.pizza(id)?)).await?;
     if open.body.is_some() {
         return Ok(open.body);
     }
     api.wait_until_written(open.index).await?;
     let closed = find_closed_order(api, id)?.filter(|closed| caller.may_see(&closed.order));
     Ok(closed.and_then(|ArchivedOrder { order, pizzas }| {
-        api.node().with_kitchen(|kitchen| build_label(kitchen, &order, pizzas.iter().find(|pizza| pizza.id == id)?))
+        api.node()
+            .with_kitchen(|kitchen| build_label(kitchen, language, &order, pizzas.iter().find(|pizza| pizza.id == id)?))
     }))
 }
 
-fn build_label(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -> Option<Label> {
+fn build_label(kitchen: &Kitchen, language: Language, order: &Order, pizza: &Pizza) -> Option<Label> {
     let (item, ticket) = (pizza.item(), order.ticket.clone());
     let position = order.pizzas.iter().position(|id| *id == pizza.id)?;
     Some(Label {
         number: name_order(order),
         guest_name: ticket.guest_name,
-        position: format!("{} of {}", position + 1, order.pizzas.len()),
+        position: Message::new("label.position")
+            .with("box", position + 1)
+            .with("boxes", order.pizzas.len())
+            .translate(language),
         dish: name_recipe(&item.recipe, kitchen),
-        extras: describe_extras(&item, kitchen),
+        extras: translate_extras(&item, kitchen, language),
         notes: vec![item.note, order.note.clone()],
         allergens: pizza.allergens.iter().map(ToString::to_string).collect(),
         code: format!("{}/{}", order.id, pizza.id),
