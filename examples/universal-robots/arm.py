@@ -31,7 +31,11 @@ if action == "stop":
     ask("stop", "Stopped")
 else:
     parameters = [os.environ.get(f"DEVICE_{name}") for name in ("RECIPE", "OVEN", "SHELF", "SLOT")]
-    ask(f"load {'_'.join(filter(None, [action, *parameters]))}.urp", "Loading program")
+    program = f"{'_'.join(filter(None, [action, *parameters]))}.urp"
+    ask(f"load {program}", "Loading program")
+    # Until the new program is loaded, `play` would start the previous one.
+    while os.path.basename(ask("programState", "STOPPED").split()[-1]) != program:
+        time.sleep(0.05)
     ask("play", "Starting program")
     while is_stopped():  # The reply can arrive before the program starts.
         pass

@@ -26,6 +26,7 @@ class OpcUa(Case):
         placeholder = chamber_type.get_child(ua.QualifiedName("ActualChamberTemperature_<No.>", namespace))
         name = placeholder.read_browse_name().Name.replace("<No.>", "1")
         cls.temperature = chamber.add_variable(namespace, name, 20.0, placeholder.read_data_type_as_variant_type())
+        cls.unit = cls.temperature.add_property("ns=1;s=Unit", "0:EngineeringUnits", ua.EUInformation())
         server.start()
 
     def setUp(self):
@@ -34,8 +35,16 @@ class OpcUa(Case):
         self.start_adapter("--file", "examples/opcua/cell.toml", env=os.environ | {"OVEN_URL": self.endpoint})
         wait_until(lambda: self.find_device("oven1").get("up"))
 
-    def set_temperature(self, celsius):
-        self.temperature.write_value(celsius, ua.VariantType.Float)
+    def set_temperature(self, degrees, unit=b"CEL"):
+        self.unit.write_value(ua.EUInformation(UnitId=int.from_bytes(unit, "big")))
+        self.temperature.write_value(degrees, ua.VariantType.Float)
+
+    def test_fahrenheit_is_converted(self):
+        self.set_temperature(300.0, b"FAH")
+        wait_until(lambda: not self.find_device("oven1")["up"])
+        self.set_temperature(600.8, b"FAH")
+        self.cook()
+        self.assertIn("316.0", str(self.get("food-safety")))
 
     def test_hot_oven_bakes_and_records_temperature(self):
         self.cook()

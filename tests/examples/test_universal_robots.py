@@ -9,7 +9,7 @@ from support import HOST, TIMEOUT, Case
 
 
 class Dashboard(socketserver.StreamRequestHandler):
-    program, is_starting = "<unnamed>", False
+    program, loading, is_starting = "<unnamed>", [], False
 
     def handle(self):
         try:
@@ -22,7 +22,7 @@ class Dashboard(socketserver.StreamRequestHandler):
     def reply(self, command, motor):
         match command.split():
             case ["load", program]:
-                self.program = program
+                self.loading = [self.program, program]  # It takes two polls.
                 return f"Loading program: {program}"
             case ["play"]:
                 self.is_starting = True
@@ -31,6 +31,9 @@ class Dashboard(socketserver.StreamRequestHandler):
             case ["stop"]:
                 motor.brake()
                 return "Stopped"
+            case ["programState"] if self.loading:
+                self.program = self.loading.pop(0)
+                return f"STOPPED {self.program}"
             case ["programState"]:
                 # Each program starts late, and pauses once.
                 state = "STOPPED" if self.is_starting or not motor.step() else "PAUSED" if motor.steps == 2 else "PLAYING"
@@ -55,7 +58,7 @@ class UniversalRobots(ArmTests, Case):
         script = f"""
 from dashboard_client import DashboardClient
 client = DashboardClient("{HOST}", {self.port})
-client.connect(), client.loadURP("x.urp"), client.play(), client.stop()
+client.connect(), client.loadURP("x.urp"), client.programState(), client.programState(), client.play(), client.stop()
 assert "x.urp" in client.programState() and "NORMAL" in client.safetystatus()
 """
         self.assertEqual(self.start("python3", "-c", script).wait(TIMEOUT), 0)
