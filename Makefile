@@ -16,7 +16,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-layouts long-chaos long-fleet long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	long long-ci long-simulate long-layouts long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -72,6 +72,8 @@ long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 long: long-ci ## Run all long tests, with fixed seeds
 	$(MAKE) long-adapter SEED=7
 	$(MAKE) long-day
+	$(MAKE) long-rabbitmq
+	$(MAKE) long-fuzz SECONDS=60 SEED=7
 	$(MAKE) long-pooler
 	$(MAKE) long-recording
 	$(MAKE) long-conform
@@ -95,6 +97,12 @@ long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KI
 long-fleet: deps ## Run three kitchens with a main backend, and make processes and the database fail: ORDERS=500 SEED=7 POLLED=true
 	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet random_kills -- --ignored --nocapture
 	BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test fleet -- --ignored pickup:: database:: serverless::
+
+long-rabbitmq: deps ## Cook through RabbitMQ 4, alone and as a cluster, and kill the leader and a broker node; needs micromamba or conda
+	RABBITMQ_PREFIX=$$(scripts/find-rabbitmq) && export RABBITMQ_PREFIX && $(TEST) --test chaos rabbitmq -- --ignored --test-threads 1
+
+long-fuzz: deps ## Mutate order files, menus, times, JSON, imports and device output: SECONDS=600 for each, SEED=7
+	FUZZ_SECONDS=$(or $(SECONDS),600) FUZZ_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --quiet --lib --test decoders -- --nocapture fuzzed_
 
 long-pooler: deps ## Run two backend instances behind PgBouncer in transaction mode
 	PGBOUNCER=$$(scripts/find-pgbouncer) && export PGBOUNCER && BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test backend pgbouncer -- --ignored

@@ -60,7 +60,7 @@ x-controller-environment: &controller-environment
 
 x-mosquitto: &mosquitto
   <<: *hardened
-  image: eclipse-mosquitto:2
+  image: eclipse-mosquitto:2.0.22
   user: "1883:1883"
   command: [mosquitto, -c, /run/brigade/brigade.conf]
   depends_on: { site: { condition: service_completed_successfully } }
@@ -174,7 +174,7 @@ services:
 
   postgres:
     <<: *hardened
-    image: postgres:15-bookworm
+    image: postgres:15.14-bookworm
     user: "999:999"
     command: [postgres, -c, ssl=on, -c, ssl_cert_file=/run/brigade/node.pem, -c, ssl_key_file=/run/brigade/node.key]
     depends_on: { site: { condition: service_completed_successfully } }

@@ -14,12 +14,12 @@ BASE = "debian:bookworm-slim"
 # For each image name: Debian packages, a script to run in the new root file system, and Dockerfile instructions for `docker import`.
 SUBSTITUTES = {
     BASE: ([], "", ["CMD [\"bash\"]"]),
-    "eclipse-mosquitto:2": (
+    "eclipse-mosquitto:2.0.22": (
         ["mosquitto", "mosquitto-clients"],
         "install -d -o 1883 -g 1883 /mosquitto/config /mosquitto/data /mosquitto/log",
         ["CMD [\"/usr/sbin/mosquitto\", \"-c\", \"/mosquitto/config/mosquitto.conf\"]"],
     ),
-    "postgres:15-bookworm": (
+    "postgres:15.14-bookworm": (
         ["postgresql-15"],
         """sed -i 's/^postgres:x:[0-9]*:[0-9]*:/postgres:x:999:999:/' /etc/passwd
         rm -rf /var/lib/postgresql/15 /etc/postgresql/15

@@ -77,7 +77,11 @@ impl Adapter {
         match contact.filter(|contact| self.logged_contact.replace(*contact) != Some(*contact)) {
             Some(true) => info!("Device {id} is connected to kitchen {kitchen}"),
             Some(false) => {
-                warn!("Device {id} is getting no response from kitchen {kitchen}: check the kitchen's name and brokers")
+                let dots =
+                    if format!("{id}{kitchen}").contains('.') { ". On RabbitMQ, IDs must have no dots" } else { "" };
+                warn!(
+                    "Device {id} is getting no response from kitchen {kitchen}: check the kitchen's name and brokers{dots}"
+                )
             }
             None => {}
         }

@@ -20,6 +20,12 @@ pub async fn discover_kitchen(brokers: &[String]) -> Result<Option<Id>, Error> {
         Dialer::for_urls(brokers.iter().map(String::as_str), None).map_err(|error| Error::Config(error.to_string()))?;
     for broker in brokers.iter().cycle() {
         match list_kitchens(broker, &dialer).await {
+            Ok(names) if names.is_empty() => {
+                tracing::warn!(
+                    "{broker} has announced no kitchen, so the default name is used. On RabbitMQ, always set --kitchen"
+                );
+                return Ok(None);
+            }
             Ok(mut names) if names.len() <= 1 => return Ok(names.pop_first()),
             Ok(names) => {
                 return Err(Error::Config(format!(

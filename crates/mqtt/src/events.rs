@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use rumqttc::{
-    AsyncClient, ConnectionError, EventLoop, Incoming, Publish, SubAck, SubscribeFilter, SubscribeReasonCode,
+    AsyncClient, ConnAck, ConnectionError, EventLoop, Incoming, Publish, SubAck, SubscribeFilter, SubscribeReasonCode,
 };
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -119,7 +119,9 @@ pub(super) async fn run(
             Incoming::ConnAck(connack) => {
                 connected.store(true, Ordering::Release);
                 let event = Event::Connected { session_present: connack.session_present };
-                subscribe(&client, &subscriptions).map(|()| Some(event))
+                check_capabilities(&connack, &subscriptions)
+                    .and_then(|()| subscribe(&client, &subscriptions))
+                    .map(|()| Some(event))
             }
             Incoming::SubAck(suback) => granted(&suback, &subscriptions).map(|()| Some(Event::Subscribed)),
             Incoming::Publish(publish) => Ok(Some(Event::Message(publish.into()))),
@@ -140,6 +142,21 @@ pub(super) async fn run(
     connected.store(false, Ordering::Release);
     drop(eventloop);
     let _ = events.send(Event::Ended(why)).await;
+}
+
+/// Fails if the broker says that it lacks a feature. It would otherwise close the connection at the first use of that feature.
+fn check_capabilities(connack: &ConnAck, subscriptions: &[(String, Qos)]) -> Result<(), Error> {
+    let Some(offered) = &connack.properties else { return Ok(()) };
+    let has_wildcard = subscriptions.iter().any(|(filter, _)| filter.contains(['+', '#']));
+    let features = [
+        ("QoS 1", offered.max_qos),
+        ("retained messages", offered.retain_available),
+        ("wildcard subscriptions", offered.wildcard_subscription_available.filter(|_| has_wildcard)),
+    ];
+    match features.into_iter().find(|(_, level)| *level == Some(0)) {
+        Some((feature, _)) => Err(Error::Refused { why: format!("it does not support {feature}") }),
+        None => Ok(()),
+    }
 }
 
 fn subscribe(client: &AsyncClient, subscriptions: &[(String, Qos)]) -> Result<(), Error> {

@@ -37,3 +37,10 @@ pub enum Error {
     #[error("the broker rejected a message: {why}")]
     PublishRefused { why: String },
 }
+
+impl Error {
+    /// Returns true if the broker has closed the connection because another one uses the same client ID.
+    pub fn is_takeover(&self) -> bool {
+        matches!(self, Self::Ended { why } if why.contains("SessionTakenOver"))
+    }
+}

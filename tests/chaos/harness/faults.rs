@@ -183,6 +183,12 @@ impl TestKitchen {
         boottime_ms()
     }
 
+    /// Kills one node of the RabbitMQ cluster for good (SIGKILL).
+    pub fn kill_rabbitmq_node(&mut self, number: u64) {
+        self.rabbitmq.as_mut().and_then(|cluster| cluster.nodes.remove(&number)).expect("the plan includes this node");
+        self.recorder.broker(&format!("rabbitmq{number}"), BrokerEvent::Killed);
+    }
+
     /// Deletes the stored data of a mosquitto broker that has been killed.
     pub fn wipe_broker(&self, number: u64) {
         self.mosquittos[&number].wipe();

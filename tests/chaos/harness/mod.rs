@@ -18,6 +18,7 @@ mod net;
 mod person;
 mod process;
 mod proxies;
+mod rabbitmq;
 mod site;
 mod verdict;
 
@@ -41,6 +42,7 @@ use late::Replayer;
 use mosquitto::Mosquitto;
 use net::Net;
 use process::Running;
+use rabbitmq::RabbitMq;
 use site::Site;
 
 pub use devices::line_with;
@@ -60,6 +62,7 @@ pub struct TestKitchen {
     paused: Vec<u64>,
     devices: Devices,
     mosquittos: BTreeMap<u64, Mosquitto>,
+    rabbitmq: Option<RabbitMq>,
     guests: Option<Guests>,
     replayer: Replayer,
     /// IDs of the orders placed by the harness itself.
@@ -97,6 +100,7 @@ impl TestKitchen {
         let backend = plan.has_backend.then(|| Backend::open(&runtime, recorder.clone()));
         site.configure(plan, backend.as_ref().map(Backend::url));
         let api = Arc::new(Api::new(site.apis(), recorder.clone()));
+        let rabbitmq = matches!(plan.brokers, Brokers::RabbitMq(_)).then(|| RabbitMq::start(&site.brokers, site.dir()));
         let replayer = Replayer::listen(&runtime, site.own_broker_urls());
         let (controllers, mosquittos) = (BTreeMap::new(), BTreeMap::new());
         let line_length = plan.line.matches("[[device]]").count() - missing.len();
@@ -109,6 +113,7 @@ impl TestKitchen {
             paused,
             devices,
             mosquittos,
+            rabbitmq,
             guests,
             replayer,
             placed,
@@ -194,6 +199,11 @@ impl TestKitchen {
     /// Returns the number of guest orders that were accepted.
     pub fn accepted(&self) -> u64 {
         self.guests.as_ref().map_or(0, |g| g.accepted.load(std::sync::atomic::Ordering::Relaxed))
+    }
+
+    /// Returns what a controller has logged.
+    pub fn read_log(&self, node: u64) -> String {
+        std::fs::read_to_string(self.site.log(&format!("node{node}"))).expect("the node has been started")
     }
 
     fn spawn(&self, mut command: Command, log: &str) -> Running {

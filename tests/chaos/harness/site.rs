@@ -22,6 +22,8 @@ pub enum Brokers {
     Embedded,
     /// The given number of mosquitto brokers.
     Mosquitto(u64),
+    /// A RabbitMQ cluster with the given number of nodes. The controllers log in, so their client IDs are fixed.
+    RabbitMq(u64),
 }
 
 /// Options for a kitchen.
@@ -74,7 +76,9 @@ impl Site {
         let of = |port: u16| (1..=3).map(|n| (n, net.address(Party::Node(n), port))).collect();
         let brokers = match plan.brokers {
             Brokers::Embedded => of(1883),
-            Brokers::Mosquitto(count) => (1..=count).map(|n| (n, net.address(Party::Broker(n), 1883))).collect(),
+            Brokers::Mosquitto(count) | Brokers::RabbitMq(count) => {
+                (1..=count).map(|n| (n, net.address(Party::Broker(n), 1883))).collect()
+            }
         };
         let site = Self { dir: Some(dir), peers: of(7001), apis: of(7401), brokers };
         std::fs::write(site.admin_token(), TOKEN).expect("the directory is writable");
@@ -110,7 +114,8 @@ impl Site {
             listen_api: Some(self.apis[&node].own),
             embedded_broker,
             embedded_broker_access: None,
-            broker_user: None,
+            broker_user: matches!(plan.brokers, Brokers::RabbitMq(_))
+                .then(|| toml::from_str("name = 'guest'\npassword = 'guest'").unwrap()),
             signing_key_file: None,
             allow_unsigned_devices: false,
             peers_trust_network: true,

@@ -70,12 +70,11 @@ impl HeartbeatRecorder {
         *self.links.lock() = Some(links);
     }
 
-    /// Records heartbeats until this future is dropped or the connections are closed. Every message is acknowledged immediately. This is
+    /// Records heartbeats until this future is dropped or the connections are closed. All other messages are dropped. This is
     /// safe because the node in charge has its own subscription, and because a node asks every device for its state when it takes charge.
     pub async fn listen(&self, connections: &mut Connections) {
         while let Some(inbound) = connections.inbox.recv().await {
             self.receive(&inbound);
-            inbound.acknowledge();
         }
     }
 

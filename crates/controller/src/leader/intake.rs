@@ -1,6 +1,5 @@
 //! Converts messages from devices into commands. `read` interprets a payload, and `serve::intake` proposes the command.
-//! A message is acknowledged to the broker only after its command is committed. If the node crashes before that, the
-//! broker delivers the message again, or the next node in charge asks the device for its state.
+//! If the node crashes before the command is committed, the next node in charge asks the device for its state.
 //!
 //! Retained messages from devices are ignored, because they can be arbitrarily old.
 

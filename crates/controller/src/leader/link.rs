@@ -15,44 +15,37 @@ use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
 use brigade_kitchen::{Epoch, Kitchen};
-use brigade_mqtt::{Acks, Client, Event, Message, Options as MqttOptions, Publication, Publisher, Qos};
+use brigade_mqtt::{Client, Error, Event, Message, Options as MqttOptions, Publication, Publisher, Qos};
 use brigade_net::clock::boottime_ms;
 use brigade_protocol::{Leader, LeaderState, Payload, Topic, cluster, controller_filters, encode};
 use brigade_replica::RaftNode;
 
 use super::Options;
 use super::backoff::Backoff;
+use super::copies::Copies;
 use super::endpoints::Endpoints;
 use super::presence::Presence;
 use super::signing::Signing;
 
-/// A received message, with the broker it came from and a handle for acknowledging it.
+/// A received message, with the broker it came from.
+///
+/// The client acknowledges each message on arrival, because MQTT requires acknowledgements in that order. Sessions are clean, so a broker
+/// never redelivers a message. The node in charge learns of a lost report from the next heartbeat, and asks the device for its state.
 pub struct Inbound {
     /// Index of the broker, in configuration order.
     pub link: usize,
     pub message: Message,
     /// Handle for publishing on the connection that delivered the message.
     pub publisher: Publisher,
-    is_acknowledged: bool,
 }
 
 impl Inbound {
-    /// Acknowledges the message to the broker. Any log entry for the message must be committed first, because the
-    /// broker does not redeliver acknowledged messages.
-    pub fn acknowledge(&self) {
-        if self.message.wants_ack()
-            && !self.is_acknowledged
-            && let Err(error) = self.publisher.ack(&self.message)
-        {
-            debug!(%error, "Could not acknowledge a message. The broker will deliver it again");
-        }
-    }
+    /// Does nothing, because the message has been acknowledged. Kept for programs that call it.
+    pub fn acknowledge(&self) {}
 
-    /// Acknowledges a throttled message before it has been recorded. Otherwise, the broker would hold back other devices' messages. If the
-    /// tenure ends before the message is recorded, the next node in charge asks the device for its state.
+    /// Like `acknowledge`.
     pub fn acknowledge_early(self) -> Self {
-        self.acknowledge();
-        Self { is_acknowledged: true, ..self }
+        self
     }
 }
 
@@ -95,6 +88,7 @@ pub struct Links {
     options: Arc<Options>,
     pub(super) signing: Signing,
     pub(super) presence: Presence,
+    copies: Mutex<Copies>,
     /// The leader message for this tenure. It is republished on each new connection.
     announcement: Mutex<Option<Publication>>,
 }
@@ -106,6 +100,7 @@ impl Links {
             links,
             signing: Signing::new(options.clone()),
             presence: Presence::default(),
+            copies: Mutex::default(),
             options,
             announcement: Mutex::new(None),
         }
@@ -180,12 +175,19 @@ impl Links {
         self.announcement.lock().clone()
     }
 
-    fn mqtt_options(&self, link: usize) -> MqttOptions {
+    fn is_copy(&self, link: usize, message: &Message) -> bool {
+        !message.is_retained() && self.copies.lock().is_copy(link, message.topic(), message.payload(), boottime_ms())
+    }
+
+    /// The nodes of a broker cluster share their client IDs, so a link to one of them `needs_own_id`.
+    fn mqtt_options(&self, link: usize, needs_own_id: bool) -> MqttOptions {
         let mut client_id = format!("brigade-{}-{}", self.options.kitchen, self.options.node);
         // Add a random suffix to the client ID, so that this node and a clone of it don't disconnect each other. Brokers with
         // authentication tie the client ID to the user, so no suffix can be added there. In that case, we rely on `Backoff` instead.
-        if self.options.credentials.is_none() {
-            client_id += &format!("-{:08x}", rand::random::<u32>());
+        match &self.options.credentials {
+            None => client_id += &format!("-{:08x}", rand::random::<u32>()),
+            Some(_) if needs_own_id => client_id += &format!("-link{link}"),
+            Some(_) => {}
         }
         let subscriptions = controller_filters(&self.options.kitchen).into_iter();
         MqttOptions {
@@ -194,7 +196,6 @@ impl Links {
             subscriptions: subscriptions.map(|filter| (filter, Qos::AtLeastOnce)).collect(),
             keep_alive: Duration::from_secs(2),
             connect_timeout: Duration::from_secs(1),
-            acks: Acks::Manual,
             ..MqttOptions::new(self.links[link].url.clone(), client_id)
         }
     }
@@ -233,22 +234,36 @@ impl Connections {
 async fn run(links: Arc<Links>, node: RaftNode, link: usize, inbox: mpsc::Sender<Inbound>) {
     let mut backoff = Backoff::default();
     let has_priority = || links.presence.is_claiming() || node.with_kitchen(Kitchen::is_established);
+    let (url, mut needs_own_id, mut reported) = (&links.links[link].url, false, None);
     loop {
         let began = Instant::now();
-        let was_accepted = match Client::connect(links.mqtt_options(link)) {
+        let (was_accepted, error) = match Client::connect(links.mqtt_options(link, needs_own_id)) {
             Ok(client) => serve_connection(&links, link, client, &inbox).await,
-            Err(error) => {
-                warn!(%error, "Can't connect to broker {}", links.links[link].url);
-                false
-            }
+            Err(error) => (false, Some(error)),
         };
+        match &error {
+            Some(why) if was_accepted => warn!(broker = %url, error = %why, "Lost the connection to broker {url}"),
+            Some(why) if error != reported => {
+                warn!(broker = %url, error = %why, "Can't connect to broker {url} with MQTT 5. See docs/operate/brokers.md")
+            }
+            Some(_) | None => {}
+        }
+        // A broker that ties the client ID to the user refuses the link's own ID. The takeover then came from a clone of this node.
+        needs_own_id |= links.links.len() > 1 && error.as_ref().is_some_and(Error::is_takeover);
+        needs_own_id &= !matches!(error, Some(Error::Refused { .. }));
+        reported = error;
         links.links[link].set_disconnected();
         backoff.wait(was_accepted.then(|| began.elapsed()), &has_priority).await;
     }
 }
 
-/// Serves one connection until it ends. Returns true if the broker accepted it.
-async fn serve_connection(links: &Links, number: usize, mut client: Client, inbox: &mpsc::Sender<Inbound>) -> bool {
+/// Serves one connection until it ends. Returns whether the broker accepted it, and why it ended.
+async fn serve_connection(
+    links: &Links,
+    number: usize,
+    mut client: Client,
+    inbox: &mpsc::Sender<Inbound>,
+) -> (bool, Option<Error>) {
     let link = &links.links[number];
     let mut was_accepted = false;
     while let Some(event) = client.events.next().await {
@@ -262,22 +277,15 @@ async fn serve_connection(links: &Links, number: usize, mut client: Client, inbo
                 }
             }
             Event::Message(message) => {
-                let inbound =
-                    Inbound { link: number, message, publisher: client.publisher.clone(), is_acknowledged: false };
+                let inbound = Inbound { link: number, message, publisher: client.publisher.clone() };
                 let is_trusted = !links.signing.is_foreign_announcement(&inbound.message);
                 links.presence.record_announcement(number, &inbound.message, is_trusted);
-                if !is_trusted {
-                    inbound.acknowledge();
-                } else if inbox.send(inbound).await.is_err() {
-                    return was_accepted;
+                if is_trusted && !links.is_copy(number, &inbound.message) && inbox.send(inbound).await.is_err() {
+                    break;
                 }
             }
-            Event::Ended(error) => {
-                if was_accepted {
-                    warn!(broker = %link.url, %error, "Lost the connection to broker {}", link.url);
-                }
-            }
+            Event::Ended(error) => return (was_accepted, Some(error)),
         }
     }
-    was_accepted
+    (was_accepted, None)
 }

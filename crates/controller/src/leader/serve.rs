@@ -51,9 +51,7 @@ static WARNINGS: LazyLock<Limiter<()>> = LazyLock::new(|| Limiter::new(Bucket { 
 
 /// Processes messages from devices until the connections are closed or a report can't be recorded.
 ///
-/// A message is acknowledged only after it is recorded, and brokers allow only a few unacknowledged messages (20 in mosquitto). If this
-/// node carried on after failing to record reports, it would soon reach that limit and receive nothing but heartbeats. The tenure ends
-/// instead, and the next node in charge asks every device for its state.
+/// In the second case, the tenure ends, and the next node in charge asks every device for its state.
 pub(super) async fn intake(shared: &Arc<Shared>, inbox: &mut mpsc::Receiver<Inbound>) {
     let mut records: JoinSet<bool> = JoinSet::new();
     let mut throttle = Throttle::new(shared.options.speed);
@@ -87,7 +85,7 @@ fn receive_or_defer(
         && let Ok((_, topic @ Topic::Device(..))) = Topic::parse(inbound.message.topic())
         && !throttle.admit(&topic, boottime_ms())
     {
-        let has_replaced = throttle.defer(topic, inbound.acknowledge_early());
+        let has_replaced = throttle.defer(topic, inbound);
         shared.refused.fetch_add(u64::from(has_replaced), Relaxed);
     } else {
         receive(shared, inbound, records);
@@ -102,7 +100,7 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
             if WARNINGS.take((), boottime_ms()).is_ok() {
                 warn!(topic = inbound.message.topic(), %error, "Rejected an invalid MQTT message");
             }
-            return inbound.acknowledge();
+            return;
         }
     };
     match meaning {
@@ -113,11 +111,9 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
         MessageAction::Nothing => {}
         MessageAction::Leader(leader) => replace_leader_message(shared, &leader),
         MessageAction::Record(command) => {
-            records.spawn(record(shared.clone(), command, inbound));
-            return;
+            records.spawn(record(shared.clone(), command));
         }
     }
-    inbound.acknowledge();
 }
 
 fn interpret_inbound(shared: &Shared, inbound: &Inbound) -> Result<MessageAction, brigade_protocol::Error> {
@@ -137,9 +133,8 @@ fn interpret_inbound(shared: &Shared, inbound: &Inbound) -> Result<MessageAction
     read(&kitchen, &mut memory, inbound.link, &topic, payload, retained, boottime_ms())
 }
 
-/// Records a report, and acknowledges the message to the broker after the commit. Returns false if the proposal's
-/// outcome is unknown.
-async fn record(shared: Arc<Shared>, command: Command, inbound: Inbound) -> bool {
+/// Records a report. Returns false if the proposal's outcome is unknown.
+async fn record(shared: Arc<Shared>, command: Command) -> bool {
     match shared.propose(command.clone()).await {
         Some(Reply::Refused(refusal)) => {
             warn!(%refusal, "Rejected a device's report");
@@ -149,7 +144,6 @@ async fn record(shared: Arc<Shared>, command: Command, inbound: Inbound) -> bool
         Some(_) => {}
         None => return false,
     }
-    inbound.acknowledge();
     true
 }
 
