@@ -280,6 +280,8 @@ predicates! {
     plans_paths: Self::LAYOUTS,
     /// An inspection names its recipe, and its verdict keeps the photo.
     records_photos: Self::PHOTOS,
+    /// The end of a device's hold is sent until the device answers.
+    repeats_resumes: Self(8),
     /// A webhook keeps the state of its receiver.
     tracks_endpoints: Self::WEBHOOK_ENDPOINTS,
     /// A note may be longer than the copy that devices get.

@@ -260,6 +260,9 @@ pub struct Device {
     /// Like `entry_free_at`, for the other rows of a conveyor. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub rows_free_at: BTreeMap<u8, Millis>,
+    /// True until the device has answered the instruction that ends its hold. Since rules version 8.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub awaits_resume: bool,
     /// Selected program of an oven that has several, if it is known. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub program: Option<super::programs::Program>,
@@ -301,6 +304,7 @@ impl Device {
             preheating_since: None,
             cleaning: None,
             rows_free_at: BTreeMap::new(),
+            awaits_resume: false,
             program: None,
         }
     }

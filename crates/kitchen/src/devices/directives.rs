@@ -84,7 +84,32 @@ pub(super) fn keep_zone_hold(kitchen: &mut Kitchen, id: &DeviceId, new_zone: &st
     discipline::announce_change(kitchen, id, reason);
 }
 
+/// Sends `resume` again if it has expired unanswered. No lease ends a hold by instruction, so the device would stay paused for good.
+pub(crate) fn repeat_resumes(kitchen: &mut Kitchen) {
+    let waiting = kitchen.devices.values().filter(|device| {
+        device.awaits_resume && !device.held && device.life == Life::Live && device.standing != Standing::Retired
+    });
+    let forgotten = waiting.map(|device| device.id.clone()).filter(|id| !kitchen.outbox.contains_op(id, &Op::Resume));
+    for id in forgotten.collect::<Vec<_>>() {
+        instruct_device(kitchen, &id, Op::Resume);
+    }
+}
+
+/// Notes a device's answer to `resume`.
+pub(crate) fn confirm_resume(kitchen: &mut Kitchen, id: &DeviceId) {
+    set_awaits_resume(kitchen, id, kitchen.outbox.contains_op(id, &Op::Resume));
+}
+
+fn set_awaits_resume(kitchen: &mut Kitchen, id: &DeviceId, awaits_resume: bool) {
+    if kitchen.rules().repeats_resumes()
+        && let Some(device) = kitchen.devices.get_mut(id)
+    {
+        device.awaits_resume = awaits_resume;
+    }
+}
+
 fn instruct_device(kitchen: &mut Kitchen, id: &DeviceId, op: Op) {
+    set_awaits_resume(kitchen, id, op == Op::Resume);
     work::instruct(kitchen, id, op, kitchen.settings().start_within_ms);
 }
 

@@ -28,7 +28,7 @@ pub(crate) use control::{
     foreign_incarnations, forget_uncontrolled, give_up_devices, merge_old_control_incidents, note_deaf_device,
     update_control_incident,
 };
-pub(crate) use directives::direct_device;
+pub(crate) use directives::{confirm_resume, direct_device, repeat_resumes};
 pub(crate) use discipline::{
     end_expired_waits, end_quarantine, forget_item_failures, quarantine, record_failure, record_refusal,
 };

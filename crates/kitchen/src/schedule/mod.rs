@@ -95,6 +95,7 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         devices::review_temperatures(kitchen);
         orders::ask_if_overdue_is_due(kitchen);
         work::time_holds(kitchen);
+        devices::repeat_resumes(kitchen);
         devices::review_cleaning(kitchen);
         // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
         devices::remake_missing_pizzas(kitchen);

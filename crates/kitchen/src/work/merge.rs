@@ -161,7 +161,11 @@ fn merge_result(
             kitchen.outbox.remove(&instruction);
             devices::quarantine(kitchen, id, DeviceReason::SelfTestFailed);
         }
-        (Op::Hold | Op::Resume | Op::ClearLane(_), _) | (Op::HeatOff(_), CommandResult::Done) => {
+        (Op::Resume, _) => {
+            kitchen.outbox.remove(&instruction);
+            devices::confirm_resume(kitchen, id);
+        }
+        (Op::Hold | Op::ClearLane(_), _) | (Op::HeatOff(_), CommandResult::Done) => {
             kitchen.outbox.remove(&instruction);
         }
         (Op::SetProgram(name), CommandResult::Done) => {

@@ -126,3 +126,18 @@ fn hold_excuses_timeout_only_if_it_lasted_long_enough() {
         assert_eq!(line.known("b1").failures_total, failures, "a hold of {held_ms} ms");
     }
 }
+
+#[test]
+fn resume_during_outage_reaches_device_afterwards() {
+    let mut line = Line::new(1, 1, 1, 0);
+    line.direct("b1", Directive::Hold);
+    line.pass(1_000);
+    line.device("b1").faults.cut = true;
+    line.direct("b1", Directive::Resume);
+    line.pass(120_000);
+    assert!(line.device("b1").held);
+    line.device("b1").faults.cut = false;
+    line.pass(10_000);
+    assert!(!line.device("b1").held && !line.known("b1").awaits_resume);
+    line.assert_sound();
+}
