@@ -28,8 +28,10 @@ pub const HOUR_MS: u64 = 3_600_000;
 #[derive(Clone, Debug)]
 pub struct Caller {
     pub holder: Holder,
-    /// The token's database row. None if the caller used `operator_token` from the configuration.
+    /// The token's database row. None if the caller used `operator_token` from the configuration, or a signature.
     token: Option<TokenRow>,
+    /// Stands in for the token's ID if the caller has signed its request. It contains a space, unlike any token's ID.
+    signer_id: Option<String>,
     is_weak: bool,
     is_root: bool,
     /// The kitchens of the group to which the token is limited. None if it is not limited.
@@ -38,7 +40,7 @@ pub struct Caller {
 
 impl Credential for Caller {
     fn id(&self) -> Option<&str> {
-        self.token.as_ref().map(|token| token.id.as_str())
+        self.token.as_ref().map(|token| token.id.as_str()).or(self.signer_id.as_deref())
     }
 
     fn ends_wall(&self) -> Option<u64> {
@@ -51,6 +53,19 @@ impl Credential for Caller {
 }
 
 impl Caller {
+    /// Returns a shop that has signed a platform's webhook. It owns the same orders as a client's token with that name.
+    pub(crate) fn of_signature(name: String) -> Self {
+        let signer_id = Some(format!("signature {name}"));
+        Self {
+            holder: Holder { role: Role::Client, name },
+            token: None,
+            signer_id,
+            is_weak: false,
+            is_root: false,
+            kitchens: None,
+        }
+    }
+
     /// Returns the key that identifies the token in `Limits`. This is the token's ID, or the empty string for the token from the
     /// configuration. A token ID is never empty, so the keys can't collide.
     pub fn key(&self) -> String {
@@ -118,6 +133,7 @@ impl Backend {
             return Ok(Some(Caller {
                 holder,
                 token: None,
+                signer_id: None,
                 is_weak: self.options().has_weak_token(),
                 is_root: true,
                 kitchens: None,
@@ -129,7 +145,14 @@ impl Backend {
             None => None,
         };
         let is_root = self.options().operator_token.is_none() && row.is_founding_operator();
-        Ok(Some(Caller { holder: row.holder.clone(), token: Some(row), is_weak: false, is_root, kitchens }))
+        Ok(Some(Caller {
+            holder: row.holder.clone(),
+            token: Some(row),
+            signer_id: None,
+            is_weak: false,
+            is_root,
+            kitchens,
+        }))
     }
 
     /// Deletes the copy of `operator_token` that release 0.1.0 stored, so that the token is valid only while it is configured.

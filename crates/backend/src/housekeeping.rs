@@ -47,7 +47,11 @@ impl Backend {
         let (wall, options) = (self.now().wall, self.options());
         let logs_ms = options.logs_keep_hours * HOUR_MS;
         self.store().write(move |c| Box::pin(prune_small_tables(c, logs_ms, wall))).await?;
-        let batches: [(u64, Batch); 3] = [
+        // A refused import contains the guest's data.
+        let import_days =
+            [options.guests_keep_days, options.orders_keep_days].into_iter().filter(|days| *days > 0).min();
+        let batches: [(u64, Batch); 4] = [
+            (import_days.unwrap_or(0) * DAY_MS, |c, wall| Box::pin(store::delete_old_imports(c, wall))),
             (logs_ms, |c, wall| Box::pin(store::delete_old_logs(c, wall))),
             (options.orders_keep_days * DAY_MS, |c, wall| Box::pin(store::delete_old_orders(c, wall))),
             (options.guests_keep_days * DAY_MS, |c, wall| Box::pin(store::erase_guests(c, wall))),

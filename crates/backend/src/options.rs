@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
@@ -208,6 +208,12 @@ impl Options {
             out.map(|(key, value, min, max)| format!("{key} is {value}: use {min} to {max}")).collect();
         faults.extend(Calendar::new(&self.site.time_zone, &self.site.day_starts_at).err());
         faults.extend(self.backup.dir.as_ref().and_then(|dir| brigade_net::input::find_tilde("backup.dir", dir)));
+        for (platform, mapping) in &self.imports {
+            faults.extend(mapping.secret_files.iter().filter_map(|(shop, path)| {
+                let why = check_secret_file(*platform, shop, path).err()?;
+                Some(format!("imports.{}.secret_files.{shop}: {why}", platform.as_str()))
+            }));
+        }
         let zones = self.imports.values().filter_map(|mapping| mapping.time_zone.as_ref());
         for zone in zones.filter(|zone| jiff::tz::TimeZone::get(zone).is_err()) {
             faults.push(format!("imports: time_zone is {zone:?}: use a name such as Europe/Rome"));
@@ -243,6 +249,18 @@ impl Options {
     /// enough for the kitchen to renew its lease.
     pub fn wait_ms_max(&self) -> Millis {
         30_000.min(self.unreachable_ms / 2).min(self.lease_ms / 3)
+    }
+}
+
+fn check_secret_file(platform: Platform, shop: &str, path: &Path) -> Result<(), String> {
+    if platform == Platform::Square {
+        return Err("Square's events list no items, so they need a relay: see examples/square".to_owned());
+    }
+    token::check_name(shop).map_err(|why| why.to_string())?;
+    match brigade_net::input::read_secret(path) {
+        Ok(secret) if secret.len() >= 16 => Ok(()),
+        Ok(_) => Err("the secret could be guessed: use at least 16 characters".to_owned()),
+        Err(error) => Err(format!("{} can't be read: {error}", path.display())),
     }
 }
 

@@ -182,6 +182,7 @@ impl Client {
         };
         let (status, not_applied) = (answer.status(), answer.headers().contains_key("brigade-not-applied"));
         let value = match answer.bytes().await {
+            Ok(_) if status == StatusCode::NO_CONTENT => Some(Value::Null),
             Ok(bytes) => serde_json::from_slice::<Value>(&bytes).ok(),
             Err(e) => return Ok(Reply::Unknown(cause(&e))),
         };

@@ -166,6 +166,7 @@ fn hint(word: &str) -> Option<&'static str> {
         "no-certificate" | "configured-by-hand" => Some("see docs/start/manual.md"),
         "device-taken" => Some("brigade ctl devices list"),
         "backend-refused" => Some("`brigade backend invite` on the backend's machine prints a new code"),
+        "unknown-import" => Some("brigade ctl imports list"),
         "unknown-webhook" => Some("brigade ctl webhooks list"),
         "unknown-delivery" => Some("brigade ctl webhooks deliveries ID"),
         "events-gone" => Some("omit --after to start with the oldest stored event"),

@@ -24,6 +24,7 @@ mod food_safety;
 mod format;
 mod holds;
 mod hours;
+mod imports;
 mod incidents;
 mod ingredients;
 mod invitations;
@@ -163,6 +164,8 @@ pub enum Action {
     Backend(Noun<backend::Backend>),
     /// List or manage the webhooks of a kitchen or the main backend.
     Webhooks(Noun<webhooks::Webhooks>),
+    /// List or retry the platform orders that the main backend has refused.
+    Imports(Noun<imports::Imports>),
     /// List audited requests with their actor, time, reason and outcome.
     Audit(audit::Audit),
     /// Collect diagnostics from all replicas into one archive, with secrets removed.
@@ -242,6 +245,7 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Invitations(noun) => invitations::run(&session, noun.into_verb(), out).await,
         Action::Backend(noun) => backend::run(&session, noun.into_verb(), out).await,
         Action::Webhooks(noun) => webhooks::run(&session, noun.into_verb(), out).await,
+        Action::Imports(noun) => imports::run(&session, noun.into_verb(), out).await,
         Action::Audit(audit) => audit::run(&session, audit, out).await,
         Action::DebugBundle(action) => bundle::run(&session, &action, out).await,
         Action::Top(top) => top::run(&session, &top, out).await,

@@ -32,10 +32,10 @@ pub struct AuditQuery {
     /// Only requests with this outcome.
     #[param(inline)]
     outcome: Option<AuditOutcomeWord>,
-    /// Only requests made at or after this time. A date is interpreted in UTC.
+    /// Only requests made at or after this time. A date means the start of that business day (`site`).
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Only requests made before this time. A date is interpreted in UTC.
+    /// Only requests made before this time. A date means the start of that business day (`site`).
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
     /// Maximum number of records, 1 to 500; the default is 50.

@@ -1,5 +1,5 @@
 //! Endpoints to list and acknowledge escalations. A kitchen raises one when a device fails too often, and the backend
-//! when it refuses the imports from a location.
+//! when it refuses an import.
 
 use axum::extract::State;
 use axum::{Extension, Json as JsonBody};

@@ -35,7 +35,12 @@ pub async fn guard(
     // An exchange is judged again once its content is known.
     backend.admit(if action == "exchange" { Priority::Outcome } else { Priority::Order })?;
     let (mut parts, body) = request.into_parts();
-    let caller = authenticate(&backend, &parts).await?;
+    let (found, body) = match bearer(&parts.headers) {
+        Some(secret) => (backend.identify(secret).await?, body),
+        None if action == "import_order" => super::signatures::find_signer(&backend, &mut parts, body).await?,
+        None => (None, body),
+    };
+    let caller = admit(&backend, &parts, found).await?;
     if backend.options().serverless {
         Box::pin(backend.catch_up()).await?;
     }
@@ -59,11 +64,7 @@ pub async fn guard(
     Ok(response)
 }
 
-async fn authenticate(backend: &Backend, parts: &Parts) -> Result<Caller, Problem> {
-    let found = match bearer(&parts.headers) {
-        Some(secret) => backend.identify(secret).await?,
-        None => None,
-    };
+async fn admit(backend: &Backend, parts: &Parts, found: Option<Caller>) -> Result<Caller, Problem> {
     let (peer, now) = (parts.extensions.get::<Peer>().map(|peer| peer.0.ip()), backend.now());
     let caller = backend.0.limits.gate.admit(found, peer, now.ms, now.wall)?;
     if let Some(slot) = parts.extensions.get::<Slot>() {

@@ -15,19 +15,51 @@ use super::extract::{Client, Id, Json, Query};
 use super::items::show_edited;
 use super::orders::find;
 use super::problems::{Kind, Problem};
+use super::refused_imports;
 use super::views::OrderView;
 use crate::import::{
-    Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status, import_order, read_origin,
+    Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status_with, import_order, read_due_time,
+    read_key, read_origin,
 };
 use crate::orders::importing::{ImportRefusal, Imported, Source};
-use crate::store::{AuditEntry, OrderRow};
+use crate::orders::order::State as OrderState;
+use crate::store::{AuditEntry, Holder, OrderRow};
 use crate::{Backend, CancelError};
+
+/// The ways in which an import can be refused.
+pub(super) const PROBLEMS: &[Kind] = &[
+    Kind::UnknownRecipe,
+    Kind::UnknownOption,
+    Kind::SoldOut,
+    Kind::IdempotencyKeyReused,
+    Kind::OrderEnded,
+    Kind::CapacityExceeded,
+    Kind::NoKitchen,
+    Kind::PointOfNoReturn,
+    Kind::UnmappedLocation,
+    Kind::KitchenClosed,
+    Kind::OrderState,
+    Kind::NoSuchKitchen,
+];
+
+/// A platform's message about an order.
+pub(super) struct Arrival {
+    pub platform: Platform,
+    /// See `Holder::owner`.
+    pub owner: String,
+    pub payload: Value,
+    /// None if an operator retries the message.
+    pub sender: Option<Holder>,
+}
 
 /// `POST /v1/imports/{id}`: places or cancels an order, using another platform's format.
 ///
 /// The body is an order notification from Deliverect, a RetrieveOrder response from Square, or a `GET /api/orders/{id}` response from
 /// TastyIgniter. The order's ID is derived from the token's name and the platform's order ID, so it is safe to repeat a request. A repeated
 /// request with different content edits the order. The order is made in the kitchen that its location is mapped to.
+///
+/// The webhooks of Deliverect and TastyIgniter may carry their signature instead of a token. A refused import is kept under
+/// `/v1/refused-imports`, and the problem's `status_update` reports the failure to the platform.
 #[utoipa::path(
     post,
     path = "/v1/imports/{id}",
@@ -41,14 +73,10 @@ use crate::{Backend, CancelError};
         (status = 202, body = OrderView, description = "The order was edited on the platform, and its kitchen has yet to confirm the edit."),
         (
             status = 204,
-            description = "There is nothing to make. The order is a draft, is unpaid or finished, contains only ignored products, or was cancelled before it was imported.",
+            description = "There is nothing to make. The order is a draft or a test, is unpaid or finished, contains only ignored products, or was cancelled before it was imported.",
         ),
     ),
-    extensions(("x-problems" = json!([
-        Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::OrderEnded,
-        Kind::CapacityExceeded, Kind::NoKitchen, Kind::PointOfNoReturn, Kind::UnmappedLocation, Kind::KitchenClosed, Kind::OrderState,
-        Kind::NoSuchKitchen,
-    ]))),
+    extensions(("x-problems" = json!(PROBLEMS))),
 )]
 pub async fn import(
     State(backend): State<Backend>,
@@ -57,35 +85,61 @@ pub async fn import(
     Id(platform): Id<Platform>,
     Json(payload): Json<Value>,
 ) -> Result<Response, Problem> {
-    let none = Mapping::default();
-    let mapping = backend.options().imports.get(&platform).unwrap_or(&none);
-    let Import { key, intent } = import_order(platform, &payload, mapping)?;
-    let owner = client.holder.owner();
-    let id = derive_id(&key, &owner);
-    let entry = AuditEntry { object: format!("orders/{id}"), ..entry };
-    match intent {
-        Intent::Place(body) => {
-            let source = Source { platform, mapping, owner: &owner, origin: read_origin(platform, &payload) };
-            Ok(match backend.import(&source, id, *body, entry.with_detail(key)).await? {
-                Imported::Placed(row) => show_order(&backend, StatusCode::CREATED, &row),
-                Imported::Known(row) => show_edited(&backend, &row).into_response(),
-                Imported::Nothing => StatusCode::NO_CONTENT.into_response(),
-            })
-        }
-        Intent::Ignore => Ok(StatusCode::NO_CONTENT.into_response()),
-        Intent::Cancel => match backend.cancel_for(&client.holder, &id, entry.with_detail("cancellation")).await {
-            Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
-            cancelled => Ok(show_order(&backend, StatusCode::OK, &cancelled?)),
-        },
+    receive(&backend, Arrival { platform, owner: client.holder.owner(), payload, sender: Some(client.holder) }, entry)
+        .await
+}
+
+/// Acts on a message, and keeps it if it is refused.
+pub(super) async fn receive(backend: &Backend, arrival: Arrival, entry: AuditEntry) -> Result<Response, Problem> {
+    match Box::pin(apply(backend, &arrival, entry)).await {
+        Ok(response) => Ok(response),
+        Err(problem) => Err(refused_imports::keep(backend, arrival, problem).await?),
     }
 }
 
-/// Derives an order ID from the owner and the platform's order key. The owner is included because each shop installation numbers its orders
-/// from 1, so keys are not unique across shops.
-fn derive_id(key: &str, owner: &str) -> protocol::Id {
-    let (platform, digest) =
-        (key.split('/').next().unwrap_or_default(), brigade_net::secret::digest(&format!("{key} {owner}")));
-    format!("{platform}-{digest:.24}").parse().expect("the name and the digits form a valid ID")
+async fn apply(backend: &Backend, arrival: &Arrival, entry: AuditEntry) -> Result<Response, Problem> {
+    let (platform, payload, none) = (arrival.platform, &arrival.payload, Mapping::default());
+    let mapping = backend.options().imports.get(&platform).unwrap_or(&none);
+    let Import { key, intent } = import_order(platform, payload, mapping)?;
+    let id = arrival.derive_id();
+    let entry = AuditEntry { object: format!("orders/{id}"), ..entry };
+    match (intent, &arrival.sender) {
+        (Intent::Place(body), sender) => {
+            let (origin, due_wall) = (read_origin(platform, payload), read_due_time(platform, payload, mapping));
+            let source =
+                Source { platform, mapping, owner: &arrival.owner, origin, due_wall, is_retry: sender.is_none() };
+            let imported = backend.import(&source, id.clone(), *body, entry.with_detail(key)).await?;
+            refused_imports::forget(backend, id, source.origin.revision.unwrap_or(u64::MAX)).await?;
+            Ok(match imported {
+                Imported::Placed(row) => show_order(backend, StatusCode::CREATED, &row),
+                Imported::Known(row) => show_edited(backend, &row).into_response(),
+                Imported::Nothing => StatusCode::NO_CONTENT.into_response(),
+            })
+        }
+        (Intent::Ignore, _) => Ok(StatusCode::NO_CONTENT.into_response()),
+        (Intent::Cancel, sender) => {
+            refused_imports::forget(backend, id.clone(), u64::MAX).await?;
+            let entry = entry.with_detail("cancellation");
+            let cancelled = match sender {
+                Some(sender) => backend.cancel_for(sender, &id, entry).await,
+                None => backend.cancel(&id, entry).await,
+            };
+            match cancelled {
+                Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
+                cancelled => Ok(show_order(backend, StatusCode::OK, &cancelled?)),
+            }
+        }
+    }
+}
+
+impl Arrival {
+    /// Derives an order ID from the owner and the platform's key. The owner is included because each shop installation numbers its orders
+    /// from 1. A payload that names no order is its own key.
+    pub fn derive_id(&self) -> protocol::Id {
+        let key = read_key(self.platform, &self.payload).unwrap_or_else(|| self.payload.to_string());
+        let digest = brigade_net::secret::digest(&format!("{key} {}", self.owner));
+        format!("{}-{digest:.24}", self.platform.as_str()).parse().expect("the name and the digits form a valid ID")
+    }
 }
 
 fn show_order(backend: &Backend, status: StatusCode, row: &OrderRow) -> Response {
@@ -101,6 +155,8 @@ pub struct ExportQuery {
 }
 
 /// `GET /v1/orders/{id}/export`: returns the status of an imported order, as a request that you can send to the order's platform.
+///
+/// For an order whose import was refused, the request reports the failure.
 #[utoipa::path(
     get,
     path = "/v1/orders/{id}/export",
@@ -116,10 +172,36 @@ pub async fn export(
     Id(id): Id<protocol::Id>,
     Query(query): Query<ExportQuery>,
 ) -> Result<JsonBody<StatusUpdate>, Problem> {
-    let row = find(&backend, &client, &id).await?;
+    let row = match find(&backend, &client, &id).await {
+        Err(unknown) if unknown.kind() == Kind::UnknownOrder => {
+            let sees_all = client.holder.scope().is_none() && client.group().is_none();
+            let refused = backend.store().find_refused_import(&id).await?;
+            let refused =
+                refused.filter(|refused| sees_all || refused.client == client.holder.owner()).ok_or(unknown)?;
+            return Ok(JsonBody(write_status(
+                &backend,
+                &refused.reference,
+                OrderState::Failed,
+                &refused.reason,
+                query.version,
+            )?));
+        }
+        found => found?,
+    };
     // Export the reason only for failed orders. For other orders, the field only records why a kitchen returned the order.
     let reason = if row.standing.state.classic() == "failed" { row.reason.as_str() } else { "" };
-    Ok(JsonBody(export_status(&row.body.reference, row.standing.state, reason, query.version)?))
+    Ok(JsonBody(write_status(&backend, &row.body.reference, row.standing.state, reason, query.version)?))
+}
+
+pub(super) fn write_status(
+    backend: &Backend,
+    reference: &str,
+    state: OrderState,
+    reason: &str,
+    version: Option<u64>,
+) -> Result<StatusUpdate, ImportError> {
+    let statuses = backend.options().imports.get(&Platform::TastyIgniter).map(|mapping| mapping.statuses.clone());
+    export_status_with(reference, state, reason, version, &statuses.unwrap_or_default())
 }
 
 impl From<ImportError> for Problem {

@@ -39,10 +39,10 @@ pub struct ListQuery {
     #[serde(default)]
     #[param(value_type = Option<protocol::Id>)]
     kitchen: Option<String>,
-    /// Only orders placed at or after this time. A date is interpreted in UTC.
+    /// Only orders placed at or after this time. A date means the start of that business day (`site`).
     #[param(value_type = Option<Moment>, inline)]
     from: Option<String>,
-    /// Only orders placed before this time. A date is interpreted in UTC.
+    /// Only orders placed before this time. A date means the start of that business day (`site`).
     #[param(value_type = Option<Moment>, inline)]
     to: Option<String>,
     /// Maximum number of orders, 1 to 500; the default is 50.

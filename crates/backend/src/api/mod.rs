@@ -26,9 +26,11 @@ mod orders;
 mod overview;
 mod page;
 pub mod problems;
+mod refused_imports;
 mod requester;
 mod rollouts;
 mod settings;
+mod signatures;
 mod tokens;
 mod views;
 mod webhooks;
@@ -103,6 +105,9 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(orders::quote))
         .routes(routes!(imports::import))
         .routes(routes!(imports::export))
+        .routes(routes!(refused_imports::list))
+        .routes(routes!(refused_imports::show, refused_imports::remove))
+        .routes(routes!(refused_imports::retry))
         .routes(routes!(menu::show))
         .merge(menu_document::routes())
         .routes(routes!(overview::show))

@@ -40,6 +40,8 @@ problems! {
     UnknownWebhook = 404 "unknown-webhook" "Unknown webhook",
     /// The webhook's log has no delivery with this number.
     UnknownDelivery = 404 "unknown-delivery" "Unknown delivery",
+    /// No refused import has this ID.
+    UnknownImport = 404 "unknown-import" "Unknown import",
     /// The rollout does not exist.
     UnknownRollout = 404 "unknown-rollout" "Unknown rollout",
     /// The order is outside the opening hours of every kitchen that could serve it.
@@ -94,6 +96,16 @@ problems! {
     Stalled = 503 "stalled" "Background task stalled",
     /// The database is not responding, or is read-only.
     Storage = 503 "storage" "Database unavailable",
+}
+
+impl Problem {
+    pub(super) fn kind(&self) -> Kind {
+        self.0.kind
+    }
+
+    pub(super) fn detail(&self) -> &str {
+        &self.0.detail
+    }
 }
 
 impl From<Denial> for Problem {

@@ -3,12 +3,16 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::mapping::{ForeignOrder, Line};
-use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key};
+use brigade_types::item::NOTE_CHARS_MAX;
+
+use super::line::{Line, Modifier};
+use super::mapping::{ForeignOrder, clean_text};
+use super::{Group, Import, ImportError, Intent, Mapping, StatusUpdate, check_key, read_part, read_time};
 use crate::orders::order::State;
 
 /// The `productType` of a product. Modifiers and groups of modifiers have other types.
 const PRODUCT: u32 = 1;
+const MODIFIER_GROUP: u32 = 3;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -17,7 +21,7 @@ struct Order {
     id: String,
     status: u32,
     channel_order_display_id: Option<String>,
-    pickup_time: Option<String>,
+    test_order: Option<bool>,
     delivery_is_asap: Option<bool>,
     customer: Option<Customer>,
     note: Option<String>,
@@ -33,6 +37,7 @@ struct Customer {
 #[serde(rename_all = "camelCase")]
 struct Product {
     plu: String,
+    name: Option<String>,
     quantity: usize,
     remark: Option<String>,
     product_type: Option<u32>,
@@ -43,20 +48,21 @@ struct Product {
 }
 
 pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
-    let order = Order::deserialize(payload)?;
+    let order = read_part::<Order>(payload, "")?;
     let key = format!("deliverect/{}", check_key(&order.id)?);
     let customer = order.customer.unwrap_or_default();
     let intent = match order.status {
         100 | 110 => Intent::Cancel,
         // Ignore duplicate, denied and failed orders, and orders in any status from "prepared" to "finalized".
         30 | 35 | 60..=95 | 115 | 120 => Intent::Ignore,
+        _ if order.test_order == Some(true) && !mapping.accept_test_orders => Intent::Ignore,
         _ => mapping.translate_order(ForeignOrder {
             reference: key.clone(),
             number: order.channel_order_display_id.unwrap_or_default(),
             guest_name: customer.name,
             note: Some(order.note.into_iter().chain(customer.note).collect::<Vec<_>>().join(" ")),
-            ready_at: order.pickup_time.filter(|_| order.delivery_is_asap != Some(true)),
-            lines: Vec::<Product>::deserialize(&payload["items"])?
+            ready_wall: if order.delivery_is_asap == Some(true) { None } else { read_due_time(payload, mapping)? },
+            lines: read_part::<Vec<Product>>(&payload["items"], "items")?
                 .iter()
                 .flat_map(|item| list_lines(item, 1, "", mapping))
                 .collect(),
@@ -65,14 +71,21 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
     Ok(Import { key, intent })
 }
 
+/// Returns when the guest or the courier comes for the food.
+pub fn read_due_time(order: &Value, mapping: &Mapping) -> Result<Option<u64>, ImportError> {
+    match read_time(order, "pickupTime")? {
+        Some(wall) => Ok(Some(wall)),
+        None => Ok(read_time(order, "deliveryTime")?.map(|wall| mapping.subtract_drive(wall))),
+    }
+}
+
 /// Returns the order lines for a product and its sub-products. Sub-products inherit the parent's quantity and remark.
 fn list_lines(product: &Product, factor: usize, remark: &str, mapping: &Mapping) -> Vec<Line> {
     let count = product.quantity.saturating_mul(factor);
-    // Truncate the inherited remark, because copying it in full for each product could exhaust memory. This is harmless, because any remark
-    // long enough to be truncated fails validation later anyway.
-    let note = format!("{remark:.1000} {}", product.remark.as_deref().unwrap_or_default());
+    let note = format!("{remark} {}", product.remark.as_deref().unwrap_or_default());
     // A combo without sub-items is treated as an ordinary product, so it must map to a recipe or be listed in `ignore`.
     if product.is_combo && !product.sub_items.is_empty() {
+        let note = bound_remark(Some(&note));
         return product.sub_items.iter().flat_map(|sub| list_lines(sub, count, &note, mapping)).collect();
     }
     let mut lines =
@@ -84,21 +97,45 @@ fn list_lines(product: &Product, factor: usize, remark: &str, mapping: &Mapping)
 /// Adds the sub-items of `parent` to `lines[0]` as modifiers. A sub-item that is listed in `recipes` is an upsold pizza, and gets its own
 /// order line instead. If a product is ignored, its modifiers are dropped too, so that a side dish's sauce does not end up on the pizza.
 fn add_sub_items(lines: &mut Vec<Line>, parent: &Product, factor: usize, is_wanted: bool, mapping: &Mapping) {
+    let remark = bound_remark(parent.remark.as_deref());
     for sub in &parent.sub_items {
         if mapping.recipes.contains_key(&sub.plu) {
-            let remark = parent.remark.as_deref().unwrap_or_default();
-            let upsold = list_lines(sub, lines[0].count.saturating_mul(factor), remark, mapping);
+            let upsold = list_lines(sub, lines[0].count.saturating_mul(factor), &remark, mapping);
             lines.extend(upsold);
             continue;
         }
         let (quantity, is_ignored) = (sub.quantity.saturating_mul(factor), mapping.ignore.contains(&sub.plu));
         let is_wanted = is_wanted && !(is_ignored && sub.product_type == Some(PRODUCT));
         if is_wanted {
-            lines[0].modifiers.push((sub.plu.clone(), quantity as f64));
+            if !is_group(sub, mapping) {
+                let group = name_group(parent, mapping);
+                lines[0].modifiers.push(Modifier { group, key: sub.plu.clone(), quantity: quantity as f64 });
+            }
             lines[0].note.get_or_insert_default().extend([" ", sub.remark.as_deref().unwrap_or_default()]);
         }
         add_sub_items(lines, sub, quantity, is_wanted, mapping);
     }
+}
+
+/// Truncates a remark that sub-products inherit, because its copies could exhaust memory. A truncated remark is still too long to be valid.
+fn bound_remark(remark: Option<&str>) -> String {
+    clean_text(remark).chars().take(NOTE_CHARS_MAX + 2).collect()
+}
+
+fn is_group(product: &Product, mapping: &Mapping) -> bool {
+    let is_choice = mapping.options.contains_key(&product.plu) || mapping.sizes.contains_key(&product.plu);
+    mapping.groups.contains_key(&product.plu) || (product.product_type == Some(MODIFIER_GROUP) && !is_choice)
+}
+
+/// Returns the key of a group. The modifiers of an ignored group are added, unless its name suggests otherwise.
+fn name_group(parent: &Product, mapping: &Mapping) -> Option<String> {
+    let name = format!(
+        "{:.200}",
+        parent.name.as_ref().filter(|_| !mapping.groups.contains_key(&parent.plu)).unwrap_or(&parent.plu)
+    );
+    let is_plain =
+        mapping.ignore.contains(&parent.plu) && !mapping.groups.contains_key(&name) && !Group::is_suspect(&name);
+    (is_group(parent, mapping) && !is_plain).then_some(name)
 }
 
 pub fn write_status(id: &str, state: State, reason: &str) -> StatusUpdate {

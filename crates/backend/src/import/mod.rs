@@ -3,13 +3,16 @@
 //! All functions are pure, and are called from `api::imports`. See tests/golden/imports for examples and for the source of each format.
 
 mod deliverect;
+mod groups;
+mod line;
 mod mapping;
+mod origin;
 mod square;
 mod tastyigniter;
 
 use std::str::FromStr;
 
-use serde::de::IntoDeserializer;
+use serde::de::{DeserializeOwned, IntoDeserializer};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -17,7 +20,12 @@ use utoipa::ToSchema;
 use crate::orders::new_order::NewOrder;
 use crate::orders::order::State;
 
+pub use groups::Group;
 pub use mapping::Mapping;
+pub use origin::{Origin, read_origin};
+pub(crate) use origin::{read_due_time, read_key, read_reference};
+pub(crate) use square::is_event as is_square_event;
+pub use tastyigniter::Statuses;
 
 /// A platform whose orders can be imported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
@@ -42,7 +50,7 @@ pub enum Intent {
     /// Place the order. If all of its products were ignored during the import, the order has no items.
     Place(Box<NewOrder>),
     Cancel,
-    /// The order is a draft, is unpaid, or has already been made.
+    /// The order is a draft or a test, is unpaid, or has already been made.
     Ignore,
 }
 
@@ -85,33 +93,6 @@ impl Platform {
     }
 }
 
-/// The location that a payload belongs to, and the revision of the order in it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Origin {
-    pub location: Option<String>,
-    /// A number that grows with each edit on the platform.
-    pub revision: Option<u64>,
-}
-
-pub fn read_origin(platform: Platform, payload: &Value) -> Origin {
-    let (location, revision) = match platform {
-        Platform::Deliverect => (&payload["location"], &payload["_updated"]),
-        Platform::Square => {
-            let order = payload.get("order").unwrap_or(payload);
-            (&order["location_id"], &order["version"])
-        }
-        Platform::TastyIgniter => {
-            let data = payload.get("data").unwrap_or(payload);
-            let order = &data.get(0).unwrap_or(data)["attributes"];
-            (&order["location_id"], &order["updated_at"])
-        }
-    };
-    Origin {
-        location: location.as_str().map(str::to_owned).or_else(|| location.as_u64().map(|id| id.to_string())),
-        revision: revision.as_u64().or_else(|| brigade_web::parse_rfc3339(revision.as_str()?)),
-    }
-}
-
 /// Builds a status update for an imported order. `reference` comes from `import_order`. `version` is the order's current version, which
 /// only Square needs.
 pub fn export_status(
@@ -120,11 +101,22 @@ pub fn export_status(
     reason: &str,
     version: Option<u64>,
 ) -> Result<StatusUpdate, ImportError> {
+    export_status_with(reference, state, reason, version, &Statuses::default())
+}
+
+/// Like `export_status`, for a TastyIgniter with its own statuses.
+pub fn export_status_with(
+    reference: &str,
+    state: State,
+    reason: &str,
+    version: Option<u64>,
+    statuses: &Statuses,
+) -> Result<StatusUpdate, ImportError> {
     let parts: Option<Vec<&str>> = reference.split('/').map(|part| check_key(part).ok()).collect();
     match parts.unwrap_or_default()[..] {
         ["deliverect", id] => Ok(deliverect::write_status(id, state, reason)),
         ["square", id, location, fulfillment] => square::write_status([id, location, fulfillment], state, version),
-        ["tastyigniter", id] => Ok(tastyigniter::write_status(id, state, reason)),
+        ["tastyigniter", id] => Ok(tastyigniter::write_status(id, state, reason, statuses)),
         _ => Err(refuse("this order was not imported from a platform")),
     }
 }
@@ -135,6 +127,24 @@ impl FromStr for Platform {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         Self::deserialize(text.into_deserializer())
     }
+}
+
+/// Converts the part of a payload that is at `path`.
+fn read_part<T: DeserializeOwned>(part: &Value, path: &str) -> Result<T, ImportError> {
+    Ok(brigade_api::json::convert(part.clone(), path)?)
+}
+
+/// Reads an optional time. An empty text is none.
+fn read_time(object: &Value, field: &str) -> Result<Option<u64>, ImportError> {
+    let time = object.get(field).filter(|time| *time != "").unwrap_or(&Value::Null);
+    Ok(read_part::<Option<brigade_web::Timestamp>>(time, field)?.map(|time| time.0))
+}
+
+/// Reads an ID, which may be a text or a number.
+fn read_id(object: &Value, field: &str) -> Result<String, ImportError> {
+    let id = object[field].as_str().map(str::to_owned).or_else(|| object[field].as_u64().map(|id| id.to_string()));
+    let id = id.ok_or_else(|| refuse(format!("the field `{field}` is missing: send the platform's whole order")))?;
+    check_key(&id).map(str::to_owned).map_err(|why| refuse(format!("{field}: {why}")))
 }
 
 /// Checks that an ID received from a platform is safe to use in a URL path.

@@ -3,8 +3,9 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::mapping::{ForeignOrder, Line};
-use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, refuse};
+use super::line::{self, Line};
+use super::mapping::ForeignOrder;
+use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, read_id, read_part, read_time, refuse};
 use crate::orders::order::State;
 
 /// Mapping key used for a line item that has no name.
@@ -13,7 +14,7 @@ const UNNAMED: &str = "Custom Amount";
 #[derive(Deserialize)]
 struct Order {
     id: String,
-    location_id: String,
+
     state: String,
     ticket_name: Option<String>,
     reference_id: Option<String>,
@@ -49,7 +50,7 @@ struct Modifier {
 
 #[derive(Deserialize)]
 struct Fulfillment {
-    uid: String,
+    r#type: Option<String>,
     state: String,
     pickup_details: Option<Details>,
     delivery_details: Option<Details>,
@@ -61,9 +62,7 @@ struct Fulfillment {
 struct Details {
     recipient: Option<Recipient>,
     schedule_type: Option<String>,
-    pickup_at: Option<String>,
-    courier_pickup_at: Option<String>,
-    deliver_at: Option<String>,
+
     #[serde(alias = "shipping_note")]
     note: Option<String>,
 }
@@ -74,12 +73,17 @@ struct Recipient {
 }
 
 pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
-    let mut order = Order::deserialize(payload.get("order").unwrap_or(payload))?;
+    if is_event(payload) {
+        return Err(refuse(
+            "this is an event of Square, which lists no items: fetch its order and send that, as examples/square does",
+        ));
+    }
+    let mut order: Order = read_part(find_order(payload), if payload.get("order").is_some() { "order" } else { "" })?;
     remove_ignored(&mut order.line_items, mapping);
     let key = format!("square/{}", check_key(&order.id)?);
     // A fulfillment can be cancelled and replaced by another one.
     let had_fulfillment = !order.fulfillments.is_empty();
-    order.fulfillments.retain(|fulfillment| !matches!(fulfillment.state.as_str(), "CANCELED" | "FAILED"));
+    order.fulfillments.retain(|fulfillment| is_active(&fulfillment.state));
     let states: Vec<&str> = order.fulfillments.iter().map(|fulfillment| fulfillment.state.as_str()).collect();
     // Square shows an order to the seller only once it has been paid for. An unpaid order may be an abandoned checkout.
     let is_unpaid = order.net_amount_due_money.as_ref().is_some_and(|due| due.amount > 0) && !mapping.accept_unpaid;
@@ -88,10 +92,42 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
         (_, []) if had_fulfillment => Intent::Cancel,
         ("DRAFT", _) | (_, []) => Intent::Ignore,
         _ if is_unpaid || states.iter().all(|state| matches!(*state, "PREPARED" | "COMPLETED")) => Intent::Ignore,
-        (_, [_]) => mapping.translate_order(convert_order(order, &key, mapping)?)?,
+        (_, [_]) => mapping.translate_order(convert_order(order, payload, mapping)?)?,
         _ => return Err(refuse("the Square order has several fulfillments: send one order for each")),
     };
     Ok(Import { key, intent })
+}
+
+/// Returns true for the body of one of Square's webhooks.
+pub fn is_event(payload: &Value) -> bool {
+    payload["event_id"].is_string() && payload["type"].is_string()
+}
+
+pub fn find_order(payload: &Value) -> &Value {
+    payload.get("order").unwrap_or(payload)
+}
+
+fn is_active(state: &str) -> bool {
+    !matches!(state, "CANCELED" | "FAILED")
+}
+
+fn find_fulfillment(payload: &Value) -> &Value {
+    let mut all = find_order(payload)["fulfillments"].as_array().into_iter().flatten();
+    all.find(|fulfillment| fulfillment["state"].as_str().is_some_and(is_active)).unwrap_or(&Value::Null)
+}
+
+/// Returns the IDs that a status update needs.
+pub fn read_reference(payload: &Value) -> Result<String, ImportError> {
+    let (order, fulfillment) = (find_order(payload), find_fulfillment(payload));
+    Ok(format!("square/{}/{}/{}", read_id(order, "id")?, read_id(order, "location_id")?, read_id(fulfillment, "uid")?))
+}
+
+/// Returns when the guest or the courier comes for the food. `deliver_at` is the start of the period in which it must arrive.
+pub fn read_due_time(payload: &Value, mapping: &Mapping) -> Result<Option<u64>, ImportError> {
+    let (pickup, delivery) =
+        (&find_fulfillment(payload)["pickup_details"], &find_fulfillment(payload)["delivery_details"]);
+    let leaving = read_time(delivery, "deliver_at")?.map(|wall| mapping.subtract_drive(wall));
+    Ok(read_time(pickup, "pickup_at")?.or(read_time(delivery, "courier_pickup_at")?).or(leaving))
 }
 
 /// Removes products and modifiers that the mapping ignores. They may be sold by weight, so their quantities must not be validated.
@@ -102,30 +138,48 @@ fn remove_ignored(items: &mut Vec<LineItem>, mapping: &Mapping) {
     }
 }
 
-fn convert_order(mut order: Order, key: &str, mapping: &Mapping) -> Result<ForeignOrder, ImportError> {
-    let Fulfillment { uid, pickup_details, delivery_details, in_store_details, shipment_details, .. } =
+fn convert_order(mut order: Order, payload: &Value, mapping: &Mapping) -> Result<ForeignOrder, ImportError> {
+    let Fulfillment { r#type, pickup_details, delivery_details, in_store_details, shipment_details, .. } =
         order.fulfillments.remove(0);
+    if r#type.as_deref() == Some("DELIVERY") && delivery_details.is_none() && !mapping.accept_untimed_deliveries {
+        return Err(refuse(
+            "Square has withheld the delivery's time, so it may be a pre-order: to make such orders at once, set accept_untimed_deliveries",
+        ));
+    }
     let details = pickup_details.or(delivery_details).or(in_store_details).or(shipment_details).unwrap_or_default();
-    let time = details.pickup_at.or(details.courier_pickup_at).or(details.deliver_at);
+
     // Ignore long references: some shops use a UUID, which staff can't call out as an order number.
     let short_reference = order.reference_id.filter(|reference| reference.len() <= 16);
     Ok(ForeignOrder {
-        reference: format!("{key}/{}/{}", check_key(&order.location_id)?, check_key(&uid)?),
+        reference: read_reference(payload)?,
         number: order.ticket_name.or(short_reference).unwrap_or_else(|| format!("{:.4}", order.id)),
         guest_name: details.recipient.and_then(|recipient| recipient.display_name),
         note: details.note,
-        ready_at: time.filter(|_| details.schedule_type.as_deref() != Some("ASAP")),
+        ready_wall: if details.schedule_type.as_deref() == Some("ASAP") {
+            None
+        } else {
+            read_due_time(payload, mapping)?
+        },
         lines: order.line_items.into_iter().map(|item| convert_line(item, mapping)).collect::<Result<_, _>>()?,
     })
 }
 
 fn convert_line(item: LineItem, mapping: &Mapping) -> Result<Line, ImportError> {
     // If the shop asks the guest a free-text question, Square sends the answer as a modifier named "QUESTION: ANSWER".
-    let is_answer =
-        |m: &Modifier| m.catalog_object_id.is_none() && m.name.contains(": ") && !mapping.lists_modifier(&m.name);
+    let is_answer = |m: &Modifier| {
+        m.catalog_object_id.is_none()
+            && m.name.split_once(": ").is_some_and(|(question, _)| !mapping.groups.contains_key(question))
+            && !mapping.lists_modifier(&m.name)
+    };
     let (answers, modifiers): (Vec<_>, Vec<_>) = item.modifiers.into_iter().partition(is_answer);
     let notes: Vec<String> = item.note.into_iter().chain(answers.into_iter().map(|answer| answer.name)).collect();
-    let convert = |m: Modifier| parse_quantity(m.quantity.as_deref().unwrap_or("1")).map(|quantity| (m.name, quantity));
+    let convert = |m: Modifier| {
+        parse_quantity(m.quantity.as_deref().unwrap_or("1")).map(|quantity| line::Modifier {
+            group: None,
+            key: m.name,
+            quantity,
+        })
+    };
     // If an item has only one variation, Square names that variation "Regular".
     let is_size = |name: &String| mapping.sizes.contains_key(name) || !matches!(name.as_str(), "" | "Regular");
     Ok(Line {

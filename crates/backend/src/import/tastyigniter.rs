@@ -1,40 +1,62 @@
-//! Types for TastyIgniter's API: the `GET /api/orders/{id}` response and the `PATCH` request. The status IDs assume a default installation.
+//! Types for TastyIgniter's API: the `GET /api/orders/{id}` response, the body of its webhook extension, and the `PATCH` request.
 
 use std::collections::BTreeMap;
 
 use jiff::civil::DateTime;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::mapping::{ForeignOrder, Line};
-use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, refuse};
+use super::line::{Line, Modifier};
+use super::mapping::ForeignOrder;
+use super::{Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time, refuse};
 use crate::orders::order::State;
-
-const PENDING: u32 = 2;
-const PREPARATION: u32 = 3;
-const DELIVERY: u32 = 4;
-const COMPLETED: u32 = 5;
-const CANCELED: u32 = 9;
 
 /// An empty array in PHP's serialization format.
 const NO_OPTION_VALUES: &str = "a:0:{}";
 
-#[derive(Deserialize)]
-struct Resource {
-    id: String,
-    attributes: Order,
+/// The IDs of an installation's order statuses. The defaults are those of a new installation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Statuses {
+    pub pending: u32,
+    pub preparing: u32,
+    /// The default is called "Delivery", even for orders that are collected.
+    pub ready: u32,
+    pub completed: u32,
+    pub cancelled: u32,
+}
+
+impl Default for Statuses {
+    fn default() -> Self {
+        Self { pending: 2, preparing: 3, ready: 4, completed: 5, cancelled: 9 }
+    }
+}
+
+/// The parts of a payload, wherever its envelope has them.
+pub struct Parts<'a> {
+    pub id: String,
+    pub order: &'a Value,
+    menus: &'a Value,
+    /// The paths of `order` and `menus`, for error messages.
+    paths: [&'static str; 2],
 }
 
 #[derive(Deserialize)]
 struct Order {
+    #[serde(default)]
     first_name: String,
+    #[serde(default)]
     last_name: String,
     comment: Option<String>,
     status_id: Option<u32>,
     /// True once the checkout is complete.
     processed: Option<bool>,
     order_time_is_asap: Option<bool>,
-    order_date_time: Option<String>,
+}
+
+/// The requested time in the shop's time zone.
+#[derive(Deserialize)]
+struct LocalTime {
     order_date: String,
     order_time: String,
 }
@@ -51,7 +73,7 @@ struct Menu {
 
 /// A quantity, given as a number or a string. Older TastyIgniter releases send numbers as strings.
 #[derive(Deserialize)]
-#[serde(untagged)]
+#[serde(untagged, expecting = "use a whole number")]
 enum Quantity {
     Number(u32),
     Text(String),
@@ -68,7 +90,7 @@ impl Quantity {
 
 /// An item's options. Newer TastyIgniter releases group them by category.
 #[derive(Deserialize)]
-#[serde(untagged)]
+#[serde(untagged, expecting = "each option needs an order_option_name and a quantity")]
 enum Options {
     List(Vec<MenuOption>),
     Groups(BTreeMap<String, Vec<MenuOption>>),
@@ -77,37 +99,63 @@ enum Options {
 #[derive(Deserialize)]
 struct MenuOption {
     order_option_name: String,
+    order_option_category: Option<String>,
     quantity: Quantity,
 }
 
-pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
+pub fn find_parts(payload: &Value) -> Result<Parts<'_>, ImportError> {
+    if let Some(order) = payload.get("order") {
+        return Ok(Parts {
+            id: read_id(order, "order_id")?,
+            order,
+            menus: &payload["order_menus"],
+            paths: ["order", "order_menus"],
+        });
+    }
     let data = match payload["data"].as_array().map(Vec::as_slice) {
         Some([only]) => only,
         Some(_) => return Err(refuse("data must contain exactly one order")),
         None => payload.get("data").unwrap_or(payload),
     };
-    let Resource { id, attributes: order } = Resource::deserialize(data)?;
-    let key = format!("tastyigniter/{}", check_key(&id)?);
+    let (order, paths) = (&data["attributes"], ["data.attributes", "data.attributes.order_menus"]);
+    Ok(Parts { id: read_id(data, "id")?, order, menus: &order["order_menus"], paths })
+}
+
+pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
+    let Parts { id, order, menus, paths: [order_path, menus_path] } = find_parts(payload)?;
+    let (key, order, statuses) =
+        (format!("tastyigniter/{id}"), read_part::<Order>(order, order_path)?, &mapping.statuses);
     let intent = match (order.status_id, order.processed) {
-        (Some(CANCELED), _) => Intent::Cancel,
-        (Some(DELIVERY | COMPLETED), _) | (_, None | Some(false)) => Intent::Ignore,
+        (status, _) if status == Some(statuses.cancelled) || payload["action"] == "deleted" => Intent::Cancel,
+        (Some(status), _) if [statuses.ready, statuses.completed].contains(&status) => Intent::Ignore,
+        (_, None | Some(false)) => Intent::Ignore,
         (_, Some(true)) => mapping.translate_order(ForeignOrder {
             reference: key.clone(),
             number: id,
             guest_name: Some(format!("{} {}", order.first_name, order.last_name)),
-            ready_at: (order.order_time_is_asap != Some(true)).then(|| convert_time(&order, mapping)).transpose()?,
+            ready_wall: (order.order_time_is_asap != Some(true))
+                .then(|| read_due_time(payload, mapping))
+                .transpose()?,
             note: order.comment,
-            lines: convert_lines(&data["attributes"]["order_menus"])?,
+            lines: convert_lines(menus, menus_path)?,
         })?,
     };
     Ok(Import { key, intent })
 }
 
+/// Returns when the guest or the driver comes for the food. A delivery's time is that of its arrival.
+pub fn read_due_time(payload: &Value, mapping: &Mapping) -> Result<u64, ImportError> {
+    let Parts { order, paths: [path, _], .. } = find_parts(payload)?;
+    let wall = convert_time(order, path, mapping)?;
+    Ok(if order["order_type"] == "delivery" { mapping.subtract_drive(wall) } else { wall })
+}
+
 /// Converts the order's requested time. Newer TastyIgniter releases send it in UTC, and older ones in the shop's local time.
-fn convert_time(order: &Order, mapping: &Mapping) -> Result<String, ImportError> {
-    if let Some(time) = order.order_date_time.as_ref().filter(|time| time.ends_with('Z')) {
-        return Ok(time.clone());
+fn convert_time(order: &Value, path: &str, mapping: &Mapping) -> Result<u64, ImportError> {
+    if let Ok(Some(wall)) = read_time(order, "order_date_time") {
+        return Ok(wall);
     }
+    let order: LocalTime = read_part(order, path)?;
     let zone = mapping
         .time_zone
         .as_ref()
@@ -120,35 +168,41 @@ fn convert_time(order: &Order, mapping: &Mapping) -> Result<String, ImportError>
         day.to_datetime(order.order_time.parse()?).in_tz(zone)
     };
     convert()
-        .map(|time| time.timestamp().to_string())
-        .map_err(|error| refuse(format!("the order's time is invalid: {error}")))
+        .map(|time| u64::try_from(time.timestamp().as_millisecond()).unwrap_or(0))
+        .map_err(|error| refuse(format!("order_date or order_time is invalid: {:.200}", error.to_string())))
 }
 
 /// Converts the order's items. Called only for orders that will be placed, so that an unreadable item can't block a cancellation.
-fn convert_lines(menus: &Value) -> Result<Vec<Line>, ImportError> {
-    Vec::<Menu>::deserialize(menus)?.into_iter().map(convert_line).collect()
+fn convert_lines(menus: &Value, path: &str) -> Result<Vec<Line>, ImportError> {
+    read_part::<Vec<Menu>>(menus, path)?.into_iter().map(convert_line).collect()
 }
 
 fn convert_line(menu: Menu) -> Result<Line, ImportError> {
-    let options = match menu.menu_options {
-        Some(Options::List(options)) => options,
-        Some(Options::Groups(groups)) => groups.into_values().flatten().collect(),
+    let groups = match menu.menu_options {
+        Some(Options::List(options)) => vec![(String::new(), options)],
+        Some(Options::Groups(groups)) => groups.into_iter().collect(),
         None if menu.option_values.is_some_and(|values| values == NO_OPTION_VALUES) => Vec::new(),
         None => return Err(refuse("an item has no menu_options: update TastyIgniter's API extension")),
     };
-    let convert =
-        |option: MenuOption| option.quantity.parse().map(|quantity| (option.order_option_name, quantity.into()));
-    let modifiers = options.into_iter().map(convert).collect::<Result<_, _>>()?;
+    let modifiers =
+        groups.iter().flat_map(|(group, options)| options.iter().map(|option| convert_option(group, option)));
+    let modifiers = modifiers.collect::<Result<_, _>>()?;
     Ok(Line { product: menu.name, count: menu.quantity.parse()? as usize, size: None, modifiers, note: menu.comment })
 }
 
-pub fn write_status(id: &str, state: State, reason: &str) -> StatusUpdate {
+fn convert_option(group: &str, option: &MenuOption) -> Result<Modifier, ImportError> {
+    let group = [group].into_iter().chain(option.order_option_category.as_deref()).find(|name| !name.is_empty());
+    let group = group.map(|name| format!("{name:.200}"));
+    Ok(Modifier { group, key: option.order_option_name.clone(), quantity: option.quantity.parse()?.into() })
+}
+
+pub fn write_status(id: &str, state: State, reason: &str, statuses: &Statuses) -> StatusUpdate {
     let status = match state {
-        State::Waiting | State::Assigned | State::Accepted => PENDING,
-        State::Starting | State::InProgress => PREPARATION,
-        State::Ready => DELIVERY,
-        State::Collected => COMPLETED,
-        State::Cancelled | State::Failed => CANCELED,
+        State::Waiting | State::Assigned | State::Accepted => statuses.pending,
+        State::Starting | State::InProgress => statuses.preparing,
+        State::Ready => statuses.ready,
+        State::Collected => statuses.completed,
+        State::Cancelled | State::Failed => statuses.cancelled,
     };
     let body = json!({ "status_id": status, "status_comment": reason });
     StatusUpdate { method: "PATCH".to_owned(), path: format!("/api/orders/{id}"), body }

@@ -1,9 +1,10 @@
 //! Places an order that was translated from a platform in the kitchen of its location, or edits it if it has been imported before.
 
 use brigade_protocol::Id;
+use brigade_types::booking::SOON_MS;
 
 use super::amendment::{ChangeError, OrderEdit};
-use super::new_order::NewOrder;
+use super::new_order::{NewOrder, PROMISE_MS, PROMISE_MS_MAX};
 use crate::import::{Mapping, Origin, Platform};
 use crate::input::make_printable;
 use crate::store::{self, AuditEntry, Error, OrderRow};
@@ -11,7 +12,9 @@ use crate::{Backend, PlaceError};
 
 /// If a pre-order is due within this time, the kitchen starts it immediately. Platforms often send pre-orders only shortly before they are
 /// due.
-const IMMINENT_MS: u64 = 30 * 60_000;
+const IMMINENT_MS: u64 = 15 * 60_000;
+/// Default of `Mapping::overdue_ms_max`.
+const OVERDUE_MS_MAX: u64 = 2 * 3_600_000;
 /// Minimum `promise_ms` for a pre-order that is started immediately. With a tighter deadline, the order could be refused because no kitchen
 /// can meet it.
 const PROMISE_MS_MIN: u64 = 10 * 60_000;
@@ -23,6 +26,10 @@ pub(crate) struct Source<'a> {
     /// See `Holder::owner`.
     pub owner: &'a str,
     pub origin: Origin,
+    /// When the food is picked up, even if the order is for now.
+    pub due_wall: Option<u64>,
+    /// True if an operator has asked for the import, and so wants the order however late it is.
+    pub is_retry: bool,
 }
 
 pub(crate) enum Imported {
@@ -48,6 +55,17 @@ pub(crate) enum ImportRefusal {
 }
 
 impl Source<'_> {
+    /// Refuses a pre-order whose guest has probably given up.
+    fn check_delay(&self, ready_wall: Option<u64>, wall: u64) -> Result<(), ImportRefusal> {
+        let late_ms = ready_wall.map_or(0, |ready_wall| wall.saturating_sub(ready_wall));
+        if late_ms > self.mapping.overdue_ms_max.unwrap_or(OVERDUE_MS_MAX) && !self.is_retry {
+            return Err(ImportRefusal::Invalid(
+                "its time is long past: retry the import if the guest still wants it".to_owned(),
+            ));
+        }
+        Ok(())
+    }
+
     fn find_kitchen(&self) -> Option<&Id> {
         let (location, locations) = (self.origin.location.as_ref()?, &self.mapping.locations);
         locations.get(&format!("{}/{location}", self.owner)).or_else(|| locations.get(location))
@@ -73,7 +91,8 @@ impl Backend {
             return self.import_again(source, row, body, entry).await.map(Imported::Known);
         }
         let body = NewOrder { kitchen: self.locate(source).await?, ..body };
-        let (row, is_new) = self.place_import(id, body, source.owner, entry).await?;
+        source.check_delay(body.ready_wall(), self.now().wall)?;
+        let (row, is_new) = self.place_import(id, body, source, entry).await?;
         self.note_revision(&row.id, source).await?;
         Ok(if is_new { Imported::Placed(row) } else { Imported::Known(row) })
     }
@@ -90,35 +109,30 @@ impl Backend {
         };
         let location = make_printable(source.origin.location.as_deref().unwrap_or_default(), 100);
         let why = format!(
-            "The location \"{location}\" {problem}: correct imports.{platform}.locations, and import the order again"
+            "The location \"{location}\" {problem}: correct imports.{platform}.locations, and retry the import"
         );
-        let (detail, wall) = (why.clone(), self.now().wall);
-        self.store()
-            .write(move |c| Box::pin(async move { store::add_own_escalation(c, platform, &detail, wall).await }))
-            .await?;
+
         Err(ImportRefusal::Unmapped(why))
     }
 
-    /// Places an imminent pre-order as an order for now, unless the kitchen has yet to open.
+    /// Places an order with the first of its timings that a kitchen can meet. If there is none, returns the first refusal.
     async fn place_import(
         &self,
         id: Id,
         body: NewOrder,
-        owner: &str,
+        source: &Source<'_>,
         entry: AuditEntry,
     ) -> Result<(OrderRow, bool), PlaceError> {
-        let wall = self.now().wall;
-        let Some(ready_wall) = body.ready_wall().filter(|ready_wall| ready_wall.abs_diff(wall) <= IMMINENT_MS) else {
-            return self.place(id, body, owner, entry).await;
-        };
-        let promise_ms = ready_wall.saturating_sub(wall).max(PROMISE_MS_MIN);
-        match self
-            .place(id.clone(), NewOrder { ready_at: None, promise_ms, ..body.clone() }, owner, entry.clone())
-            .await
-        {
-            Err(PlaceError::Closed { .. }) if ready_wall > wall => self.place(id, body, owner, entry).await,
-            placed => placed,
+        let mut first = None;
+        for timed in list_timings(body, source.due_wall, self.now().wall) {
+            match self.place(id.clone(), timed, source.owner, entry.clone()).await {
+                Err(error @ (PlaceError::Closed { .. } | PlaceError::TooLate { .. } | PlaceError::FullyBooked)) => {
+                    first.get_or_insert(error)
+                }
+                placed => return placed,
+            };
         }
+        Err(first.expect("every order has a timing"))
     }
 
     async fn import_again(
@@ -137,9 +151,9 @@ impl Backend {
             return Ok(row);
         }
         let (wall, before) = (self.now().wall, row.find_target().1.ready_wall);
-        // An order that was imminent was stored as an order for now. A new time that has already passed also means now.
+        // An order that was due soon may have been stored as an order for now. A new time that has already passed also means now.
         let is_now = |ready_wall: &u64| {
-            before.map_or(*ready_wall <= wall + IMMINENT_MS, |b| b != *ready_wall && *ready_wall <= wall)
+            before.map_or(*ready_wall <= wall + SOON_MS, |b| b != *ready_wall && *ready_wall <= wall)
         };
         let (ticket, ready_wall) =
             (Some(body.ticket()), Some(body.ready_wall().filter(|ready_wall| !is_now(ready_wall))));
@@ -152,5 +166,19 @@ impl Backend {
     async fn note_revision(&self, order: &Id, source: &Source<'_>) -> Result<bool, Error> {
         let (order, Some(revision)) = (order.clone(), source.origin.revision) else { return Ok(true) };
         self.store().write(move |c| Box::pin(async move { store::note_import(c, &order, revision).await })).await
+    }
+}
+
+/// Returns the ways to place an order, best first. The order is paid, so a late one is better than none.
+fn list_timings(body: NewOrder, due_wall: Option<u64>, wall: u64) -> Vec<NewOrder> {
+    let due_in_ms = due_wall.map_or(PROMISE_MS, |due_wall| due_wall.saturating_sub(wall));
+    let promises = [due_in_ms.clamp(PROMISE_MS_MIN, PROMISE_MS_MAX), PROMISE_MS];
+    let [punctual, usual] = promises.map(|promise_ms| NewOrder { ready_at: None, promise_ms, ..body.clone() });
+    match due_in_ms {
+        _ if body.ready_at.is_none() || due_in_ms == 0 => vec![punctual, usual],
+        // The kitchen may have yet to open.
+        ..=IMMINENT_MS => vec![punctual, body, usual],
+        _ if due_in_ms <= SOON_MS => vec![body, punctual, usual],
+        _ => vec![body],
     }
 }

@@ -26,6 +26,7 @@ mod pool;
 mod postgres;
 mod profiles;
 mod recovery;
+mod refused_imports;
 mod retention;
 mod revisions;
 mod rollouts;
@@ -83,6 +84,7 @@ pub(crate) use profiles::{profiles_in, put_area, put_groups};
 pub(crate) use recovery::{
     BackendState, begin_recovery, create_receipt_key, hold_starts, is_on_hold, raise_version_floor, state_in,
 };
+pub(crate) use refused_imports::{RefusedImport, delete_old_imports, keep_refused_import, remove_refused_import};
 pub(crate) use retention::{delete_old_logs, delete_old_orders, erase_guests, merge_counts};
 pub(crate) use rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
 pub(crate) use tallies::{Tally, add_tally, prune_tallies};

@@ -11,12 +11,12 @@ use super::support::{Site, both};
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/golden/imports");
 const PLATFORMS: [&str; 3] = ["deliverect", "square", "tastyigniter"];
 
-fn read_file(name: &str) -> Value {
+pub fn read_file(name: &str) -> Value {
     serde_json::from_slice(&std::fs::read(format!("{GOLDEN}/{name}.json")).unwrap()).unwrap()
 }
 
 /// Replaces the value at `pointer` in a platform's example payload, and imports the payload.
-fn import_with(platform: &str, pointer: &str, value: Value) -> Result<Import, ImportError> {
+pub fn import_with(platform: &str, pointer: &str, value: Value) -> Result<Import, ImportError> {
     let mut payload = read_file(platform);
     *payload.pointer_mut(pointer).unwrap() = value;
     let mapping: Mapping = serde_json::from_value(read_file("mappings")[platform].take()).unwrap();
@@ -64,7 +64,7 @@ fn invalid_payloads_are_refused() {
         ("deliverect", "/items/0/quantity", json!(u64::MAX)),
         ("deliverect", "/items/1/quantity", json!(10_000)),
         ("deliverect", "/items/0/remark", json!("x".repeat(1 << 20))),
-        ("deliverect", "/items/1/remark", json!("x".repeat(2_000))),
+        ("deliverect", "/items/1/remark", json!("x".repeat(3_001))),
         ("deliverect", "/_id", json!("../accounts")),
         ("square", "/order/line_items/0/quantity", json!("0.5")),
         ("square", "/order/line_items/0/quantity", json!("NaN")),
@@ -114,7 +114,7 @@ fn size_with_quantity_zero_is_not_selected() {
 }
 
 /// Replaces the value at `pointer` in a platform's example payload, imports the payload, and returns the resulting order.
-fn place_with(platform: &str, pointer: &str, value: Value) -> Value {
+pub fn place_with(platform: &str, pointer: &str, value: Value) -> Value {
     let Intent::Place(order) = import_with(platform, pointer, value).unwrap().intent else { panic!("{pointer}") };
     json!(order)
 }

@@ -1,0 +1,83 @@
+//! The meaning of a group of options, such as "Remove toppings". A name with any unknown word has no meaning, because a wrong guess
+//! could add a topping that the guest is allergic to.
+
+use serde::{Deserialize, Serialize};
+
+use brigade_types::item::Part;
+
+const REMOVING: &str = "remove removals removed no without exclude omit ohne entfernen weglassen senza sans sin zonder";
+const ADDING: &str = "add extra extras additional addon addons";
+const LEFT: &str = "left links linke";
+const RIGHT: &str = "right rechts rechte";
+const HALF: &str = "half hälfte";
+const NEUTRAL: &str = "topping toppings ingredient ingredients option options size sizes crust base dough sauce sauces cheese meat \
+                       meats vegetables veggies pizza whole side choose select your a the to on ons zutaten belag beläge größe teig";
+
+/// What a guest asks for by choosing a value in a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Group {
+    Add,
+    Left,
+    Right,
+    Remove,
+    RemoveLeft,
+    RemoveRight,
+    /// The value is added to the item's note.
+    Note,
+    Ignore,
+}
+
+impl Group {
+    /// Returns the meaning of a group that the configuration does not list, if its name leaves no doubt.
+    pub(super) fn infer(name: &str) -> Option<Self> {
+        let words = split_words(name);
+        let is_known =
+            |word: &String| [REMOVING, ADDING, LEFT, RIGHT, HALF, NEUTRAL].iter().any(|list| contains(list, word));
+        let has = |list| words.iter().any(|word| contains(list, word));
+        if words.is_empty() || !words.iter().all(is_known) || (has(REMOVING) && has(ADDING)) {
+            return None;
+        }
+        let (add, remove) = match (has(LEFT), has(RIGHT), has(HALF) || has("side")) {
+            (true, false, _) => (Self::Left, Self::RemoveLeft),
+            (false, true, _) => (Self::Right, Self::RemoveRight),
+            (false, false, false) => (Self::Add, Self::Remove),
+            (true, true, _) | (false, false, true) => return None,
+        };
+        Some(if has(REMOVING) { remove } else { add })
+    }
+
+    /// Returns true if a name suggests that the group does more than add toppings to the whole pizza.
+    pub(super) fn is_suspect(name: &str) -> bool {
+        name.to_lowercase()
+            .split(|c: char| !c.is_alphanumeric())
+            .any(|word| [REMOVING, LEFT, RIGHT, HALF].iter().any(|list| contains(list, word)))
+    }
+
+    pub(super) fn removes(self) -> bool {
+        matches!(self, Self::Remove | Self::RemoveLeft | Self::RemoveRight)
+    }
+
+    pub(super) fn find_half(self) -> Option<Part> {
+        match self {
+            Self::Left | Self::RemoveLeft => Some(Part::Left),
+            Self::Right | Self::RemoveRight => Some(Part::Right),
+            Self::Add | Self::Remove | Self::Note | Self::Ignore => None,
+        }
+    }
+}
+
+/// A symbol such as a cross or a leading minus counts as an unknown word.
+fn split_words(name: &str) -> Vec<String> {
+    name.to_lowercase()
+        .replace("add-on", "addon")
+        .replace(" - ", " ")
+        .split(|c: char| c.is_whitespace() || "():,.?!".contains(c))
+        .filter(|word| !word.is_empty())
+        .map(str::to_owned)
+        .collect()
+}
+
+fn contains(list: &str, word: &str) -> bool {
+    list.split(' ').any(|known| known == word)
+}

@@ -1,0 +1,122 @@
+//! Translates one line of a platform's order, with its modifiers, into an item.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Number, Value, json};
+
+use brigade_types::ids::is_id;
+use brigade_types::item::{Item, Part};
+
+use super::mapping::clean_text;
+use super::{Group, ImportError, Mapping, refuse};
+
+pub(super) struct Line {
+    pub product: String,
+    pub count: usize,
+    pub size: Option<String>,
+    pub modifiers: Vec<Modifier>,
+    pub note: Option<String>,
+}
+
+pub(super) struct Modifier {
+    /// Name of the group in which the guest has chosen it.
+    pub group: Option<String>,
+    pub key: String,
+    /// Quantity per unit of the product.
+    pub quantity: f64,
+}
+
+/// The portions of each option, by part.
+type Portions = BTreeMap<String, BTreeMap<Part, f64>>;
+
+impl Mapping {
+    pub(super) fn translate_line(&self, line: &Line) -> Result<Item, ImportError> {
+        let mut sizes = Vec::from_iter(line.size.clone().filter(|key| !self.ignore.contains(key)));
+        let (mut notes, mut portions) = (Vec::from_iter(line.note.clone()), Portions::new());
+        for modifier in &line.modifiers {
+            match self.resolve_modifier(modifier)? {
+                (Group::Ignore, _) => {}
+                (Group::Note, key) => notes.push(key),
+                (_, key) if self.sizes.contains_key(&key) => sizes.extend((modifier.quantity > 0.0).then_some(key)),
+                // A removal that was not chosen must not remove anything.
+                (group, _) if group.removes() && modifier.quantity == 0.0 => {}
+                (group, key) => self.add_portions(&mut portions, group, &key, modifier.quantity)?,
+            }
+        }
+        if sizes.len() > 1 {
+            return Err(refuse("an item has two sizes: send only one"));
+        }
+        notes.retain(|note| !note.trim().is_empty());
+        let item = json!({
+            "recipe": find_id(&line.product, self.recipes.get(&line.product))?,
+            "size": sizes.first().map(|key| find_id(key, self.sizes.get(key))).transpose()?,
+            "options": portions.into_iter().flat_map(list_choices).collect::<Value>(),
+            "note": clean_text(Some(&notes.join("; "))),
+        });
+        Ok(brigade_api::json::convert(item, &format!("{:.100}", line.product))?)
+    }
+
+    pub(super) fn lists_modifier(&self, key: &str) -> bool {
+        self.options.contains_key(key) || self.sizes.contains_key(key) || self.ignore.contains(key)
+    }
+
+    /// Returns the meaning of a modifier's group, and the key that names its option. For a note, the key is its text.
+    fn resolve_modifier(&self, Modifier { group, key, .. }: &Modifier) -> Result<(Group, String), ImportError> {
+        let as_listed =
+            |key: &str| Ok((if self.ignore.contains(key) { Group::Ignore } else { Group::Add }, key.to_owned()));
+        // A name such as "Remove: Onions" contains its group.
+        let inline = key.split_once(": ").filter(|_| !self.lists_modifier(key));
+        let Some((name, value)) = group.as_deref().map(|name| (name, key.as_str())).or(inline) else {
+            return as_listed(key);
+        };
+        let (name, both) = (name.trim(), format!("{}/{value}", name.trim()));
+        let means_removal = self.options.get(value).is_some_and(|choice| !choice.is_added());
+        match self.groups.get(name).copied().or_else(|| Group::infer(name)) {
+            _ if self.lists_modifier(&both) => as_listed(&both),
+            Some(Group::Note) => Ok((Group::Note, format!("{name}: {value}"))),
+            _ if self.ignore.contains(value) => as_listed(value),
+            Some(group) => Ok((group, value.to_owned())),
+            None if means_removal || self.sizes.contains_key(value) => as_listed(value),
+            None => Err(refuse(format!(
+                "the option group \"{name:.100}\" is unknown: list it under `groups` in the configuration, as add, remove, left or right"
+            ))),
+        }
+    }
+
+    /// A platform may list a modifier twice to indicate a double portion.
+    fn add_portions(&self, all: &mut Portions, group: Group, key: &str, quantity: f64) -> Result<(), ImportError> {
+        let choice = self.options.get(key);
+        let each = choice.and_then(|choice| Number::from(choice.quantity).as_f64()).unwrap_or(1.0);
+        let portions = if group.removes() { 0.0 } else { quantity * each };
+        let part = group.find_half().or(choice.map(|choice| choice.part)).unwrap_or_default();
+        let parts = all.entry(find_id(key, choice.map(|choice| &choice.id))?).or_default();
+        if parts.get(&part).is_some_and(|sum| (*sum == 0.0) != (portions == 0.0)) {
+            return Err(refuse(format!(
+                "\"{key:.100}\" is both added and removed: ask the guest, and place the order by hand"
+            )));
+        }
+        *parts.entry(part).or_default() += portions;
+        Ok(())
+    }
+}
+
+/// An option can't be on the whole pizza and on a half, so such a choice is spread over both halves. A removal from a half stands.
+fn list_choices((id, mut parts): (String, BTreeMap<Part, f64>)) -> impl Iterator<Item = Value> {
+    if parts.len() > 1
+        && let Some(whole) = parts.remove(&Part::Whole)
+    {
+        for half in [Part::Left, Part::Right] {
+            parts.entry(half).and_modify(|own| *own += if *own > 0.0 { whole } else { 0.0 }).or_insert(whole);
+        }
+    }
+    parts.into_iter().map(move |(part, quantity)| json!({ "id": id, "part": part, "quantity": quantity }))
+}
+
+fn find_id(key: &str, listed: Option<&impl ToString>) -> Result<String, ImportError> {
+    let id = listed.map_or_else(|| clean_text(Some(key)).to_lowercase().replace(' ', "-"), ToString::to_string);
+    if is_id(&id) {
+        Ok(id)
+    } else {
+        Err(refuse(format!("\"{key:.100}\" is unknown: list it under `imports` in the configuration")))
+    }
+}
