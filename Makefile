@@ -152,7 +152,7 @@ long-mutants: deps ## Apply each deliberate defect and run the test that must ca
 	scripts/mutants $(DEFECTS)
 
 ## Examples
-examples: build ## Test the Python package, and the shell, Universal Robots, Modbus and camera examples
+examples: build ## Test the Python package, and the shell, Universal Robots, Modbus, camera and Square examples
 	scripts/test-examples $(TARGET)/debug/brigade light
 
 example-opcua: build ## Test the OPC UA example

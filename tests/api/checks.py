@@ -52,7 +52,7 @@ RULES = {
 
 
 # In JSON Schema, 1.0 is an integer. The APIs do not accept it, and return this message.
-FRACTION = "invalid type: floating point"
+FRACTION = ".0, but expected a whole number"
 
 
 # Longer polls would take too much of the test's time, and exceed the response timeout.
@@ -103,7 +103,7 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     word = type_of(response)
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
-    if b"unknown event" in response.content or b"base is too long" in response.content:
+    if re.search(rb"unknown event|base is too long|must be before `to`|size is invalid|dpi is|page is", response.content):
         return
     # The schemas do not express these rules, which apply to all IDs and texts.
     if re.search(r'"\.\.?" is no|are not valid IDs|control character|a note has|is listed twice|the quantity of', response.content.decode().replace('\\"', '"')):

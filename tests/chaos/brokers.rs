@@ -44,7 +44,7 @@ fn rabbitmq_cluster_survives_loss_of_leader_and_broker_node() {
     kitchen.wait_until_baking();
     // Each link is displaced at most once, and a node opens new links only after a tenure. A takeover also proves that this is a cluster.
     let log = kitchen.read_log(kitchen.leader());
-    assert!((1..=3 * log.matches("Took charge").count()).contains(&log.matches("SessionTakenOver").count()), "{log}");
+    assert!((1..=3 * log.matches("is in charge").count()).contains(&log.matches("SessionTakenOver").count()), "{log}");
     replace_leader_while_baking(&mut kitchen);
     kitchen.order(2);
     kitchen.wait_until_baking();

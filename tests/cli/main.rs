@@ -3,6 +3,7 @@
 //! `UPDATE_GOLDEN=1 cargo test --test cli` updates the golden files.
 
 mod backend;
+mod input_files;
 mod simulate;
 mod tools;
 
@@ -13,7 +14,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 135] = [
+const COMMANDS: [&str; 140] = [
     "",
     "controller",
     "backend",
@@ -124,6 +125,11 @@ const COMMANDS: [&str; 135] = [
     "ctl webhooks remove",
     "ctl webhooks deliveries",
     "ctl webhooks redeliver",
+    "ctl imports",
+    "ctl imports list",
+    "ctl imports show",
+    "ctl imports retry",
+    "ctl imports remove",
     "ctl backup",
     "ctl verify",
     "ctl restore",

@@ -10,7 +10,9 @@
 
 mod asyncapi;
 mod files;
+mod fuzzed;
 mod mqtt;
+mod readers;
 mod record;
 mod rows;
 

@@ -21,6 +21,7 @@ mod menu;
 mod menu_document;
 mod old_tokens;
 mod order_changes;
+mod order_forms;
 mod orders;
 mod origins;
 mod page;

@@ -1,5 +1,6 @@
 """Checks the actions that must be quick: stopping the kitchen, and taking an order that its guest can follow."""
 
+import re
 import time
 
 import design
@@ -46,7 +47,10 @@ def check_counter_and_guest(browser, kitchen, folder):
     browser.shoot(f"{folder}/receipt.png")
     order = kitchen.get("/v1/orders?limit=1")["items"][0]
     assert (order["guest_name"], order["items"][0]["size"], len(order["items"])) == ("Zoë", "large", 2), order
-    browser.open(extras.scan_code(f"{folder}/receipt.png"))
+    prices = browser.run("import('./page/words.js').then(words => ['HUF', 'IDR', 'IQD', 'JPY'].map(code => words.formatPrice(320000, code)))")
+    assert [re.search(r"[\d,]+", price)[0] for price in prices] == ["3,200", "3,200", "320", "320,000"], prices
+    # This is the link as a messenger passes it on.
+    browser.open(extras.scan_code(f"{folder}/receipt.png").replace("~", "%7E") + ").")
     browser.wait_for("the oven", "/^In the oven.*Ready at about/.test(document.querySelector('h2')?.textContent + document.querySelector('.time')?.textContent)", 90)
     browser.shoot(f"{folder}/guest-oven.png")
     kitchen.kill(f"node{leader}.toml")

@@ -34,14 +34,17 @@ fn largest_item_reaches_script_and_notes_cannot_inject_commands() {
     robot.args(["--exec", "sh arm.sh"]).current_dir(dir).env("XDG_STATE_HOME", dir);
     let _robot = Process::start(robot, &dir.join("robot.log"));
 
-    let note = format!("{:<1$}", "thin; touch a $(touch b) `touch c` >d", item::NOTE_BYTES_MAX);
+    let note = format!("{:<1$}", "1/2 cheese, -onion; a $(b) `c` >d", item::NOTE_CHARS_MAX);
     let options: Value = ids.iter().map(|id| json!({ "id": id, "quantity": 1.5, "part": "right" })).collect();
     let order = json!({ "items": [{ "recipe": id, "size": id, "options": options, "note": note }], "note": note });
     wait_for("the order to be accepted", || kitchen.put("/v1/orders/a", order.to_string()).body["number"].as_u64());
     let read = |name: &str| std::fs::read_to_string(dir.join(name)).ok().filter(|text| !text.is_empty());
     let params: Value = wait_for("the parameters", || serde_json::from_str(&read("params")?).ok());
     assert_eq!(params, json!([id, options, recipe["params"]]));
-    assert_eq!(wait_for("the notes", || read("notes")).trim(), ["thin touch a touch b touch c d"; 2].join(" "));
+    assert_eq!(
+        wait_for("the notes", || read("notes")).trim(),
+        ["1/2 cheese, -onion； a ＄（b） ｀c｀ ＞d …"; 2].join(" ")
+    );
     let stock = wait_for("the hoppers", || {
         kitchen.get("/v1/ingredients").body["items"].as_array().filter(|all| !all.is_empty()).cloned()
     });

@@ -2,6 +2,7 @@
 
 pub mod described;
 pub mod fake_kitchen;
+pub mod fuzz;
 pub mod link;
 pub mod mutation;
 pub mod pages;

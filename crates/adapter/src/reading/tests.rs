@@ -68,3 +68,17 @@ fn broken_readings_are_dropped_and_result_is_kept() {
     let oversized = json!({ "done": true, "telem": { "a": "x".repeat(3_000) } }).to_string();
     assert_eq!(read_output(&oversized), Ok(vec![Message { done: Some(true), ..Message::default() }]));
 }
+
+#[test]
+fn fuzzed_device_output_never_panics() {
+    let samples = [
+        "\u{feff}{\"failed\": \"JAMMED\", \"detail\": \"21°C\", \"holds\": true}",
+        "moving\n{\n\"done\": true,\n\"telem\": {\"t\": NaN}, \"temp_dc\": 3150, \"hoppers\": {\"ham\": 9.5}\n}",
+        "\x1b[1;31mFAIL\x1b[0m 0.93\nresult=pass",
+        "{\"eStop\": true, \"mode\": \"manual\", \"occupied\": [0, 1], \"pct\": 50}",
+    ];
+    brigade_testkit::fuzz::fuzz(samples.map(Vec::from).into(), |bytes| {
+        let text = String::from_utf8_lossy(bytes);
+        read_output(&text).is_ok() | read_body(&"arm".parse().unwrap(), &text).is_ok()
+    });
+}

@@ -203,3 +203,12 @@ fn legacy_state_starts_new_hash_chain() {
     assert_eq!((old.meta().food.records, old.meta().food.head()), (0, GENESIS));
     assert_eq!(old.pizzas().next().map(|p| p.recipe_version), Some(0));
 }
+
+#[test]
+fn id_that_looks_like_formula_is_escaped_inside_chain() {
+    let mut line = Line::new(1, 1, 1, 0);
+    line.order("-A0-1", &["plain"]);
+    line.until("it is ready", |l| l.end_of("-A0-1") == Some(OrderStatus::Ready));
+    assert_eq!(field(&lines(&line)[0], "order"), "'-A0-1");
+    assert_chained(&line);
+}

@@ -2,7 +2,9 @@
 
 use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::rows::{self, InMemory};
-use brigade_kitchen::webhooks::{FAILURES_MAX, LOGGED_MAX, PENDING_MAX, Secret, SendResult, Webhook, WebhookChange};
+use brigade_kitchen::webhooks::{
+    FAILURES_MAX, LOGGED_MAX, PENDING_MAX, Retry, Secret, SendResult, Webhook, WebhookChange,
+};
 use brigade_kitchen::{Command, Entry, Epoch, Kitchen, Millis, Reply, Rules, invariants};
 use serde_json::json;
 
@@ -100,4 +102,23 @@ fn changed_shop_drops_deliveries() {
 fn restore_skips_delivery_numbers_used_since_backup() {
     let restored = Queue::with_orders(1).kitchen.restored(2, 10_000).unwrap();
     assert!(restored.meta().deliveries > Queue::with_orders(5).kitchen.meta().deliveries);
+}
+
+#[test]
+fn retry_after_and_410_hold_back_all_orders() {
+    let mut queue = Queue::with_orders(2);
+    let fail = |queue: &mut Queue, attempts, retry| {
+        let result = SendResult { wall: 0, is_delivered: false, text: String::new() };
+        queue.change(WebhookChange::RecordFailure { id: "w".into(), number: 1, attempts, result, retry });
+    };
+    fail(&mut queue, 0, Retry { jitter_pct: 10, after_ms: 60_000, is_gone: false });
+    for (now, due) in [(59_999, &[][..]), (60_000, &[3]), (66_000, &[1, 3])] {
+        queue.now = now;
+        assert_eq!(queue.list_due(), due);
+    }
+    fail(&mut queue, 1, Retry { is_gone: true, ..Retry::default() });
+    queue.now += 86_400_000;
+    assert!(queue.list_due().is_empty());
+    queue.change(WebhookChange::Redeliver { id: "w".into(), number: None });
+    assert_eq!(queue.list_due(), [1, 3]);
 }
