@@ -120,7 +120,7 @@ function draw() {
   at("who").textContent = `${desk.device} · ${translate("desk.station", desk.station)}`;
   set("what", what); set("note", note);
   set("pizza", capital(t?.recipe?.replaceAll("-", " ") ?? ""));
-  set("extras", t?.extras ?? ""); set("wishes", t?.notes.length ? text("desk.guest", { notes: t.notes.map(note => `“${note}”`).join(" ") }) : "");
+  set("extras", t?.extras ?? ""); set("wishes", t?.notes.length ? text("desk.guest", { notes: t.notes.map(quoteNote).join(" ") }) : "");
   set("from", say(t?.from)); set("to", say(t?.to));
   at("way").classList.toggle("none", !t || !(t.from || t.to));
   set("last", say(desk.last));
@@ -204,3 +204,9 @@ addEventListener("pointerdown", stayAwake);
 document.addEventListener("visibilitychange", () => { if (!document.hidden) stayAwake(); });
 globalThis.brigade = { get desk() { return desk; } };
 follow();
+
+/** An instruction has room for only the start of a long note, and the rest may mention an allergy. */
+function quoteNote(note) {
+  const isCut = note.endsWith("…") && new Blob([JSON.stringify(note)]).size > 490;
+  return isCut ? `“${note}” ${text("desk.note_cut")}` : `“${note}”`;
+}

@@ -34,7 +34,7 @@ function draw() {
 function headline(name, current) {
   if (lostAt) return ["warning", t("headline.old", { time: formatTime(lostAt) })];
   if (!chain) return ["", t("page.loading")];
-  return name === "kitchen" && current?.data ? kitchen.headline(current.data) : kitchens.headline(chain);
+  return name === "kitchen" && current?.data ? kitchen.headline(current.data) : kitchens.headline(chain, current?.data?.escalations);
 }
 
 /** A refusal concerns only this view, such as a kitchen outside the token's group. */

@@ -33,8 +33,9 @@ export async function load() {
 /**
  * Returns the level and the sentences of the headline for the whole chain.
  * @param {OverviewPage} chain Its items are the kitchens with the worst problems.
+ * @param {EscalationView[]} escalations Only those about imports have a `detail`.
  */
-export function headline({ items, counts }) {
+export function headline({ items, counts }, escalations = []) {
   const describe = (/** @type {"alarm" | "warning"} */ level) => {
     const names = items.filter(kitchen => kitchen.level === level).map(kitchen => kitchen.name), count = counts[level];
     return count > 0 && (names.length === count ? t(`backend.${level}_in`, { kitchens: names.join(", ") }) : t(`backend.${level}_count`, { count }));
@@ -42,6 +43,7 @@ export function headline({ items, counts }) {
   const problems = [describe("alarm"), describe("warning")].filter(Boolean);
   if (problems.length > 0) return [counts.alarm > 0 ? "alarm" : "warning", ...problems];
   if (counts.all === 0) return ["warning", t("backend.none")];
+  if (escalations.some(escalation => escalation.detail)) return ["warning", t("backend.refused_imports")];
   return ["ok", t(counts.closed === counts.all ? "backend.all_closed" : "headline.ok")];
 }
 
