@@ -51,10 +51,6 @@ RULES = {
 }
 
 
-# In JSON Schema, 1.0 is an integer. The APIs do not accept it, and return this message.
-FRACTION = ".0, but expected a whole number"
-
-
 # Longer polls would take too much of the test's time, and exceed the response timeout.
 LONGEST_POLL_S = 3
 
@@ -109,5 +105,4 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     if re.search(r'"\.\.?" is no|are not valid IDs|control character|a note has|is listed twice|the quantity of', response.content.decode().replace('\\"', '"')):
         return
     assert response.status_code != 400 and word not in FORM, f"{word}: {response.content[:300]}"
-    is_rule = name in RULES or FRACTION in response.content.decode()
-    assert word != "invalid" or is_rule, f"invalid: {response.content[:300]}"
+    assert word != "invalid" or name in RULES, f"invalid: {response.content[:300]}"

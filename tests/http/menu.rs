@@ -54,7 +54,7 @@ async fn invalid_items_are_refused_without_creating_order() {
     let mut invalid = Vec::from([-1.0, 0.3, 2.5, 1e30].map(tuna));
     invalid.push(with("options", json!([{ "id": "tuna" }, { "id": "tuna", "part": "left" }])));
     invalid.push(json!({ "items": vec!["dish"; 10_000] }));
-    for note in ["x".repeat(1_000_000), "\"".repeat(251), "a\nb".to_owned(), "\u{202e}".to_owned()] {
+    for note in ["x".repeat(1_000_000), "\"".repeat(3_001), "a\0b".to_owned(), "\u{1b}".to_owned()] {
         invalid.extend([with("note", json!(note)), json!({ "items": ["dish"], "note": note })]);
     }
     for (problem, orders) in

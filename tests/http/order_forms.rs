@@ -12,6 +12,7 @@ async fn ordinary_form_is_retry_of_clean_order() {
     let kitchen = Kitchen::open(1).await;
     let long = "葱".repeat(3_000);
     let pairs = [
+        (json!({ "priority": 2.0 }), json!({ "priority": 2 })),
         (json!({ "guest_name": null, "note": null, "priority": null }), json!({})),
         (json!({ "note": "ring twice\r\nno nuts" }), json!({ "note": "ring twice no nuts" })),
         (json!({ "guest_name": "\u{200f}محمد" }), json!({ "guest_name": "محمد" })),
@@ -27,7 +28,7 @@ async fn ordinary_form_is_retry_of_clean_order() {
             kitchen.put(&format!("/v1/orders/o{n}"), body).await.expect(status);
         }
     }
-    assert!(ctl(&kitchen.url(1, ""), &["orders", "show", "o4"]).await.unwrap().contains(&long));
+    assert!(ctl(&kitchen.url(1, ""), &["orders", "show", "o5"]).await.unwrap().contains(&long));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

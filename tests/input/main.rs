@@ -267,3 +267,27 @@ fn extreme_numbers_do_not_stop_kitchen() {
     kitchen.order("t2");
     kitchen.assert_well();
 }
+
+#[test]
+fn broker_without_needed_feature_is_named_in_log() {
+    use std::io::{Read, Write};
+
+    // MQTT 5 properties: Maximum QoS, Retain Available and Wildcard Subscription Available.
+    let features = [(0x24, "QoS 1"), (0x25, "retained messages"), (0x28, "wildcard subscriptions")];
+    let (dir, listener) = (tempfile::tempdir().unwrap(), std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+    let config = process::Node::new(dir.path().join("data")).write("node.toml");
+    let mut command = process::brigade(&["controller", "--config", config.to_str().unwrap()]);
+    command.env("BRIGADE_BROKERS", format!("[\"mqtt://{}\"]", listener.local_addr().unwrap()));
+    std::thread::spawn(move || {
+        for (mut stream, (property, _)) in listener.incoming().flatten().zip(features.iter().cycle()) {
+            let connack = [0x20, 5, 0, 0, 2, *property, 0];
+            let _ = stream.write_all(&connack).and_then(|()| stream.read_to_end(&mut Vec::new()));
+        }
+    });
+    let _controller = process::Process::start(command, &dir.path().join("log"));
+    for (_, feature) in features {
+        wait_for(feature, || {
+            std::fs::read_to_string(dir.path().join("log")).ok()?.find(&format!("does not support {feature}"))
+        });
+    }
+}

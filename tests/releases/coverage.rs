@@ -101,6 +101,15 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "CLEANING" => step.asks(|question| matches!(question, Question::Cleaning { is_drained: true, .. })),
         "LAYOUTS" => after.attempts().any(|attempt| attempt.id.task.job == Job::Pick),
         "PHOTOS" => after.incidents().any(|incident| incident.photo.is_some()),
+        "LONG_NOTES" => after.orders().any(|order| order.note.len() > 500),
+        "ESCAPED_RECORDS" => applied
+            .archive
+            .iter()
+            .flat_map(|row| &row.value)
+            .any(|value| String::from_utf8_lossy(value).contains(",'-A1,")),
+        "WEBHOOK_ENDPOINTS" => {
+            after.webhooks().values().any(|row| row.endpoint.is_disabled && row.endpoint.old_secret.is_some())
+        }
         "MESSAGE_CODES" => step.emits(|event| event.render() != *event),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }

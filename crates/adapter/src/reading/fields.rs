@@ -94,6 +94,7 @@ fn read_field(key: &str, value: Value, warn: impl Fn(&str)) -> Option<(&'static 
 fn normalize(name: &str, value: Value) -> Value {
     match (name, value) {
         ("verdict", Value::String(word)) => text::read_verdict(&word).map_or(json!(word), |verdict| json!(verdict)),
+        ("mode", Value::String(word)) => word.trim().to_uppercase().into(),
         ("telem", Value::Object(readings)) => {
             Value::Object(readings.into_iter().filter(|(_, v)| !v.is_null()).collect())
         }

@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 /// Adds the line in `document` to a message that begins with the path of a field. A line in another copy of the document is removed.
 pub fn add_line(message: &str, document: &[u8]) -> String {
     let message = remove_line(message);
-    let path = message.split(' ').next().unwrap_or_default().trim_end_matches(':');
+    let path = message.trim_start_matches("setting ").split(' ').next().unwrap_or_default().trim_end_matches(':');
     match find_line(super::skip_mark(document), path) {
         Some(line) => format!("{message} (line {line})"),
         None => message.to_owned(),

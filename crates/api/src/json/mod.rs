@@ -13,13 +13,15 @@ use serde_path_to_error::Segment;
 use crate::wording::reword_error;
 pub use lines::add_line;
 
-/// Maximum number of different fields whose `null` is dropped. Each costs one more pass over the document.
-const NULL_FIELDS_MAX: usize = 48;
+/// Maximum number of different fields that are mended. Each costs one more pass over the document.
+const MENDED_FIELDS_MAX: usize = 48;
 
 /// Parses a document.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
     let bytes = skip_mark(bytes);
-    duplicates::check_keys(bytes)?;
+    // Deep nesting is valid JSON, so it is an error of the data and not of the syntax.
+    duplicates::check_keys(bytes)
+        .map_err(|error| if error.to_string().starts_with("recursion limit") { Error::custom(error) } else { error })?;
     serde_json::from_slice(bytes).or_else(|_| convert_edited(serde_json::from_slice(bytes)?, bytes))
 }
 
@@ -30,14 +32,14 @@ pub fn convert_edited<T: DeserializeOwned>(value: Value, original: &[u8]) -> Res
 
 /// Converts the part of a document that is at `path`.
 pub fn convert<T: DeserializeOwned>(mut value: Value, path: &str) -> Result<T, Error> {
-    let mut passes = 0..NULL_FIELDS_MAX;
+    let mut passes = 0..MENDED_FIELDS_MAX;
     loop {
         let error = match serde_path_to_error::deserialize(&value) {
             Ok(converted) => return Ok(converted),
             Err(error) => error,
         };
         let (segments, why) = (Vec::from_iter(error.path()), error.inner().to_string());
-        if !(why.starts_with("invalid type: null") && passes.next().is_some() && drop_nulls(&mut value, &segments)) {
+        if !(why.starts_with("invalid type") && passes.next().is_some() && mend_field(&mut value, &segments)) {
             let field = format!("{path}.{}", error.path()).replace(".[", "[");
             return Err(Error::custom(match field.trim_matches('.') {
                 "" => reword_error(&why),
@@ -58,17 +60,22 @@ pub fn skip_mark(bytes: &[u8]) -> &[u8] {
     bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes)
 }
 
-/// Removes the field at `path` if it is null, in all elements of the lists on the way. Returns true if there was any.
-fn drop_nulls(value: &mut Value, path: &[&Segment]) -> bool {
+/// Removes the field at `path` if it is null, and turns `2.0` into `2`, in all elements of the lists on the way. Returns true if that
+/// has changed anything.
+fn mend_field(value: &mut Value, path: &[&Segment]) -> bool {
     match (value, path) {
-        (Value::Object(fields), [Segment::Map { key }]) => {
-            fields.get(key).is_some_and(Value::is_null) && fields.remove(key).is_some()
+        (Value::Object(fields), [Segment::Map { key }]) if fields.get(key).is_some_and(Value::is_null) => {
+            fields.remove(key).is_some()
+        }
+        (Value::Number(number), []) => {
+            let whole = number.to_string().strip_suffix(".0").and_then(|digits| digits.parse::<i64>().ok());
+            whole.map(|whole| *number = whole.into()).is_some()
         }
         (Value::Object(fields), [Segment::Map { key }, rest @ ..]) => {
-            fields.get_mut(key).is_some_and(|inner| drop_nulls(inner, rest))
+            fields.get_mut(key).is_some_and(|inner| mend_field(inner, rest))
         }
         (Value::Array(all), [Segment::Seq { .. }, rest @ ..]) => {
-            all.iter_mut().fold(false, |found, inner| found | drop_nulls(inner, rest))
+            all.iter_mut().fold(false, |found, inner| found | mend_field(inner, rest))
         }
         _ => false,
     }

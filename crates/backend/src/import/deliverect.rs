@@ -7,7 +7,7 @@ use brigade_types::item::NOTE_CHARS_MAX;
 
 use super::line::{Line, Modifier};
 use super::mapping::{ForeignOrder, clean_text};
-use super::{Group, Import, ImportError, Intent, Mapping, StatusUpdate, check_key, read_part, read_time};
+use super::{Group, Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time};
 use crate::orders::order::State;
 
 /// The `productType` of a product. Modifiers and groups of modifiers have other types.
@@ -17,8 +17,6 @@ const MODIFIER_GROUP: u32 = 3;
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Order {
-    #[serde(rename = "_id")]
-    id: String,
     status: u32,
     channel_order_display_id: Option<String>,
     test_order: Option<bool>,
@@ -49,7 +47,7 @@ struct Product {
 
 pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {
     let order = read_part::<Order>(payload, "")?;
-    let key = format!("deliverect/{}", check_key(&order.id)?);
+    let key = format!("deliverect/{}", read_id(payload, "_id")?);
     let customer = order.customer.unwrap_or_default();
     let intent = match order.status {
         100 | 110 => Intent::Cancel,

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::line::{self, Line};
 use super::mapping::ForeignOrder;
-use super::{Import, ImportError, Intent, Mapping, StatusUpdate, check_key, read_id, read_part, read_time, refuse};
+use super::{Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time, refuse};
 use crate::orders::order::State;
 
 /// Mapping key used for a line item that has no name.
@@ -80,7 +80,7 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
     }
     let mut order: Order = read_part(find_order(payload), if payload.get("order").is_some() { "order" } else { "" })?;
     remove_ignored(&mut order.line_items, mapping);
-    let key = format!("square/{}", check_key(&order.id)?);
+    let key = format!("square/{}", read_id(find_order(payload), "id")?);
     // A fulfillment can be cancelled and replaced by another one.
     let had_fulfillment = !order.fulfillments.is_empty();
     order.fulfillments.retain(|fulfillment| is_active(&fulfillment.state));

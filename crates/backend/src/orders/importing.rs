@@ -126,9 +126,12 @@ impl Backend {
         let mut first = None;
         for timed in list_timings(body, source.due_wall, self.now().wall) {
             match self.place(id.clone(), timed, source.owner, entry.clone()).await {
-                Err(error @ (PlaceError::Closed { .. } | PlaceError::TooLate { .. } | PlaceError::FullyBooked)) => {
-                    first.get_or_insert(error)
-                }
+                Err(
+                    error @ (PlaceError::Closed { .. }
+                    | PlaceError::TooLate { .. }
+                    | PlaceError::FullyBooked
+                    | PlaceError::NoKitchen(_)),
+                ) => first.get_or_insert(error),
                 placed => return placed,
             };
         }

@@ -61,14 +61,17 @@ both! {
 
     async fn control_characters_do_not_reach_audit_log(site: Site) {
         let api = &site.first;
-        for text in ["\u{1b}[2J", "\0", "\u{9b}", "a\u{2028}", "\u{202e}"] {
+        for text in ["\u{1b}[2J", "\0", "\u{9b}"] {
             for field in ["actor", "reason"] {
                 assert_eq!(api.post("/v1/orders/o1/cancellation", &json!({ field: text })).await.0, 422, "{text:?}");
             }
         }
-        assert_eq!(api.post("/v1/orders/o1/cancellation", &json!({ "actor": "a\nb" })).await.0, 422);
+        api.register("k1").await;
+        api.place("o1").await;
+        api.post("/v1/orders/o1/cancellation", &json!({ "actor": "a\nb\u{2028}\u{202e}" })).await;
+        assert_eq!(column(&api.get("/v1/audit").await, "actor")[0], "ann: a b");
         api.delete(&api.client, "/v1/orders/a%0Ab%1Bc%00d").await;
-        assert_eq!(column(&api.get("/v1/audit?actor=shop").await, "object"), ["orders/a b c d"]);
+        assert_eq!(column(&api.get("/v1/audit?actor=shop").await, "object"), ["orders/a b c d", "orders/o1"]);
         api.register("k1").await.turn(0).await;
         api.create(&api.operator, "/v1/orders", "o2", &json!({ "items": ["margherita"] })).await;
         api.post("/v1/orders/o2/cancellation", &json!({ "reason": "guest\r\nleft" })).await;

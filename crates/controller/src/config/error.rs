@@ -79,6 +79,8 @@ pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     // If a number is out of range, the parser includes it in the error message. Hide it, because it may be an unquoted secret.
     let why = if why.contains("integer `") {
         "the number is too large: if it is meant as a string, put it in double quotes".to_owned()
+    } else if let Some(c) = text[before.len()..].chars().next().filter(is_invisible) {
+        format!("there is an invisible character, U+{:04X}: remove it", u32::from(c))
     } else {
         why
     };
@@ -129,6 +131,11 @@ pub fn form(path: &Path, error: &figment::Error) -> Error {
         _ => path.display().to_string(),
     };
     Error::Form { place, why }
+}
+
+/// Returns true for a no-break space or an invisible mark, which text from a web page often has.
+fn is_invisible(c: &char) -> bool {
+    !c.is_ascii() && (c.is_whitespace() || brigade_kitchen::text::is_control(*c))
 }
 
 fn is_secret(key: &str) -> bool {

@@ -27,6 +27,8 @@ pub fn serve_whole_orders(line: &mut Line) {
     line.until("the order is ready again", |line| line.end_of("whole").is_some());
     write_off(line, "whole", 0);
     line.pass(40_000);
+    line.send(json!({ "place_order": { "id": "-A1", "items": ["plain"], "note": "葱".repeat(170), "priority": 0 } }));
+    line.until("the order with the long note is ready", |line| line.end_of("-A1").is_some());
 }
 
 pub fn clean_devices(line: &mut Line) {
