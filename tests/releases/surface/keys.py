@@ -85,10 +85,11 @@ def classify(error):
     """Returns the type that an error message asks for."""
     if re.search(r"is not a string|is no text", error):
         return "string"
-    wanted = re.search(r"(?:is (?:map|named fields): use|found named fields, but expected|invalid type: map, expected) (.*?)(?: in `.*|\. Other .*)?$", error)
+    lead = "is (?:map|named fields): use|found named fields, but expected|invalid type: map, expected"
+    wanted = re.search(rf"(?:{lead}) (.*?)(?: in `.*|\. Other .*)?$", error)
     if not wanted:
         # The probe was taken for a table, whose keys are the user's choice.
         return "table"
-    kinds = {r"[ui](\d+|size)$|whole number": "integer", r"f\d+$|^a number$": "number", "boolean|true or false": "boolean",
-             "sequence|tuple|array|a list in": "list"}
+    kinds = {r"[ui](\d+|size)$|whole number": "integer", r"f\d+$|^a number$": "number",
+             "boolean|true or false": "boolean", "sequence|tuple|array|a list in": "list"}
     return next((kind for pattern, kind in kinds.items() if re.search(pattern, wanted[1])), "string")

@@ -13,7 +13,7 @@ const HALF: &str = "half hälfte";
 const NEUTRAL: &str = "topping toppings ingredient ingredients option options size sizes crust base dough sauce sauces cheese meat \
                        meats vegetables veggies pizza whole side choose select your a the to on ons zutaten belag beläge größe teig";
 
-/// What a guest asks for by choosing a value in a group.
+/// The effect of choosing a value in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Group {
