@@ -43,7 +43,7 @@ pub(crate) use reports::{record_facts, record_report, resume_found_pizza};
 pub(crate) use temperature::{
     find_temperature_fault, is_in_cold_oven, is_temperature_news, restart_preheating, review_temperatures,
 };
-pub(crate) use topping_line::{enter_line, is_behind_another, measure_until_entry, restart_interval};
+pub(crate) use topping_line::{enter_line, is_behind_another, is_out_of_order, measure_until_entry, restart_interval};
 
 use crate::DeviceId;
 use crate::table::{Table, owns_rows};

@@ -3,7 +3,7 @@
 //! As on a conveyor oven, a lane identifies a pizza, not a position. Only the pizza that started first can be taken from the line's end.
 
 use crate::device::LaneState;
-use crate::{Attempt, AttemptId, Device, DeviceId, Job, Kitchen, Millis, Place};
+use crate::{Attempt, AttemptId, Content, Device, DeviceId, Job, Kitchen, Millis, Place};
 
 fn find_line<'k>(kitchen: &'k Kitchen, id: &DeviceId) -> Option<&'k Device> {
     kitchen.devices.get(id).filter(|device| device.facts.layout.interval_ms > 0)
@@ -39,8 +39,17 @@ pub(crate) fn measure_until_entry(kitchen: &Kitchen, line: &Device) -> Millis {
 
 /// Returns true if the lane is on a topping line, and something may be ahead of it. An unknown object may be anywhere.
 pub(crate) fn is_behind_another(kitchen: &Kitchen, place: &Place) -> bool {
+    has_lane_ahead(kitchen, place, |lane| lane.blocked.is_some())
+}
+
+/// Like `is_behind_another`, for the invariants. The entry that opens a pick may afterwards block a lane whose pizza is known to be behind.
+pub(crate) fn is_out_of_order(kitchen: &Kitchen, place: &Place) -> bool {
+    has_lane_ahead(kitchen, place, |lane| lane.blocked.is_some() && !matches!(lane.content, Some(Content::Pizza(_))))
+}
+
+fn has_lane_ahead(kitchen: &Kitchen, place: &Place, may_be_anywhere: fn(&LaneState) -> bool) -> bool {
     let Some(line) = find_line(kitchen, &place.device) else { return false };
     let Some(own) = line.lanes.get(&place.lane) else { return false };
-    let is_ahead = |lane: &LaneState| lane.blocked.is_some() || (!lane.is_free() && lane.entered_at < own.entered_at);
+    let is_ahead = |lane: &LaneState| may_be_anywhere(lane) || (!lane.is_free() && lane.entered_at < own.entered_at);
     line.lanes.values().any(is_ahead)
 }

@@ -215,7 +215,7 @@ fn new_attempts_follow_layout(k: &Kitchen) -> Result<(), String> {
             continue;
         };
         let layout = &device.facts.layout;
-        let is_open = |place: &Place| layout.reaches(&place.device) && !devices::is_behind_another(k, place);
+        let is_open = |place: &Place| layout.reaches(&place.device) && !devices::is_out_of_order(k, place);
         let is_selected = |name: &str| {
             devices::find_program(k, device).is_some_and(|(own, left_ms)| own.as_str() == name && left_ms == 0)
         };

@@ -50,7 +50,8 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     (Flaw::IgnoresBootOfLeases, DeviceKind::Camera, "R4.3", &[]),
     // R4.9 may also fail, because the device accepts a delayed lease from a deposed controller.
     (Flaw::IgnoresEpochOfLeases, DeviceKind::Camera, "R4.4", &["R4.9"]),
-    (Flaw::AcceptsOutdatedLeases, DeviceKind::Camera, "R4.5", &[]),
+    // R4.2 may also fail, because the device counts a late lease from its latest heartbeat.
+    (Flaw::AcceptsOutdatedLeases, DeviceKind::Camera, "R4.5", &["R4.2"]),
     (Flaw::KeepsOmittedInstructions, DeviceKind::Camera, "R4.6", &[]),
     (Flaw::NoHeartbeatForTasks, DeviceKind::Camera, "R4.7", &[]),
     (Flaw::NoHeartbeatForEpochs, DeviceKind::Camera, "R4.8", &[]),
