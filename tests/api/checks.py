@@ -33,6 +33,14 @@ RULES = {
     "add_delivery": "the resulting level is limited",
     "register_kitchen": "urls are required in poll mode",
     "put_webhook": "a kitchen has at most 16 webhooks",
+    "retry_refused_import": "the kept body must have the platform's format",
+    "connect_backend": "the code must come from a backend",
+    "put_hours": "the keys must be weekdays and dates",
+    "edit_order": "the settings limit the number of pizzas in an order",
+    "add_token": "only an operator's token can have a group",
+    "change_kitchen": "an area is GeoJSON or a radius",
+    **dict.fromkeys(["put_menu", "preview_menu", "add_rollout", "preview_rollout", "put_configuration", "put_kitchen_configuration"],
+                    "the entries must be parts of recipes and settings"),
     "import_order": "the body must have the platform's format",
     "export_order": "the order must have been imported",
     "exchange": "the numbers of the outcomes start at `first` and have no gaps",
@@ -68,6 +76,18 @@ def before_call(ctx, case, kwargs):
         case.body = {**case.body, "items": ["margherita" for _ in case.body["items"]]}
 
 
+@schemathesis.hook
+def filter_case(ctx, case):
+    """Skips requests that may be invalid only because a field is null, which the APIs read as absent."""
+    return case.meta is None or case.meta.generation.mode.is_positive or not has_null_field(case.body)
+
+
+def has_null_field(value):
+    if isinstance(value, dict):
+        return any(inner is None or has_null_field(inner) for inner in value.values())
+    return isinstance(value, list) and any(map(has_null_field, value))
+
+
 def name_of(case):
     return case.operation.definition.raw.get("operationId")
 
@@ -99,7 +119,7 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     word = type_of(response)
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
-    if re.search(rb"unknown event|base is too long|must be before `to`|size is invalid|dpi is|page is", response.content):
+    if re.search(rb"unknown event|base is too long|must be before `to`|size is invalid|dpi is|page is|give both lat", response.content):
         return
     # The schemas do not express these rules, which apply to all IDs and texts.
     if re.search(r'"\.\.?" is no|are not valid IDs|control character|a note has|is listed twice|the quantity of', response.content.decode().replace('\\"', '"')):

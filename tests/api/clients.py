@@ -12,7 +12,8 @@ import tempfile
 
 GOLDEN = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "golden")
 # The Python generator skips a response whose media type it does not know.
-OVERRIDES = {"application/x-x509-ca-cert": "text/plain", "application/x-ndjson": "text/plain"}
+OVERRIDES = {"application/x-x509-ca-cert": "text/plain", "application/x-ndjson": "text/plain",
+             "image/jpeg": "application/octet-stream"}
 
 
 def run(*command):

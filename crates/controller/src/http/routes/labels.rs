@@ -31,6 +31,7 @@ pub struct LabelQuery {
     /// Width and height, from `50x25` to `110x210` in millimetres, or like `4x6in`. Default: `site.label_size`, or `100x75`.
     size: Option<String>,
     /// Resolution: 203, 300 or 600. Default: `site.label_dpi`, or 203.
+    #[param(minimum = 203, maximum = 600)]
     dpi: Option<u16>,
     /// Language. Default: `site.language`, or `en`.
     #[param(inline)]

@@ -19,6 +19,12 @@ use crate::photos::fetch_photo;
 
 type Judgements = Vec<(PizzaId, Judgement)>;
 
+/// The bytes of a photo.
+#[derive(utoipa::ToSchema)]
+#[schema(value_type = String, format = Binary)]
+#[expect(dead_code, reason = "only used in the OpenAPI description")]
+struct PhotoFile(Vec<u8>);
+
 /// `GET /v1/pizzas/{id}/photos`: lists the photos of a pizza, and of the discarded pizzas that it replaces.
 #[utoipa::path(
     get,
@@ -58,7 +64,7 @@ pub async fn list(
     responses((
         status = 200,
         description = "The photo, whose hash has been checked.",
-        content((Vec<u8> = "image/jpeg"), (Vec<u8> = "image/png"), (Vec<u8> = "image/webp")),
+        content((inline(PhotoFile) = "image/jpeg"), (inline(PhotoFile) = "image/png"), (inline(PhotoFile) = "image/webp")),
     )),
     extensions(("x-problems" = json!([Kind::UnknownPizza, Kind::MissingPhoto, Kind::Storage]))),
 )]
