@@ -72,6 +72,13 @@ proptest! {
     }
 
     #[test]
+    fn half_of_emoji_is_replaced(units in prop::collection::vec(prop::sample::select(&[0x61_u16, 0xd83c, 0xdf55][..]), 0..6)) {
+        let escapes: String = units.iter().map(|unit| format!(r"\u{unit:04x}")).collect();
+        let text: String = json::parse(format!(r#""{escapes}\\ud83c""#).as_bytes()).unwrap();
+        prop_assert_eq!(text, String::from_utf16_lossy(&units) + r"\ud83c");
+    }
+
+    #[test]
     fn duplicate_key_is_refused_at_any_depth(key in WORD, depth in 0..20_usize) {
         let text = format!("{}{{{key}: 1, {key}: 2}}{}", "{\"a\": [".repeat(depth), "]}".repeat(depth), key = Value::from(key));
         prop_assert!(json::parse::<Value>(text.as_bytes()).unwrap_err().to_string().starts_with("duplicate field"));

@@ -5,6 +5,7 @@
 
 mod duplicates;
 mod lines;
+mod surrogates;
 
 use serde::de::{DeserializeOwned, Error as _};
 use serde_json::{Error, Value};
@@ -18,7 +19,7 @@ const MENDED_FIELDS_MAX: usize = 48;
 
 /// Parses a document.
 pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
-    let bytes = skip_mark(bytes);
+    let bytes = &surrogates::replace_unpaired(skip_mark(bytes));
     // Deep nesting is valid JSON, so it is an error of the data and not of the syntax.
     duplicates::check_keys(bytes)
         .map_err(|error| if error.to_string().starts_with("recursion limit") { Error::custom(error) } else { error })?;

@@ -1,7 +1,7 @@
 //! Endpoints that accept orders in other platforms' formats, and return status updates for those orders. The format conversions are in
 //! `crate::import`.
 
-use axum::extract::State;
+use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json as JsonBody};
@@ -11,7 +11,7 @@ use utoipa::IntoParams;
 
 use brigade_protocol as protocol;
 
-use super::extract::{Client, Id, Json, Query};
+use super::extract::{Client, Id, Query};
 use super::items::show_edited;
 use super::orders::find;
 use super::problems::{Kind, Problem};
@@ -83,10 +83,18 @@ pub async fn import(
     Client(client): Client,
     Extension(entry): Extension<AuditEntry>,
     Id(platform): Id<Platform>,
-    Json(payload): Json<Value>,
+    request: Request,
 ) -> Result<Response, Problem> {
-    receive(&backend, Arrival { platform, owner: client.holder.owner(), payload, sender: Some(client.holder) }, entry)
-        .await
+    let (headers, bytes) = brigade_web::extract::body(request, &()).await?;
+    let arrive =
+        |payload| Arrival { platform, owner: client.holder.owner(), payload, sender: Some(client.holder.clone()) };
+    match brigade_web::parse_json(&headers, &bytes) {
+        Ok(payload) => receive(&backend, arrive(payload), entry).await,
+        Err(fault) => {
+            let unreadable = arrive(serde_json::json!({ "unreadable": String::from_utf8_lossy(&bytes) }));
+            Err(refused_imports::keep(&backend, unreadable, fault.into()).await?)
+        }
+    }
 }
 
 /// Acts on a message, and keeps it if it is refused.

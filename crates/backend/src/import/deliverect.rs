@@ -122,7 +122,10 @@ fn bound_remark(remark: Option<&str>) -> String {
 
 fn is_group(product: &Product, mapping: &Mapping) -> bool {
     let is_choice = mapping.options.contains_key(&product.plu) || mapping.sizes.contains_key(&product.plu);
-    mapping.groups.contains_key(&product.plu) || (product.product_type == Some(MODIFIER_GROUP) && !is_choice)
+    let is_container = mapping.ignore.contains(&product.plu) && product.product_type != Some(PRODUCT);
+    mapping.groups.contains_key(&product.plu)
+        || is_container
+        || (product.product_type == Some(MODIFIER_GROUP) && !is_choice)
 }
 
 /// Returns the key of a group. The modifiers of an ignored group are added, unless its name suggests otherwise.

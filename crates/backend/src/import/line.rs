@@ -72,6 +72,9 @@ impl Mapping {
         let (name, both) = (name.trim(), format!("{}/{value}", name.trim()));
         let means_removal = self.options.get(value).is_some_and(|choice| !choice.is_added());
         match self.groups.get(name).copied().or_else(|| Group::infer(name)) {
+            Some(group) if self.options.contains_key(&both) && !matches!(group, Group::Note | Group::Ignore) => {
+                Ok((group, both))
+            }
             _ if self.lists_modifier(&both) => as_listed(&both),
             Some(Group::Note) => Ok((Group::Note, format!("{name}: {value}"))),
             _ if self.ignore.contains(value) => as_listed(value),

@@ -51,6 +51,8 @@ fn group_decides_whether_and_where_topping_is_added() {
     ] {
         assert_eq!(choose_onions(groups, json!({})), expected, "{groups:?}");
     }
+    assert_eq!(choose_onions(&["Remove"], json!({ "options": { "Remove/Onions": { "id": "leeks" } } })), "no leeks");
+    assert_eq!(choose_onions(&["Remove"], json!({ "ignore": ["G"] })), "no onions");
     assert!(choose_onions(&["Extra", "Remove"], json!({})).contains("both added and removed"));
 }
 

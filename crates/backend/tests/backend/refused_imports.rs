@@ -65,9 +65,9 @@ both! {
         send(api, build_order("a", "MARGHERITA", 1, 0)).await;
         assert_eq!(list_kept(api).await, ["deliverect/a"]);
         send(api, build_order("a", "MARGHERITA", 100, 2)).await;
-        let nameless = send(api, json!({ "items": [] })).await;
+        let nameless = send(api, json!(["no order"])).await;
         let path = format!("/v1/refused-imports/{}", nameless["order"].as_str().unwrap());
-        assert_eq!(api.delete(&api.operator, &path).await.1["payload"], json!({ "items": [] }));
+        assert_eq!(api.delete(&api.operator, &path).await.1["payload"], json!({ "unreadable": "[\"no order\"]" }));
         assert!(list_kept(api).await.is_empty());
     }
 
