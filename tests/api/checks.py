@@ -37,6 +37,7 @@ RULES = {
     "connect_backend": "the code must come from a backend",
     "put_hours": "the keys must be weekdays and dates",
     "edit_order": "the settings limit the number of pizzas in an order",
+    "add_invitation": "only an admin can have a root token",
     "add_token": "only an operator's token can have a group",
     "change_kitchen": "an area is GeoJSON or a radius",
     **dict.fromkeys(["put_menu", "preview_menu", "add_rollout", "preview_rollout", "put_configuration", "put_kitchen_configuration"],

@@ -10,6 +10,7 @@ from urllib.request import urlopen
 import numpy as np
 from brigade.camera.errors import PictureError
 from brigade.camera.examples import Examples
+from brigade.camera.files import read_secret
 from brigade.camera.journal import Journal
 from brigade.camera.photos import Photos
 from brigade.camera.pictures import encode_photo
@@ -20,6 +21,11 @@ from fixture import TOPIC, FolderCase
 
 
 class Storage(FolderCase):
+    def test_token_is_read_as_windows_saves_it(self):
+        for encoding in ("utf-8-sig", "utf-16"):
+            (self.dir / "token").write_text("secret \r\n", encoding)
+            self.assertEqual(read_secret(self.dir / "token"), "secret")
+
     def test_photos_over_limit_lose_oldest_also_after_restart(self):
         hashes = [Photos(self.dir, 10).add_photo(b"aaaa")]
         photos = Photos(self.dir, 10)

@@ -66,13 +66,12 @@ both! {
                 assert_eq!(api.post("/v1/orders/o1/cancellation", &json!({ field: text })).await.0, 422, "{text:?}");
             }
         }
-        api.register("k1").await;
+        api.register("k1").await.turn(0).await;
         api.place("o1").await;
         api.post("/v1/orders/o1/cancellation", &json!({ "actor": "a\nb\u{2028}\u{202e}" })).await;
         assert_eq!(column(&api.get("/v1/audit").await, "actor")[0], "ann: a b");
         api.delete(&api.client, "/v1/orders/a%0Ab%1Bc%00d").await;
         assert_eq!(column(&api.get("/v1/audit?actor=shop").await, "object"), ["orders/a b c d", "orders/o1"]);
-        api.register("k1").await.turn(0).await;
         api.create(&api.operator, "/v1/orders", "o2", &json!({ "items": ["margherita"] })).await;
         api.post("/v1/orders/o2/cancellation", &json!({ "reason": "guest\r\nleft" })).await;
         assert!(column(&api.get("/v1/audit").await, "reason").contains(&json!("guest left")));

@@ -12,6 +12,7 @@ from ..lines import run
 from .answers import learn_answers
 from .errors import CameraError
 from .examples import Examples
+from .files import read_secret
 from .inspector import Inspector
 from .judges import Judges
 from .model import PretrainedModel
@@ -49,7 +50,7 @@ def connect_kitchen(options: Namespace) -> Kitchen | None:
         log.warning("answers will not become examples: add --api")
         return None
     try:
-        token = options.token_file.read_text() if options.token_file else None
+        token = read_secret(options.token_file) if options.token_file else None
         return Kitchen(*options.api.split(","), token=token, ca=options.ca)
     except (ValueError, OSError) as error:
         raise CameraError(f"invalid --api, --token-file or --ca: {error}") from error
