@@ -46,6 +46,7 @@ export function drawHeadline([level, first, ...others]) {
 }
 
 let fitted = "";
+addEventListener("resize", () => fitted && shrinkToFit(document.getElementById("headline")));
 
 /** Shrinks text to fit, because a wall screen can't be scrolled. Measuring is slow, so unchanged text is skipped. */
 function shrinkToFit(node) {
