@@ -7,7 +7,7 @@ use std::path::Path;
 use brigade_types::encoding::decode;
 use brigade_types::text::is_control;
 
-/// Maximum size of a configuration, a JSON document, a certificate or a secret. A configuration with 5,000 recipes needs about 3 MiB.
+/// Maximum size of a configuration, a JSON document, a certificate or a secret.
 pub const TEXT_BYTES_MAX: usize = 8 << 20;
 
 /// Reads a file of at most `bytes_max` bytes, which is a whole number of MiB.

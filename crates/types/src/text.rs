@@ -26,7 +26,7 @@ pub(crate) fn validate_text(name: &str, text: &str) -> Result<(), Flaw> {
 }
 
 /// Returns a person's text as one line: line breaks become a space, and invisible marks are dropped. A text without either is unchanged.
-/// Characters that nobody types or pastes, such as NUL and ESC, stay, so that validation refuses them.
+/// Other control characters, such as NUL and ESC, are left for validation to refuse.
 pub fn clean_line(text: &str) -> String {
     let is_break = |c: char| is_control(c) && c.is_whitespace();
     let visible = text.replace(|c: char| is_control(c) && !c.is_control() && !is_break(c), "");

@@ -95,7 +95,7 @@ impl Mapping {
     }
 }
 
-/// Like `clean_line`, but also replaces the characters that an API would refuse, because nobody is there to correct them.
+/// Like `clean_line`, but also replaces the characters that an API would refuse. A platform does not correct a refused order.
 pub(super) fn clean_text(text: Option<&str>) -> String {
     clean_line(text.unwrap_or_default()).replace(is_control, " ").split_whitespace().collect::<Vec<_>>().join(" ")
 }
