@@ -16,12 +16,14 @@ const FROZEN: &[(&str, &str)] = &[
     ("releases/5", "e2c98d9d984bcf8d"),
     ("releases/6", "f372f73632158f5c"),
     ("releases/7", "86c3793cd52f0cd3"),
+    ("releases/8", "8565192deca8639e"),
     ("schemas/1", "23c5917a340d4265"),
     ("schemas/2", "32ce4c2a12b36720"),
     ("schemas/3", "99fa82becff2a41b"),
     ("schemas/4", "fcb127e5e8164fe1"),
     ("surface/0.1.0", "3369967e17868643"),
     ("surface/0.2.0", "e98299f0d8deec68"),
+    ("surface/0.3.0", "a21b4a2d20018bd1"),
 ];
 
 /// Returns a hash of the names and contents of a folder's files.
