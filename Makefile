@@ -6,8 +6,10 @@
 CARGO  ?= cargo
 DEMO   ?=
 SEEDS  ?= 10000
-# The commit of release 0.2.0.
-LAST_RELEASE ?= 6a7ebbb5
+# The commit of release 0.3.0.
+LAST_RELEASE ?= 1b92e07b
+# The commit of release 0.2.0, whose kitchens the backend benchmark can imitate.
+RECORDED_RELEASE := 6a7ebbb5
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
 TEST   := $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
@@ -109,7 +111,7 @@ long-pooler: deps ## Run two backend instances behind PgBouncer in transaction m
 
 long-recording: build ## Check that the backend benchmark's kitchens behave like a real one; UPDATE_GOLDEN=1 records it again
 	$(TEST) --bin brigade-bench -- --ignored --nocapture recording
-	old=$$(scripts/build-release $(LAST_RELEASE)) && BENCH_OLD_PROGRAM=$$old $(TEST) --bin brigade-bench -- --ignored --nocapture recording
+	old=$$(scripts/build-release $(RECORDED_RELEASE)) && BENCH_OLD_PROGRAM=$$old $(TEST) --bin brigade-bench -- --ignored --nocapture recording
 
 long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test fleet upgrade -- --ignored --nocapture
