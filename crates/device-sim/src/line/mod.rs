@@ -86,6 +86,11 @@ impl LineHandle {
         knobs.is_some()
     }
 
+    /// Returns the handle to a device's faults, or None if the line has no such device.
+    pub fn find_faults(&self, device: &DeviceId) -> Option<&FaultHandle> {
+        self.knobs.get(device)
+    }
+
     /// Cuts a device's power. The device loses its connection and its in-memory state, but its pizzas stay where they are. Returns false if
     /// the power was already off.
     pub fn kill(&self, device: &DeviceId) -> bool {

@@ -69,21 +69,24 @@ impl Faults {
 
 /// Shared handle to a device's fault injection settings.
 #[derive(Clone, Debug, Default)]
-pub struct FaultHandle(Arc<Mutex<Faults>>);
+pub struct FaultHandle {
+    faults: Arc<Mutex<Faults>>,
+    pub(super) mishaps: Arc<Mutex<super::mishaps::Mishaps>>,
+}
 
 impl FaultHandle {
     pub fn new(faults: Faults) -> Self {
-        Self(Arc::new(Mutex::new(faults)))
+        Self { faults: Arc::new(Mutex::new(faults)), mishaps: Arc::default() }
     }
 
     /// Returns a copy of the current fault injection settings.
     pub fn get(&self) -> Faults {
-        self.0.lock().clone()
+        self.faults.lock().clone()
     }
 
     /// Updates the fault injection settings.
     pub fn change(&self, change: impl FnOnce(&mut Faults)) {
-        change(&mut self.0.lock());
+        change(&mut self.faults.lock());
     }
 }
 

@@ -8,6 +8,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
 use super::faults::{FaultHandle, Faults};
+use super::mishaps::{Grip, Sensors};
 use super::world::{ImpossibleMove, Place, World};
 use brigade_device::session::Notice;
 use brigade_device::{Device, DeviceEvent, End, Status};
@@ -44,6 +45,7 @@ pub struct Machine {
     motions: Vec<Motion>,
     /// Pizzas that the machine remembers holding. A reboot clears this memory. The sensors then show only which lanes are occupied.
     known: BTreeMap<Lane, Id>,
+    sensors: Sensors,
     events: Vec<DeviceEvent>,
     is_held: bool,
     polled_at: Millis,
@@ -70,8 +72,20 @@ impl Machine {
         world.install(&name, &options.facts);
         let chance = StdRng::seed_from_u64(options.seed ^ options.boot);
         let (known, epochs, events, motions) = (BTreeMap::new(), BTreeMap::new(), Vec::new(), Vec::new());
-        let machine =
-            Self { name, options, world, chance, motions, known, events, is_held: false, polled_at: 0, epochs };
+        let sensors = Sensors::new(world.occupied(&name));
+        let machine = Self {
+            name,
+            options,
+            world,
+            chance,
+            motions,
+            known,
+            sensors,
+            events,
+            is_held: false,
+            polled_at: 0,
+            epochs,
+        };
         machine.record("booted", None, |_| {});
         machine
     }
@@ -117,6 +131,10 @@ impl Machine {
         if is_half_way && faults.fail && motion.action != Action::Bake {
             return Some(failed("JAMMED"));
         }
+        let is_untouched = is_half_way && (!motion.is_handed_over || motion.action == Action::Bake);
+        if let Some(grip) = is_untouched.then(|| self.options.knobs.take_jam(motion.action)).flatten() {
+            return Some(self.jam(motion, grip));
+        }
         if is_half_way && !motion.is_handed_over && self.has_approached(motion) {
             motion.is_handed_over = true;
             if let Err(mishap) = self.hand_over(&motion.order, motion.action) {
@@ -124,6 +142,25 @@ impl Machine {
             }
         }
         (motion.done_us >= motion.total_us).then(|| self.complete(&motion.order, motion.action, faults))
+    }
+
+    /// Ends a motion halfway through, and leaves the gripper in the given state.
+    fn jam(&mut self, motion: &Motion, grip: Grip) -> End {
+        let (order, gripper) = (&motion.order, self.place(motion.order.lane));
+        let takes = matches!(motion.action, Action::Unload | Action::Discard) && grip != Grip::Empty;
+        if takes && let Err(mishap) = self.hand_over(order, Action::Unload) {
+            return failed(mishap.code());
+        }
+        match grip {
+            Grip::Full => {}
+            Grip::Unknown => drop(self.known.remove(&order.lane)),
+            Grip::Empty => {
+                if let Some(pizza) = self.world.take_away(&gripper) {
+                    self.record("dropped", Some(order), |entry| entry.pizza = Some(pizza.to_string()));
+                }
+            }
+        }
+        failed("JAMMED")
     }
 
     /// Returns false while a load is within the `overlap_ms` of its oven.
@@ -134,7 +171,7 @@ impl Machine {
 
     /// Returns the result of a bake on a conveyor, once the pizza has reached the exit or the belt has stopped.
     fn follow_belt(&mut self, bake: &mut Motion, faults: &Faults) -> Option<End> {
-        if faults.stops_belt() {
+        if faults.stops_belt() || self.options.knobs.take_jam(Action::Bake).is_some() {
             return Some(failed("JAMMED"));
         }
         // A robot may have taken the pizza from the exit since the last poll.
@@ -234,8 +271,8 @@ impl Machine {
         self.events.push(DeviceEvent::Ended { attempt: motion.order.attempt.clone(), end });
     }
 
-    /// Returns the number of milliseconds until any motion next reaches its midpoint or its end. Assumes that the fault settings don't
-    /// change.
+    /// Returns the number of milliseconds until any motion next reaches its midpoint or its end, or a late sensor shows a change. Assumes
+    /// that the fault settings don't change.
     pub fn next_change_ms(&self) -> Option<Millis> {
         let faults = self.options.knobs.get();
         let left_us = |motion: &Motion| {
@@ -247,7 +284,8 @@ impl Machine {
             let slow_pct = if is_bake { 100 } else { u64::from(faults.slow_pct.max(1)) };
             (!stands).then(|| (left_us * slow_pct).div_ceil(100_000))
         };
-        self.motions.iter().filter_map(left_us).min()
+        let sensed_ms = self.sensors.next_change_at().map(|at| at.saturating_sub(self.polled_at));
+        self.motions.iter().filter_map(left_us).chain(sensed_ms).min()
     }
 
     fn duration_ms(&self, order: &TaskStart, action: Action) -> Millis {
@@ -261,14 +299,16 @@ impl Device for Machine {
         self.options.facts.clone()
     }
 
-    fn status(&mut self, _now: Millis) -> Status {
+    fn status(&mut self, now: Millis) -> Status {
         let occupied = self.world.occupied(&self.name);
         self.known.retain(|lane, _| occupied.contains(lane));
-        let holds = occupied.into_iter().map(|lane| Hold { lane, pizza: self.known.get(&lane).cloned() }).collect();
+        let sensed = self.sensors.read(now, self.options.knobs.read_sensor_lag_ms(), &occupied);
+        let holds = sensed.into_iter().map(|lane| Hold { lane, pizza: self.known.get(&lane).cloned() }).collect();
         let faults = self.options.knobs.get();
         let condition = (self.options.facts.conveyor.is_some() && faults.stops_belt()).then_some(Condition::Stopped);
         let telem = faults.cold.then(|| [("ActualTemperature".to_owned(), ROOM_C.into())].into_iter().collect());
-        Status { holds, condition, telem, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
+        let mode = self.options.knobs.read_mode();
+        Status { mode, holds, condition, telem, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
     }
 
     fn start(&mut self, now: Millis, task: &TaskStart) {

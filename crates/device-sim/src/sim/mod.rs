@@ -8,6 +8,7 @@ mod facts;
 mod faults;
 mod foreign;
 mod machine;
+mod mishaps;
 mod record;
 mod world;
 
@@ -15,5 +16,6 @@ pub use facts::facts_of;
 pub use faults::{FaultHandle, Faults};
 pub use foreign::{ForeignAction, ForeignFact, follow};
 pub use machine::{Machine, MachineOptions};
+pub use mishaps::Grip;
 pub use record::Record;
 pub use world::{ImpossibleMove, Place, World};
