@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use brigade::kitchen::feed::News;
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::kitchen::rows::{self, InMemory, decode};
 use brigade::kitchen::{
-    Applied, AuditRecord, Command, DiscardReason, Entry, Event, Job, Kitchen, Meta, Op, Question, Refusal, Reply,
-    Rules, Standing, audit,
+    Applied, AuditRecord, Clearance, Command, DiscardReason, Entry, Event, Job, Kitchen, Meta, Op, Question, Refusal,
+    Reply, Rules, Standing, audit,
 };
 use serde_json::{Value, json};
 
@@ -111,6 +112,17 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
             after.webhooks().values().any(|row| row.endpoint.is_disabled && row.endpoint.old_secret.is_some())
         }
         "MESSAGE_CODES" => step.emits(|event| event.render() != *event),
+        "AVAILABILITY" => after.devices().any(|device| device.is_up() && !after.is_available(device)),
+        "LATE_SENSORS" => matches!(entry.command, Command::RecordReport { .. }) && step.differs_from(Rules(8)),
+        "STATION_LOCKS" => after.devices().any(|device| after.find_clearance(&device.id) == Clearance::Given),
+        "ESCALATED_QUESTIONS" => {
+            after.feed().any(|outcome| matches!(outcome.news, News::Escalation { failures: 0, .. }))
+        }
+        "LATE_HAND_OUTS" => applied
+            .archive
+            .iter()
+            .flat_map(|row| &row.value)
+            .any(|value| String::from_utf8_lossy(value).contains("PAST_HOLDING_LIMIT")),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

@@ -63,6 +63,7 @@ pub use orders::numbering::BusinessDay;
 pub use orders::outage::Delay;
 pub use orders::stranded::Stranded;
 pub use outbox::{After, Instruction, Op, Params, Task};
+pub use people::{Clearance, Urgency};
 pub use pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 pub use recipe::{Gate, Recipe};
 pub use refusal::Refusal;
@@ -75,6 +76,7 @@ pub use settings::Settings;
 pub use state::meta::Meta;
 pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};
+pub use work::UnattendedOven;
 pub use work::observations::Observation;
 
 use message::{Denial, Message, Violation};
@@ -130,12 +132,18 @@ pub struct Kitchen {
     attempts: work::Attempts,
     outbox: work::Outbox,
     devices: devices::Devices,
+    pauses: devices::Pauses,
+    sensors: devices::Sensors,
+    unproven: devices::Unproven,
+    removals: work::Removals,
     learned: devices::learned::Paces,
     escalations: devices::escalations::Escalations,
     outlook: schedule::outlook::StoredOutlook,
     replan: schedule::Replan,
     status: status::StoredStatus,
     incidents: people::Incidents,
+    locks: people::Locks,
+    escalated: people::Escalated,
     tokens: people::access::Tokens,
     holds: people::holds::Holds,
     audit: people::AuditLog,

@@ -111,8 +111,18 @@ impl Rules {
     pub const ESCAPED_RECORDS: Self = Self(8);
     /// A webhook's receiver can require headers, ask for a pause, and rely on two secrets during a rotation (`webhooks`).
     pub const WEBHOOK_ENDPOINTS: Self = Self(8);
+    /// A device that needs a person counts as down (`devices::availability`).
+    pub const AVAILABILITY: Self = Self(9);
+    /// A sensor gets time to confirm a motion (`devices::sensors`).
+    pub const LATE_SENSORS: Self = Self(9);
+    /// Robots are kept out of a station while a person is asked to reach in (`people::locks`).
+    pub const STATION_LOCKS: Self = Self(9);
+    /// A question that stays unanswered is escalated to the backend (`people::reminders`).
+    pub const ESCALATED_QUESTIONS: Self = Self(9);
+    /// A hand-out after the holding limit takes a decision, and gets a food-safety record (`orders::late_hand_outs`).
+    pub const LATE_HAND_OUTS: Self = Self(9);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self(8);
+    pub const NEWEST: Self = Self(9);
 }
 
 /// Defines one method for each change of behaviour. The method returns true from the given version on.
@@ -288,6 +298,22 @@ predicates! {
     accepts_long_notes: Self::LONG_NOTES,
     /// A field of a food-safety record that would start a formula begins with an apostrophe.
     escapes_records: Self::ESCAPED_RECORDS,
+    /// A device that is on hold, or has no usable lane, counts as down.
+    counts_usable_devices: Self::AVAILABILITY,
+    /// No pizza is loaded for a robot that seems to be failing.
+    doubts_robots: Self::AVAILABILITY,
+    /// A lane's sensor gets time to confirm a motion.
+    awaits_sensors: Self::LATE_SENSORS,
+    /// A station is locked while a person is asked to reach in.
+    locks_stations: Self::STATION_LOCKS,
+    /// A person is asked to empty an oven only if no robot can.
+    prefers_robots_for_removals: Self::STATION_LOCKS,
+    /// The backend is told of a question that stays unanswered.
+    escalates_questions: Self::ESCALATED_QUESTIONS,
+    /// A pizza past its holding limit is handed out only by a decision, which is recorded.
+    records_late_hand_outs: Self::LATE_HAND_OUTS,
+    /// A bake without a temperature of its own records that of the oven's chamber.
+    records_chamber_temperatures: Self(9),
 }
 
 impl Rules {

@@ -6,13 +6,13 @@ use super::event::Event;
 use super::feed::News;
 use super::settings::NMinusOne;
 use super::state::meta::keeps_in_meta;
-use super::{Action, Device, Kitchen, Millis};
+use super::{Action, Kitchen, Millis};
 use crate::{devices, schedule};
 
 /// Capacity of a stage: how many of its devices are up. For ovens and cameras, lanes are counted instead of devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Capacity {
-    /// Number of devices or lanes that are up, whether busy or idle.
+    /// Number of devices or lanes that can work without a person, whether busy or idle.
     pub up: u32,
     /// Number of devices or lanes that belong to the kitchen.
     pub of: u32,
@@ -113,7 +113,7 @@ pub(crate) fn refresh_status(kitchen: &mut Kitchen) {
 
 fn compute_status(kitchen: &Kitchen) -> KitchenStatus {
     let mut status = KitchenStatus::default();
-    let crew = devices::find_paths(kitchen, Device::is_up).map(|paths| paths.gather_crew(paths.list_ovens()));
+    let crew = devices::find_available_paths(kitchen).map(|paths| paths.gather_crew(paths.list_ovens()));
     for device in kitchen.devices.values() {
         let places = device
             .facts
@@ -121,13 +121,16 @@ fn compute_status(kitchen: &Kitchen) -> KitchenStatus {
             .map_or(u32::MAX, |belt| belt.count_places() * u32::from(device.facts.layout.count_rows()));
         let lanes = places.min(device.lanes.len() as u32);
         // In a layout, a device helps only while it is on a complete path.
-        let helps = crew.as_ref().map_or(device.is_up(), |crew| crew.includes(&device.id));
+        let helps = crew.as_ref().map_or_else(|| kitchen.is_available(device), |crew| crew.includes(&device.id));
         let can = |action| device.is_installed() && device.facts.can(action);
         let moves = |action| crew.is_some() && can(action);
         status.prep.count(can(Action::Prep) || moves(Action::Load), helps, 1);
         status.bake.count(can(Action::Bake), helps, lanes);
+        if can(Action::Bake) && helps {
+            status.bake.up -= devices::count_unusable_lanes(kitchen, device).min(lanes);
+        }
         status.finish.count(can(Action::Finish) || moves(Action::Shelve), helps, 1);
-        status.inspect.count(can(Action::Inspect), device.is_up(), lanes);
+        status.inspect.count(can(Action::Inspect), kitchen.is_available(device), lanes);
     }
     let lacks_spare = crew.map_or(status.finish.up == 1, |crew| crew.lacks_spare());
     status.without_spare = lacks_spare && kitchen.settings().n_minus_one != NMinusOne::Off;
@@ -147,7 +150,7 @@ fn compute_status(kitchen: &Kitchen) -> KitchenStatus {
 
 /// Returns true if devices are available to bake a newly started pizza and take it out of the oven.
 pub(crate) fn can_bake_and_finish(kitchen: &Kitchen) -> bool {
-    let up = |action| kitchen.devices.values().any(|d| d.is_up() && d.facts.can(action));
+    let up = |action| kitchen.devices.values().any(|d| d.facts.can(action) && kitchen.is_available(d));
     up(Action::Bake) && kitchen.devices.values().any(|d| schedule::may_take_exits(kitchen, d))
 }
 

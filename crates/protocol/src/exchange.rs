@@ -158,7 +158,7 @@ pub enum News {
     Escalation {
         /// Device ID.
         device: Id,
-        /// Number of failures.
+        /// Number of failures. 0 means that a question about the device has had no answer for `within_ms`.
         failures: u32,
         /// Time window in which the failures occurred, in milliseconds.
         #[schema(value_type = u64)]

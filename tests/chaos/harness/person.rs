@@ -19,6 +19,10 @@ pub async fn decide_incidents(api: &Api, brokers: &[String], history: impl Fn() 
     for incident in open["items"].as_array().into_iter().flatten() {
         let (place, decision) = match incident["kind"].as_str() {
             Some("clear_lane" | "slot_disputed") => (place_in(incident), "lane_clear"),
+            // Without a lock, a robot may still be sent for the pizza.
+            Some("remove_from_oven") if incident["message"]["values"]["variant"] == "locked" => {
+                (place_in(incident), "lane_clear")
+            }
             Some("where_is_pizza") => (incident["pizza"].as_str().and_then(|p| place_of(&history(), p)), "pizza_gone"),
             Some("item_fails") => (None, "retry"),
             Some("judge_pizza") => (None, "good"),

@@ -86,7 +86,14 @@ async fn record_news(connection: &mut Connection, intake: &mut Intake, news: &Ne
             Ok(())
         }
         News::Escalation { device, failures, within_ms } => {
-            tracing::warn!(%kitchen, %device, "Device {device} in kitchen {kitchen} failed {failures} times within {within_ms} ms");
+            match failures {
+                0 => {
+                    tracing::warn!(%kitchen, %device, "A question about {device} in kitchen {kitchen} has had no answer for {within_ms} ms")
+                }
+                _ => {
+                    tracing::warn!(%kitchen, %device, "Device {device} in kitchen {kitchen} failed {failures} times within {within_ms} ms")
+                }
+            }
             store::add_escalation(connection, &kitchen, (device, *failures, *within_ms), wall).await
         }
     }

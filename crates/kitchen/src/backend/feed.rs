@@ -65,7 +65,7 @@ pub enum News {
         /// NORMAL, DEGRADED, DRAINING or OUT_OF_ORDER, with the affected stages.
         status: String,
     },
-    /// A device has failed too often.
+    /// A device has failed too often. With no failures, a question about the device has stayed unanswered for `within_ms`.
     Escalation {
         device: DeviceId,
         /// Number of failures within the failure window.

@@ -107,6 +107,7 @@ pub(crate) fn report_fallen_pizzas(kitchen: &mut Kitchen) {
         let lanes = oven.lanes.iter().filter(|(_, lane)| lane.ride.is_some() && lane.is_free());
         emptied.extend(lanes.map(|(lane, _)| Place { device: oven.id.clone(), lane: *lane }));
     }
+    emptied.retain(|slot| !super::is_unsettled(kitchen, slot));
     for slot in emptied {
         kitchen.devices.set_ride(&slot, None);
         people::raise_once(kitchen, Question::PizzaFell { device: slot.device });

@@ -139,6 +139,7 @@ pub(crate) fn find_missing_path(kitchen: &Kitchen, recipe: &Recipe, is_needed_so
         return None;
     }
     let must_work = is_needed_soon && status.state != crate::status::KitchenState::OutOfOrder;
-    let paths = super::find_paths(kitchen, if must_work { Device::is_up } else { Device::is_installed })?;
+    let counts = |device: &Device| if must_work { super::is_available(kitchen, device) } else { device.is_installed() };
+    let paths = super::find_paths(kitchen, counts)?;
     paths.find_gap(|oven| oven.suits(recipe)).map(Misfit::NoPath)
 }

@@ -120,8 +120,9 @@ fn advance_cleaning(kitchen: &mut Kitchen, id: &DeviceId, cleaning: Cleaning) {
 
 fn has_stand_in(kitchen: &Kitchen, device: &Device) -> bool {
     let mut steps = [Action::Prep, Action::Bake, Action::Finish].into_iter().filter(|action| device.facts.can(*action));
-    let works = |other: &Device| other.id != device.id && other.is_up() && !kitchen.is_held(&other.id);
-    if let Some((all, others)) = super::find_paths(kitchen, Device::is_up).zip(super::find_paths(kitchen, works)) {
+    let works = |other: &Device| other.id != device.id && kitchen.is_available(other) && !kitchen.is_held(&other.id);
+    let counts = |other: &Device| kitchen.is_available(other) || (other.id == device.id && other.is_up());
+    if let Some((all, others)) = super::find_paths(kitchen, counts).zip(super::find_paths(kitchen, works)) {
         // Every other oven must keep a path, or its pizzas would burn.
         let needed = all.list_ovens().iter().filter(|oven| oven.id != device.id).count();
         return others.list_ovens().len() >= needed.max(1);

@@ -15,7 +15,8 @@ pub(crate) fn remake_missing_pizzas(kitchen: &mut Kitchen) {
     for id in kitchen.pizzas.ids_in(&[S::Prepped, S::Loading, S::Baked, S::Unloaded]) {
         let Some(place) = kitchen.pizzas.get(&id).and_then(Pizza::place) else { continue };
         let Some(device) = kitchen.devices.get(&place.device) else { continue };
-        let speaks = device.life == Life::Live && device.fence == kitchen.epoch();
+        let speaks =
+            device.life == Life::Live && device.fence == kitchen.epoch() && !super::is_unsettled(kitchen, place);
         let missing = |l: &LaneState| l.busy.is_empty() && l.content != Some(Content::Pizza(id));
         if speaks && device.lanes.get(&place.lane).is_some_and(missing) {
             orders::discard(kitchen, id, DiscardReason::Lost, true);
@@ -46,8 +47,10 @@ pub(crate) fn clear_lanes(kitchen: &mut Kitchen) {
             }
         }
     }
+    finds.retain(|(place, ..)| !super::is_unsettled(kitchen, place));
     for (place, content, may_begin) in finds {
-        clear_lane(kitchen, place, content, may_begin);
+        let is_locked = kitchen.locks.contains(&place.device);
+        clear_lane(kitchen, place, content, may_begin && !is_locked);
     }
 }
 
@@ -90,7 +93,8 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
         work::request_removal(kitchen, gone, &place);
     }
     let Some(device) = kitchen.devices.get(&place.device) else { return };
-    let is_helpless = !device.facts.can(Action::Discard) && super::has_layout(kitchen);
+    let is_helpless =
+        !device.facts.can(Action::Discard) && (super::has_layout(kitchen) || kitchen.rules().counts_usable_devices());
     if (device.recovery == Recovery::Clearing || is_helpless) && device.facts.kind != DeviceKind::Oven {
         return people::ask_to_clear(kitchen, place);
     }
@@ -129,6 +133,7 @@ pub(crate) fn test_returned_devices(kitchen: &mut Kitchen) {
             && !d.estop
             && d.standing == Standing::Adopted
             && !kitchen.holds.covers_zone(&d.facts.zone)
+            && !kitchen.locks.contains(&d.id)
             && d.lanes.values().all(LaneState::is_free)
     };
     let ids: Vec<DeviceId> = kitchen.devices.values().filter(cleared).map(|d| d.id.clone()).collect();

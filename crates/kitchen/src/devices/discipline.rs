@@ -1,6 +1,6 @@
 //! Tracks device failures and refusals. A device that fails too often is quarantined, and the backend is notified once.
 
-use super::{Devices, variation};
+use super::{Devices, suspicion, variation};
 use crate::device::{Failure, Quarantine, Recovery};
 use crate::event::Event;
 use crate::feed::News;
@@ -27,6 +27,7 @@ impl Devices {
 /// Applies exponential backoff, capped at 16 seconds, after a device refuses a task or lets one expire. One failure is recorded for
 /// every `REFUSALS_MAX` consecutive refusals.
 pub(crate) fn record_refusal(kitchen: &mut Kitchen, id: &DeviceId, code: &str) {
+    suspicion::doubt_robot(kitchen, id);
     let now = kitchen.now();
     let Some(device) = kitchen.devices.get_mut(id) else { return };
     device.rest_until = Some(now + (1_000 << device.refusals.min(4)));
@@ -39,6 +40,10 @@ pub(crate) fn record_refusal(kitchen: &mut Kitchen, id: &DeviceId, code: &str) {
 /// Records a failure. After too many failures within the failure window, the device is put into quarantine, and the backend
 /// is notified once.
 pub(crate) fn record_failure(kitchen: &mut Kitchen, id: &DeviceId, fault: DeviceFault, item: Option<(u64, u16)>) {
+    // A badly made pizza says nothing about the robot's ability to unload.
+    if !matches!(fault, DeviceFault::JudgedBad { .. }) {
+        suspicion::doubt_robot(kitchen, id);
+    }
     let now = kitchen.now();
     let (window, most) = (kitchen.settings().failure_window_ms, kitchen.settings().failures_max);
     let Some(device) = kitchen.devices.get_mut(id) else { return };

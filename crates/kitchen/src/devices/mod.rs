@@ -1,5 +1,6 @@
 //! Tracks the state of each device and handles device failures.
 
+mod availability;
 pub mod belt;
 pub mod ceiling;
 pub mod cleaning;
@@ -13,13 +14,17 @@ mod lanes;
 pub mod learned;
 mod liveness;
 pub mod paths;
+mod pauses;
 pub mod programs;
 mod reports;
+mod sensors;
+mod suspicion;
 mod temperature;
 mod topping_line;
 pub mod variation;
 
 // Entry points for other folders.
+pub(crate) use availability::{can_take_pizza, can_use_lane, count_unusable_lanes, is_available, is_operable};
 pub(crate) use belt::{begin_ride, report_fallen_pizzas, restart_spacing, update_belt};
 pub(crate) use ceiling::{check_bake, find_misfit, find_missing_path, may_bake};
 pub(crate) use cleaning::{confirm_cleaning, measure_until_cleaning, note_use, review_cleaning};
@@ -37,11 +42,17 @@ pub(crate) use liveness::{
     are_devices_silent, handle_stuck_device, has_yet_to_report, judge_device, mark_hung_load_unknown,
     mark_location_unknown,
 };
-pub(crate) use paths::{find_paths, has_layout};
+pub(crate) use paths::{find_available_paths, find_paths, has_layout};
+pub(crate) use pauses::{Pauses, forget_pauses};
 pub(crate) use programs::{begin_changeover, find_program, record_program};
 pub(crate) use reports::{record_facts, record_report, resume_found_pizza};
+pub(crate) use sensors::{
+    SETTLE_MS, Sensors, expect_reading, expect_readings, is_unsettled, postpone_dispute, review_sensors,
+};
+pub(crate) use suspicion::{Unproven, is_doubtful, is_overrunning};
 pub(crate) use temperature::{
-    find_temperature_fault, is_in_cold_oven, is_temperature_news, restart_preheating, review_temperatures,
+    find_chamber_dc, find_temperature_fault, is_in_cold_oven, is_temperature_news, restart_preheating,
+    review_temperatures,
 };
 pub(crate) use topping_line::{enter_line, is_behind_another, is_out_of_order, measure_until_entry, restart_interval};
 

@@ -87,6 +87,11 @@ pub(crate) fn find_paths(kitchen: &Kitchen, select: impl Fn(&Device) -> bool) ->
     has_layout(kitchen).then(|| Paths { devices: devices.collect(), shelves: &kitchen.settings().shelves })
 }
 
+/// Returns the paths among the available devices, or None for a plain line.
+pub(crate) fn find_available_paths(kitchen: &Kitchen) -> Option<Paths<'_>> {
+    find_paths(kitchen, |device| super::is_available(kitchen, device))
+}
+
 /// The devices on the complete paths through some ovens, by their part.
 pub struct Crew<'a> {
     pub preparers: Vec<&'a Device>,

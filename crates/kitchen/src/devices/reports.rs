@@ -100,6 +100,7 @@ pub(crate) fn record_report(
     }
     let rebooted = known_boot.is_some_and(|boot| boot != report.boot);
     record_condition(kitchen, id, report);
+    super::pauses::record_pause(kitchen, id, report);
     let started_up = kitchen.devices.get(id).is_some_and(|d| d.starts_up);
     if (rebooted || started_up) && report.mode == Mode::Startup && kitchen.rules().awaits_startup() {
         if rebooted {
@@ -163,6 +164,7 @@ fn record_condition(kitchen: &mut Kitchen, id: &DeviceId, report: &Report) {
     for (lane, content) in &report.holds {
         device.lanes.entry(*lane).or_default().content = Some(*content);
     }
+    kitchen.sensors.note_report(id);
     if !was_live {
         discipline::announce_change(kitchen, id, DeviceReason::HeartbeatsResumed);
     }

@@ -43,6 +43,12 @@ pub(crate) fn is_in_cold_oven(kitchen: &Kitchen, id: PizzaId) -> bool {
     celsius.is_some_and(|celsius| celsius < range.min.min(BAKE_C_MIN))
 }
 
+/// Returns the last temperature of the chamber in which a bake ran, in tenths of a degree Celsius. Since rules version 9.
+pub(crate) fn find_chamber_dc(kitchen: &Kitchen, attempt: &crate::Attempt) -> Option<i32> {
+    let is_bake = attempt.id.task.job == Job::Bake && kitchen.rules().records_chamber_temperatures();
+    kitchen.devices.get(&attempt.device).filter(|_| is_bake)?.chamber_c?.checked_mul(10)
+}
+
 /// Returns true if an oven's new temperature must be recorded, because it affects what the oven may bake or has moved far.
 pub(crate) fn is_temperature_news(kitchen: &Kitchen, recorded_c: i32, new_c: i32) -> bool {
     let is_affected = |recipe: &Recipe| recipe.bakes_at(recorded_c) != recipe.bakes_at(new_c);

@@ -8,7 +8,7 @@ use crate::{DeviceId, Kitchen, Pizza, PizzaId, Place};
 /// queue.
 pub(crate) fn has_ingredients(kitchen: &Kitchen, id: PizzaId) -> bool {
     let Some(pizza) = kitchen.pizzas.get(&id).filter(|pizza| !pizza.uses.is_empty()) else { return true };
-    let mut robots = stock::list_prep_devices(kitchen).filter(|device| device.is_up()).peekable();
+    let mut robots = stock::list_prep_devices(kitchen).filter(|device| kitchen.is_available(device)).peekable();
     robots.peek().is_none() || robots.any(|robot| can_supply(kitchen, pizza, &robot.id))
 }
 

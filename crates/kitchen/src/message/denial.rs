@@ -64,6 +64,8 @@ pub(crate) enum Hint {
     MenuDiffers,
     #[error("that pizza has been remade, so look up the new one")]
     PizzaRemade,
+    #[error("pizza {pizza} is past its holding limit, so decide its holding_limit incident")]
+    PastHoldingLimit { pizza: PizzaId },
     #[error("only a pending device can be adopted; use resume")]
     NotPending,
     #[error("it is busy: drain it first")]

@@ -143,4 +143,6 @@ pub(crate) enum Ending {
     NoOrderStranded,
     #[error("the device no longer needs cleaning")]
     NotDue,
+    #[error("a robot was sent instead")]
+    RobotSent,
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::placing::{self, archived_order};
 use super::remake::{self, Verdict};
-use super::{identity, reopening};
+use super::{identity, late_hand_outs, reopening};
 use crate::incident::Subject;
 use crate::message::{Denial, Ending};
 use crate::order::RemakeRequest;
@@ -19,14 +19,30 @@ use crate::{
 /// Time after which an unanswered incident is closed. Otherwise, incidents for uncollected orders would accumulate.
 const UNANSWERED_MS: Millis = 24 * 3_600_000;
 
-/// A packed pizza that is still within its limit.
+/// A packed pizza whose recipe has a limit. Before rules version 9, its row was removed at the limit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Packed {
-    order: OrderId,
-    subject: Subject,
-    at: Millis,
-    wall: u64,
-    limit_ms: Millis,
+    pub(super) order: OrderId,
+    pub(super) subject: Subject,
+    pub(super) at: Millis,
+    pub(super) wall: u64,
+    pub(super) limit_ms: Millis,
+    /// True once staff have been asked. Since rules version 9.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub(super) is_reported: bool,
+    /// The decision to hand the pizza out anyway. Since rules version 9.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) release: Option<RemakeRequest>,
+}
+
+impl Packed {
+    pub(super) fn measure_age(&self, kitchen: &Kitchen) -> Millis {
+        identity::measure_age(kitchen, self.at, self.wall)
+    }
+
+    pub(super) fn measure_left_ms(&self, kitchen: &Kitchen) -> Millis {
+        self.limit_ms.saturating_sub(self.measure_age(kitchen))
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -40,7 +56,8 @@ impl Holding {
     /// Follows a pizza to its new ID after a restore.
     pub(super) fn rename(&mut self, old: PizzaId, new: PizzaId) {
         if let Some(packed) = self.rows.remove(&old) {
-            self.rows.insert(new, packed);
+            // A restore removes all incidents, so staff must be asked again.
+            self.rows.insert(new, Packed { is_reported: packed.release.is_some(), ..packed });
         }
     }
 }
@@ -51,10 +68,8 @@ pub(super) fn describe_packed(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -
     // The clock starts when the box is closed, not when the last verdict arrives.
     let packing = pizza.history.iter().rfind(|past| past.job == crate::Job::Finish);
     let (at, wall) = packing.map_or((pizza.since, kitchen.wall()), |past| (past.ended_at, past.ended_wall));
-    Some((
-        pizza.id,
-        Packed { order: order.id.clone(), subject: Subject::of(order, Some(pizza.id)), at, wall, limit_ms },
-    ))
+    let (order, subject) = (order.id.clone(), Subject::of(order, Some(pizza.id)));
+    Some((pizza.id, Packed { order, subject, at, wall, limit_ms, is_reported: false, release: None }))
 }
 
 pub(super) fn watch_pizzas(kitchen: &mut Kitchen, rows: impl IntoIterator<Item = (PizzaId, Packed)>) {
@@ -83,16 +98,21 @@ fn find_incident(kitchen: &Kitchen, id: &OrderId) -> Option<(u64, Vec<PizzaId>)>
 
 /// Reports the pizzas that have reached their limit, and sets a timer for the next one.
 pub(crate) fn ask_about_held_pizzas(kitchen: &mut Kitchen) {
-    let left_ms =
-        |packed: &Packed| packed.limit_ms.saturating_sub(identity::measure_age(kitchen, packed.at, packed.wall));
-    let expired: Vec<PizzaId> =
-        kitchen.holding.iter().filter(|(_, packed)| left_ms(packed) == 0).map(|(id, _)| *id).collect();
+    forget_old_pizzas(kitchen);
+    let left_ms = |packed: &Packed| packed.measure_left_ms(kitchen);
+    let expired = kitchen.holding.iter().filter(|(_, packed)| !packed.is_reported && left_ms(packed) == 0);
+    let expired: Vec<PizzaId> = expired.map(|(id, _)| *id).collect();
     if let Some(ms) = kitchen.holding.values().map(left_ms).filter(|ms| *ms > 0).min() {
         schedule::replan_in(kitchen, ms);
     }
     for id in expired {
-        let Packed { order, subject, .. } = kitchen.holding.rows.remove(&id).expect("it was just listed");
+        let packed = kitchen.holding.rows.remove(&id).expect("it was just listed");
+        if kitchen.rules().records_late_hand_outs() {
+            kitchen.holding.rows.insert(id, Packed { is_reported: true, ..packed.clone() });
+        }
+        let Packed { order, subject, .. } = packed;
         match find_incident(kitchen, &order) {
+            Some((_, pizzas)) if pizzas.contains(&id) => {}
             Some((incident, pizzas)) => {
                 kitchen
                     .incidents
@@ -105,6 +125,18 @@ pub(crate) fn ask_about_held_pizzas(kitchen: &mut Kitchen) {
                 kitchen.incidents.set_subject(incident, subject);
             }
         }
+    }
+}
+
+/// Removes the rows of pizzas whose question has expired, and of those that were released but have not left for as long.
+fn forget_old_pizzas(kitchen: &mut Kitchen) {
+    let is_old = |packed: &Packed| match packed.release {
+        Some(_) => packed.measure_age(kitchen) > packed.limit_ms + UNANSWERED_MS,
+        None => find_incident(kitchen, &packed.order).is_none(),
+    };
+    let old = kitchen.holding.iter().filter(|(_, packed)| packed.is_reported && is_old(packed));
+    for id in old.map(|(id, _)| *id).collect::<Vec<_>>() {
+        kitchen.holding.rows.remove(&id);
     }
 }
 
@@ -128,6 +160,7 @@ pub(crate) fn follow_holding_decision(
     archive: &dyn Archive,
 ) {
     if *decision == Decision::HandOut {
+        late_hand_outs::release_pizzas(kitchen, (order, pizzas), &word, archive);
         // An order that still waits for other pizzas stays open, and its packed pizzas stay in it.
         return drop(placing::collect_order(kitchen, order, archive));
     }

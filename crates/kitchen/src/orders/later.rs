@@ -87,7 +87,7 @@ fn compute_rate<'r>(
     kitchen: &Kitchen,
     pizzas: impl Iterator<Item = &'r Recipe>,
     line: Line,
-    counts: fn(&Device) -> bool,
+    counts: impl Fn(&Device) -> bool,
 ) -> Option<SteadyRate> {
     match devices::find_paths(kitchen, counts) {
         Some(paths) => Workload::measure(&paths, pizzas).steady_rate(),
@@ -97,7 +97,7 @@ fn compute_rate<'r>(
 
 /// Returns the line's throughput for a mix of pizzas that consists of all scheduled orders plus the items in `more`. If a stage has no
 /// devices, throughput is treated as unlimited.
-fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line, counts: fn(&Device) -> bool) -> u64 {
+fn compute_booking_rate(kitchen: &Kitchen, more: &[Item], line: Line, counts: impl Fn(&Device) -> bool) -> u64 {
     let items = kitchen.scheduled_orders().flat_map(|order| &order.items).chain(more);
     compute_rate(kitchen, items.filter_map(|item| kitchen.recipes.for_item(item)), line, counts)
         .map_or(u64::MAX, |rate| rate.milli_per_hour)
@@ -123,8 +123,10 @@ pub(crate) fn review_scheduled_orders(kitchen: &mut Kitchen) {
 /// Returns each scheduled order with its planned finish time, earliest first.
 fn plan_scheduled_orders(kitchen: &Kitchen) -> Vec<(Millis, OrderId)> {
     let bookings: Vec<Booking> = kitchen.scheduled_orders().map(book).collect();
-    let ends =
-        booking::plan_ends(&bookings, compute_booking_rate(kitchen, &[], schedule::line(kitchen), Device::is_up));
+    let ends = booking::plan_ends(
+        &bookings,
+        compute_booking_rate(kitchen, &[], schedule::line(kitchen), |d| kitchen.is_available(d)),
+    );
     let share = |(end_at, order): (Millis, &Order)| {
         (end_at + ((order.promised_at - end_at) / 2).min(SHARED_MS_MAX), order.id.clone())
     };

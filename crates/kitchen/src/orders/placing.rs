@@ -216,6 +216,7 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
         OrderStatus::Ready => {}
         status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }.into()),
     }
+    super::late_hand_outs::record_hand_out(kitchen, &archived)?;
     archived.order.status = OrderStatus::Collected;
     archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
     kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });

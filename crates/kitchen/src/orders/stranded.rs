@@ -57,7 +57,8 @@ fn find_cause(kitchen: &Kitchen, recipe: &Recipe) -> Option<(Misfit, Millis)> {
         return Some((misfit, find_since()? + OVEN_WAIT_MS));
     }
     // The kitchen's status already reports ovens that are down or preheating.
-    let ovens = || kitchen.devices.values().filter(|device| device.facts.can(Action::Bake) && device.is_up());
+    let ovens =
+        || kitchen.devices.values().filter(|device| device.facts.can(Action::Bake) && kitchen.is_available(device));
     let is_off_range = ovens().any(|oven| oven.chamber_c.is_some_and(|celsius| !recipe.bakes_at(celsius)));
     if !is_off_range || ovens().any(|oven| devices::may_bake(kitchen, oven, recipe)) {
         return None;

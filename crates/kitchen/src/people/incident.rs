@@ -61,7 +61,7 @@ pub enum Question {
         place: Place,
         claim: Claim,
     },
-    /// A discarded pizza is still in an oven. A person must take it out if no robot can. Since rules version 3.
+    /// A discarded pizza is still in an oven, and no robot can take it out. Since rules version 3.
     RemoveFromOven { pizza: PizzaId, place: Place },
     /// A pizza has left a conveyor oven without being picked up by a robot. Since rules version 5.
     PizzaFell { device: DeviceId },
@@ -177,7 +177,7 @@ impl Question {
             }
             Self::RemoveFromOven { pizza, place } => {
                 format!(
-                    "Pizza {pizza} was discarded and is still in {place}. If no robot takes it out, take it out by hand; then choose `lane_clear`"
+                    "Pizza {pizza} was discarded and is still in {place}. Take it out by hand, then choose `lane_clear`"
                 )
             }
         }

@@ -265,6 +265,7 @@ fn person_cleared(kitchen: &mut Kitchen, place: &Place) {
         work::instruct(kitchen, &place.device, Op::ClearLane(place.lane), kitchen.settings().start_within_ms);
     }
     kitchen.devices.note_lane_cleared(place);
+    devices::expect_reading(kitchen, place, None);
 }
 
 /// Closes an incident that has timed out. If it is a `WhereIsPizza` incident, the pizza is remade.

@@ -3,18 +3,27 @@
 pub mod access;
 pub mod audit;
 mod audit_sections;
+mod clearance;
 pub mod holds;
 pub mod incident;
 mod incidents;
+mod locks;
+mod reminders;
 mod zones;
 
 // Entry points for other folders.
 pub(crate) use audit::record_request;
+pub(crate) use clearance::find_clearance;
 pub(crate) use incidents::{
     ask_to_clear, close_cleared_lanes, close_incident, close_incidents_about, close_unanswered, decide_incident,
     raise_incident, raise_once, record_answer,
 };
+pub(crate) use locks::{Locks, check_locks, review_locks};
+pub(crate) use reminders::{Escalated, escalate_questions, measure_urgency};
 pub(crate) use zones::hold_zone;
+
+pub use clearance::Clearance;
+pub use reminders::Urgency;
 
 use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 
 use crate::device::LaneState;
-use crate::{AttemptId, Conveyor, Device, Job, Kitchen, Millis, Pizza, Place, Recipe};
+use crate::{AttemptId, Conveyor, Device, Job, Kitchen, Lane, Millis, Pizza, Place, Recipe};
 
 /// Reason why a pizza can't be put on a belt yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,8 +39,8 @@ pub(crate) fn find_entry_wait(kitchen: &Kitchen, oven: &Device) -> Option<EntryW
     waits.min_by_key(|wait| wait.map(|wait| if let EntryWait::Spacing(ms) = wait { ms } else { Millis::MAX }))?
 }
 
-fn list_row(oven: &Device, row: u8) -> impl Iterator<Item = &LaneState> {
-    oven.lanes.iter().filter(move |(lane, _)| oven.facts.layout.find_row(**lane) == row).map(|(_, state)| state)
+fn list_row(oven: &Device, row: u8) -> impl Iterator<Item = (&Lane, &LaneState)> {
+    oven.lanes.iter().filter(move |(lane, _)| oven.facts.layout.find_row(**lane) == row)
 }
 
 pub(crate) fn find_row_wait(kitchen: &Kitchen, oven: &Device, row: u8) -> Option<EntryWait> {
@@ -50,7 +50,7 @@ pub(crate) fn find_row_wait(kitchen: &Kitchen, oven: &Device, row: u8) -> Option
     let uses_entry = |id: &AttemptId| id.task.job == Job::Load || (id.task.job == Job::Bake && is_unstarted(id));
     if may_have_untracked_object(kitchen, oven) {
         Some(EntryWait::Stray)
-    } else if list_row(oven, row).flat_map(|lane| &lane.busy).any(uses_entry) {
+    } else if list_row(oven, row).flat_map(|(_, lane)| &lane.busy).any(uses_entry) {
         Some(EntryWait::Loading)
     } else {
         (free_at > kitchen.now()).then(|| EntryWait::Spacing(free_at - kitchen.now()))
@@ -59,8 +59,14 @@ pub(crate) fn find_row_wait(kitchen: &Kitchen, oven: &Device, row: u8) -> Option
 
 /// Returns true if there may be an object at an unknown position on the belt, for example after the belt has stopped.
 pub(crate) fn may_have_untracked_object(kitchen: &Kitchen, oven: &Device) -> bool {
-    let is_stray = |lane: &LaneState| lane.content.is_some() && !stays_on_belt(kitchen, lane, 0);
-    oven.facts.conveyor.is_some() && oven.lanes.values().any(|lane| lane.blocked.is_some() || is_stray(lane))
+    let is_stray = |n: Lane, lane: &LaneState| is_occupied(kitchen, oven, n) && !stays_on_belt(kitchen, lane, 0);
+    oven.facts.conveyor.is_some() && oven.lanes.iter().any(|(n, lane)| lane.blocked.is_some() || is_stray(*n, lane))
+}
+
+/// Returns false for a lane that a robot has just emptied, even if the sensor does not show that yet.
+fn is_occupied(kitchen: &Kitchen, oven: &Device, lane: Lane) -> bool {
+    let (state, slot) = (&oven.lanes[&lane], || Place { device: oven.id.clone(), lane });
+    state.content.is_some() && (state.ride.is_some() || !crate::devices::is_unsettled(kitchen, &slot()))
 }
 
 /// Returns true if a robot that arrives in `reach_ms` can pick up the baked pizza in this slot. The pizza must be at the conveyor's
@@ -71,9 +77,10 @@ pub(crate) fn is_reachable(kitchen: &Kitchen, slot: &Place, reach_ms: Millis) ->
         return false;
     };
     let falls_at = |lane: &LaneState| lane.ride.map_or(0, |ride| ride.falls_at);
-    let is_ahead = |lane: &LaneState| lane.content.is_some() && falls_at(lane) < falls_at(own);
+    let is_ahead = |n: Lane, lane: &LaneState| is_occupied(kitchen, oven, n) && falls_at(lane) < falls_at(own);
     let uses_exit = |id: &AttemptId| matches!(id.task.job, Job::Unload | Job::Discard);
-    !list_row(oven, oven.facts.layout.find_row(slot.lane)).any(|lane| is_ahead(lane) || lane.busy.iter().any(uses_exit))
+    !list_row(oven, oven.facts.layout.find_row(slot.lane))
+        .any(|(n, lane)| is_ahead(*n, lane) || lane.busy.iter().any(uses_exit))
 }
 
 /// Returns true if the lane's pizza is on schedule and can't fall off the belt within `span_ms`.

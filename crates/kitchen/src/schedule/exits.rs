@@ -55,12 +55,28 @@ pub(super) fn take_exit(kitchen: &mut Kitchen, id: PizzaId, device: &DeviceId, f
 /// Returns true if the robot can be relied on to unload and finish pizzas. A robot that keeps refusing tasks does not qualify, because
 /// a pizza that depends on it could burn in the oven.
 pub(crate) fn may_take_exits(kitchen: &Kitchen, device: &Device) -> bool {
-    device.is_up()
+    device.facts.can(Action::Unload)
+        && kitchen.is_available(device)
         && !device.keeps_refusing()
         && device.cleaning_phase() == devices::cleaning::Phase::InUse
-        && device.facts.can(Action::Unload)
         && can_release(kitchen, device)
         && !kitchen.holds.covers_zone(&device.facts.zone)
+}
+
+/// Returns true if the robot can unload a pizza that is already in an oven, even if no new pizza may depend on it.
+pub(crate) fn can_unload(kitchen: &Kitchen, robot: &Device) -> bool {
+    robot.facts.can(Action::Unload)
+        && can_release(kitchen, robot)
+        && (devices::can_take_pizza(kitchen, robot) || super::shared_arm::can_be_freed(kitchen, robot))
+}
+
+/// Returns true unless every robot that may take exits is doubtful.
+pub(super) fn has_trusted_robot(kitchen: &Kitchen) -> bool {
+    kitchen.devices.values().any(|robot| may_take_exits(kitchen, robot) && !devices::is_doubtful(kitchen, robot, None))
+}
+
+pub(super) fn is_exit_doubtful(kitchen: &Kitchen, exit: &Exit, loading: Option<PizzaId>) -> bool {
+    kitchen.devices.get(&exit.device).is_some_and(|robot| devices::is_doubtful(kitchen, robot, loading))
 }
 
 /// Returns true if the robot can get a baked pizza out of its gripper: by finishing it, or by passing it on through a shelf.

@@ -112,6 +112,10 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
         let left = device.quarantine.and_then(|q| q.until).map(|at| at.saturating_sub(now));
         return why("unavailable", format!("it is {} and gets no work", device.state_word()), left);
     }
+    let is_blocked = device.lanes.values().any(|lane| lane.blocked.is_some());
+    if kitchen.locks.contains(&device.id) || (!kitchen.is_available(device) && is_blocked) {
+        return why("incident", "it gets no work until a person has resolved its incident".to_owned(), None);
+    }
     let held = device.lanes.keys().find_map(|lane| {
         let place = Place { device: device.id.clone(), lane: *lane };
         kitchen.pizzas.list_active().find(|p| p.place() == Some(&place))
@@ -130,7 +134,7 @@ fn idle(kitchen: &Kitchen, device: &Device) -> Explanation {
 
 /// Explains why a working device of a layout can't help to make a pizza.
 fn explain_missing_path(kitchen: &Kitchen, device: &Device) -> Option<Explanation> {
-    let paths = devices::find_paths(kitchen, Device::is_up).filter(|_| !device.facts.can(Action::Inspect))?;
+    let paths = devices::find_available_paths(kitchen).filter(|_| !device.facts.can(Action::Inspect))?;
     if paths.gather_crew(paths.list_ovens()).includes(&device.id) {
         return None;
     }
@@ -223,7 +227,7 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     }
     match pizza.state {
         PizzaState::Queued | PizzaState::Prepped if lacks_oven(kitchen, id) => {
-            let paths = devices::find_paths(kitchen, Device::is_up).zip(kitchen.recipes.for_pizza(pizza));
+            let paths = devices::find_available_paths(kitchen).zip(kitchen.recipes.for_pizza(pizza));
             match paths.and_then(|(paths, recipe)| paths.find_gap(|oven| oven.suits(recipe))) {
                 Some(Gap::NoOven) | None => {
                     why("no-oven", format!("{id} is waiting: no available oven can bake {}", pizza.recipe), None)
@@ -314,7 +318,7 @@ fn why_not_loaded(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
     let ovens = kitchen
         .devices
         .values()
-        .filter(|d| d.is_up() && d.facts.can(Action::Bake) && devices::may_bake(kitchen, d, recipe));
+        .filter(|d| kitchen.is_available(d) && d.facts.can(Action::Bake) && devices::may_bake(kitchen, d, recipe));
     let waits: Option<Vec<Explanation>> = ovens.map(|oven| explain_entry(kitchen, oven)).collect();
     if let Some(wait) = waits.into_iter().flatten().min_by_key(|wait| wait.changes_in_ms.unwrap_or(Millis::MAX)) {
         return Explanation { text: format!("{id} is waiting: {}", wait.text), ..wait };

@@ -6,7 +6,7 @@
 //! (Santos, Hunsucker and Deal, "Global lower bounds for flow shops with multiple processors", EJOR 80, 1995.)
 
 pub use super::workload::Workload;
-use crate::{Conveyor, Device, Kitchen, Millis, Recipe, devices};
+use crate::{Conveyor, Kitchen, Millis, Recipe, devices};
 
 /// Number of waiting pizzas that are sampled to represent the whole queue.
 const MIX_MAX: usize = 64;
@@ -241,12 +241,12 @@ pub(crate) fn measure_workload<'r>(
     kitchen: &Kitchen,
     pizzas: impl IntoIterator<Item = &'r Recipe>,
 ) -> Option<Workload> {
-    devices::find_paths(kitchen, Device::is_up).map(|paths| Workload::measure(&paths, pizzas))
+    devices::find_available_paths(kitchen).map(|paths| Workload::measure(&paths, pizzas))
 }
 
 /// Returns the conveyor ovens that are up.
 pub(crate) fn list_belts(kitchen: &Kitchen) -> Vec<Belt> {
-    let up = kitchen.devices.values().filter(|device| device.is_up());
+    let up = kitchen.devices.values().filter(|device| kitchen.is_available(device));
     up.filter_map(|oven| Some(Belt { conveyor: oven.facts.conveyor?, lanes: oven.lanes.len() as u32 })).collect()
 }
 

@@ -1,7 +1,7 @@
 //! Loads pizzas into ovens. The slot and the exit are reserved together or not at all. Once both are reserved, the robot loads
 //! the pizza.
 
-use super::{conveyor, off_limits};
+use super::{conveyor, exits, off_limits};
 use crate::attempt::AttemptState;
 use crate::ids::{Millis, PizzaId};
 use crate::outbox::{After, Params};
@@ -27,6 +27,7 @@ pub(super) fn open_loads(kitchen: &mut Kitchen) {
             kitchen.devices.get(&slot.device).is_some_and(|oven| conveyor::may_have_untracked_object(kitchen, oven));
         let is_out_of_reach =
             kitchen.devices.get(&gripper.device).is_some_and(|robot| !robot.facts.layout.reaches(&slot.device));
+        let lacks_exit = pizza.exit.as_ref().is_none_or(|exit| exits::is_exit_doubtful(kitchen, exit, Some(pizza.id)));
         if let Some(load) = kitchen.attempts.latest(pizza.id, Job::Load) {
             // The robot reserved for unloading is unavailable, and there is no replacement. Cancel the load if it has not started.
             if pizza.exit.is_none() && load.started_at.is_none() {
@@ -40,7 +41,7 @@ pub(super) fn open_loads(kitchen: &mut Kitchen) {
             // The oven is lost, so its bake task can't be cancelled. While that task is open, the pizza must not go into another oven.
             // Remake the pizza instead.
             Some((AttemptState::Unknown, _)) => orders::discard(kitchen, pizza.id, DiscardReason::BakeFailed, true),
-            Some((AttemptState::Accepted, false)) if pizza.exit.is_none() => work::abandon_bake(kitchen, pizza.id),
+            Some((AttemptState::Accepted, false)) if lacks_exit => work::abandon_bake(kitchen, pizza.id),
             Some((AttemptState::Accepted, false))
                 if is_obstructed || is_out_of_reach || off_limits::is_off_limits(kitchen, &slot) =>
             {

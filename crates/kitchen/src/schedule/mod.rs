@@ -37,11 +37,11 @@ mod workload;
 
 // Entry points for other folders.
 pub(crate) use conveyor::is_reachable;
-pub(crate) use exits::may_take_exits;
+pub(crate) use exits::{can_unload, may_take_exits};
 pub(crate) use explain::{explain_device, explain_pizza};
 pub(crate) use forecast::{quote, ready_by_rate};
 pub(crate) use limit::{current_limit, current_rate, line, list_belts, measure_workload};
-pub(crate) use off_limits::is_off_limits;
+pub(crate) use off_limits::{is_off_limits, is_on_hold};
 pub(crate) use outlook::{forecast_order, sample_quote};
 pub(crate) use unload::find_free_gripper;
 
@@ -51,7 +51,7 @@ use super::recipe::Recipe;
 use super::report::Content;
 use super::state::meta::keeps_in_meta;
 use super::{Device, Kitchen};
-use crate::{backend, devices, legacy, menu, orders, status, work};
+use crate::{backend, devices, legacy, menu, orders, people, status, work};
 
 /// Number of waiting pizzas that each run considers.
 pub(crate) const LOOK_AHEAD: usize = 64;
@@ -96,12 +96,16 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         orders::ask_if_overdue_is_due(kitchen);
         work::time_holds(kitchen);
         devices::repeat_resumes(kitchen);
+        devices::forget_pauses(kitchen);
+        devices::review_sensors(kitchen);
+        // A device that has just been cleaned is locked until here, and the next one needs it as a stand-in.
+        people::review_locks(kitchen);
         devices::review_cleaning(kitchen);
         // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
         devices::remake_missing_pizzas(kitchen);
         devices::report_fallen_pizzas(kitchen);
         work::pass_gates(kitchen);
-        off_limits::cancel_off_limits_transfers(kitchen);
+        secure_stations(kitchen);
         // Replace lost exit reservations before loading anything, because no pizza may go into an oven without a reservation.
         exits::renew_exits(kitchen);
         load::open_loads(kitchen);
@@ -109,6 +113,10 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         // over fetching pizzas from the shelves.
         unload::finish_unloaded(kitchen);
         unload::unload_baked(kitchen);
+        // No person is asked to do what a robot can, so a busy robot must get to its discarded pizzas before it starts new work.
+        if kitchen.rules().prefers_robots_for_removals() {
+            devices::clear_lanes(kitchen);
+        }
         shelve::fetch_shelved(kitchen);
         // The remaining slots and robots are used for new work, starting with prepared pizzas.
         if kitchen.rules().plans_with_futures() {
@@ -124,19 +132,34 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         orders::ask_about_held_pizzas(kitchen);
         // Send idle robots to clear lanes. Then start self-tests on devices that are returning to service.
         devices::clear_lanes(kitchen);
+        if kitchen.rules().locks_stations() {
+            work::review_removals(kitchen);
+            secure_stations(kitchen);
+        }
         devices::test_returned_devices(kitchen);
         // Instruct any robots that are still idle to unload the pizzas whose bakes are about to end.
         timed_unload::schedule_timed_unloads(kitchen);
         menu::expire_marks(kitchen);
         menu::review_stock(kitchen);
         orders::report_stranded_orders(kitchen);
+        people::escalate_questions(kitchen);
     }
     status::refresh_status(kitchen);
 }
 
+/// Locks the stations that a person is asked to reach into, and calls back the robots that have been sent to such places.
+fn secure_stations(kitchen: &mut Kitchen) {
+    people::review_locks(kitchen);
+    off_limits::cancel_off_limits_transfers(kitchen);
+}
+
 /// Returns true if the device can be given new work now.
 pub(crate) fn may_begin(kitchen: &Kitchen, device: &Device) -> bool {
-    device.may_work(kitchen.epoch()) && !kitchen.holds.covers_zone(&device.facts.zone)
+    device.may_work(kitchen.epoch()) && !is_paused(kitchen, device)
+}
+
+fn is_paused(kitchen: &Kitchen, device: &Device) -> bool {
+    kitchen.holds.covers_zone(&device.facts.zone) || kitchen.locks.contains(&device.id)
 }
 
 fn recipe_of(kitchen: &Kitchen, pizza: &Pizza) -> Option<Recipe> {
@@ -156,7 +179,7 @@ fn lane_is_ready(kitchen: &Kitchen, place: &Place, pizza: PizzaId) -> bool {
     let is_idle = |l: &super::device::LaneState| {
         l.content == Some(Content::Pizza(pizza)) && l.busy.is_empty() && l.blocked.is_none()
     };
-    let may = |d: &Device| d.may_continue(kitchen.epoch()) && !kitchen.holds.covers_zone(&d.facts.zone);
+    let may = |d: &Device| d.may_continue(kitchen.epoch()) && !is_paused(kitchen, d);
     kitchen.devices.get(&place.device).is_some_and(may) && kitchen.devices.lane(place).is_some_and(is_idle)
 }
 

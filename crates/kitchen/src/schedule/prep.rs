@@ -34,9 +34,10 @@ pub(super) fn has_oven_for(kitchen: &Kitchen, id: PizzaId) -> bool {
 fn list_usable_ovens(kitchen: &Kitchen) -> Vec<&Device> {
     // A conveyor may not be able to bake every recipe, so in a kitchen with a conveyor, consider only the ovens that are available now.
     // This prevents a pizza from holding up the queue when no available oven can bake it.
-    let is_usable =
-        |d: &Device| (d.is_up() && !conveyor::may_have_untracked_object(kitchen, d)) || !kitchen.devices.has_conveyor();
-    match devices::find_paths(kitchen, Device::is_up) {
+    let is_usable = |d: &Device| {
+        (kitchen.is_available(d) && !conveyor::may_have_untracked_object(kitchen, d)) || !kitchen.devices.has_conveyor()
+    };
+    match devices::find_available_paths(kitchen) {
         Some(paths) => paths.list_ovens().into_iter().filter(|d| is_usable(d)).collect(),
         None => kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && is_usable(d)).collect(),
     }

@@ -4,7 +4,7 @@
 //! remove.
 
 use super::{exits, off_limits};
-use crate::{Action, Device, DiscardReason, Kitchen, Millis, Pizza, PizzaState, devices, orders};
+use crate::{Action, Content, Device, DiscardReason, Kitchen, Millis, Pizza, PizzaState, devices, orders};
 
 /// Time that the arm needs, in transfers: one to discard, one to unload, and one as a margin.
 const RESCUE_TRANSFERS: Millis = 3;
@@ -16,7 +16,9 @@ pub(super) fn free_blocked_arms(kitchen: &mut Kitchen) {
     for id in kitchen.pizzas.ids_in(&[PizzaState::Prepped]) {
         let holder =
             kitchen.pizzas.get(&id).and_then(Pizza::place).and_then(|place| kitchen.devices.get(&place.device));
-        let Some(arm) = holder.filter(|arm| exits::may_take_exits(kitchen, arm)) else { continue };
+        let Some(arm) = holder.filter(|arm| exits::may_take_exits(kitchen, arm) || can_be_freed(kitchen, arm)) else {
+            continue;
+        };
         match kitchen.pizzas.list_active().filter_map(|baked| measure_until_rescue(kitchen, arm, baked)).min() {
             Some(0) => {
                 orders::discard(kitchen, id, DiscardReason::Stale, true);
@@ -28,10 +30,27 @@ pub(super) fn free_blocked_arms(kitchen: &mut Kitchen) {
     }
 }
 
+/// Returns true if only a raw pizza keeps the arm from unloading. Since rules version 9, an arm that waits for a person's verdict is not
+/// available, and so has no exits.
+pub(super) fn can_be_freed(kitchen: &Kitchen, arm: &Device) -> bool {
+    let is_raw = |pizza: &Pizza| pizza.state == PizzaState::Prepped && pizza.gate.is_some();
+    let held = arm.lanes.values().next().and_then(|lane| lane.content);
+    kitchen.rules().counts_usable_devices()
+        && matches!(held, Some(Content::Pizza(id)) if kitchen.pizzas.get(&id).is_some_and(is_raw))
+        && arm.facts.is_shared_arm()
+        && arm.facts.can(Action::Discard)
+        && exits::can_release(kitchen, arm)
+        && devices::is_operable(kitchen, arm)
+}
+
 /// Returns how much longer a baked pizza can wait for the arm. None if it does not wait for this arm.
 fn measure_until_rescue(kitchen: &Kitchen, arm: &Device, pizza: &Pizza) -> Option<Millis> {
     let slot = pizza.oven.as_ref().filter(|_| pizza.state == PizzaState::Baked)?;
-    pizza.exit.as_ref().filter(|exit| exit.device == arm.id && !off_limits::is_off_limits(kitchen, slot))?;
+    let is_last_resort = || can_be_freed(kitchen, arm) && arm.facts.layout.reaches(&slot.device);
+    let is_awaited = pizza.exit.as_ref().map_or_else(is_last_resort, |exit| exit.device == arm.id);
+    if !is_awaited || off_limits::is_off_limits(kitchen, slot) {
+        return None;
+    }
     let transfer_ms =
         devices::expected_ms(kitchen, &arm.id, Action::Unload, kitchen.recipes.for_pizza(pizza)?.transfer_ms);
     Some(pizza.burn_at?.saturating_sub(kitchen.now() + RESCUE_TRANSFERS * transfer_ms))

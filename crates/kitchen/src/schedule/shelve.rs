@@ -25,8 +25,9 @@ pub(super) fn shelve(kitchen: &mut Kitchen, pizza: &Pizza, gripper: &Place, reci
 
 /// Prefers a shelf that has a working finisher. The shelves of a robot that passes its pizzas on are reserved for such robots.
 fn choose_shelf_slot(kitchen: &Kitchen, robot: &Device) -> Option<Place> {
+    let works = |device: &Device| kitchen.is_available(device);
     let any = |holds: &dyn Fn(&Device) -> bool| {
-        kitchen.rules().plans_paths() && kitchen.devices.values().any(|d| d.is_up() && holds(d))
+        kitchen.rules().plans_paths() && kitchen.devices.values().any(|d| holds(d) && works(d))
     };
     let may_use = |shelf: &DeviceId| {
         robot.facts.can_at(Action::Shelve, shelf)

@@ -15,7 +15,7 @@ pub type Invariant = fn(&Kitchen) -> Result<(), String>;
 /// Name of the invariant that is expensive to check, because the check rebuilds all indexes.
 pub const EXPENSIVE: &str = "derived indexes follow the rows";
 
-/// All invariants with their names.
+/// The invariants of release 0.3.0 with their names. `check` also runs those that were added later.
 pub const ALL: [(&str, Invariant); 22] = [
     ("a pizza has at most one custodian", one_custodian),
     ("a lane has at most one pizza", one_pizza_per_lane),
@@ -41,14 +41,17 @@ pub const ALL: [(&str, Invariant); 22] = [
     ("tokens have ids, names and hashes of their own", tokens_differ),
 ];
 
+/// These are not in `ALL`, because its length is part of its public type.
+const LATER: [(&str, Invariant); 1] = [("no robot is sent into a locked station", crate::people::check_locks)];
+
 /// Checks every invariant. The error names the first one that is violated.
 pub fn check(kitchen: &Kitchen) -> Result<(), String> {
-    ALL.iter().try_for_each(|(name, holds)| holds(kitchen).map_err(|why| format!("{name}: {why}")))
+    ALL.iter().chain(&LATER).try_for_each(|(name, holds)| holds(kitchen).map_err(|why| format!("{name}: {why}")))
 }
 
 /// Checks every invariant except the expensive one. This is fast enough to run after each entry while clients are waiting.
 pub fn check_cheap(kitchen: &Kitchen) -> Result<(), String> {
-    let mut cheap = ALL.iter().filter(|(name, _)| *name != EXPENSIVE);
+    let mut cheap = ALL.iter().chain(&LATER).filter(|(name, _)| *name != EXPENSIVE);
     cheap.try_for_each(|(name, holds)| holds(kitchen).map_err(|why| format!("{name}: {why}")))
 }
 

@@ -7,7 +7,7 @@ use crate::menu::{Outlook, SoldOutCause, Unavailable};
 use crate::schedule::explain::Explanation;
 use crate::schedule::forecast::Quote;
 use crate::{DeviceId, Item, Kitchen, Millis, OrderId, PizzaId, Recipe, RecipeId, Refusal, Rival};
-use crate::{backend, devices, leadership, menu, orders, schedule, work};
+use crate::{backend, devices, leadership, menu, orders, people, schedule, work};
 
 impl Kitchen {
     /// Returns true if the assignment lease has expired. In that case, no more backend orders are started.
@@ -24,6 +24,31 @@ impl Kitchen {
     /// Returns true if at least one device is suspect and none is live. This usually means that all brokers are down.
     pub fn are_devices_silent(&self) -> bool {
         devices::are_devices_silent(self)
+    }
+
+    /// Returns true if the device can do its part without a person, so that new pizzas may depend on it.
+    pub fn is_available(&self, device: &crate::Device) -> bool {
+        devices::is_available(self, device)
+    }
+
+    /// Returns the ovens with pizzas that no robot can take out, by ID.
+    pub fn list_unattended_ovens(&self, now: Millis) -> Vec<crate::UnattendedOven> {
+        work::list_unattended_ovens(self, now)
+    }
+
+    /// Returns whether a person may reach into a device or a shelf.
+    pub fn find_clearance(&self, station: &DeviceId) -> crate::Clearance {
+        people::find_clearance(self, station)
+    }
+
+    /// Returns how loudly an open incident must be shown.
+    pub fn measure_urgency(&self, incident: &crate::Incident, now: Millis) -> crate::Urgency {
+        people::measure_urgency(self, incident, now)
+    }
+
+    /// Returns the time from the packing of the oldest of these pizzas until the last entry, if it is known.
+    pub fn measure_holding_age(&self, pizzas: &[PizzaId]) -> Option<Millis> {
+        orders::measure_holding_age(self, pizzas)
     }
 
     /// Returns the time until a device must be cleaned, which is 0 once it is due. None if it is clean, or needs no cleaning.

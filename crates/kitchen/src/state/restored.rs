@@ -31,6 +31,9 @@ impl Kitchen {
         self.outlook.clear();
         self.incidents.clear();
         self.refills.clear();
+        self.locks.clear();
+        self.removals.clear();
+        self.sensors.clear();
         self.devices.forget_work();
     }
 }

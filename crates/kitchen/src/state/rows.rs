@@ -103,10 +103,16 @@ enum RowKey {
     Draft,
     Calendar,
     Holding,
+    Sensor,
+    Unproven,
+    Removal,
+    Lock,
+    Escalated,
+    Pause,
 }
 
 impl RowKey {
-    const ALL: [Self; 30] = [
+    const ALL: [Self; 36] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -137,6 +143,12 @@ impl RowKey {
         Self::Draft,
         Self::Calendar,
         Self::Holding,
+        Self::Sensor,
+        Self::Unproven,
+        Self::Removal,
+        Self::Lock,
+        Self::Escalated,
+        Self::Pause,
     ];
 
     fn byte(self) -> u8 {
@@ -171,6 +183,12 @@ impl RowKey {
             Self::Draft => b'D',
             Self::Calendar => b'N',
             Self::Holding => b'K',
+            Self::Sensor => b'S',
+            Self::Unproven => b'U',
+            Self::Removal => b'R',
+            Self::Lock => b'L',
+            Self::Escalated => b'E',
+            Self::Pause => b'Z',
         }
     }
 }
@@ -252,6 +270,12 @@ macro_rules! each_table {
         $do!(Draft, drafts);
         $do!(Calendar, numbering);
         $do!(Holding, holding);
+        $do!(Sensor, sensors);
+        $do!(Unproven, unproven);
+        $do!(Removal, removals);
+        $do!(Lock, locks);
+        $do!(Escalated, escalated);
+        $do!(Pause, pauses);
     };
 }
 

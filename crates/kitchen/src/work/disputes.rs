@@ -1,12 +1,11 @@
 //! Handles two cases: a robot and an oven send conflicting reports about a slot, or a discarded pizza is left in a hot oven.
 //!
 //! A disputed slot is not used until a person has checked it, or until the robot and the oven agree. If a discarded pizza is still in an
-//! oven, the heat in its slot is switched off immediately. A robot is sent to take the pizza out. A person is also asked to remove it, in
-//! case no robot can. Since rules version 3.
+//! oven, the heat in its slot is switched off immediately. `removals` then gets the pizza out. Since rules version 3.
 
 use serde::{Deserialize, Serialize};
 
-use super::opening;
+use super::{opening, removals};
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::{DeviceId, Lane, Millis, PizzaId};
 use crate::incident::Question;
@@ -14,7 +13,7 @@ use crate::message::Ending;
 use crate::outbox::Op;
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{Content, Job};
-use crate::{Action, Kitchen, Life, orders, people};
+use crate::{Action, Kitchen, Life, devices, orders, people};
 
 /// How long to keep resending a `heat.off` instruction that the oven has not confirmed, in milliseconds.
 const HEAT_OFF_TTL_MS: Millis = 60_000;
@@ -92,8 +91,7 @@ pub(crate) fn is_block_resolved(kitchen: &Kitchen, incident: u64, content: Optio
     }
 }
 
-/// If a discarded pizza is still in an oven, switches off the heat in its slot. Also asks a person to remove the pizza, in case no
-/// robot does.
+/// If a discarded pizza is still in an oven, switches off the heat in its slot, and has the pizza removed.
 pub(crate) fn clear_oven_of(kitchen: &mut Kitchen, pizza: &Pizza) {
     if let Custody::Between(gripper, slot) = &pizza.custody {
         dispute_if_undetected(kitchen, pizza.id, &gripper.device, slot);
@@ -107,8 +105,15 @@ pub(crate) fn clear_oven_of(kitchen: &mut Kitchen, pizza: &Pizza) {
     }
 }
 
-/// Switches off the heat in a slot that holds a discarded pizza, and raises an incident. Does nothing if the incident is already open.
+/// Switches off the heat in a slot that holds a discarded pizza, and has the pizza removed. Before rules version 9, a person was always
+/// asked, even if a robot was sent as well. Does nothing if the removal has already been requested.
 pub(crate) fn request_removal(kitchen: &mut Kitchen, pizza: PizzaId, slot: &Place) {
+    if kitchen.rules().prefers_robots_for_removals() {
+        if removals::add_removal(kitchen, pizza, slot) {
+            cut_heat(kitchen, slot);
+        }
+        return;
+    }
     let question = Question::RemoveFromOven { pizza, place: slot.clone() };
     if kitchen.rules().removes_discards_from_ovens()
         && kitchen.incidents.open().all(|incident| incident.question != question)
@@ -127,8 +132,9 @@ pub(super) fn check_discarded_load(kitchen: &mut Kitchen, attempt: &Attempt, out
     }
 }
 
-fn dispute_if_undetected(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
-    if kitchen.rules().disputes_slots() && kitchen.devices.lane(slot).is_some_and(|lane| lane.content.is_none()) {
+pub(crate) fn dispute_if_undetected(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place) {
+    let is_undetected = kitchen.devices.lane(slot).is_some_and(|lane| lane.content.is_none());
+    if kitchen.rules().disputes_slots() && is_undetected && !devices::postpone_dispute(kitchen, slot, robot) {
         dispute_slot(kitchen, pizza, robot, slot, Claim::PutIn);
     }
 }

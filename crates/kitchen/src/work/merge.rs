@@ -165,7 +165,11 @@ fn merge_result(
             kitchen.outbox.remove(&instruction);
             devices::confirm_resume(kitchen, id);
         }
-        (Op::Hold | Op::ClearLane(_), _) | (Op::HeatOff(_), CommandResult::Done) => {
+        (Op::ClearLane(lane), _) => {
+            kitchen.outbox.remove(&instruction);
+            kitchen.sensors.note_answer(&Place { device: id.clone(), lane: *lane }, instruction);
+        }
+        (Op::Hold, _) | (Op::HeatOff(_), CommandResult::Done) => {
             kitchen.outbox.remove(&instruction);
         }
         (Op::SetProgram(name), CommandResult::Done) => {
@@ -203,6 +207,7 @@ fn start_refused(kitchen: &mut Kitchen, id: &DeviceId, attempt: AttemptId, resul
     let open = kitchen.attempts.get(&attempt);
     let waits = |a: &Attempt| matches!(a.state, AttemptState::Planned | AttemptState::Unknown);
     let Some(was_wanted) = open.filter(|a| waits(a)).map(|a| a.cancel.is_none()) else { return };
+    let is_sensor_late = open.is_some_and(|open| kitchen.sensors.contains(open.lane()));
     let code = match result {
         CommandResult::RejectedMode => "REJECTED_MODE",
         CommandResult::RejectedBusy => "REJECTED_BUSY",
@@ -221,7 +226,7 @@ fn start_refused(kitchen: &mut Kitchen, id: &DeviceId, attempt: AttemptId, resul
         result,
         CommandResult::RejectedUnsupported | CommandResult::RejectedInvalid | CommandResult::RejectedOccupied
     );
-    if is_device_fault && was_wanted {
+    if is_device_fault && was_wanted && !is_sensor_late {
         devices::record_failure(kitchen, id, DeviceFault::Task { attempt, code: code.to_owned() }, None);
     }
 }

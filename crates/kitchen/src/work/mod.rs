@@ -5,6 +5,7 @@
 
 pub mod attempt;
 mod burning;
+mod danger;
 mod deadline;
 pub mod disputes;
 mod doubt;
@@ -16,13 +17,17 @@ mod opening;
 pub mod outbox;
 mod outcome;
 mod picks;
+mod removals;
 mod shelves;
 mod steps;
 
 // Entry points for other folders.
 pub(crate) use burning::{compute_report_grace_ms, discard_reported_overdue, note_emptied_slots, will_burn};
+pub(crate) use danger::list_unattended_ovens;
 pub(crate) use deadline::{cancel_expired_unloads, extend_report_deadlines, handle_deadlines, next_deadline};
-pub(crate) use disputes::{clear_oven_of, close_emptied_ovens, cut_all_heat, is_block_resolved, request_removal};
+pub(crate) use disputes::{
+    clear_oven_of, close_emptied_ovens, cut_all_heat, dispute_if_undetected, is_block_resolved, request_removal,
+};
 pub(crate) use doubt::{mark_attempts_unknown, proof_ms};
 pub(crate) use gates::{accept_late_rejection, pass_gates, record_verdict};
 pub(crate) use held::{mark_held_attempts, time_holds};
@@ -31,7 +36,11 @@ pub(crate) use observations::record_observation;
 pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms};
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use picks::begin_pick;
-pub(crate) use shelves::{ask_about_shelf_of, free_shelf_slots, is_on_shelf, list_shelf_slots, shelved};
+pub(crate) use removals::{Removals, review_removals};
+pub(crate) use shelves::{
+    ask_about_shelf_of, free_shelf_slots, is_on_shelf, is_shelf_slot_blocked, is_shelf_slot_free, list_shelf_slots,
+    shelved,
+};
 pub(crate) use steps::abandon_bake;
 
 use crate::report::{AttemptId, Job, TaskId};
@@ -39,6 +48,7 @@ use crate::state::meta::keeps_in_meta;
 use crate::table::{Table, owns_rows};
 use crate::{DeviceId, InstructionId, PizzaId};
 
+pub use danger::UnattendedOven;
 pub use held::HELD_TOO_LONG;
 
 use attempt::Attempt;

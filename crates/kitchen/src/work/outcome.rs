@@ -81,7 +81,11 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
         devices::restart_interval(kitchen, id, &attempt.device);
     }
     picks::release_station(kitchen, &attempt, outcome);
-    mark_lanes_empty(kitchen, &attempt, outcome);
+    if kitchen.rules().awaits_sensors() {
+        devices::expect_readings(kitchen, &attempt, outcome);
+    } else {
+        mark_lanes_empty(kitchen, &attempt, outcome);
+    }
     if kitchen.pizzas.contains(&id.task.pizza) {
         steps::continue_pizza(kitchen, &attempt, outcome);
     }
@@ -94,7 +98,7 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
 }
 
 /// Marks a lane as empty as soon as a robot has unloaded its pizza or thrown that pizza away. This applies even if the kitchen has
-/// discarded the pizza in the meantime.
+/// discarded the pizza in the meantime. `devices::sensors` replaces this in rules version 9.
 ///
 /// The oven's own report arrives slightly later. If the kitchen waited for that report, it might send another robot to empty the same
 /// slot.
@@ -145,7 +149,7 @@ fn past(kitchen: &Kitchen, attempt: &Attempt, outcome: String) -> PastAttempt {
         ended_at,
         outcome,
         ended_wall: kitchen.wall().saturating_sub(kitchen.now() - ended_at),
-        temp_dc: attempt.temp_dc,
+        temp_dc: attempt.temp_dc.or_else(|| devices::find_chamber_dc(kitchen, attempt)),
         is_estimated: times.is_estimated,
     }
 }
@@ -157,6 +161,9 @@ fn judge_by_outcome(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome)
         Outcome::Succeeded(_) => {
             kitchen.devices.record_success(&attempt.device);
             devices::learn_from_attempt(kitchen, attempt);
+            if attempt.id.task.job.action() == crate::Action::Unload {
+                kitchen.unproven.forget(&attempt.device);
+            }
         }
         Outcome::Failed(code) if code == "CANCELLED" => {}
         Outcome::Failed(code) if attempt.was_held && code == super::HELD_TOO_LONG => {}

@@ -19,7 +19,7 @@ pub(crate) fn is_on_shelf(kitchen: &Kitchen, place: &Place) -> bool {
 
 /// Returns the shelf slots that are free.
 pub(crate) fn free_shelf_slots(kitchen: &Kitchen) -> Vec<Place> {
-    list_shelf_slots(kitchen).filter(|slot| shelf_slot_is_free(kitchen, slot)).collect()
+    list_shelf_slots(kitchen).filter(|slot| is_shelf_slot_free(kitchen, slot)).collect()
 }
 
 pub(crate) fn list_shelf_slots(kitchen: &Kitchen) -> impl Iterator<Item = Place> {
@@ -30,11 +30,15 @@ pub(crate) fn list_shelf_slots(kitchen: &Kitchen) -> impl Iterator<Item = Place>
         .flat_map(|(shelf, slots)| (0..*slots).map(|lane| Place { device: shelf.clone(), lane }))
 }
 
-fn shelf_slot_is_free(kitchen: &Kitchen, slot: &Place) -> bool {
-    let asked = |q: &Question| matches!(q, Question::ClearLane { place } if place == slot);
+pub(crate) fn is_shelf_slot_free(kitchen: &Kitchen, slot: &Place) -> bool {
     !kitchen.pizzas.list_active().any(|p| p.place() == Some(slot))
         && !kitchen.attempts.values().any(|a| a.touches[1..].contains(slot))
-        && !kitchen.incidents.open().any(|i| asked(&i.question))
+        && !is_shelf_slot_blocked(kitchen, slot)
+}
+
+/// Returns true if a person has been asked to clear the slot.
+pub(crate) fn is_shelf_slot_blocked(kitchen: &Kitchen, slot: &Place) -> bool {
+    kitchen.incidents.open().any(|i| matches!(&i.question, Question::ClearLane { place } if place == slot))
 }
 
 pub(super) fn after_shelve(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
@@ -68,19 +72,26 @@ pub(super) fn after_fetch(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Ou
     }
 }
 
-/// Handles a pizza that was discarded while a robot was putting it on a shelf. The pizza may have reached the shelf anyway, so a person
-/// is asked to clear the slot.
+/// Handles a pizza that was discarded while a robot was putting it on a shelf, or fetching it. If the pizza may be on the shelf now, a
+/// person is asked to clear the slot.
 pub(super) fn ask_about_discarded_on_shelf(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
     let was_put_down = matches!(outcome, Outcome::Succeeded(_) | Outcome::Failed(_) | Outcome::Vanished(_));
-    if attempt.id.task.job == Job::Shelve && was_put_down && !kitchen.pizzas.contains(&attempt.id.task.pizza) {
+    let was_left = attempt.id.task.job == Job::Fetch
+        && !matches!(outcome, Outcome::Succeeded(_))
+        && kitchen.rules().prefers_robots_for_removals();
+    if (was_left || (attempt.id.task.job == Job::Shelve && was_put_down))
+        && !kitchen.pizzas.contains(&attempt.id.task.pizza)
+    {
         people::raise_once(kitchen, Question::ClearLane { place: attempt.touches[1].clone() });
     }
 }
 
 /// Asks an operator to remove a discarded pizza from its shelf, because robots do not clear shelves. However, a robot that is already
-/// fetching the pizza may get to it first.
+/// fetching the pizza may get to it first, so since rules version 9 the question waits for that robot.
 pub(crate) fn ask_about_shelf_of(kitchen: &mut Kitchen, pizza: &Pizza) {
-    if let Some(place) = pizza.place().filter(|p| is_on_shelf(kitchen, p)).cloned() {
+    let is_fetched =
+        kitchen.rules().prefers_robots_for_removals() && kitchen.attempts.latest(pizza.id, Job::Fetch).is_some();
+    if let Some(place) = pizza.place().filter(|p| is_on_shelf(kitchen, p) && !is_fetched).cloned() {
         people::raise_once(kitchen, Question::ClearLane { place });
     }
 }

@@ -63,7 +63,8 @@ fn after_load(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
         return;
     }
     let (gripper, slot) = (attempt.touches[0].clone(), attempt.touches[1].clone());
-    let transfer_ms = 2 * attempt.typ_ms + 2_000;
+    let sensor_ms = if kitchen.rules().awaits_sensors() { devices::SETTLE_MS } else { 2_000 };
+    let transfer_ms = 2 * attempt.typ_ms + sensor_ms;
     let robot_has_it = kitchen.devices.holds(&gripper, id);
     match outcome {
         Outcome::Succeeded(_) => await_oven(kitchen, attempt, gripper, slot, transfer_ms),

@@ -45,8 +45,7 @@ fn backend_order_starts_only_after_starting_status_is_acknowledged() {
     line.assign("o1", &["plain"], 1);
     // The scheduler runs only after an entry is applied. Apply an entry now, so that the test would notice if the scheduler started the
     // order too early.
-    hold(&mut line, true);
-    hold(&mut line, false);
+    line.configure(|settings| settings.remakes_max += 1);
     line.pass(60_000);
     assert_eq!(status(&line, "o1"), Some(OrderStatus::Accepted));
     assert_eq!(news(&line), ["o1/1 ACCEPTED", "o1/1 STARTING"]);
@@ -65,9 +64,8 @@ fn expired_assignment_lease_blocks_only_unstarted_backend_orders() {
     line.assign("second", &["plain"], 1);
     acknowledge_all(&mut line);
     line.until("the first order has started", |l| status(l, "first") == Some(OrderStatus::InProgress));
-    hold(&mut line, true);
-    line.pass(310_000);
-    hold(&mut line, false);
+    line.outage(310_000);
+    line.pass(100);
     assert!(line.kitchen().lease_is_over());
     line.order("local", &["plain"]);
     line.until("the local order is ready", |l| l.end_of("local") == Some(OrderStatus::Ready));

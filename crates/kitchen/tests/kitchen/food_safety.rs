@@ -106,6 +106,7 @@ fn burnt_pizza_and_remake_have_separate_records() {
     line.until_state(S::Baking);
     line.direct("a1", Directive::Hold);
     line.until("it burns", |l| l.kitchen().meta().discarded == 1);
+    line.answer_all();
     line.direct("a1", Directive::Resume);
     line.until("the remake is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));
     let records = lines(&line);

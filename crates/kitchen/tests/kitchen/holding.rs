@@ -72,6 +72,20 @@ fn handing_out_ends_question_and_watch() {
 }
 
 #[test]
+fn pizza_past_its_limit_leaves_only_by_decision_which_is_recorded() {
+    let mut line = cook(&["fresh"]);
+    let incident = exceed_limit(&mut line);
+    let reply = line.request(Command::CollectOrder { order: "o1".parse().unwrap() });
+    assert!(matches!(reply, Reply::Refused(_)), "{reply:?}");
+    assert_eq!((line.end_of("o1"), line.questions().len()), (Some(OrderStatus::Ready), 1));
+    line.decide(incident, Decision::HandOut);
+    assert_eq!(list_records(&line, &["ended", "reason"]), ["PACKED", "HANDED_OUT PAST_HOLDING_LIMIT"]);
+    let record = &list_records(&line, &["incidents", "ended_at"])[1];
+    assert!(record.contains("held for 61") && record.contains("by ada (I looked) 2023-"), "{record}");
+    line.assert_sound();
+}
+
+#[test]
 fn recipe_without_limit_raises_no_question() {
     let mut line = cook(&["plain"]);
     line.pass(200_000);

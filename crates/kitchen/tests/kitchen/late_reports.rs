@@ -104,8 +104,8 @@ fn pizza_is_removed_if_oven_rejects_heat_off() {
     line.direct("oven1", Directive::HeatOff);
     let heat_off = line.kitchen().outbox().find(|i| i.op == Op::HeatOff(0)).expect("it is in the outbox").id;
     report(&mut line, "oven1", |r| r.results.push((heat_off, CommandResult::RejectedUnsupported)));
-    assert!(has_incident(&line, |q| matches!(q, Question::RemoveFromOven { .. })));
     ends_ready(&mut line);
+    assert!(line.world.started.keys().any(|attempt| attempt.task.job == Job::Discard));
 }
 
 #[test]

@@ -57,6 +57,8 @@ pub struct Faults {
     pub repeats: bool,
     /// The oven's sensors detect nothing, even in a full slot.
     pub blind: bool,
+    /// The sensors keep showing their last reading.
+    pub lags: bool,
     /// The device receives no leases, so it starts no tasks.
     pub unleased: bool,
 }
@@ -479,6 +481,9 @@ impl ModelDevice {
             hoppers: self.hoppers.clone(),
             chamber_c: self.chamber_c,
         };
+        if let Some(last) = self.last.as_ref().filter(|_| self.faults.lags) {
+            report.holds = last.holds.clone();
+        }
         if self.last.as_ref() != Some(&report) {
             self.rev += 1;
             report.rev = self.rev;

@@ -94,6 +94,10 @@ fn cancel_in(state: PizzaState) {
     }
     line.until_state(state);
     assert_eq!(line.cancel("o1"), Reply::Done);
+    if state == PizzaState::Baked {
+        // The only robot is on hold, so a person has been asked to empty the oven.
+        line.answer_all();
+    }
     line.direct("a1", Directive::Resume);
     assert_eq!(line.end_of("o1"), Some(OrderStatus::Cancelled));
     assert_eq!(line.cancel("o1"), Reply::Unchanged);

@@ -28,6 +28,10 @@ fn remake_in(state: S) {
     line.until_state(state);
     let bad = line.pizza().id;
     assert_eq!(remake(&mut line, bad), Reply::Done);
+    if state == S::Baked {
+        // The only robot is on hold, so a person has been asked to empty the oven.
+        line.answer_all();
+    }
     line.direct("a1", Directive::Resume);
     assert_eq!(line.pizza().id, bad.remade());
     line.until("the order is ready", |l| l.end_of("o1") == Some(OrderStatus::Ready));

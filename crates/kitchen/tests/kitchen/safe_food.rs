@@ -206,11 +206,7 @@ fn cancelling_bake_cuts_heat_and_empties_slot() {
     let pizza = line.pizza().id;
     line.cancel("o1");
     assert!(line.kitchen().outbox().any(|i| i.op == Op::HeatOff(0)), "the oven is told to switch off the heat");
-    assert!(
-        line.questions()
-            .iter()
-            .any(|i| matches!(&i.question, Question::RemoveFromOven { pizza: p, .. } if *p == pizza))
-    );
+    assert_eq!(line.whereabouts(pizza), Some(crate::world::place(&"oven1".parse().unwrap(), 0)));
     line.until("the slot is empty", |l| l.world.lanes.is_empty());
     line.pass(1_000);
     assert!(line.questions().is_empty(), "{:?}", line.questions());

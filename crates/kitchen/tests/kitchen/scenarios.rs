@@ -307,7 +307,7 @@ fn oven_failure_is_recorded_and_pizza_is_remade() {
 fn oven_reboot_during_bake_requires_manual_clearing() {
     let mut line = at(S::Baking, 1, 2, 1);
     line.reboot("oven1", 1_000);
-    line.pass(1_000);
+    line.pass(4_000);
     assert_eq!(discards(&line), [DiscardReason::BakeFailed]);
     assert!(line.questions().iter().any(|i| matches!(i.question, Question::ClearLane { .. })));
     ends_ready(line);
@@ -647,6 +647,7 @@ fn pizza_left_in_oven_burns_and_is_remade() {
     line.pass(90_000);
     assert_eq!(discards(&line)[0], DiscardReason::Burnt);
     line.device("a1").faults.cut = false;
+    line.answer_all();
     ends_ready(line);
 }
 

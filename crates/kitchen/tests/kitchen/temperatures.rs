@@ -55,6 +55,14 @@ fn pizza_is_remade_if_oven_goes_cold_and_reports_no_mean_temperature() {
 }
 
 #[test]
+fn record_has_chamber_temperature_if_bake_reports_none() {
+    let mut line = baking(1, 1, 1);
+    set_chamber(&mut line, "oven1", 410);
+    ends_ready(&mut line);
+    assert_eq!(crate::holding::list_records(&line, &["bake_temp_c"]), ["410.0"]);
+}
+
+#[test]
 fn late_report_of_cold_bake_recalls_packed_pizza() {
     let mut line = baking(1, 1, 1);
     (line.device("oven1").temp_dc, line.device("oven1").faults.cut) = (Some(210), true);

@@ -71,6 +71,7 @@ pub(crate) fn word_ending(ending: &Ending) -> Option<String> {
         Ending::Replaced => "a newer incident replaces it".to_owned(),
         Ending::LevelChanged => "the level has changed".to_owned(),
         Ending::OrderClosed => "the order was closed".to_owned(),
+        Ending::RobotSent => "a robot was sent instead".to_owned(),
         _ => return None,
     })
 }

@@ -1,4 +1,5 @@
-//! Food-safety records: one line for every pizza that was packed or discarded, and for every cleaning. Each line contains the SHA-256 hash of the previous line.
+//! Food-safety records: one line for every pizza that was packed or discarded, for every cleaning, and for every late hand-out.
+//! Each line contains the SHA-256 hash of the previous line.
 //!
 //! The lines for an order's pizzas are written while applying the log entry that archives the order, so all replicas write the same bytes.
 //! The head of the hash chain is part of the replicated state. Lines are never changed. If `food_safety_records_max` is set, the oldest
@@ -7,21 +8,22 @@
 //! `record` defines the content of a line, and `text` defines its format. See docs/operate/food-safety.md. SHA-256 is a pure function, so
 //! `apply` may use it.
 
+mod events;
 mod record;
 pub mod text;
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 
-use crate::order::{ArchivedOrder, RemakeRequest};
+use crate::order::ArchivedOrder;
 use crate::orders::Orders;
 use crate::rows::{Row, decode, encode};
-use crate::{Device, DeviceKind, Kitchen, Millis, is_zero};
+use crate::{Kitchen, Millis, is_zero};
 
+pub(crate) use events::record_cleaning;
+pub(super) use events::record_late_hand_out;
 pub use record::{COLUMNS, FORMAT};
 
-/// The `format` of a record that describes a cleaning instead of a pizza. It has the same columns.
+/// The `format` of a record that describes a cleaning or a late hand-out instead of the making of a pizza. It has the same columns.
 pub const CLEANING_FORMAT: u32 = 3;
 
 /// The value that the first record stores as the hash of its predecessor.
@@ -95,32 +97,6 @@ pub(super) fn record_pizzas(kitchen: &mut Kitchen, ended: &ArchivedOrder) {
         let line = text::seal(&escape_fields(&fields, kitchen.rules()), chain.head());
         append_record(kitchen, KeptRecord { wall, line });
     }
-}
-
-/// Writes the record of a cleaning. The device is in the column of its first step, and `incidents` names the person.
-pub(crate) fn record_cleaning(kitchen: &mut Kitchen, device: &Device, word: &RemakeRequest, is_due: bool) {
-    let (chain, wall) = (&kitchen.orders.food, kitchen.wall());
-    let column = match device.facts.kind {
-        DeviceKind::Oven => "oven",
-        DeviceKind::AfterOven => "finish_device",
-        DeviceKind::BeforeOven | DeviceKind::Both | DeviceKind::Camera | DeviceKind::Human => "prep_device",
-    };
-    let why = if word.reason.is_empty() { String::new() } else { format!(" ({})", word.reason) };
-    let known = BTreeMap::from([
-        ("format", CLEANING_FORMAT.to_string()),
-        ("seq", (chain.records + 1).to_string()),
-        ("recorded_at", text::rfc3339(wall)),
-        ("kitchen", chain.kitchen.clone()),
-        ("ended", "CLEANED".to_owned()),
-        ("reason", if is_due { "DUE" } else { "EARLY" }.to_owned()),
-        ("ended_at", text::rfc3339(wall)),
-        (column, device.id.to_string()),
-        ("incidents", format!("cleaning: confirmed by {}{why}", word.actor)),
-    ]);
-    let fields: Vec<String> =
-        COLUMNS[..COLUMNS.len() - 2].iter().map(|name| known.get(name).cloned().unwrap_or_default()).collect();
-    let line = text::seal(&escape_fields(&fields, kitchen.rules()), chain.head());
-    append_record(kitchen, KeptRecord { wall, line });
 }
 
 fn append_record(kitchen: &mut Kitchen, record: KeptRecord) {

@@ -54,8 +54,9 @@ impl<'k> Survey<'k> {
 
     fn describe_deck(&mut self, oven: &'k Device) -> Deck {
         let (layout, program) = (&oven.facts.layout, devices::find_program(self.kitchen, oven));
+        let is_barred = |robot: &Device| !robot.facts.layout.reaches(&oven.id) || self.shuns(robot);
         Deck {
-            barred: self.list_barred(&oven.id),
+            barred: (0..self.robots.len()).filter(|n| is_barred(self.robots[*n].device)).collect(),
             changeover_ms: layout.has_several_programs().then_some(layout.changeover_ms as Ms),
             program: program.map(|(name, _)| self.index_program(name.as_str())),
             ready_at: program.map_or(0, |(_, left_ms)| left_ms as Ms),

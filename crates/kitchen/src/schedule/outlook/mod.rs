@@ -33,7 +33,7 @@ use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, devices, menu, 
 
 use super::conveyor::adapt_recipe;
 use super::load::Entry;
-use super::{LOOK_AHEAD, conveyor, load, prep, queue_key};
+use super::{LOOK_AHEAD, conveyor, exits, load, prep, queue_key};
 pub use quotes::Calibration;
 use reasons::Reason;
 use survey::Survey;
@@ -113,6 +113,9 @@ pub(super) fn follow_outlook(kitchen: &mut Kitchen) {
     if !status::can_bake_and_finish(kitchen) || (kitchen.pizzas.queue().is_empty() && !has_pizza_in_gripper(kitchen)) {
         return kitchen.outlook.clear();
     }
+    if !exits::has_trusted_robot(kitchen) {
+        return;
+    }
     let is_current = |outlook: &Outlook| {
         outlook.review_at.is_none_or(|at| at > kitchen.now()) && outlook.situation == hash_situation(kitchen, &ready)
     };
@@ -133,7 +136,7 @@ fn has_pizza_in_gripper(kitchen: &Kitchen) -> bool {
 
 fn renew_outlook(kitchen: &mut Kitchen, ready: &[PizzaId]) {
     let (now, queued) = (kitchen.now(), list_next_pizzas(kitchen));
-    let mut survey = Survey::new(kitchen, ready);
+    let mut survey = Survey::for_decision(kitchen, ready);
     queued.iter().for_each(|pizza| survey.add_queued(pizza));
     survey.line.has_backlog =
         kitchen.pizzas.queue().iter().len() + kitchen.pizzas.unannounced().iter().len() > queued.len();
@@ -155,12 +158,19 @@ fn renew_outlook(kitchen: &mut Kitchen, ready: &[PizzaId]) {
     let changeovers: Vec<_> = decision.changeovers.iter().filter_map(name_changeover).collect();
     changeovers.into_iter().for_each(|(oven, program)| devices::begin_changeover(kitchen, &oven, program));
     picks.into_iter().for_each(|(pizza, gripper)| work::begin_pick(kitchen, pizza, gripper));
-    entries.into_iter().for_each(|entry| load::reserve(kitchen, entry));
+    let mut is_load_skipped = false;
+    for entry in entries {
+        // The previous entry may have given a robot the one pizza that it gets after a failure.
+        match exits::is_exit_doubtful(kitchen, &entry.exit, None) {
+            true => is_load_skipped = true,
+            false => load::reserve(kitchen, entry),
+        }
+    }
     preps.iter().for_each(|(pizza, gripper)| prep::begin_prep(kitchen, *pizza, gripper.clone()));
 
     // The plan is out of date if a planned preparation was skipped. This can happen when another preparation has just used the same
     // ingredients.
-    let is_outdated = preps.iter().any(|(pizza, _)| !kitchen.pizzas.active().contains_key(pizza));
+    let is_outdated = is_load_skipped || preps.iter().any(|(pizza, _)| !kitchen.pizzas.active().contains_key(pizza));
     let review_at = is_outdated.then_some(now).or(decision.review_at.map(|ms| resolve_time(kitchen, ms)));
     let effort_earned_at = now + (owed + decision.effort).min(EFFORT_SAVED_MAX) * EFFORT_MS;
     kitchen.outlook.replace(Outlook { steps, situation: hash_situation(kitchen, ready), review_at, effort_earned_at });
@@ -175,7 +185,7 @@ fn list_next_pizzas(kitchen: &Kitchen) -> Vec<&Pizza> {
     let last = next.last().map(|pizza| pizza.id.order);
     next.extend(waiting.by_ref().take(planned / 2).take_while(|pizza| Some(pizza.id.order) == last));
     // If an oven can't bake any of the selected pizzas, add some that it can bake, so that it does not sit idle.
-    for oven in kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && d.is_up()) {
+    for oven in kitchen.devices.values().filter(|d| d.facts.can(Action::Bake) && kitchen.is_available(d)) {
         let suits =
             |pizza: &&Pizza| kitchen.recipes.for_pizza(pizza).is_some_and(|r| devices::may_bake(kitchen, oven, r));
         if next.len() >= count && !next.iter().any(suits) {
@@ -210,7 +220,7 @@ fn hash_situation(kitchen: &Kitchen, ready: &[PizzaId]) -> u64 {
     let queued = list_next_pizzas(kitchen).into_iter().map(|pizza| hash_id(pizza.id));
     let devices = kitchen.devices.values().filter(|d| d.facts.kind != crate::DeviceKind::Camera).map(|d| {
         let flags = [
-            d.is_up(),
+            kitchen.is_available(d),
             super::may_begin(kitchen, d),
             d.keeps_refusing(),
             conveyor::find_entry_wait(kitchen, d).is_none(),
@@ -219,6 +229,7 @@ fn hash_situation(kitchen: &Kitchen, ready: &[PizzaId]) -> u64 {
             .values()
             .map(|lane| lane.is_free())
             .chain(flags)
+            .chain(devices::is_doubtful(kitchen, d, None).then_some(true))
             .map(u64::from)
             .chain(d.hoppers.values().copied())
             .chain(d.chamber_c.map(|celsius| celsius as u64))

@@ -96,7 +96,8 @@ pub(in crate::schedule) fn quote_from_futures(
     let mut recipes = recipes.to_vec();
     recipes.sort_by_key(|recipe| std::cmp::Reverse(recipe.work_ms()));
     for recipe in recipes {
-        let recipe = survey.index_recipe(recipe, survey.loaders.iter().map(|robot| robot.device.is_up()).collect());
+        let recipe = survey
+            .index_recipe(recipe, survey.loaders.iter().map(|robot| kitchen.is_available(robot.device)).collect());
         survey.line.jobs.push(planner::Job { recipe, order, ..Default::default() });
     }
     run_forecast(kitchen, &survey, order, ahead)

@@ -21,10 +21,15 @@ impl<'k> Survey<'k> {
         if device.facts.can(Action::Prep) || (self.has_layout && device.facts.can(Action::Load)) {
             self.add_grippers(device);
         }
-        if device.facts.can(Action::Bake) && device.is_up() && !conveyor::may_have_untracked_object(kitchen, device) {
+        if device.facts.can(Action::Bake)
+            && kitchen.is_available(device)
+            && !conveyor::may_have_untracked_object(kitchen, device)
+        {
             self.add_oven(device);
         }
-        if exits::may_take_exits(kitchen, device) && !(self.has_layout && self.robots.len() == RobotSet::CAPACITY) {
+        // In a layout, a doubtful robot may be the only one for the pizzas in its ovens. `describe_deck` bars it from new ones instead.
+        let is_left_out = if self.has_layout { self.robots.len() == RobotSet::CAPACITY } else { self.shuns(device) };
+        if exits::may_take_exits(kitchen, device) && !is_left_out {
             self.robots.push(Station::new(kitchen, device, Action::Finish, Some(Action::Unload)));
             self.line.robots.push(Time::default());
         }
@@ -34,7 +39,8 @@ impl<'k> Survey<'k> {
     /// holds.
     fn add_grippers(&mut self, robot: &'k Device) {
         let hands = if self.has_layout && robot.facts.is_shared_arm() { 1 } else { robot.lanes.len() };
-        for (lane, state) in robot.lanes.iter().take(hands).filter(|(_, state)| robot.is_up() || !state.is_free()) {
+        let is_available = self.kitchen.is_available(robot);
+        for (lane, state) in robot.lanes.iter().take(hands).filter(|(_, state)| is_available || !state.is_free()) {
             self.line.grippers.push(Gripper { free_at: self.estimate_wait(robot, state) });
             self.grippers.push(Place { device: robot.id.clone(), lane: *lane });
             self.loaders.push(Station::new(self.kitchen, robot, Action::Prep, Some(Action::Load)));

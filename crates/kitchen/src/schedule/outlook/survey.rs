@@ -22,6 +22,8 @@ pub(super) struct Survey<'k> {
     pub robots: Vec<Station<'k>>,
     pub jobs: Vec<&'k Pizza>,
     pub has_layout: bool,
+    /// True if no load may be planned for a doubtful robot. A forecast counts on such a robot, because most doubts end within seconds.
+    pub shuns_doubtful: bool,
     pub programs: Vec<&'k str>,
     /// Each recipe, with the grippers that may be used for it.
     recipes: Vec<(&'k Recipe, Vec<bool>)>,
@@ -32,6 +34,15 @@ pub(super) struct Survey<'k> {
 impl<'k> Survey<'k> {
     /// Collects the state of the devices and of the pizzas in progress. Only the pizzas in `ready` can be loaded now.
     pub fn new(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
+        Self::collect(kitchen, ready, false)
+    }
+
+    /// Like `new`, for the plan that decides which pizzas are loaded.
+    pub fn for_decision(kitchen: &'k Kitchen, ready: &[PizzaId]) -> Self {
+        Self::collect(kitchen, ready, true)
+    }
+
+    fn collect(kitchen: &'k Kitchen, ready: &[PizzaId], shuns_doubtful: bool) -> Self {
         let line =
             Line { overtake_ms: kitchen.settings().overtake_ms as Ms, risk: assess_risk(kitchen), ..Line::default() };
         let (grippers, loaders, slots, ovens, robots, jobs, recipes, orders, programs) = Default::default();
@@ -46,6 +57,7 @@ impl<'k> Survey<'k> {
             robots,
             jobs,
             has_layout,
+            shuns_doubtful,
             programs,
             recipes,
             orders,
@@ -98,8 +110,12 @@ impl<'k> Survey<'k> {
         }
         self.occupy_arm(gripper, ready_at + self.loaders[gripper].estimate_prep(recipe).load_ms);
         let stale_at = pizza.stale_at.map(|at| super::measure_until(self.kitchen, at));
-        let allowed =
-            self.loaders.iter().enumerate().map(|(n, loader)| n == gripper || loader.device.is_up()).collect();
+        let allowed = self
+            .loaders
+            .iter()
+            .enumerate()
+            .map(|(n, loader)| n == gripper || self.kitchen.is_available(loader.device))
+            .collect();
         // The planner uses this `free_at` time only if no oven can bake the pizza.
         self.line.grippers[gripper].free_at = recipe.stale_ms as Ms;
         self.add_job(
@@ -117,7 +133,8 @@ impl<'k> Survey<'k> {
         let Some(recipe) = kitchen.recipes.for_pizza(pizza) else { return };
         let robots = || self.loaders.iter().map(|loader| loader.device);
         let is_able = |robot: &crate::Device| {
-            robot.is_up() && (!robot.facts.can(Action::Prep) || menu::can_supply(kitchen, pizza, &robot.id))
+            kitchen.is_available(robot)
+                && (!robot.facts.can(Action::Prep) || menu::can_supply(kitchen, pizza, &robot.id))
         };
         let is_preferred = |robot: &crate::Device| is_able(robot) && !pizza.failed_on.contains(&robot.id);
         let has_choice =
@@ -225,6 +242,10 @@ impl<'k> Survey<'k> {
         let order = self.index_order(pizza);
         self.line.orders[order].packed_at.push(busy.mean);
         Some(())
+    }
+
+    pub fn shuns(&self, robot: &crate::Device) -> bool {
+        self.shuns_doubtful && devices::is_doubtful(self.kitchen, robot, None)
     }
 
     pub fn find_robot(&self, id: &crate::DeviceId) -> Option<usize> {

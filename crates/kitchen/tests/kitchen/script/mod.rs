@@ -1,6 +1,7 @@
 //! A scripted day that uses every command and every rule. Its log is recorded once for each rules version, and `tests/releases` replays
 //! the recordings. When you add a command or a rule, add it to a chapter; `tests/releases/coverage.rs` fails until you do.
 
+mod absence;
 mod counter;
 mod devices;
 pub mod mistakes;
@@ -18,7 +19,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 26] = [
+const CHAPTERS: [fn(&mut Line); 27] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -39,6 +40,7 @@ const CHAPTERS: [fn(&mut Line); 26] = [
     orders::strand_order,
     counter::serve_whole_orders,
     counter::clean_devices,
+    absence::leave_kitchen_alone,
     devices::retire_and_adopt,
     devices::use_layout,
     devices::refer_with_photo,
