@@ -33,7 +33,7 @@ mod types;
 mod decoders;
 
 pub use clock::{Anchor, ReplicatedClock, Stamp};
-pub use contact::PeerClocks;
+pub use contact::{PeerClocks, REMOVED, is_removed};
 pub use error::{Error, EventsError, MemberError, MissingResource, ProposeError, ReadError, TransferError};
 pub use fatal::EXIT_CODE;
 pub use membership::sideline::Sideline;

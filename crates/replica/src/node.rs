@@ -301,6 +301,10 @@ impl RaftNode {
         self.with_metrics(|now| now.running_state.is_err())
     }
 
+    pub(crate) fn raise_fatal(&self, why: &str) {
+        self.0.fatal.raise(why);
+    }
+
     pub(crate) fn fatal_reason(&self) -> Option<Arc<str>> {
         self.0.fatal.reason()
     }

@@ -8,6 +8,7 @@ mod agreed_time;
 mod book;
 mod moves;
 mod outages;
+mod removal;
 mod wall_clock;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,7 @@ use super::types::{LogId, Peer, StoredMembership};
 pub use agreed_time::PeerClocks;
 use book::AddressBook;
 use outages::Outages;
+pub use removal::{REMOVED, is_removed};
 use wall_clock::WallClock;
 
 /// Delay between rounds of greetings.
@@ -46,6 +48,7 @@ pub(crate) struct Greeting {
     hints: BTreeMap<NodeId, Peer>,
     used_ids: BTreeSet<NodeId>,
     wall_ms: u64,
+    roll: Option<removal::Roll>,
 }
 
 /// The result of a replica's latest round of greetings.
@@ -64,6 +67,8 @@ pub(crate) struct Contacts {
     outages: Mutex<Outages>,
     clock: Mutex<WallClock>,
     peer_clocks: Mutex<PeerClocks>,
+    /// Log index of the latest membership that included this replica.
+    member_at: Mutex<Option<u64>>,
 }
 
 impl Contacts {
@@ -76,6 +81,7 @@ impl Contacts {
 pub(super) fn watch(inner: &Arc<Inner>) {
     let node = RaftNode::of(inner.clone());
     *node.contacts().clock.lock() = WallClock::start(node.kitchen().wall(), wall_ms(), boottime_ms());
+    node.check_marker();
     tokio::spawn(follow(Arc::downgrade(inner)));
 }
 
@@ -150,11 +156,19 @@ impl RaftNode {
 
     fn write_greeting(&self) -> Greeting {
         let (configured, used_ids) = (self.find_configured(self.node_id()), self.disks().list_used_ids());
-        let book = self.contacts().book.lock();
-        Greeting { configured, round: book.round.clone(), hints: book.hints.clone(), used_ids, wall_ms: wall_ms() }
+        let (roll, book) = (self.read_roll(), self.contacts().book.lock());
+        Greeting {
+            configured,
+            round: book.round.clone(),
+            hints: book.hints.clone(),
+            used_ids,
+            wall_ms: wall_ms(),
+            roll,
+        }
     }
 
     async fn run_round(&self) {
+        self.note_membership();
         let members: Arc<StoredMembership> = self.metrics().membership_config;
         let others = members.nodes().filter(|(id, _)| **id != self.node_id());
         let found = join_all(others.map(|(id, recorded)| self.find_member(*id, recorded))).await;
@@ -191,6 +205,7 @@ impl RaftNode {
             self.contacts().clock.lock().compare_with_peer(response.wall_ms, wall_ms());
             self.contacts().peer_clocks.lock().record(node, response.wall_ms, boottime_ms());
             self.disks().add_used_ids(&response.used_ids);
+            response.roll.iter().for_each(|roll| self.check_roll(roll));
         }
         self.contacts().book.lock().set_route(node, at, response.unwrap_or_default())
     }
