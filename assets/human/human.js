@@ -5,7 +5,7 @@
 // The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
 import { drawHeadline } from "./page/dom.js";
-import { askForHands, capital, describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
+import { capital, describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
 
 const at = id => document.getElementById(id);
 const KEY = `brigade-tablet-token${location.pathname.slice(0, -1)}`, STALE_MS = 5_000, DRAW_MS = 200;
@@ -95,7 +95,7 @@ const say = message => (message ? text(message.key, { ...message.values, task: t
 
 /** Returns the level and the sentences of the kitchen's headline. */
 function readKitchenHeadline() {
-  if (isKitchenLost()) return ["alarm", text("desk.no_kitchen"), ...askForHands()];
+  if (isKitchenLost()) return ["alarm", text("desk.no_kitchen"), text("headline.look")];
   if (isStale() || desk.light === "nobody") return ["warning", translate("desk.light", isStale() ? "offline" : "nobody")];
   if (desk.light === "broker") return ["warning", text("desk.no_kitchen")];
   return desk.headline ? [desk.headline.level, ...sayHeadline(desk.headline)] : ["", ""];

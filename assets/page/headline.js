@@ -6,7 +6,7 @@ import { access } from "./access.js";
 import { h } from "./dom.js";
 import { isReady, link, listReplicas } from "./link.js";
 import { store } from "./store.js";
-import { askForHands, sayHeadline, t } from "./text.js";
+import { sayHeadline, sayMessage, t } from "./text.js";
 import { keptToken } from "./token.js";
 import { formatTime } from "./words.js";
 
@@ -14,25 +14,34 @@ import { formatTime } from "./words.js";
 const ALARM_MS = 3_000;
 const OLD_MS = 5_000;
 const ASK_MS = 1_000;
+/** Intervals at which the sound is repeated: for food that is about to burn, for a question that blocks a device, and for any other. */
+const REPEAT_MS = { food: 15_000, blocking: 60_000, other: 300_000 };
 
 /** `unreachableAt` is the time since which no replica has responded, and `troubleAt` the time since which control has been in doubt. */
 let unreachableAt = null, troubleAt = null, hasLeader = true;
 
 const says = (...keys) => Boolean(store.headline?.messages.some(m => keys.includes(m.key)));
-const reportsNobody = () => says("headline.nobody", "headline.silent");
+const reportsNobody = () => says("headline.nobody", "headline.silent", "headline.unsure");
 const isUnreachable = () => unreachableAt !== null && Date.now() - unreachableAt >= ALARM_MS;
 
 /** Returns true if the headline comes from a replica that is cut off, while another one is ready. The page is about to switch to that one. */
 const isMisinformed = () => (store.ready.get(store.headlineFrom) === false || isOld()) && [...store.ready.values()].some(Boolean);
 
-/** Returns true if nobody controls the kitchen. Returns false during an election. */
+/** Returns true if the kitchen is not known to be under control. Returns false during an election. */
 export const isLost = () => (access.in ? isUnreachable() || (reportsNobody() && !isMisinformed()) : Boolean(keptToken()) && isUnreachable());
 
 /** Returns true if the alarm is on because no replica is ready, and not because the devices are silent. */
 export const isLeaderless = () => isLost() && !hasLeader;
 
-/** Returns true if staff must stop the robots and empty the ovens. The kitchen decides this, unless the page can't reach it. */
-export const needsHands = () => isLost() || (says("headline.stop_robots") && !reportsNobody());
+/** Returns true if staff must empty the ovens. The kitchen decides this, unless the page can't reach it. */
+export const needsHands = () => isLost() || (says("headline.stop_robots", "headline.rescue") && !reportsNobody());
+
+/** Returns what staff must do before they empty the ovens (`variant`: look, stop, hold, wait or locked), and the ovens that are meant, if not all. */
+export function findPrecaution() {
+  if (isLost()) return { variant: isUnreachable() || says("headline.unsure") ? "look" : "stop" };
+  const { values = {} } = store.headline.messages.find(m => ["headline.rescue", "headline.empty_ovens"].includes(m.key)) ?? {};
+  return { ...values, variant: (!isOld() && values.variant) || "stop" };
+}
 
 /** An order is shown as late only once the headline agrees that something is wrong. */
 export const isLate = promisedInMs => promisedInMs < 0 && store.headline?.level !== "ok";
@@ -65,12 +74,12 @@ export function headline() {
   const known = store.headline;
   if ((!access.in || !known) && !isLost()) return ["", t("page.loading")];
   if (isLost()) {
-    const since = t(hasLeader ? "headline.since" : "headline.down_since", { time: formatTime(troubleAt ?? Date.now()) });
-    return ["alarm", ...(reportsNobody() ? sayHeadline(known) : [t("headline.nobody"), ...askForHands(known?.ovens_in_use)]), since];
+    const since = t(hasLeader || findPrecaution().variant === "look" ? "headline.since" : "headline.down_since", { time: formatTime(troubleAt ?? Date.now()) });
+    return ["alarm", ...(isUnreachable() ? [t("headline.unreachable"), t("headline.look")] : sayHeadline(known)), since];
   }
   if (isOld()) {
     const old = t("headline.old", { time: formatTime(Date.now() - performance.now() + Math.min(store.readAt, store.headlineAt)) });
-    return known.level === "alarm" && !reportsNobody() ? ["alarm", ...sayHeadline(known), old] : ["warning", old];
+    return known.level === "alarm" && !reportsNobody() ? ["alarm", ...sayHeadline(known, true), old] : ["warning", old];
   }
   if (unreachableAt !== null || reportsNobody()) return ["warning", t("headline.switching")];
   return [known.level, ...sayHeadline(known)];
@@ -79,10 +88,12 @@ export function headline() {
 let alerted = new Set(), audio = null;
 const wantsAlerts = () => localStorage.getItem("alerts") === "on";
 
-/** Alerts once for each new question, and once for each alarm. A stop by another person is a new alarm. */
+/** Alerts for each question until it is answered, and once for each alarm. A stop by another person is a new alarm. */
 function alertStaff() {
-  const [level, ...sentences] = headline(), text = sentences.join(" "), open = new Map((store.incidents ?? []).map(i => [i.id, t(i.message.key, i.message.values)]));
-  if (level === "alarm") open.set(isLost() ? "lost" : sentences[0], text);
+  const [level, ...sentences] = headline(), text = sentences.join(" ");
+  const countRounds = i => Math.floor(i.raised_ago_ms / (i.blocks_device ? REPEAT_MS.blocking : REPEAT_MS.other));
+  const open = new Map((store.incidents ?? []).map(i => [`${i.id} ${countRounds(i)}`, sayMessage(i.message, isOld())]));
+  if (level === "alarm") open.set(isLost() ? "lost" : says("headline.unattended") ? Math.floor(Date.now() / REPEAT_MS.food) : sentences[0], text);
   document.title = [level === "ok" ? "" : text, store.kitchen?.title ?? "Brigade"].filter(Boolean).join(" · ");
   const fresh = [...open].filter(([id]) => !alerted.has(id));
   alerted = new Set(open.keys());

@@ -12,9 +12,10 @@ export const HOUR = new Intl.DateTimeFormat(locale, { hour: "2-digit", minute: "
 
 export const formatHour = time => HOUR.format(new Date(time));
 
-/** Returns a text with its placeholders filled in. If `values.count` is 1, a text with the suffix `.one` takes precedence. */
+/** Returns a text with its placeholders filled in. If `values.count` is 1, a text with the suffix `.one` takes precedence, as does the wording that `values.variant` names. */
 export function t(key, values = {}) {
-  const text = (Number(values.count) === 1 && texts[`${key}.one`]) || texts[key] || key;
+  const variant = values.variant && (texts[`${key}.${values.variant}`] || texts[`variant.${values.variant}`]);
+  const text = variant || (Number(values.count) === 1 && texts[`${key}.one`]) || texts[key] || key;
   return text.replace(/{(\w+)}/g, (_, name) => values[name]);
 }
 
@@ -32,13 +33,12 @@ export function describeProblem({ type = "", status, detail }) {
   return texts[`problem.${name}`] ?? t(CHANGED.test(name) ? "problem.changed" : status >= 500 || status === 409 || status === 429 ? "problem.unavailable" : "problem.other", { detail });
 }
 
-/** Returns the sentences of a headline from the API, most important first. */
-export const sayHeadline = ({ messages, next_order_at }) =>
-  messages.map(m => t(m.key, { ...m.values, time: next_order_at && formatHour(next_order_at) }));
+/** Returns the text of a message from the API. An old message loses its variant, because robots may since have been sent to the station. */
+export const sayMessage = ({ key, values }, isOld = false) => t(key, isOld ? { ...values, variant: "" } : values);
 
-/** Returns the instruction to empty the ovens, for a screen that can't reach the kitchen. Otherwise, the kitchen's headline contains it. */
-export const askForHands = (ovens = []) =>
-  [t("headline.stop_robots"), ovens.length ? t("headline.empty_ovens", { ovens: ovens.join(", ") }) : t("headline.check_ovens")];
+/** Returns the sentences of a headline from the API, most important first. */
+export const sayHeadline = ({ messages, next_order_at }, isOld = false) =>
+  messages.map(m => sayMessage({ key: m.key, values: { ...m.values, time: next_order_at && formatHour(next_order_at) } }, isOld));
 
 const codes = Object.keys(LANGUAGES), next = codes[(codes.indexOf(language) + 1) % codes.length];
 

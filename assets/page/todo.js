@@ -1,16 +1,16 @@
 // Everything that needs a person: the ovens to empty by hand, the kitchen's questions, and the orders that are ready to be handed out.
 
 import { may } from "./access.js";
-import { countTexts, decide, handOut, listSides, listWishes, rejectReady, undoHandOut } from "./actions.js";
+import { countTexts, decide, handOut, holdAll, listSides, listWishes, rejectReady, undoHandOut } from "./actions.js";
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
-import { needsHands } from "./headline.js";
+import { findPrecaution, isLost, isOld, needsHands } from "./headline.js";
 import { labelButton } from "./labels.js";
 import { lazy } from "./lazy.js";
 import { describeSlot, isInUse, readLane } from "./line.js";
 import { aboutArticle } from "./menu.js";
 import { ahead, canUndo, idPizzas, left, listItems, store } from "./store.js";
-import { t, translate } from "./text.js";
+import { sayMessage, t, translate } from "./text.js";
 import { clock, formatTime, listAllergens, nameOrder } from "./words.js";
 
 const drawPhoto = lazy(async () => (await import("./photos.js")).drawPhoto);
@@ -20,16 +20,24 @@ const isTwin = i => i.kind === "twin_devices";
 /** Returns the open questions. Those that block a device come first. A copied configuration duplicates many devices at once, so only one is listed. */
 const listQuestions = () => (store.incidents ?? []).filter((i, _, all) => !isTwin(i) || i === all.find(isTwin)).sort((a, b) => b.blocks_device - a.blocks_device);
 
-/** Returns the steps to take while no robot empties the ovens: stop the robots, then take out each pizza, the most urgent one first. */
+/** Returns the question about an order's pizzas that are past their holding limit. It takes the place of the order's ticket. */
+export const findHoldingQuestion = o => store.incidents?.find(i => i.kind === "holding_limit" && i.order === o.id);
+
+const listTickets = () => (store.handout ?? []).filter(o => !findHoldingQuestion(o));
+
+const holdButton = () => h("button.danger", { key: "hold", disabled: !may("/v1/kitchen/hold"), onclick: holdAll }, t("todo.hold"));
+
+/** Returns the steps to take while no robot empties the ovens: the kitchen's precaution, then each pizza, the most urgent one first. */
 export function listSteps() {
-  const pizzas = idPizzas(), ovens = (store.devices ?? []).filter(d => d.kind === "oven");
+  const precaution = findPrecaution(), { variant } = precaution, isMeant = d => precaution.ovens?.split(", ").includes(d.id) ?? true;
+  const pizzas = idPizzas(), ovens = (store.devices ?? []).filter(d => d.kind === "oven" && isMeant(d));
   const steps = ovens.flatMap(d => (d.conveyor ? listBeltSteps : listSlotSteps)(d, pizzas)).sort((a, b) => a.dueIn - b.dueIn);
-  steps.unshift({ key: "robots", name: t("todo.robots"), shown: ["bad act", t("todo.stop"), t("todo.stop.note")] });
+  if (variant !== "locked") steps.unshift({ key: "robots", name: t("todo.robots"), offersHold: variant === "hold", shown: ["bad act", t(`todo.${variant}`), t(`todo.${variant}.note`, { robots: precaution.robots })] });
   return steps.map((step, n) => ({ ...step, name: `${n + 1}. ${step.name}` }));
 }
 
-export const checklist = () => (needsHands() ? listSteps() : []).map(({ key, name, shown: [level, time, text] }) =>
-  h("article.card.step", { key, class: level, "data-tone": "bad" }, h("h3", {}, name), h("span.count", {}, time), text));
+export const checklist = () => (needsHands() ? listSteps() : []).map(({ key, name, offersHold, shown: [level, time, text] }) =>
+  h("article.card.step", { key, class: level, "data-tone": "bad" }, h("h3", {}, name), offersHold ? holdButton() : h("span.count", {}, time), text));
 
 /** Returns a step for each slot that is in use. A slot without a timer is the most urgent, because its pizza may be done already. */
 const listSlotSteps = (d, pizzas) => d.lanes.filter(isInUse).map(l => {
@@ -46,17 +54,23 @@ function listBeltSteps(d, pizzas) {
 /** Counts the cards, because not all of them may fit. */
 export function count() {
   const part = (key, items) => items?.length > 0 && t(key, { count: items.length });
-  return [[part("todo.questions", listQuestions()), part("todo.ready", store.handout)].filter(Boolean).join(", ")];
+  return [[part("todo.questions", listQuestions()), part("todo.ready", listTickets())].filter(Boolean).join(", ")];
 }
 
 export const questions = () => listQuestions().map(i => h("article.card.question", { key: i.id, "data-tone": "bad", "data-id": i.id },
   i.photo && h("div.evidence", { key: "photo" }, drawPhoto(i.photo.path)),
-  h("p.text", { role: "alert" }, t(i.message.key, i.message.values)),
-  h("div.row", {}, i.ingredient && !i.device && h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", i.ingredient) }, t("todo.stock")),
+  h("p.text", { role: "alert" }, sayMessage(i.message, isOld() || isLost())), describeHeldOrder(i),
+  h("div.row", {}, i.message.values.variant === "hold" && holdButton(), i.ingredient && !i.device && h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", i.ingredient) }, t("todo.stock")),
     i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, translate("decision", d))),
     h("small.soft", {}, i.decides_itself_in_ms === undefined ? t("todo.since", { time: formatTime(i.raised_at) }) : t("todo.automatic", { time: clock(left(i.decides_itself_in_ms, "incidents")) })))));
 
-export const tickets = () => (store.handout ?? []).map(o => h("article.card.ticket", { key: o.id, "data-tone": "good", class: listSides(o).length > 2 && "long" },
+/** Returns what the ticket that a holding question replaces would have said: the sides to add, and the allergens. */
+function describeHeldOrder(i) {
+  const o = i.kind === "holding_limit" && store.handout?.find(ready => ready.id === i.order);
+  return o && h("small.wish", { key: "order" }, [nameOrder(o), listSides(o).length > 0 && t("todo.add_sides", { sides: listSides(o).join(", ") }), ...summarize(o)].filter(Boolean).join(" · "));
+}
+
+export const tickets = () => listTickets().map(o => h("article.card.ticket", { key: o.id, "data-tone": "good", class: listSides(o).length > 2 && "long" },
   h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o), title: listWishes(o).join("\n") },
     h("b.one-line", {}, nameOrder(o)), listSides(o).length > 0 ? h("small.sides", {}, t("todo.add_sides", { sides: listSides(o).join(", ") })) : h("small.good", {}, t("todo.hand_out")),
     summarize(o).map(line => h("small.one-line.brief", {}, line)), [o.reference, ...listWishes(o)].filter(Boolean).map(line => h("small.wish", {}, line))),

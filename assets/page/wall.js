@@ -4,7 +4,7 @@ import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
 import { left, store } from "./store.js";
 import { formatHour, t } from "./text.js";
-import { listSteps } from "./todo.js";
+import { findHoldingQuestion, listSteps } from "./todo.js";
 import { nameBriefly } from "./words.js";
 
 const TILES_MAX = 20, READY_MAX = 4;
@@ -30,8 +30,10 @@ const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.
 function ready() {
   const all = store.handout ?? [];
   return h("div", { key: "ready" }, h("h2", {}, t("wall.ready"), all.length > READY_MAX && ` · ${t("wall.first", { count: READY_MAX, of: all.length })}`),
-    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(o => h("li", { key: o.id }, nameBriefly(o)))) : h("p.wall-word.soft", {}, "–"));
+    all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(readyOrder)) : h("p.wall-word.soft", {}, "–"));
 }
+
+const readyOrder = o => h("li", { key: o.id, class: findHoldingQuestion(o) && "bad" }, nameBriefly(o), findHoldingQuestion(o) && h("small", {}, t("wall.too_old")));
 
 /** Returns the number of text lines left for open orders. Ready orders with short IDs take half a line each. */
 function lines() {

@@ -13,7 +13,7 @@ sys.path.append(str(Path(__file__).parents[1] / "page"))
 from browser import Browser  # noqa: E402
 
 IS_LIVE = "globalThis.brigade?.link.state === 'live' && !document.getElementById('door').open"
-IS_ALARM = "document.getElementById('headline').textContent.includes('Stop the robots')"
+IS_ALARM = "document.getElementById('headline').textContent.includes('Look at the robots')"
 
 
 def trust_authority(box):

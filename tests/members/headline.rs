@@ -41,7 +41,8 @@ fn replica_without_majority_reports_election_first_and_names_no_dead_leader() {
     said.dedup();
     let [.., election, alarm] = &said[..] else { panic!("{said:?}") };
     assert_eq!(election, "Switching to another control computer…");
-    assert!(alarm.starts_with("Nobody controls the kitchen. Stop the robots"), "{alarm}");
+    // The other two may only be out of reach, and still be cooking.
+    assert!(alarm.contains("can't tell whether the kitchen is under control. Look at the robots"), "{alarm}");
 
     let cluster = site.get(survivor, "/v1/cluster");
     assert!(cluster["leader"].is_null() && !cluster["members"].to_string().contains("leader"), "{cluster}");

@@ -145,7 +145,7 @@ def check_alarm(browser, kitchen, folder):
     """Suspends all replicas but one. Every view must show an alarm that lists the ovens to empty by hand, and nothing may look normal."""
     browser.wait_for("a pizza is in an oven", IS_BAKING)
     working = [node for node, api in kitchen.apis.items() if answers(api)]
-    alarm = "document.body.classList.contains('lost') && /Nobody controls the kitchen.*by hand/.test(document.getElementById('headline').textContent)"
+    alarm = "document.body.classList.contains('lost') && /can't tell whether the kitchen.*by hand/.test(document.getElementById('headline').textContent)"
     with contextlib.ExitStack() as stack:
         for node in working[1:]:
             stack.enter_context(kitchen.stopped(node))
@@ -177,28 +177,31 @@ def check_silent_devices(browser, kitchen, folder):
 
 
 def check_stalled_robots(program, folder):
-    """Holds the after-oven robots while the others still move. Every view must say to stop the robots before it says to empty an oven."""
+    """Holds the after-oven robots while the others still move. Every view must say to hold the robots before it says to empty an oven."""
     with Kitchen(program, orders=10, speed=5, closed=False) as kitchen, Browser(1280, 800) as browser:
         browser.open(kitchen.apis[1])
         browser.wait_for("a pizza is in an oven", f"globalThis.brigade?.store.devices && {IS_BAKING}", 120)
         for robot in [d["id"] for d in kitchen.get("/v1/devices")["items"] if d["kind"] == "robot.after_oven"]:
             kitchen.ask(f"/v1/devices/{robot}/hold", {})
-        browser.wait_for("the alarm", "/no robot can pack.*Stop the robots.*by hand/.test(document.getElementById('headline').textContent)")
+        browser.wait_for("the alarm", "/No robot can take the pizzas out.*burns in.*Hold the robots.*by hand/.test(document.getElementById('headline').textContent)")
         for view, first in [("whole", ".step"), ("wall", ".tile"), ("tablet", ".step")]:
             browser.show(view)
             browser.wait_for(f"the first step in the view {view}", f"document.querySelector('{first}').textContent.startsWith('1. Robots')")
             browser.shoot(f"{folder}/stalled-{view}.png")
+        browser.run("document.querySelector('.step button').click()")
+        browser.wait_for("the robots to stand still", "/no robot is sent there/i.test(document.body.innerText)", 60)
+        browser.shoot(f"{folder}/stalled-held.png")
 
 
 def check_tablet_outage(kitchen, folder):
-    """Suspends two replicas. A person's tablet must only warn at first, and then say to stop the robots before it mentions the ovens."""
+    """Suspends two replicas. A person's tablet must only warn at first, and then say to look at the robots before it mentions the ovens."""
     says = "document.getElementById('headline').textContent"
     with kitchen.person("bob") as url, Browser(1024, 768) as tablet:
         tablet.open(url)
         tablet.wait_for("the tablet hears the kitchen", "brigade.desk.headline")
         with kitchen.stopped(2), kitchen.stopped(3):
             tablet.wait_for("the warning", f"/^(The kitchen does not respond to this tablet.|No connection)$/.test({says})")
-            tablet.wait_for("the alarm", f"/Stop the robots.*by hand/.test({says})", limit_s=60)
+            tablet.wait_for("the alarm", f"/Look at the robots.*by hand/.test({says})", limit_s=60)
             tablet.shoot(f"{folder}/nobody-person.png")
 
 

@@ -40,11 +40,11 @@ export const drawEscalations = escalations => drawList("backend.escalations", ["
 
 /** @param {EscalationView} escalation */
 function drawEscalation(escalation) {
-  const { id, at, kitchen, kitchen_name, detail, device, acknowledged_by } = escalation;
+  const { id, at, kitchen, kitchen_name, detail, device, failures, within_ms, acknowledged_by } = escalation;
   // If the request fails, the button remains.
   const button = h("button.quiet", { onclick: () => send("POST", `/v1/escalations/${id}/acknowledgement`, {}) }, t("backend.mark_seen"));
   return h("tr", { key: id }, drawCells([formatTime(at), kitchen ? linkKitchen(kitchen, kitchen_name ?? kitchen) : device,
-    detail ?? t("cluster.escalation", escalation), acknowledged_by ? t("backend.seen_by", escalation) : button]));
+    detail ?? t(failures ? "cluster.escalation" : "cluster.unanswered", { device, failures, minutes: Math.floor(within_ms / 60_000) }), acknowledged_by ? t("backend.seen_by", escalation) : button]));
 }
 
 /**

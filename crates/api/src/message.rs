@@ -48,6 +48,9 @@ impl Message {
     }
 
     /// Returns the text, or the key if there is none. If `count` is 1, uses the singular form (key suffix `.one`), provided that the message has one.
+    ///
+    /// The value `variant` selects another wording: `KEY.VARIANT`, or else `variant.VARIANT`. The plain wording must be safe for a client that
+    /// ignores this value.
     pub fn translate(&self, language: Language) -> String {
         let texts = match language {
             Language::En => &ENGLISH,
@@ -55,7 +58,9 @@ impl Message {
         };
         let is_one = self.values.get("count").is_some_and(|count| count == "1");
         let singular = texts.get(&format!("{}.one", self.key)).filter(|_| is_one);
-        let mut parts = singular.or(texts.get(&self.key)).unwrap_or(&self.key).split('{');
+        let find_variant = |name| texts.get(&format!("{}.{name}", self.key)).or(texts.get(&format!("variant.{name}")));
+        let variant = self.values.get("variant").and_then(find_variant);
+        let mut parts = variant.or(singular).or(texts.get(&self.key)).unwrap_or(&self.key).split('{');
         let start = parts.next().unwrap_or_default().to_owned();
         parts
             .filter_map(|part| part.split_once('}'))

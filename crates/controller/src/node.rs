@@ -164,7 +164,7 @@ fn dialers(tls: Option<&tls::Node>) -> (Dialer, Dialer) {
 }
 
 /// Returns the exit code, which tells operators and systemd what kind of failure occurred. 70 means that the storage
-/// can't be trusted or belongs to another node, so a restart would not help. 1 means that the failure may be temporary,
+/// can't be trusted or belongs to another node, or that the node was removed, so a restart would not help. 1 means that the failure may be temporary,
 /// such as a port in use, a full disk or too many open files.
 pub fn exit_code(error: &anyhow::Error) -> u8 {
     let lacks = |cause: &(dyn std::error::Error + 'static)| {
@@ -177,8 +177,14 @@ pub fn exit_code(error: &anyhow::Error) -> u8 {
 
 /// Error indicating that the replica shut itself down.
 #[derive(Debug, thiserror::Error)]
-#[error("this replica stopped to protect its data: {0}")]
+#[error("{}{}", self.introduce(), .0)]
 struct Stopped(Arc<str>);
+
+impl Stopped {
+    fn introduce(&self) -> &'static str {
+        if &*self.0 == raft::REMOVED { "" } else { "this replica stopped to protect its data: " }
+    }
+}
 
 /// Locks the data directory, so that no other process can write to the same log. The operating system releases the lock when the process
 /// exits, even after a crash.

@@ -39,6 +39,9 @@ pub async fn read_headline(client: &Client, url: &str) -> Option<Headline> {
 pub fn describe(headline: Option<&Headline>) -> String {
     match headline {
         Some(headline) if headline.level == Known(Level::Alarm) => text(&headline.text),
+        Some(headline) if headline.messages.iter().any(|message| message.key == "headline.cut_off") => {
+            text(&headline.text)
+        }
         Some(_) => Message::new("headline.switching").to_english(),
         None => describe_outage(),
     }
@@ -46,7 +49,5 @@ pub fn describe(headline: Option<&Headline>) -> String {
 
 /// Returns the alarm for a kitchen in which no replica provides a headline.
 fn describe_outage() -> String {
-    ["headline.nobody", "headline.stop_robots", "headline.check_ovens"]
-        .map(|key| Message::new(key).to_english())
-        .join(" ")
+    ["headline.unreachable", "headline.look"].map(|key| Message::new(key).to_english()).join(" ")
 }

@@ -37,7 +37,7 @@ pub enum Failure {
     UnknownId { id: String },
     /// No replica responded.
     #[error(
-        "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL\nIf all replicas are down, stop the robots, then empty the ovens by hand."
+        "no replica responded:\n{tried}\nCheck that a replica is running there, or set other addresses with --api URL or BRIGADE_API=URL,URL\nThe kitchen may still be cooking. Look at the robots: if they stand still, stop them, then empty the ovens by hand."
     )]
     Unreachable {
         /// One line for each URL that was tried.

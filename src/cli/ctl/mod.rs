@@ -250,6 +250,10 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::DebugBundle(action) => bundle::run(&session, &action, out).await,
         Action::Top(top) => top::run(&session, &top, out).await,
     };
+    let is_shut_out = |failure: &Failure| matches!(failure, Failure::Unreachable { .. } | Failure::Refused(_));
+    if own_token.is_some() && done.as_ref().is_err_and(is_shut_out) && LocalNode::is_removed() {
+        return Err(Failure::Node(crate::raft::REMOVED.to_owned()));
+    }
     if done.as_ref().is_err_and(Failure::reports_no_leader) {
         alarm::raise(&session).await;
     }

@@ -1,5 +1,6 @@
 //! The API of the node on this machine, with the credentials that `init` or `join` has stored.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -17,7 +18,7 @@ use crate::tls::{CA, Dialer};
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 pub struct LocalNode {
-    /// The API's URL on this node, followed by those of the other nodes in its configuration.
+    /// The API's URL on this node, followed by those of the other members, and of the other nodes in its configuration.
     pub urls: Vec<String>,
     pub ca: PathBuf,
     pub token_file: PathBuf,
@@ -27,6 +28,12 @@ impl LocalNode {
     /// Returns this machine's node, if `init` or `join` has set one up.
     pub fn find() -> Option<Self> {
         Self::read(&Home::find(Server::Node, None)?.config)
+    }
+
+    /// Returns true if this machine's node has been removed from its kitchen.
+    pub fn is_removed() -> bool {
+        let config = Home::find(Server::Node, None).and_then(|home| Config::read(&home.config).ok());
+        config.is_some_and(|config| crate::raft::is_removed(&config.data_dir))
     }
 
     pub fn read(path: &Path) -> Option<Self> {
@@ -39,6 +46,9 @@ impl LocalNode {
         let local =
             config.listen_api.filter(|at| at.ip().is_unspecified()).map(|at| format!("127.0.0.1:{}", at.port()));
         let others = config.nodes.iter().filter(|node| node.id != config.node).map(|node| node.api.clone());
+        let members = std::fs::read_to_string(dir.join(keys::MEMBERS)).unwrap_or_default();
+        let mut seen = BTreeSet::new();
+        let others = members.lines().map(str::to_owned).chain(others).filter(|at| seen.insert(at.clone()));
         let addresses = [local.unwrap_or_else(|| own.api.clone())].into_iter().chain(others);
         let token_file = dir.join(keys::TOKEN);
         Some(Self { urls: addresses.map(|at| format!("https://{at}")).collect(), ca: dir.join(CA), token_file })

@@ -42,7 +42,7 @@ declare! {
         pub text: String,
     }
 
-    /// A report of repeated device failures, or of refused imports.
+    /// A report of repeated device failures, an unanswered question, or refused imports.
     #[derive(Debug, Serialize, ToSchema)]
     pub struct EscalationView {
         /// Escalation ID.
@@ -57,7 +57,7 @@ declare! {
         /// Why imports were refused, and what to do. Omitted for a device.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub detail: Option<String>,
-        /// Number of failures.
+        /// Number of failures. 0 if staff have left a question unanswered for `within_ms`.
         pub failures: u64,
         /// Time window in which the failures occurred, in milliseconds.
         pub within_ms: u64,

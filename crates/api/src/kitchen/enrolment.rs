@@ -176,6 +176,20 @@ pub struct DevicesGrant {
     pub passwords: BTreeMap<String, String>,
 }
 
+/// Whether a device may still log in to the kitchen's brokers.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct PairingView {
+    /// False if the device was removed, or if the password is not its own.
+    pub paired: bool,
+}
+
+impl PairingView {
+    pub fn new(paired: bool) -> Self {
+        Self { paired }
+    }
+}
+
 /// A device whose access has ended.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct RemovedView {

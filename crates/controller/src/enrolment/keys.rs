@@ -22,6 +22,8 @@ pub const TOKEN: &str = "token";
 /// The embedded broker's users and rules. The node writes them.
 pub const PASSWORDS: &str = "brigade.passwd";
 pub const RULES: &str = "brigade.acl";
+/// The API addresses of the other members, one on each line. The node writes them.
+pub const MEMBERS: &str = "members";
 /// An empty file that allows the node to create the cluster. It is deleted afterwards, so that an emptied disk never founds a second one.
 pub const FOUNDER: &str = "founder";
 

@@ -5,6 +5,7 @@
 
 pub mod keys;
 pub(crate) mod logins;
+pub(crate) mod member_list;
 pub(crate) mod renewal;
 pub(crate) mod roster;
 pub mod timers;

@@ -4,10 +4,14 @@
 //! The most severe condition takes precedence. The headline is available without a quorum, because it must be able to report the loss of
 //! quorum.
 //!
-//! Only this module decides when staff must empty the ovens by hand. Clients recognize that decision by the message `headline.stop_robots`.
+//! Only this module decides when staff must empty the ovens by hand. Clients recognize that decision by the messages
+//! `headline.stop_robots`, `headline.rescue` and `headline.look`.
 
+pub(crate) mod contact;
 mod observer;
+mod ovens;
 pub mod question;
+pub(crate) mod reach;
 #[cfg(test)]
 mod tests;
 
@@ -15,14 +19,17 @@ use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
 
-use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Standing};
+use brigade_kitchen::status::KitchenState;
+use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Standing, Urgency};
 use brigade_web::Message;
 
 use crate::forecasts::Forecasts;
 use crate::leader::BackendProblem;
 use crate::site::SiteConfig;
 
-use question::{describe_question, find_most_urgent, join, name_order};
+use contact::Elsewhere;
+use ovens::Unattended;
+use question::{describe_question_at, join, name_order};
 
 pub use brigade_api::kitchen::headline::Level;
 
@@ -44,11 +51,18 @@ brigade_api::define_headline!();
 #[derive(Clone, Debug, Default)]
 struct Facts {
     replica: ReplicaFacts,
+    /// Applies only while the replica is cut off.
+    elsewhere: Elsewhere,
     has_controller: bool,
+    /// True if this cluster leaves the devices to another one.
+    has_yielded: bool,
     are_devices_silent: bool,
     ovens_in_use: Vec<String>,
-    /// Steps for which no device is available. Unlike the kitchen's status, this list takes zone holds into account.
+    unattended: Option<Unattended>,
+    /// Steps for which no device is available.
     stalled: Vec<Action>,
+    /// True if the kitchen is out of order. In a layout, that can happen even though each step has a device.
+    is_out_of_order: bool,
     /// True if an oven is too cold for every recipe.
     is_preheating: bool,
     /// True if the menu has dishes, but no oven can bake any of them.
@@ -57,6 +71,12 @@ struct Facts {
     holds: Option<Vec<Hold>>,
     /// The most urgent open incident.
     question: Option<Message>,
+    /// True if a person must reach into the line to answer it.
+    is_question_manual: bool,
+    /// Says how long it has waited, once staff must be reminded.
+    reminder: Option<Message>,
+    /// True if it has stopped a device for so long that it is an alarm.
+    is_question_overdue: bool,
     /// Devices that belong to the kitchen, but are not being assigned work.
     devices_out: Vec<String>,
     /// True if the kitchen was made by `brigade init`, and has too few nodes to survive a failure.
@@ -77,8 +97,19 @@ struct Facts {
 
 impl Headline {
     pub fn of(kitchen: &Kitchen, now: Millis, replica: ReplicaFacts, forecasts: &Forecasts, site: &SiteConfig) -> Self {
+        Self::with_neighbours(kitchen, now, (replica, Elsewhere::Unknown), forecasts, site)
+    }
+
+    /// Like `of`, for a replica that has asked the others.
+    pub(crate) fn with_neighbours(
+        kitchen: &Kitchen,
+        now: Millis,
+        (replica, elsewhere): (ReplicaFacts, Elsewhere),
+        forecasts: &Forecasts,
+        site: &SiteConfig,
+    ) -> Self {
         let next_at = find_next_order(forecasts, kitchen, now);
-        let mut facts = Facts::of(kitchen, now, replica);
+        let mut facts = Facts { elsewhere, ..Facts::of(kitchen, now, replica) };
         facts.delayed_order = find_delayed_order(forecasts, kitchen, now);
         facts.next_order = next_at.map(|wall| site.format_time(wall));
         let wall = kitchen.wall().saturating_add(now.saturating_sub(kitchen.now()));
@@ -100,8 +131,8 @@ impl Headline {
 }
 
 /// Returns the headline that a replica shows when it has no quorum. This headline contains no kitchen data.
-pub fn without_controller(replica: ReplicaFacts) -> Headline {
-    Facts { replica, ..Facts::default() }.into_headline()
+pub(crate) fn describe_isolation(replica: ReplicaFacts, elsewhere: Elsewhere) -> Headline {
+    Facts { replica, elsewhere, ..Facts::default() }.into_headline()
 }
 
 /// Returns the backend problem to report, if any. `observed` is what the node in charge has seen. An expired lease alone is not reported,
@@ -146,7 +177,8 @@ fn has_controller(kitchen: &Kitchen) -> bool {
 }
 
 fn is_working(device: &Device, kitchen: &Kitchen) -> bool {
-    device.is_up() && !kitchen.is_held(&device.id)
+    // Before rules version 9, a device in a held zone counted as available.
+    kitchen.is_available(device) && !kitchen.is_held(&device.id)
 }
 
 fn is_stalled(kitchen: &Kitchen, action: Action) -> bool {
@@ -183,7 +215,9 @@ impl Facts {
         };
         let belongs = |device: &Device| !matches!(device.standing, Standing::Pending | Standing::Retired);
         let open = kitchen.incidents().filter(|incident| incident.answer.is_none());
-        let question = find_most_urgent(open.map(|incident| &incident.question));
+        let is_overdue = |incident| kitchen.measure_urgency(incident, now) == Urgency::Overdue;
+        let incident = open.min_by_key(|incident| (!is_overdue(*incident), !incident.question.blocks_device()));
+        let waiting = incident.filter(|incident| kitchen.measure_urgency(incident, now) > Urgency::New);
         let nodes = kitchen.enrolment().members().filter(|member| !member.is_pending);
         let (nodes, boxes) =
             nodes.fold((0, 0), |(nodes, boxes), member| (nodes + 1, boxes + usize::from(!member.is_witness())));
@@ -191,14 +225,20 @@ impl Facts {
             lacks_spare: nodes > 0 && (nodes < 3 || boxes < 2),
             is_menu_empty: nodes > 0 && kitchen.recipes().next().is_none(),
             has_controller: has_controller(kitchen) && !replica.is_cut_off,
+            has_yielded: meta.cluster.has_yielded,
             are_devices_silent: kitchen.are_devices_silent(),
+            unattended: Unattended::find(kitchen, now),
+            is_out_of_order: kitchen.status().state == KitchenState::OutOfOrder,
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
             stalled: STAGES.into_iter().filter(|action| is_stalled(kitchen, *action)).collect(),
             is_preheating: kitchen.devices().any(|device| device.preheating_since.is_some()),
             is_menu_unbakeable: kitchen.recipes().next().is_some()
                 && !kitchen.recipes().any(|r| kitchen.has_oven_for(r)),
             holds: meta.held_zones.contains("").then(|| kitchen.holds_on(&HoldTarget::Zone(String::new())).to_vec()),
-            question: question.map(|question| describe_question(question, kitchen)),
+            question: incident.map(|incident| describe_question_at(&incident.question, kitchen, now)),
+            is_question_manual: incident.is_some_and(|incident| incident.question.find_station().is_some()),
+            reminder: waiting.map(|i| Message::new("headline.unanswered").with("count", (now - i.raised_at) / 60_000)),
+            is_question_overdue: incident.is_some_and(is_overdue),
             devices_out: name(&|d| belongs(d) && !is_working(d, kitchen)),
             is_draining: meta.draining,
             backend_problem: find_backend_problem(kitchen, now, replica.backend_problem),
@@ -213,7 +253,7 @@ impl Facts {
         self.closure = Some(closure);
         self.stalled.clear();
         self.devices_out.clear();
-        (self.are_devices_silent, self.is_draining) = (false, false);
+        (self.are_devices_silent, self.is_draining, self.is_out_of_order) = (false, false, false);
     }
 
     fn into_headline(self) -> Headline {
@@ -232,6 +272,12 @@ impl Facts {
 
     /// Reports a loss of control that may still end by itself, such as an election. Robots finish their tasks in the meantime.
     fn find_interruption(&self) -> Option<Message> {
+        if let Elsewhere::Controlled { node, address } = &self.elsewhere
+            && self.replica.is_cut_off
+            && self.replica.is_control_lost
+        {
+            return Some(Message::new("headline.cut_off").with("node", node).with("address", address));
+        }
         let key = if self.has_controller { "headline.waiting" } else { "headline.switching" };
         (self.is_uncontrolled() && !self.replica.is_control_lost).then(|| Message::new(key))
     }
@@ -240,7 +286,7 @@ impl Facts {
         !self.has_controller || self.are_devices_silent
     }
 
-    /// Returns the only instruction to empty the ovens. A robot may still be moving, so people must stop it before they reach into an oven.
+    /// Tells staff to empty the ovens of a kitchen without control. A robot may still be moving, so they must stop it first.
     fn ask_for_hands(&self) -> [Message; 2] {
         let ovens = match self.ovens_in_use.is_empty() {
             true => Message::new("headline.check_ovens"),
@@ -250,31 +296,48 @@ impl Facts {
     }
 
     fn find_alarm(&self) -> Option<Vec<Message>> {
-        let are_ovens_in_use = !self.ovens_in_use.is_empty();
         if self.is_uncontrolled() {
-            let cause = Message::new(if self.are_devices_silent { "headline.silent" } else { "headline.nobody" });
-            let remedy = self.are_devices_silent.then(|| Message::new("headline.network"));
-            return Some([cause].into_iter().chain(self.ask_for_hands()).chain(remedy).collect());
+            return Some(self.describe_lost_control());
         }
+        let question = || self.question.iter().chain(&self.reminder).cloned();
+        let time_left = self.unattended.iter().filter_map(Unattended::describe_time_left);
+        let rescue = self.unattended.iter().filter(|_| self.replica.are_ovens_unattended);
+        let danger = time_left.chain(rescue.flat_map(Unattended::ask_for_rescue));
         if let Some(holds) = &self.holds {
-            let risk =
-                are_ovens_in_use.then(|| Message::new("headline.ovens_bake").with("ovens", join(&self.ovens_in_use)));
-            let question = self.question.clone().filter(|_| holds.is_empty());
-            return Some([describe_holds(holds)].into_iter().chain(question).chain(risk).collect());
+            let ovens = Some(&self.ovens_in_use).filter(|ovens| !ovens.is_empty());
+            let risk = ovens.map(|ovens| Message::new("headline.ovens_bake").with("ovens", join(ovens)));
+            let question = question().filter(|_| holds.is_empty() || self.is_question_manual);
+            return Some([describe_holds(holds)].into_iter().chain(question).chain(risk).chain(danger).collect());
         }
-        let Some(stage) = self.stalled.first() else {
-            return self
-                .is_menu_unbakeable
-                .then(|| [Message::new("headline.no_dish")].into_iter().chain(self.question.clone()).collect());
-        };
-        let cause = match stage {
-            _ if self.stalled == STAGES => Message::new("headline.no_device"),
-            Action::Bake if self.is_preheating => Message::new("headline.preheating"),
-            _ => Message::new(&format!("headline.no_{}", stage.as_str())),
-        };
-        let needs_hands = *stage == Action::Finish && are_ovens_in_use && self.replica.are_ovens_unattended;
-        let hands = needs_hands.then(|| self.ask_for_hands()).into_iter().flatten();
-        Some([cause].into_iter().chain(hands).chain(self.question.clone()).collect())
+        let food = self.unattended.iter().map(Unattended::describe).chain(danger);
+        let causes: Vec<Message> = food.chain(self.describe_stall()).collect();
+        (!causes.is_empty() || self.is_question_overdue).then(|| causes.into_iter().chain(question()).collect())
+    }
+
+    /// Says that the kitchen has no controller only if that is certain. Staff who obey would otherwise stop a working kitchen.
+    fn describe_lost_control(&self) -> Vec<Message> {
+        if self.replica.is_cut_off && self.elsewhere != Elsewhere::Uncontrolled {
+            return ["headline.unsure", "headline.look"].map(Message::new).into();
+        }
+        if self.has_yielded {
+            return [Message::new("headline.yielded")].into_iter().chain(self.question.clone()).collect();
+        }
+        let is_silent = self.are_devices_silent && !self.replica.is_cut_off;
+        let cause = Message::new(if is_silent { "headline.silent" } else { "headline.nobody" });
+        let remedy = is_silent.then(|| Message::new("headline.network"));
+        [cause].into_iter().chain(self.ask_for_hands()).chain(remedy).collect()
+    }
+
+    /// Returns the reason why the kitchen can't cook, if there is one.
+    fn describe_stall(&self) -> Option<Message> {
+        Some(match self.stalled.first() {
+            Some(_) if self.stalled == STAGES => Message::new("headline.no_device"),
+            Some(Action::Bake) if self.is_preheating => Message::new("headline.preheating"),
+            Some(stage) => Message::new(&format!("headline.no_{}", stage.as_str())),
+            None if self.is_out_of_order => Message::new("headline.no_path"),
+            None if self.is_menu_unbakeable => Message::new("headline.no_dish"),
+            None => return None,
+        })
     }
 
     fn find_warning(&self) -> Option<Vec<Message>> {
@@ -301,7 +364,11 @@ impl Facts {
             self.describe_missing_spare(),
             count("headline.old_rules", outdated.len()).map(|m| m.with("nodes", join(outdated))),
         ];
-        let messages = warnings.into_iter().flatten().take(2).chain(invisible.into_iter().flatten());
+        let remind = |warning: Message| {
+            let reminder = self.reminder.clone().filter(|_| Some(&warning) == self.question.as_ref());
+            [warning].into_iter().chain(reminder)
+        };
+        let messages = warnings.into_iter().flatten().take(2).flat_map(remind).chain(invisible.into_iter().flatten());
         Some(messages.collect::<Vec<_>>()).filter(|messages| !messages.is_empty())
     }
 

@@ -1,7 +1,7 @@
 //! Decides when a condition has lasted long enough to be reported. An election or a start briefly looks like an outage, and staff must not
 //! be told to empty the ovens for either. The API and the leader each call an `Observer` several times a second.
 
-use brigade_kitchen::{Action, Kitchen, Millis, NodeId};
+use brigade_kitchen::{Kitchen, Millis, NodeId};
 use brigade_net::clock::boottime_ms;
 use brigade_replica::RaftNode;
 
@@ -36,7 +36,7 @@ pub struct ReplicaFacts {
     pub is_cut_off: bool,
     /// True if the devices have been without control for longer than an election takes.
     pub is_control_lost: bool,
-    /// True if no robot has been able to empty the ovens for equally long.
+    /// True if no robot has been able to empty an oven for equally long.
     pub are_ovens_unattended: bool,
     pub is_disk_low: bool,
     pub is_member_missing: bool,
@@ -50,7 +50,9 @@ impl Observer {
     pub fn observe(&mut self, node: &RaftNode, status: &Status, is_cut_off: bool) -> ReplicaFacts {
         let now = boottime_ms();
         let outage_ms = OUTAGE_MS_MIN.max(OUTAGE_ELECTIONS * node.options().election_max_ms);
-        let (is_controlled, is_attended) = node.with_kitchen(|k| (is_controlled(k), are_ovens_attended(k)));
+        let kitchen_now = node.now();
+        let (is_controlled, is_attended) =
+            node.with_kitchen(|k| (is_controlled(k), k.list_unattended_ovens(kitchen_now).is_empty()));
         self.observe_isolation(node.status().term, is_cut_off, now);
         let outdated = list_outdated_members(node);
         let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
@@ -80,11 +82,6 @@ impl Observer {
 
 fn is_controlled(kitchen: &Kitchen) -> bool {
     super::has_controller(kitchen) && !kitchen.are_devices_silent()
-}
-
-/// A kitchen on hold counts as attended, because its robots work again as soon as a person resumes it.
-fn are_ovens_attended(kitchen: &Kitchen) -> bool {
-    kitchen.meta().held_zones.contains("") || !super::is_stalled(kitchen, Action::Finish)
 }
 
 /// Returns the members that support only older rules than this node, or that have not reported which rules they support. Returns none if

@@ -1,13 +1,32 @@
 //! Turns an incident into a single instruction for kitchen staff. The text uses dish names instead of IDs, and avoids API terms.
 
 use brigade_kitchen::incident::{Question, Subject};
-use brigade_kitchen::{Kitchen, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
+use brigade_kitchen::{Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
 
+use super::reach::apply_clearance;
 use crate::names::find_number;
 pub use crate::names::{name_order, name_recipe};
 
 pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
+    describe_question_at(question, kitchen, kitchen.now())
+}
+
+/// Like `describe_question`, for a kitchen time after the last entry.
+pub(crate) fn describe_question_at(question: &Question, kitchen: &Kitchen, now: Millis) -> Message {
+    let message = describe_subject(question, kitchen);
+    if let Question::HoldingLimit { pizzas, .. } = question
+        && let Some(age_ms) = kitchen.measure_holding_age(pizzas)
+    {
+        return message.with("variant", "aged").with("minutes", (age_ms + now.saturating_sub(kitchen.now())) / 60_000);
+    }
+    match question.find_station() {
+        Some(station) => apply_clearance(message, &kitchen.find_clearance(station), station),
+        None => message,
+    }
+}
+
+fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
     let about = |key, pizza: &PizzaId| Message::new(key).with("pizza", name_pizza(*pizza, question, kitchen));
     let name = |place| name_place(place, kitchen);
     let name_open = |id: &OrderId| kitchen.order(id).map_or_else(|| id.to_string(), name_order);
@@ -74,53 +93,10 @@ fn count_twins(kitchen: &Kitchen) -> usize {
     kitchen.incidents().filter(|i| i.answer.is_none() && matches!(i.question, Question::TwinDevices { .. })).count()
 }
 
-/// Returns the first question that blocks a device, because that question explains why work has stopped. If no question blocks a device,
-/// returns the first question.
-pub fn find_most_urgent<'a>(questions: impl Iterator<Item = &'a Question>) -> Option<&'a Question> {
-    questions.min_by_key(|question| !blocks_device(question))
-}
-
-/// Returns true if a device can't work until the question is answered.
-pub fn blocks_device(question: &Question) -> bool {
-    match question {
-        Question::WhereIsPizza { .. }
-        | Question::JudgePizza { .. }
-        | Question::ItemFails { .. }
-        | Question::RemoveFromCounter { .. }
-        | Question::OrderOverdue { .. }
-        | Question::NoOven(_)
-        | Question::HoldingLimit { .. }
-        | Question::Refill(_) => false,
-        Question::Cleaning { is_drained, .. } => *is_drained,
-        Question::RemoveFromOven { .. }
-        | Question::ClearLane { .. }
-        | Question::SlotDisputed { .. }
-        | Question::TwinDevices { .. }
-        | Question::EmergencyStop { .. }
-        | Question::PizzaFell { .. }
-        | Question::ColdOven { .. }
-        | Question::ObeysAnotherController { .. }
-        | Question::DevicesUncontrolled { .. }
-        | Question::AnotherCluster { .. } => true,
-    }
-}
-
-/// Returns the prompt for operators. Like the message for staff, it never sends a person into the line while robots may move.
+/// Returns the prompt for operators if nothing is known about the robots. It never sends a person into the line while they may move.
 pub fn write_prompt(question: &Question) -> String {
-    let precaution = if needs_hands(question) { "Stop the robots first. " } else { "" };
+    let precaution = if question.find_station().is_some() { "Stop the robots first. " } else { "" };
     format!("{precaution}{}", question.text())
-}
-
-/// Returns true if a person must reach into an oven or a robot's working area to answer the question.
-fn needs_hands(question: &Question) -> bool {
-    matches!(
-        question,
-        Question::RemoveFromOven { .. }
-            | Question::ClearLane { .. }
-            | Question::SlotDisputed { .. }
-            | Question::PizzaFell { .. }
-            | Question::Cleaning { .. }
-    )
 }
 
 /// Returns a list such as `oven1, oven2`.

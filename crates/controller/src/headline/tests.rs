@@ -1,3 +1,7 @@
+use brigade_kitchen::Clearance;
+
+use super::ovens::Loss;
+use super::question::describe_question;
 use super::*;
 
 fn dinner() -> Facts {
@@ -7,6 +11,11 @@ fn dinner() -> Facts {
         next_order: Some("19:04".to_owned()),
         ..Facts::default()
     }
+}
+
+fn leave_unattended(clearance: Clearance) -> Option<Unattended> {
+    let next = Some(Loss { left_ms: 47_000, is_on_belt: false });
+    Some(Unattended { ovens: dinner().ovens_in_use, next, clearance, needs_hands: true })
 }
 
 #[track_caller]
@@ -32,12 +41,8 @@ fn more_severe_condition_takes_precedence_in_headline() {
     );
     (facts.stalled, facts.question) = (vec![Action::Finish], None);
     assert_headline(&facts, Level::Alarm, "The kitchen can't cook: no robot can pack pizzas.");
-    facts.replica.are_ovens_unattended = true;
-    let text = "The kitchen can't cook: no robot can pack pizzas. Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand.";
-    assert_headline(&facts, Level::Alarm, text);
     facts.stalled = STAGES.to_vec();
-    let text = "The kitchen can't cook: no device is working. Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand.";
-    assert_headline(&facts, Level::Alarm, text);
+    assert_headline(&facts, Level::Alarm, "The kitchen can't cook: no device is working.");
     facts.holds = Some(vec![Hold { owner: "Maria".to_owned(), reason: "strange noise".to_owned(), since_wall: 0 }]);
     assert_headline(&facts, Level::Alarm, "Stopped by Maria: strange noise. Pizzas keep baking in oven1, oven3.");
     facts.has_controller = false;
@@ -86,7 +91,7 @@ fn instruction_to_empty_ovens_needs_lasting_outage_and_follows_stop() {
     for bits in 0..1 << 7 {
         let bit = |n: u32| bits >> n & 1 == 1;
         let mut facts = Facts { has_controller: bit(0), are_devices_silent: bit(1), ..dinner() };
-        facts.stalled = if bit(2) { vec![Action::Finish] } else { Vec::new() };
+        facts.unattended = leave_unattended(Clearance::NeedsStop).filter(|_| bit(2));
         facts.holds = bit(3).then(Vec::new);
         facts.ovens_in_use.retain(|_| bit(4));
         (facts.replica.is_control_lost, facts.replica.are_ovens_unattended) = (bit(5), bit(6));
@@ -130,13 +135,35 @@ fn headline_with_many_ovens_is_shortened_for_tablet() {
 }
 
 #[test]
-fn device_incident_takes_precedence_over_older_pizza_incident() {
-    use brigade_kitchen::incident::Question;
+fn food_that_no_robot_can_take_out_comes_first_with_ovens_and_time_left() {
+    let danger = "No robot can take the pizzas out of oven1, oven3. The next one burns in 0:40.";
+    let mut facts = Facts { unattended: leave_unattended(Clearance::NeedsHold), ..dinner() };
+    assert_headline(&facts, Level::Alarm, danger);
+    facts.replica.are_ovens_unattended = true;
+    for (clearance, instruction) in [
+        (Clearance::NeedsHold, "Hold the robots, then take the pizzas out by hand."),
+        (
+            Clearance::AwaitsRobots(vec!["robot3".parse().unwrap()]),
+            "Keep clear of oven1, oven3: robot3 may still be moving there.",
+        ),
+        (Clearance::Given, "Take them out by hand: no robot is sent there."),
+        (Clearance::NeedsStop, "Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand."),
+    ] {
+        facts.unattended = leave_unattended(clearance);
+        assert_headline(&facts, Level::Alarm, &format!("{danger} {instruction}"));
+    }
+}
 
-    let pizza = Question::RemoveFromCounter { pizza: "1.0.0".parse().unwrap() };
-    let twin = |name: &str| Question::TwinDevices { device: name.parse().unwrap() };
-    let questions = [pizza, twin("oven1"), twin("oven2")];
-    assert_eq!(find_most_urgent(questions.iter()), Some(&questions[1]));
+#[test]
+fn cut_off_replica_says_only_what_it_knows() {
+    let replica = ReplicaFacts { is_cut_off: true, is_control_lost: true, ..ReplicaFacts::default() };
+    let describe = |elsewhere| describe_isolation(replica.clone(), elsewhere).text;
+    let other = Elsewhere::Controlled { node: 2, address: "10.0.0.12:7400".to_owned() };
+    assert_eq!(describe(other), "This control computer is cut off. Use control computer 2, at 10.0.0.12:7400.");
+    assert!(
+        describe(Elsewhere::Unknown).contains("can't tell whether the kitchen is under control. Look at the robots.")
+    );
+    assert!(describe(Elsewhere::Uncontrolled).starts_with("Nobody controls the kitchen."));
 }
 
 #[test]

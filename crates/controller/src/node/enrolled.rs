@@ -7,7 +7,7 @@ use brigade_net::tls::Dialer;
 use super::supervisor::Supervisor;
 use crate::config::Config;
 use crate::enrolment::roster::Roster;
-use crate::enrolment::{keys, logins, renewal, timers};
+use crate::enrolment::{keys, logins, member_list, renewal, timers};
 
 /// The node has stopped in order to adopt new settings.
 #[derive(Debug, thiserror::Error)]
@@ -32,6 +32,7 @@ pub(super) fn spawn_duties(
         supervisor.spawn_observer(logins::follow(node.clone(), config.kitchen.to_string(), access.access(), reload));
     }
     supervisor.spawn_observer(renewal::follow(node.clone(), dir.clone(), peers.clone()));
+    supervisor.spawn_observer(member_list::follow(node.clone(), dir.clone()));
     let stop = stop.clone();
     supervisor.spawn_observer(async move {
         tokio::select! {

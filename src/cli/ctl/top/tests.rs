@@ -62,7 +62,7 @@ fn alarm_is_shown_if_no_replica_controls_kitchen() {
     let election = print(&screen, (80, 24));
     assert!(election.contains("Switching to another") && !election.contains("by hand"), "{election}");
     screen.seen.headline = None;
-    assert!(print(&screen, (80, 24)).contains("Nobody controls the kitchen. Stop the robots"));
+    assert!(print(&screen, (80, 24)).contains("No control computer responds, so this screen can't tell"));
     let text = "Nobody controls the kitchen. Stop the robots with their own buttons. Take the pizzas out of oven1, oven2 by hand.";
     screen.seen.headline = headline(Level::Alarm, text);
     assert_matches_golden_file("nobody", &screen, (80, 24));

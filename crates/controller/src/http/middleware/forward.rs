@@ -1,4 +1,5 @@
-//! Forwards writes to the leader, so that clients can send them to any replica.
+//! Forwards writes to the leader, so that clients can send them to any replica. A replica that is cut off from the leader relays them through
+//! one that is not.
 //!
 //! The body is read once, with a size limit, so that the request can be retried during an election. A request is retried only if it is known not to
 //! have been applied. Otherwise, its outcome is unknown, and the client must retry the request with the same key.
@@ -16,13 +17,12 @@ use futures::StreamExt;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout};
 
-use brigade_replica::LeaderInfo;
+use brigade_kitchen::NodeId;
 
 use crate::http::answer::{LEADER_WAIT, RETRY_PAUSE};
 use crate::http::paths;
 use crate::http::problems::{Kind, NOT_APPLIED_HEADER, Problem};
 use crate::http::state::Api;
-use crate::http::state::peers::url_at;
 
 /// Maximum size of a request body, in bytes.
 pub const BODY_BYTES_MAX: usize = 1 << 20;
@@ -43,15 +43,28 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Header with the node ID of the replica that forwarded the request. A request with this header is not forwarded again.
 const FORWARDED_HEADER: HeaderName = HeaderName::from_static("brigade-forwarded-by");
+/// Header with the node ID of the cut-off replica that relayed the request. A request with this header is not relayed again.
+const RELAYED_HEADER: HeaderName = HeaderName::from_static("brigade-relayed-by");
 
 /// Serves reads locally and routes writes to the leader. The backend's polling requests always go to the leader, even if they are
 /// read-only, because the backend uses the responses to decide what to send to the kitchen.
 pub async fn to_leader(api: &Api, request: Request, next: Next) -> Response {
     let for_leader = request.uri().path() == paths::EXCHANGE;
-    if request.method().is_safe() && !for_leader {
+    if request.method().is_safe() && !for_leader && !(is_fresh_order_read(&request) && api.find_relay().await.is_some())
+    {
         return next.run(request).await;
     }
     write(api, request, next).await.unwrap_or_else(IntoResponse::into_response)
+}
+
+/// Returns true for a read of orders that needs the leader. A till must be able to follow the order that it has just placed.
+fn is_fresh_order_read(request: &Request) -> bool {
+    let is_stale = request.uri().query().is_some_and(|query| query.split('&').any(|pair| pair == "consistency=stale"));
+    request.uri().path().starts_with("/v1/orders") && !is_stale && !is_passed_on(request.headers())
+}
+
+fn is_passed_on(headers: &HeaderMap) -> bool {
+    headers.contains_key(FORWARDED_HEADER) || headers.contains_key(RELAYED_HEADER)
 }
 
 async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Problem> {
@@ -75,6 +88,9 @@ async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Prob
 
 /// Tries to handle the request once. `Kind::NoLeader` means that nothing was written, so the request is safe to retry.
 async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<Response, Problem> {
+    if let Some((node, relay)) = api.find_relay().await.filter(|_| !is_passed_on(&parts.headers)) {
+        return forward(api, (node, &relay.api), RELAYED_HEADER, parts, body).await;
+    }
     if api.node().is_leading() {
         let request = Request::from_parts(parts.clone(), Body::from(body.clone()));
         let response = next.run(request).await;
@@ -83,12 +99,21 @@ async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<
     }
     let others = api.node().leader().filter(|leader| leader.node != api.node().node_id());
     match others {
-        Some(leader) if !parts.headers.contains_key(FORWARDED_HEADER) => forward(api, &leader, parts, body).await,
+        Some(leader) if !parts.headers.contains_key(FORWARDED_HEADER) => {
+            forward(api, (leader.node, &leader.api), FORWARDED_HEADER, parts, body).await
+        }
         _ => Err(Problem::no_leader()),
     }
 }
 
-async fn forward(api: &Api, leader: &LeaderInfo, parts: &Parts, body: &Bytes) -> Result<Response, Problem> {
+/// Sends the request to the API of another replica, and names this replica in the header `mark`.
+async fn forward(
+    api: &Api,
+    (node, address): (NodeId, &str),
+    mark: HeaderName,
+    parts: &Parts,
+    body: &Bytes,
+) -> Result<Response, Problem> {
     let path = parts.uri.path_and_query().map_or("/", |p| p.as_str());
     let mut headers: HeaderMap = parts.headers.clone();
     for hop in ["host", "connection", "content-length", "transfer-encoding", "expect", "keep-alive", "upgrade", "te"] {
@@ -96,14 +121,14 @@ async fn forward(api: &Api, leader: &LeaderInfo, parts: &Parts, body: &Bytes) ->
     }
     // This replica has already checked the `Origin` header. Remove it, because the leader might not recognize the origin.
     headers.remove("origin");
-    headers.insert(FORWARDED_HEADER, HeaderValue::from(api.node().node_id()));
-    let request = api.0.client.request(parts.method.clone(), url_at(api, leader, path));
+    headers.insert(mark, HeaderValue::from(api.node().node_id()));
+    let request = api.0.client.request(parts.method.clone(), format!("{}{path}", api.sources().dialer.url(address)));
     match request.headers(headers).body(body.clone()).send().await {
         Ok(response) if response.headers().contains_key(NOT_APPLIED_HEADER) => Err(Problem::no_leader()),
         Ok(response) => relay_response(response).await,
         Err(error) if error.is_connect() || error.is_builder() => Err(Problem::no_leader()),
         Err(error) => {
-            tracing::debug!(leader = leader.node, %error, "No response from the leader, node {}: {error}", leader.node);
+            tracing::debug!(node, %error, "Node {node} did not respond to a forwarded request: {error}");
             Err(Problem::outcome_unknown())
         }
     }

@@ -9,8 +9,8 @@ use crate::http::state::observation::{cut_off, observe};
 
 /// `GET /v1/headline`: summarizes the kitchen's status in one sentence.
 ///
-/// The replica responds from its local state, even without a quorum. If it reports an alarm, check the other replicas too, because this
-/// replica may simply be cut off from them. An election is only a warning.
+/// The replica responds from its local state, even without a quorum. A replica that is cut off asks the others, and names one that still
+/// has a leader. An election is only a warning.
 #[utoipa::path(
     get,
     path = "/v1/headline",
@@ -23,5 +23,6 @@ pub async fn show(State(api): State<Api>) -> Answer<Headline> {
 }
 
 pub fn read(api: &Api, replica: ReplicaFacts) -> Answer<Headline> {
-    api.read_now(|kitchen, now| Headline::of(kitchen, now, replica, &api.0.forecasts, &api.sources().cluster.site))
+    let (known, site) = ((replica, api.find_elsewhere()), &api.sources().cluster.site);
+    api.read_now(|kitchen, now| Headline::with_neighbours(kitchen, now, known, &api.0.forecasts, site))
 }

@@ -2,16 +2,17 @@
 
 use axum::Json;
 use axum::extract::State;
-use axum::http::{Method, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 
 use brigade_kitchen::Kitchen;
 use brigade_replica::Sideline;
 
 use super::headline;
-use crate::headline::{ReplicaFacts, describe_backend_problem, find_backend_problem, without_controller};
+use crate::headline::{ReplicaFacts, describe_backend_problem, describe_isolation, find_backend_problem};
 use crate::http::access::{Caller, who};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
+use crate::http::state::neighbours::CUT_OFF_HEADER;
 use crate::http::state::observation::{cut_off, observe};
 use crate::http::views::cluster::ReadyView;
 
@@ -51,7 +52,7 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
         (status = 503, body = ReadyView, description = "The replica is not ready."),
     ),
 )]
-pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, Json<ReadyView>) {
+pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, HeaderMap, Json<ReadyView>) {
     let cut_off = cut_off(&api).await;
     let replica = observe(&api, cut_off.is_some());
     let warnings = warnings(&api, &replica);
@@ -59,12 +60,13 @@ pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, Json
     // have access to `/v1/headline`.
     let headline = match caller.is_permitted_by(who(&Method::GET, "/v1/headline")) {
         true => Some(headline::read(&api, replica).body),
-        false => cut_off.is_some().then(|| without_controller(replica)),
+        false => cut_off.is_some().then(|| describe_isolation(replica, api.find_elsewhere())),
     };
+    let headers = cut_off.iter().map(|_| (CUT_OFF_HEADER, HeaderValue::from_static("true"))).collect();
     let reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off).collect();
     let headline = headline.map(|headline| headline.text);
     let status = if reasons.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings, headline }))
+    (status, headers, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings, headline }))
 }
 
 fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {

@@ -38,9 +38,11 @@ pub struct ListQuery {
     responses((status = 200, body = Items<IncidentView>)),
 )]
 pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<Answer<Items<IncidentView>>, Problem> {
+    let is_isolated = api.is_isolated();
     let read = api.read(q.consistency, |kitchen, now| {
         let incidents = kitchen.incidents().filter(|i| q.open.is_none_or(|open| open == i.answer.is_none()));
-        incidents.map(|i| IncidentView::of(i, kitchen, now)).collect()
+        let views = incidents.map(|i| (i, IncidentView::of(i, kitchen, now)));
+        views.map(|(i, view)| if is_isolated { view.without_clearance(i) } else { view }).collect()
     });
     Ok(read.await?.map(|items| Items { items }))
 }

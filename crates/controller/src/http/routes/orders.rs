@@ -238,6 +238,8 @@ pub async fn cancel(
 }
 
 /// `POST /v1/orders/{id}/collection`: marks a ready order as collected by the customer.
+///
+/// If a pizza is past its holding limit, the request fails with `order-state`. Decide its incident `holding_limit` instead.
 #[utoipa::path(
     post,
     path = "/v1/orders/{id}/collection",
@@ -246,7 +248,7 @@ pub async fn cancel(
     params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
     request_body = Option<Word>,
     responses((status = 200, body = OrderView, description = "The order was collected.")),
-    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::TimeLimit, Kind::Storage]))),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::OrderState, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub async fn collect(
     State(api): State<Api>,

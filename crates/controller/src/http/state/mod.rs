@@ -1,5 +1,6 @@
 //! The state that all requests to one replica share. Nothing here knows a route or the middleware.
 
+pub(crate) mod neighbours;
 pub mod observation;
 pub mod peers;
 pub mod recent;
@@ -65,6 +66,8 @@ pub(super) struct Inner {
     pub status: Arc<watch::Sender<leader::Status>>,
     /// Tracks how long the conditions in the headline have lasted.
     pub observer: parking_lot::Mutex<crate::headline::Observer>,
+    /// The conclusion from the other replicas' answers, while this one has no leader.
+    pub elsewhere: parking_lot::Mutex<crate::headline::contact::Elsewhere>,
     /// The body of `/openapi.json`, which is built on the first request.
     pub description: OnceLock<Bytes>,
     /// HTTP client for requests to the leader.
@@ -114,6 +117,7 @@ impl Api {
             config,
             status,
             observer: parking_lot::Mutex::default(),
+            elsewhere: parking_lot::Mutex::default(),
             description: OnceLock::new(),
             recorded_uses: access::RecordedUses::default(),
             large_bodies: Arc::new(Semaphore::new(LARGE_BODIES_MAX)),
@@ -124,6 +128,7 @@ impl Api {
             shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),
         }));
         tokio::spawn(observation::keep_observing(Arc::downgrade(&api.0)));
+        tokio::spawn(neighbours::keep_asking(Arc::downgrade(&api.0)));
         api
     }
 

@@ -22,7 +22,7 @@ impl DeviceView {
             id: device.id.to_string(),
             kind: device.facts.kind.as_str(),
             state: device.state_word(),
-            up: device.is_up(),
+            up: kitchen.is_available(device),
             standing: word(&device.standing),
             life: word(&device.life),
             held: kitchen.is_held(&device.id),

@@ -10,7 +10,8 @@ use brigade_web::Message;
 
 use super::time::{rfc3339, until};
 use super::words::QuestionWord;
-use crate::headline::question::{blocks_device, describe_question, write_prompt};
+use crate::headline::question::{describe_question_at, write_prompt};
+use crate::headline::reach::write_cleared_prompt;
 
 pub use brigade_api::kitchen::incident::{AnswerView, DecisionWord, PlaceBody};
 
@@ -22,9 +23,9 @@ impl IncidentView {
         let mut view = Self {
             id: incident.id,
             kind,
-            question: write_prompt(&incident.question),
-            message: describe_question(&incident.question, kitchen),
-            blocks_device: blocks_device(&incident.question),
+            question: write_cleared_prompt(&incident.question, kitchen),
+            message: describe_question_at(&incident.question, kitchen, now),
+            blocks_device: incident.question.blocks_device(),
             decisions,
             pizza: None,
             order: None,
@@ -49,7 +50,16 @@ impl IncidentView {
             }),
         };
         view.set_subject(&incident.question);
-        view
+        if view.open { view } else { view.without_clearance(incident) }
+    }
+
+    /// Removes the statement about the robots. It does not apply to a closed incident, and a replica that is cut off can't make it.
+    pub(crate) fn without_clearance(mut self, incident: &Incident) -> Self {
+        if incident.question.find_station().is_some() {
+            self.question = write_prompt(&incident.question);
+            self.message.values.remove("variant");
+        }
+        self
     }
 
     fn set_subject(&mut self, question: &Question) {

@@ -10,7 +10,7 @@ use crate::headline::{Headline, Level};
 pub(crate) fn describe_kitchen(kitchen: &Kitchen, headline: Headline) -> Overview {
     let open = kitchen.incidents().filter(|incident| incident.answer.is_none()).take(QUESTIONS_MAX);
     let mut devices: Vec<&Device> = kitchen.devices().filter(|device| device.standing != Standing::Retired).collect();
-    devices.sort_by_key(|device| device.is_up());
+    devices.sort_by_key(|device| kitchen.is_available(device));
     let level = match headline.level {
         Level::Ok => "ok",
         Level::Warning => "warning",

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use axum::extract::State;
+use axum::http::HeaderMap;
 use axum::response::Response;
 
-use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest, RemovedView};
+use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest, PairingView, RemovedView};
 use brigade_kitchen::enrolment::{EnrolmentChange, Newcomer};
 use brigade_kitchen::{Command, DeviceId, Standing};
 use brigade_protocol::{HEARTBEAT_MS, Id as IdText};
@@ -15,7 +16,7 @@ use crate::enrolment::keys::derive_secret;
 use crate::enrolment::logins::{SPREAD_TIME, hash_password};
 use crate::http::access::Invited;
 use crate::http::answer::Answer;
-use crate::http::extract::{Id, Json};
+use crate::http::extract::{Consistency, Id, Json};
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::Requester;
 use crate::http::state::Api;
@@ -71,6 +72,31 @@ fn derive_passwords(key: &str, devices: &[String]) -> Result<BTreeMap<DeviceId, 
         Err(error) => Err(Problem::new(Kind::Invalid, error)),
     };
     devices.iter().map(derive).collect()
+}
+
+/// `GET /v1/devices/{id}/pairing`: tells a device whether it is still paired.
+///
+/// Send the device's broker password as the bearer token. With any other password, the answer is false.
+#[utoipa::path(
+    get,
+    path = "/v1/devices/{id}/pairing",
+    operation_id = "show_pairing",
+    tag = "devices",
+    security(()),
+    params(("id" = IdText, Path, description = "Device ID.")),
+    responses((status = 200, body = PairingView)),
+)]
+pub async fn show_pairing(
+    State(api): State<Api>,
+    Id(device): Id<DeviceId>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let hash = brigade_web::bearer(&headers).map(hash_password);
+    // A stale answer could tell a device that has just been paired that it was removed.
+    let paired = api.read(Consistency::Linearizable, |kitchen, _| {
+        kitchen.enrolment().pairings().any(|(id, pairing)| *id == device && Some(&pairing.password) == hash.as_ref())
+    });
+    Ok(conceal(paired.await?.map(PairingView::new)))
 }
 
 /// `DELETE /v1/devices/{id}/pairing`: ends a paired device's access to all embedded brokers, and retires it.

@@ -31,7 +31,7 @@ pub(super) fn routes() -> OpenApiRouter<Api> {
         .routes(routes!(invitations::revoke))
         .routes(routes!(nodes::admit))
         .routes(routes!(devices::pair))
-        .routes(routes!(devices::unpair))
+        .routes(routes!(devices::show_pairing, devices::unpair))
         .routes(routes!(people::sign_in))
         .routes(routes!(backend::show, backend::connect, backend::disconnect))
 }

@@ -125,7 +125,7 @@ fn add(totals: &mut Totals, line: &str, by: Grouping, site: &SiteConfig) {
     let field = |name| {
         COLUMNS.iter().zip(&fields).find(|(column, _)| **column == name).map_or("", |(_, text)| unescape_cell(text))
     };
-    if field("ended") == "CLEANED" {
+    if matches!(field("ended"), "CLEANED" | "HANDED_OUT") {
         return;
     }
     let wall = parse_rfc3339(field("recorded_at")).unwrap_or_default();

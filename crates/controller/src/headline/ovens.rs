@@ -1,0 +1,71 @@
+//! Describes the food that no robot can take out of the ovens. This is the loudest alarm of a kitchen that is under control.
+
+use brigade_kitchen::{Action, Clearance, Kitchen, Millis};
+use brigade_web::Message;
+
+use super::question::join;
+use super::reach::apply_clearance;
+
+/// The time left is rounded down to this step, because screen readers read every change of the headline aloud.
+const STEP_S: u64 = 10;
+
+/// The ovens that no robot can unload.
+#[derive(Clone, Debug)]
+pub(super) struct Unattended {
+    pub ovens: Vec<String>,
+    /// The next pizza that will be lost. None if all are spoiled already, in which case questions ask for their removal.
+    pub next: Option<Loss>,
+    /// The least that applies to any of the ovens.
+    pub clearance: Clearance,
+    /// False if ending a hold would be enough for the robots to unload.
+    pub needs_hands: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Loss {
+    pub left_ms: Millis,
+    pub is_on_belt: bool,
+}
+
+impl Unattended {
+    pub fn find(kitchen: &Kitchen, now: Millis) -> Option<Self> {
+        let ovens = kitchen.list_unattended_ovens(now);
+        let losses = ovens.iter().filter_map(|found| {
+            let is_on_belt = kitchen.device(&found.oven)?.facts.conveyor.is_some();
+            Some(Loss { left_ms: found.spoils_at?.saturating_sub(now), is_on_belt })
+        });
+        let has_unloader = kitchen.devices().any(|robot| {
+            robot.facts.can(Action::Unload) && robot.is_up() && robot.lanes.values().any(|lane| lane.blocked.is_none())
+        });
+        Some(Self {
+            clearance: ovens.iter().map(|found| kitchen.find_clearance(&found.oven)).max()?,
+            next: losses.min(),
+            ovens: ovens.iter().map(|found| found.oven.to_string()).collect(),
+            needs_hands: !has_unloader || !kitchen.held_zones().contains(""),
+        })
+    }
+
+    pub fn describe(&self) -> Message {
+        Message::new("headline.unattended").with("ovens", join(&self.ovens))
+    }
+
+    pub fn describe_time_left(&self) -> Option<Message> {
+        let Loss { left_ms, is_on_belt } = self.next?;
+        let left_s = left_ms / 1_000;
+        let left_s = if left_s < STEP_S { left_s } else { left_s - left_s % STEP_S };
+        let key = if is_on_belt { "headline.falls_in" } else { "headline.burns_in" };
+        Some(Message::new(key).with("left", format!("{}:{:02}", left_s / 60, left_s % 60)))
+    }
+
+    /// Returns the instruction to save the pizzas by hand, if any can be saved.
+    pub fn ask_for_rescue(&self) -> Vec<Message> {
+        let ovens = join(&self.ovens);
+        match &self.clearance {
+            _ if self.next.is_none() || !self.needs_hands => Vec::new(),
+            Clearance::NeedsStop => {
+                vec![Message::new("headline.stop_robots"), Message::new("headline.empty_ovens").with("ovens", ovens)]
+            }
+            clearance => vec![apply_clearance(Message::new("headline.rescue").with("ovens", &ovens), clearance, ovens)],
+        }
+    }
+}
