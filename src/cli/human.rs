@@ -7,7 +7,7 @@ use anyhow::{Context, Result, ensure};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use brigade_adapter::pairing::{Pairing, find_state_dir};
+use brigade_adapter::pairing::{Pairing, RemovalWatch, find_state_dir};
 use brigade_web::invitation::{Code, Kind};
 
 use crate::device::human::{self, PageAccess, Station};
@@ -82,15 +82,17 @@ pub async fn run(args: Args) -> Result<()> {
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;
     let mut options = args.options()?;
+    let mut watch = None;
     if let Some(code) = &args.join {
-        options.device = pair_device(&Code::parse_as(code, Kind::Device)?, &args.id).await?;
+        let (device, paired) = pair_device(&Code::parse_as(code, Kind::Device)?, &args.id).await?;
+        (options.device, watch) = (device, Some(paired));
     }
     let listener = TcpListener::bind(args.listen).await;
     let listener = listener.with_context(|| format!("can't listen on {}", args.listen))?;
     let acceptor = args.acceptor(&stop)?;
     let scheme = if acceptor.is_some() { "https" } else { "http" };
     println!("the tablet page is at {scheme}://{}", listener.local_addr()?);
-    Ok(human::run(options, listener, acceptor, stop).await?)
+    RemovalWatch::guard(watch, &stop, async { Ok(human::run(options, listener, acceptor, stop.clone()).await?) }).await
 }
 
 impl Args {
@@ -131,15 +133,17 @@ impl Args {
     }
 }
 
-async fn pair_device(code: &Code, id: &DeviceId) -> Result<runtime::Options> {
+async fn pair_device(code: &Code, id: &DeviceId) -> Result<(runtime::Options, RemovalWatch)> {
     let state_dir = find_state_dir().context("no home directory for the keys")?;
-    let Pairing { mut grant, ca } = Pairing::establish(code, std::slice::from_ref(id), &state_dir).await?;
-    Ok(runtime::Options {
+    let pairing = Pairing::establish(code, std::slice::from_ref(id), &state_dir).await?;
+    let (watch, Pairing { mut grant, ca }) = (RemovalWatch::new(code, &pairing)?, pairing);
+    let options = runtime::Options {
         password: grant.passwords.remove(id.as_str()),
         controller_keys: grant.controller_keys.iter().map(|key| key.parse()).collect::<Result<_, _>>()?,
         dialer: Dialer::trusting(&ca)?,
         ..runtime::Options::new(grant.kitchen.parse()?, id.clone(), grant.brokers)
-    })
+    };
+    Ok((options, watch))
 }
 
 /// Reads a secret from a file. Secrets are never passed as arguments, because every user of the machine can read the

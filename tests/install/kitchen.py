@@ -107,9 +107,6 @@ def shorten_recipe(box):
     recipe = read(box, "recipes show margherita") | QUICK_TIMES
     (box.home / "margherita.json").write_text(json.dumps(recipe))
     read(box, "recipes put margherita margherita.json")
-    # On a busy machine, the sensor can lag behind these quick robots, which counts as a failure of the oven.
-    (box.home / "settings.json").write_text(json.dumps(read(box, "settings show") | {"failures_max": 100}))
-    read(box, "settings put settings.json")
 
 
 def cook(box, order):

@@ -50,6 +50,12 @@ tests! {
         removed_device_loses_access_to_every_broker,
         stolen_device_code_cannot_replace_a_device_or_add_a_node,
         stolen_sign_in_link_works_once_and_only_with_its_role;
+    contact:
+        cut_off_box_names_another_and_passes_orders_on,
+        replaced_box_is_told_so_and_stops,
+        ctl_on_stopped_first_box_finds_boxes_that_joined_later,
+        removed_device_is_told_so_and_stops,
+        late_sensor_of_real_adapter_is_no_fault;
     witness:
         two_boxes_and_distant_witness_survive_each_failure,
         stolen_witness_has_no_ca_key_signing_key_or_admin_token;

@@ -7,7 +7,7 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::ValueEnum;
 use serde_json::json;
 
-use crate::pairing::{self, Pairing};
+use crate::pairing::{self, Pairing, RemovalWatch};
 use crate::{Cell, Machine, discover_kitchen, run_cell, send_last_stop};
 use brigade_net::exit::{exit_code, format_error};
 use brigade_net::shutdown;
@@ -111,9 +111,11 @@ impl Args {
     async fn connect_cell(&self, mut cell: Cell) -> Result<()> {
         telemetry::start(&telemetry::Options::default());
         let (stop, state_dir) = (shutdown::on_signals()?, self.find_state_dir()?);
+        let mut watch = None;
         if let Some(code) = self.parse_code()? {
-            let joining = stop.run_until_cancelled(Pairing::join_line(&code, &mut cell.line, &state_dir));
-            let Some(()) = joining.await.transpose()? else { return Ok(()) };
+            let joining = stop.run_until_cancelled(Pairing::join_and_watch(&code, &mut cell.line, &state_dir));
+            let Some(joined) = joining.await.transpose()? else { return Ok(()) };
+            watch = Some(joined);
         } else if self.kitchen.is_none() && self.file.is_none() {
             let Some(found) = stop.run_until_cancelled(discover_kitchen(&cell.line.brokers)).await else {
                 return Ok(());
@@ -121,7 +123,7 @@ impl Args {
             cell.line.kitchen = found?.unwrap_or(cell.line.kitchen);
         }
         cell.is_simulated = self.simulated || (is_open(&cell) && cell.line.kitchen.as_str() == DEMO);
-        Ok(run_cell(&cell, &state_dir, &stop).await?)
+        RemovalWatch::guard(watch, &stop, async { Ok(run_cell(&cell, &state_dir, &stop).await?) }).await
     }
 
     fn parse_code(&self) -> Result<Option<Code>> {

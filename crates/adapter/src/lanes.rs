@@ -5,9 +5,12 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use brigade_protocol::{Fault, Hold, Id, Lane, Level};
+
+/// Time that a sensor may need to detect a pizza after a task has put it into a lane. The kitchen allows the same.
+const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 pub(super) struct Lanes {
     places: BTreeMap<Lane, Place>,
@@ -40,6 +43,8 @@ struct Place {
     content: Content,
     /// The pizza that a running task is about to put in this lane.
     expected: Option<Id>,
+    /// The pizza that a task has put in this lane, and when. A late sensor first reports the lane as empty.
+    arrived: Option<(Id, Instant)>,
     /// Time at which the pizza will fall off the end of the conveyor.
     falls_at: Option<Instant>,
     is_overdue: bool,
@@ -56,6 +61,7 @@ impl Lanes {
                 Place {
                     content: Content::Empty,
                     expected: None,
+                    arrived: None,
                     falls_at: None,
                     is_overdue: false,
                     file,
@@ -118,6 +124,8 @@ impl Lanes {
     pub(super) fn set_content(&mut self, lane: Lane, content: Content) {
         self.version += 1;
         if let Some(place) = self.places.get_mut(&lane) {
+            place.arrived =
+                if let Content::Pizza(pizza) = &content { Some((pizza.clone(), Instant::now())) } else { None };
             place.store_content(content);
         }
     }
@@ -131,7 +139,9 @@ impl Lanes {
             if !occupied.contains(lane) {
                 place.store_content(Content::Empty);
             } else if place.content == Content::Empty {
-                place.store_content(place.expected.clone().map_or(Content::Object, Content::Pizza));
+                let arrived =
+                    place.arrived.clone().filter(|(_, at)| at.elapsed() < SETTLE_TIME).map(|(pizza, _)| pizza);
+                place.store_content(place.expected.clone().or(arrived).map_or(Content::Object, Content::Pizza));
             }
         }
     }

@@ -22,6 +22,7 @@ mod message;
 pub mod pairing;
 mod panel;
 mod reading;
+mod removal;
 mod worker;
 mod world;
 

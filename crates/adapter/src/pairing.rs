@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
+pub use crate::removal::RemovalWatch;
 use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest};
 use brigade_device_sim::line::Line;
 use brigade_net::{files, secret};
@@ -61,15 +62,21 @@ impl Pairing {
 
     /// Pairs the devices of a line, and gives the line its kitchen, brokers and keys.
     pub async fn join_line(code: &Code, line: &mut Line, state_dir: &Path) -> Result<()> {
+        Self::join_and_watch(code, line, state_dir).await.map(drop)
+    }
+
+    /// Like `join_line`, and returns the watch for the removal of the line's devices.
+    pub async fn join_and_watch(code: &Code, line: &mut Line, state_dir: &Path) -> Result<RemovalWatch> {
         let devices: Vec<DeviceId> = line.devices.iter().map(|device| device.id.clone()).collect();
-        let Self { mut grant, ca } = Self::establish(code, &devices, state_dir).await?;
+        let pairing = Self::establish(code, &devices, state_dir).await?;
+        let (watch, Self { mut grant, ca }) = (RemovalWatch::new(code, &pairing)?, pairing);
         line.controller_keys = grant.controller_keys.iter().map(|key| key.parse()).collect::<Result<_, _>>()?;
         (line.kitchen, line.brokers, line.ca) = (grant.kitchen.parse()?, grant.brokers, Some(ca));
         if line.hb_ms == HEARTBEAT_MS {
             line.hb_ms = grant.hb_ms;
         }
         line.devices.iter_mut().for_each(|device| device.key = grant.passwords.remove(device.id.as_str()));
-        Ok(())
+        Ok(watch)
     }
 }
 
