@@ -18,7 +18,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-layouts long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	long long-ci long-simulate long-layouts long-failures long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -84,6 +84,7 @@ long: long-ci ## Run all long tests, with fixed seeds
 	$(MAKE) long-camera
 	$(MAKE) long-simulate SEEDS=200 FROM=300
 	$(MAKE) long-layouts SEEDS=200 FROM=20
+	$(MAKE) long-failures
 	$(MAKE) long-mutants
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
@@ -91,6 +92,9 @@ long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or
 
 long-layouts: deps ## Simulate each ready-made line with faults: SEEDS=1000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture --test-threads 1 layouts::
+
+long-failures: deps ## Run every failure of one device, and of two on one side, without a cook; CASE=17 traces one pair
+	$(TEST) --quiet --test simulation -- --nocapture --test-threads 1 $(if $(CASE),--ignored,--include-ignored) failures::
 
 long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
@@ -116,8 +120,8 @@ long-recording: build ## Check that the backend benchmark's kitchens behave like
 long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test fleet upgrade -- --ignored --nocapture
 
-long-day: deps ## Cook the busiest day of an export in the demo, and kill its leader ten times: FILE=orders.csv SPEED=30
-	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) $(TEST) --test demo whole_day -- --ignored --nocapture
+long-day: deps ## Cook the busiest day of an export in the demo, with ten killed leaders and two unattended jams: FILE=orders.csv SPEED=30 AWAY=300
+	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) DAY_AWAY=$(AWAY) $(TEST) --test demo whole_day -- --ignored --nocapture
 
 long-later: deps ## Simulate orders for later at 80% load, and measure their punctuality
 	$(TEST) --test later -- --ignored --nocapture

@@ -257,6 +257,10 @@ impl Simulation {
             if let Err(why) = self.checks.record(&entry) {
                 self.fail(why);
             }
+            self.motions.note_fact(&entry);
+            if let Some(facts) = &mut self.facts {
+                facts.push(entry);
+            }
         }
     }
 

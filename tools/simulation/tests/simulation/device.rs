@@ -104,6 +104,7 @@ impl Simulation {
         // The device may have started a task at this very instant, so check the recorded physical events before marking the device as dead.
         self.check_record();
         self.checks.device_died(device, &self.devices[device].id);
+        self.motions.note_power_loss(&self.devices[device].id);
     }
 
     /// Closes the connection, and tries the next broker after a random delay.
@@ -247,11 +248,15 @@ impl Simulation {
                 }
                 self.check_timer(&task);
                 self.check_layout(device, &task);
+                self.note_motion(device, &task);
                 self.ambush_start(device, &task);
                 self.wake_device(device, 1);
             }
             Output::Stop(attempt) => machine.stop(now, &attempt),
-            Output::Hold(is_held) => machine.hold(now, is_held),
+            Output::Hold(is_held) => {
+                machine.hold(now, is_held);
+                self.motions.note_hold(&it.id, is_held);
+            }
             Output::Overdue(lane) => machine.on_overdue(now, lane),
             Output::SetProgram(program) => self.note_changeover(device, &program),
             Output::HeatOff(lane) => machine.heat_off(now, lane),

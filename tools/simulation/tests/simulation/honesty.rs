@@ -73,7 +73,7 @@ impl Honesty {
 fn has_visible_reason(kitchen: &Kitchen) -> bool {
     let mut devices = kitchen.devices().filter(|d| !matches!(d.standing, Standing::Pending | Standing::Retired));
     kitchen.incidents().any(|incident| incident.answer.is_none())
-        || devices.any(|device| !device.is_up() || kitchen.is_held(&device.id))
+        || devices.any(|device| !kitchen.is_available(device) || kitchen.is_held(&device.id))
         || (kitchen.lease_is_over() && kitchen.orders().any(|order| order.is_returnable()))
 }
 

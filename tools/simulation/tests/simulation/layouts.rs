@@ -33,8 +33,10 @@ impl Simulation {
         // The last device of each file is a camera, which also gets a twin.
         let described = line.devices.iter().chain(line.devices.last()).zip(std::mem::take(&mut self.devices));
         for (device, usual) in described {
+            // A random run keeps the declared times of real machines, so that a slow device does not reach its watchdog.
+            let timed = if self.facts.is_some() { &scaled } else { line };
             let facts = brigade_protocol::Facts {
-                actions: line.describe_device(device).actions,
+                actions: timed.describe_device(device).actions,
                 ..scaled.describe_device(device)
             };
             self.devices.push(SimDevice { id: device.id.clone(), facts, ..usual });

@@ -15,6 +15,7 @@ mod conveyors;
 mod deadlines;
 mod device;
 mod ears;
+mod failures;
 mod fleet;
 mod golden;
 mod hazards;
@@ -29,6 +30,7 @@ mod proofs;
 mod raft;
 mod run;
 mod seen;
+mod stations;
 mod storm;
 mod tenure;
 mod trace;
@@ -42,7 +44,11 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Events that must occur at least once in a run of a few hundred seeds. If one never occurs, the test has not exercised all the faults
 /// that it claims to cover.
-const MUST_BE_SEEN: [&str; 76] = [
+const MUST_BE_SEEN: [&str; 80] = [
+    "cooks absent",
+    "late sensors",
+    "jams",
+    "stations cleared for a person",
     "kitchens founded without a node",
     "cold ovens",
     "devices: raw",

@@ -146,7 +146,10 @@ impl Simulation {
     pub fn cook(&mut self) {
         let pause_ms = if self.is_healed { 2_000 } else { self.chance.between(1_000, 40_000) };
         self.agenda.at(self.now + pause_ms, Event::Cook);
-        let Some(node) = self.in_charge() else { return };
+        self.check_stations();
+        let Some(node) = self.in_charge().filter(|_| self.is_healed || self.now >= self.cook_away_until) else {
+            return;
+        };
         let open: Vec<Incident> =
             self.nodes[node].kitchen.incidents().filter(|i| i.answer.is_none()).cloned().collect();
         if open.is_empty() {
@@ -160,7 +163,7 @@ impl Simulation {
         self.propose(node, command, None, Purpose::Other);
     }
 
-    fn decide(&mut self, question: &Question) -> Decision {
+    pub fn decide(&mut self, question: &Question) -> Decision {
         match question {
             Question::WhereIsPizza { pizza } => match self.find(&pizza.to_string()) {
                 Some(place) if self.chance.happens(5_000) => Decision::OnDevice { place },
@@ -213,7 +216,7 @@ impl Simulation {
         }
     }
 
-    fn find(&self, pizza: &str) -> Option<pizza::Place> {
+    pub fn find(&self, pizza: &str) -> Option<pizza::Place> {
         for device in &self.devices {
             for lane in &device.facts.lanes {
                 let here = self.world.pizza_at(&Place::new(device.id.clone(), *lane));

@@ -36,6 +36,9 @@ const CALM_MS: Millis = 40 * 60_000;
 /// Interval between simulated disk flushes. Each flush affects one random replica. A power cut rolls a replica back to its last flush.
 const SAVE_MS: Millis = 30_000;
 
+/// Speed factor for the recipes of a scripted run, of which there are thousands.
+const SCRIPTED_SPEED: u64 = 4;
+
 pub struct Simulation {
     pub now: Millis,
     pub chance: Chance,
@@ -69,6 +72,11 @@ pub struct Simulation {
     pub nights_ms: u64,
     pub checks: Checks,
     pub honesty: Honesty,
+    pub motions: crate::stations::Motions,
+    /// The devices' new facts, if a script takes the place of the client, the cook and the operator.
+    pub facts: Option<Vec<brigade_history::DeviceFact>>,
+    /// Time until which the cook answers no question.
+    pub cook_away_until: Millis,
     pub seen: Seen,
     pub trace: Trace,
     pub failure: Option<String>,
@@ -135,10 +143,34 @@ impl Simulation {
     }
 
     pub fn with_line(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>) -> Self {
+        Self::build(seed, is_shown, calm, line, false)
+    }
+
+    /// Creates a calm kitchen with default settings, in which nothing happens unless the caller makes it happen.
+    pub fn scripted(seed: u64, is_shown: bool, line: &Line) -> Self {
+        Self::build(seed, is_shown, Some(Rules::NEWEST), Some(line), true)
+    }
+
+    /// Returns the state of the node in charge. Only a calm kitchen always has one.
+    pub fn read_kitchen(&self) -> &brigade_kitchen::Kitchen {
+        &self.nodes[self.in_charge().expect("a node is in charge")].kitchen
+    }
+
+    pub fn read_kitchen_time(&self) -> Millis {
+        self.kitchen_now(self.in_charge().expect("a node is in charge"))
+    }
+
+    fn build(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>, is_scripted: bool) -> Self {
         let mut chance = Chance::new(seed);
-        let brokers = 1 + chance.below(3);
+        let brokers = if is_scripted { 1 } else { 1 + chance.below(3) };
         let choice = [1, 2, 4, 8][chance.below(4)];
-        let speed = if calm.is_some() { 1 } else { choice };
+        let speed = if is_scripted {
+            SCRIPTED_SPEED
+        } else if calm.is_some() {
+            1
+        } else {
+            choice
+        };
         // Some kitchens start with an old rules version, and are upgraded during the fault phase.
         let choice = if chance.happens(2_500) && line.is_none() { Rules::FIRST } else { Rules::NEWEST };
         let knows = calm.unwrap_or(choice);
@@ -176,6 +208,9 @@ impl Simulation {
             nights_ms: 0,
             checks: Checks::default(),
             honesty: Honesty::new(knows),
+            motions: Default::default(),
+            facts: is_scripted.then(Vec::new),
+            cook_away_until: 0,
             seen: Seen::default(),
             trace: Trace { is_on: is_shown, ..Trace::default() },
             failure: None,
@@ -211,6 +246,9 @@ impl Simulation {
         let n_minus_one =
             [NMinusOne::Off, NMinusOne::Shelf, NMinusOne::Strict, NMinusOne::Priced][self.chance.below(4)];
         let shelf = self.chance.happens(5_000).then(|| ("shelf1".parse().expect("a valid ID"), 2));
+        let is_scripted = self.facts.is_some();
+        let (n_minus_one, shelf) =
+            if is_scripted { (Settings::default().n_minus_one, None) } else { (n_minus_one, shelf) };
         let shelves =
             shelf.into_iter().chain(self.layout.iter().flat_map(|layout| layout.line.shelves.clone())).collect();
         let settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, ..Settings::default() };
@@ -218,6 +256,9 @@ impl Simulation {
         for recipe in self.list_menu() {
             self.recipes.push(recipe.id.clone());
             self.propose(leader, Command::PutRecipe { recipe: recipe.sped_up(speed) }, None, Purpose::Other);
+        }
+        if is_scripted {
+            return;
         }
         self.agenda.at(1_000, Event::BackendTick);
         self.agenda.at(3_000, Event::Client);
@@ -263,6 +304,7 @@ impl Simulation {
             let node = self.chance.below(self.nodes.len());
             self.save(node);
             self.check_progress();
+            self.check_stations();
             if self.is_healed {
                 self.release_all();
             }

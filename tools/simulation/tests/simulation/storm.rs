@@ -1,6 +1,6 @@
 //! Random faults. The seed determines their kind, frequency and duration, so some runs have many faults and some have none.
 
-use brigade_device_sim::sim::Faults;
+use brigade_device_sim::sim::{Faults, Grip};
 use brigade_kitchen::DeviceKind;
 use brigade_kitchen::Millis;
 
@@ -219,7 +219,18 @@ impl Simulation {
 
     fn break_device(&mut self) {
         let device = self.chance.below(self.count_installed());
-        match self.chance.below(10) {
+        match self.chance.below(13) {
+            10 => {
+                self.seen.count("cooks absent");
+                self.cook_away_until = self.now + self.chance.between(60_000, 600_000);
+            }
+            11 => {
+                self.seen.count("late sensors");
+                let lag_ms = self.chance.between(100, 2_500);
+                self.trace.note(|| format!("!! the sensors of {} are {lag_ms} ms late", self.devices[device].id));
+                self.devices[device].knobs.delay_sensors(lag_ms);
+            }
+            12 => self.jam(device),
             0 | 1 => {
                 self.seen.count("devices without power");
                 self.lose_power(device);
@@ -244,6 +255,16 @@ impl Simulation {
                 self.seen.count("devices with faults");
                 self.repair_later(Fault::Bad(device), 1_000, 90_000);
             }
+        }
+    }
+
+    /// Makes a robot fail one of its next tasks, with its gripper in a random state.
+    fn jam(&mut self, device: usize) {
+        let it = &self.devices[device];
+        let action = it.facts.actions[self.chance.below(it.facts.actions.len())].name.known();
+        if let Some(action) = action.filter(|_| it.facts.kind.is_robot()) {
+            self.seen.count("jams");
+            it.knobs.jam_next(action, [Grip::Empty, Grip::Full, Grip::Unknown][self.chance.below(3)]);
         }
     }
 
@@ -344,6 +365,7 @@ impl Simulation {
         }
         (0..self.brokers.len()).for_each(|broker| self.repair(Fault::BrokerDead(broker)));
         for device in 0..self.devices.len() {
+            self.devices[device].knobs.end_mishaps();
             for fault in [Fault::Cut(device), Fault::Mute(device), Fault::Stopped(device), Fault::Bad(device)] {
                 self.repair(fault);
             }

@@ -1,0 +1,80 @@
+//! Enumerates the ways in which devices can fail, instead of sampling them. Every case runs with no person for several minutes, and again
+//! with a slow one.
+//!
+//! `make long-failures` also runs the pairs. `CASE=17 make long-failures` prints the trace of one case.
+
+mod cases;
+mod judge;
+mod person;
+mod trial;
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use cases::{Case, list_late_sensors, list_pairs, list_singles};
+use trial::{Trial, Verdict};
+
+/// Mixes the cases, so that a fault on any line shows early. This prime exceeds the number of cases, so each runs exactly once.
+const STRIDE: usize = 1_000_003;
+
+/// Runs a case. The scheduler may have no need for the second of two robots, so a single failure that does not occur gets another run, in
+/// which the other robots are slow.
+fn run_case(cases: &[Case], number: usize, is_shown: bool) -> Verdict {
+    let create = || Trial::new(&cases[number], number as u64, is_shown);
+    let is_missed =
+        |verdict: &Verdict| !verdict.is_reached && verdict.failure.is_none() && cases[number].breakdowns.len() == 1;
+    let verdict =
+        Some(create().run()).filter(|verdict| !is_missed(verdict)).unwrap_or_else(|| create().with_slow_peers().run());
+    if is_missed(&verdict) {
+        Verdict { failure: Some("the failure never occurred".to_owned()), ..verdict }
+    } else {
+        verdict
+    }
+}
+
+/// Runs the cases on all cores. Returns the number of cases in which every failure occurred.
+fn run_cases(cases: &[Case]) -> usize {
+    if let Some(number) = std::env::var("CASE").ok().and_then(|text| text.parse::<usize>().ok()) {
+        let verdict = run_case(cases, number, true);
+        println!("{}\n{}", verdict.trace.join("\n"), cases[number]);
+        assert_eq!(verdict.failure, None);
+        return cases.len();
+    }
+    let [next, reached, failed] = [0; 3].map(AtomicUsize::new);
+    let work = || loop {
+        let turn = next.fetch_add(1, Ordering::Relaxed);
+        if turn >= cases.len() {
+            return;
+        }
+        let number = turn * STRIDE % cases.len();
+        let verdict = run_case(cases, number, false);
+        reached.fetch_add(usize::from(verdict.is_reached), Ordering::Relaxed);
+        if let Some(why) = verdict.failure {
+            println!("CASE={number} {}: {why}", cases[number]);
+            failed.fetch_add(1, Ordering::Relaxed);
+        }
+    };
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
+    let reached = reached.into_inner();
+    println!("{} cases; in {reached} of them, every failure occurred", cases.len());
+    assert_eq!(failed.into_inner(), 0, "the cases above have failed");
+    reached
+}
+
+#[test]
+fn every_single_failure_is_safe_without_person() {
+    run_cases(&list_singles());
+}
+
+/// The first failure can keep the second device from ever getting its action, so not every pair occurs.
+#[test]
+#[ignore = "runs thousands of cases"]
+fn every_pair_of_failures_is_safe_without_person() {
+    let pairs = list_pairs();
+    assert!(run_cases(&pairs) > pairs.len() / 2);
+}
+
+#[test]
+fn late_sensor_causes_no_question_failure_or_remake() {
+    run_cases(&list_late_sensors());
+}
