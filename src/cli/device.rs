@@ -5,10 +5,12 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
 
-use brigade_adapter::pairing::{Pairing, find_state_dir};
+use brigade_adapter::pairing::{Pairing, RemovalWatch, find_state_dir};
 use brigade_web::invitation::{Code, Kind};
 
+use super::mishap::Mishap;
 use crate::device::line::{self, Line, LineHandle};
 use crate::{protocol, shutdown, telemetry};
 
@@ -50,21 +52,38 @@ pub enum Fault {
     Repair(protocol::DeviceId),
 }
 
+/// A line of standard input.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Input {
+    Fault(Fault),
+    Mishap(Mishap),
+}
+
 /// Runs the devices until SIGTERM.
 pub async fn run(args: Args) -> Result<()> {
     telemetry::start(&telemetry::Options::default());
     let stop = shutdown::on_signals()?;
-    let mut faults = args.faults_from_stdin.then(read_faults);
+    let faults = args.faults_from_stdin.then(read_faults);
     let code = args.join.as_deref().map(|code| Code::parse_as(code, Kind::Device)).transpose()?;
     let mut line = args.line()?;
+    let mut watch = None;
     if let Some(code) = code {
-        Pairing::join_line(&code, &mut line, &find_state_dir().context("no home directory for the keys")?).await?;
+        let state_dir = find_state_dir().context("no home directory for the keys")?;
+        watch = Some(Pairing::join_and_watch(&code, &mut line, &state_dir).await?);
     }
+    RemovalWatch::guard(watch, &stop, run_line(line, faults, &stop)).await
+}
+
+async fn run_line(line: Line, mut faults: Option<mpsc::Receiver<Input>>, stop: &CancellationToken) -> Result<()> {
     let running = line::start(line.clone(), stop.clone())?;
     while let Some(faults) = &mut faults
         && let Some(fault) = stop.run_until_cancelled(faults.recv()).await.flatten()
     {
-        fault.apply(&line, &running);
+        match fault {
+            Input::Fault(fault) => fault.apply(&line, &running),
+            Input::Mishap(mishap) => mishap.apply(&running),
+        }
     }
     stop.cancelled().await;
     running.join().await;
@@ -72,7 +91,7 @@ pub async fn run(args: Args) -> Result<()> {
 }
 
 /// Reads standard input on a separate thread, because a blocking read would delay runtime shutdown.
-fn read_faults() -> mpsc::Receiver<Fault> {
+fn read_faults() -> mpsc::Receiver<Input> {
     // A capacity of 1 is enough, because the pipe already buffers the input.
     let (sender, receiver) = mpsc::channel(1);
     std::thread::spawn(move || {

@@ -22,6 +22,7 @@ pub mod floor;
 pub mod health;
 pub mod human;
 pub mod local;
+mod mishap;
 mod setup;
 pub mod simulate;
 mod tools;

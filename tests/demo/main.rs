@@ -67,6 +67,17 @@ fn orders_are_delivered_on_each_ready_made_line() {
 }
 
 #[test]
+fn nothing_is_loaded_while_robots_are_jammed_and_cook_is_away() {
+    let (report, output) = run_demo(&["--orders", "12", "--pizzas", "1", "--speed", "30", "--jam-robots-times", "1"]);
+    let expected = [("loaded_during_jams", 0), ("completed", 12), ("lost", 0), ("unfit_handed_out", 0)];
+    for (key, count) in expected {
+        assert_eq!(report[key], count, "{key} in {report}");
+    }
+    assert!(report["jams"].as_u64() > Some(0) && output.status.success(), "{report}");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("The cook is back"));
+}
+
+#[test]
 fn leader_crashes_cause_no_loss_or_duplication() {
     let (report, output) = run_demo(&["--orders", "4", "--pizzas", "2", "--speed", "20", "--kill-leader-every", "4"]);
     assert_all_delivered_once(&report, 4, 8);

@@ -49,11 +49,11 @@ fn count_busiest_day(path: &Path) -> (usize, usize) {
     days.max_by_key(|(_, pizzas)| *pizzas).unwrap()
 }
 
-/// DAY_FILE is the path of a CSV export, and DAY_SPEED the speed-up factor. A pizza may burn during a failover, because elections are not
-/// sped up. It must then be made again.
+/// DAY_FILE is the path of a CSV export, and DAY_SPEED the speed-up factor. After each jam, the cook is away for five real minutes, or for
+/// DAY_AWAY seconds.
 #[test]
 #[ignore = "cooks a whole day"]
-fn whole_day_survives_ten_killed_leaders() {
+fn whole_day_survives_ten_killed_leaders_and_unattended_jams() {
     let read = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
     let dir = tempfile::tempdir().unwrap();
     let generated = dir.path().join("sales.csv");
@@ -63,12 +63,15 @@ fn whole_day_survives_ten_killed_leaders() {
     let mut demo = Command::new(env!("CARGO_BIN_EXE_brigade"));
     demo.args(["demo", "--random-ports", "--exit", "--json", "--day", "busiest", "--kill-leader-times", "10"]);
     demo.args(["--timeout", "7200", "--speed", &read("DAY_SPEED").unwrap_or("30".into()), "--replay"]).arg(&file);
+    demo.args(["--jam-robots-times", "2", "--cook-away", &read("DAY_AWAY").unwrap_or("300".into())]);
     let output = demo.stderr(Stdio::inherit()).output().unwrap();
     let report: Value = serde_json::from_slice(&output.stdout).expect("the demo prints a report");
     println!("{report}");
     let counts = [("accepted", orders), ("completed", orders), ("pizzas_delivered", pizzas), ("failovers", 10)];
-    let faults = ["lost", "made_twice", "unfit_handed_out", "invariants_broken"].map(|key| (key, 0));
+    let faults =
+        ["lost", "made_twice", "unfit_handed_out", "invariants_broken", "loaded_during_jams"].map(|key| (key, 0));
     for (key, expected) in counts.into_iter().chain(faults) {
         assert_eq!(report[key], expected, "{key} in {report}");
     }
+    assert!(report["jams"].as_u64() >= Some(2) && report["burnt"] == report["burnt_in_jams"], "{report}");
 }

@@ -17,6 +17,7 @@ use super::tally::Tally;
 use super::{Args, control, say};
 use crate::cli::local::{Client, Processes, Record, Site};
 use crate::clock::boottime_ms;
+use crate::protocol::{Action, DeviceId};
 
 /// Interval between checks for replicas and robots that need to be restarted.
 const TICK: Duration = Duration::from_millis(100);
@@ -36,6 +37,8 @@ pub struct Kitchen {
     /// The kitchen's child processes. Acquire this lock after any others, and hold it only briefly.
     pub processes: Mutex<Processes>,
     pub robots: Mutex<Robots>,
+    /// The simulated robots that take pizzas out of ovens.
+    pub unloaders: Vec<DeviceId>,
     live: Mutex<Live>,
     record: PathBuf,
     /// Whether to also restart replicas that were killed by another program.
@@ -63,6 +66,7 @@ impl Kitchen {
             kills: Mutex::default(),
             processes: Mutex::new(processes),
             robots: Mutex::new(Robots::of(&site.devices()?)),
+            unloaders: site.devices()?.into_iter().filter(|it| it.can(Action::Unload)).map(|it| it.id).collect(),
             live: Mutex::default(),
             record: site.record(),
             restarts_all: !args.no_restart,

@@ -4,7 +4,10 @@
 //! The final report relies as little as possible on data from the controllers; see `tally`.
 
 mod control;
+mod cook;
+mod damage;
 mod invitation;
+mod jams;
 mod kills;
 mod kitchen;
 mod losses;
@@ -84,6 +87,14 @@ pub struct Args {
     /// Each kill waits until all replicas are ready and a pizza is baking, or until all orders are closed.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=1_000), conflicts_with_all = ["kill_leader_every", "kitchens"])]
     kill_leader_times: Option<u32>,
+    /// Jam the robots that unload this many times, spread over the orders
+    ///
+    /// A simulated cook answers the kitchen's questions, but is away when the robots jam. Only pizzas that are in an oven by then may burn.
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=1_000), conflicts_with = "kitchens")]
+    jam_robots_times: Option<u32>,
+    /// Time for which the cook is away after a jam, in seconds [default: 300 divided by --speed]
+    #[arg(long, value_name = "SECONDS", requires = "jam_robots_times", value_parser = clap::value_parser!(u64).range(..=3_600))]
+    cook_away: Option<u64>,
     /// Require API tokens, broker passwords and signed instructions, as in production
     ///
     /// The admin token is written to a file.
@@ -94,7 +105,7 @@ pub struct Args {
     broker: Option<String>,
     /// Exit once all orders are closed
     ///
-    /// The exit code is 1 if an order is lost, a pizza is made twice, or (with a single kitchen) a pizza burns.
+    /// The exit code is 1 if an order is lost, a pizza is made twice, or (with a single kitchen) a pizza burns without a jam.
     #[arg(long)]
     exit: bool,
     /// Print the result as JSON on the last line of standard output
@@ -257,7 +268,10 @@ async fn cook_orders(
     let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
     let floor = args.line.as_deref().map(super::floor::read_floor).transpose()?;
     let bound_ms = report::compute_bound_ms(&placed, line, floor, args.speed);
-    let report = Report::new(&placed, &orders, &record, &kills, began_ms, bound_ms);
+    let mut report = Report::new(&placed, &orders, &record, &kills, began_ms, bound_ms);
+    if args.jam_robots_times.is_some() {
+        report.damage = damage::Damage::assess(record.facts(), &kitchen.unloaders);
+    }
     kitchen.losses.lock().report(&report.lost_orders, &orders, &record);
     // The lower bound assumes that all orders arrive at the start.
     Ok(if replay.is_some() { Report { lower_bound_s: 0.0, efficiency: 0.0, ..report } } else { report })

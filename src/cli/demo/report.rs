@@ -3,6 +3,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
+use super::damage::Damage;
 use super::tally::{LostOrder, Tally, name_lost};
 use crate::cli::local::{Placed, Record};
 use crate::kitchen::Recipe;
@@ -44,6 +45,8 @@ pub struct Report {
     /// Duration of each failover, in milliseconds. It is measured from when the leader is killed until a device receives the first
     /// instruction from a new leader.
     pub failover_ms: Vec<u64>,
+    #[serde(flatten)]
+    pub damage: Damage,
     /// Seconds from the first order to the last packed pizza.
     pub makespan_s: f64,
     /// Lower bound on the makespan of any schedule, in seconds. 0 for a replayed day.
@@ -89,22 +92,28 @@ impl Report {
             unfit_handed_out: tally.unfit_handed_out,
             failovers: kills.len(),
             failover_ms: record.failovers_ms(kills),
+            damage: Damage::default(),
             makespan_s: makespan_ms as f64 / 1_000.0,
             lower_bound_s: bound_ms as f64 / 1_000.0,
             efficiency: if makespan_ms == 0 { 0.0 } else { bound_ms as f64 / makespan_ms as f64 },
         }
     }
 
-    /// Returns true if nothing was lost, burnt or made twice, and there were no collisions.
+    /// Returns true if nothing was lost, burnt or made twice, and there were no collisions. A pizza that a jam caught in an oven may burn.
     pub fn is_good(&self) -> bool {
-        self.lost + self.unfit_handed_out == 0 && self.made_twice == 0 && self.burnt == 0 && self.invariants_broken == 0
+        let needless = self.burnt - self.damage.burnt_in_jams + self.damage.loaded_during_jams;
+        self.lost + self.unfit_handed_out + self.made_twice + needless + self.invariants_broken == 0
     }
 
     pub fn describe_faults(&self) -> String {
         let Self { lost, made_twice, burnt, invariants_broken, .. } = self;
         let (names, unfit) = (name_lost(&self.lost_orders), self.unfit_handed_out);
         let spoilt = format!("{burnt} burnt, {unfit} unfit handed out");
-        format!("{lost} orders lost{names}, {made_twice} made twice, {spoilt}, {invariants_broken} collisions")
+        let loaded = match self.damage.loaded_during_jams {
+            0 => String::new(),
+            count => format!(", {count} loaded during a jam"),
+        };
+        format!("{lost} orders lost{names}, {made_twice} made twice, {spoilt}, {invariants_broken} collisions{loaded}")
     }
 
     /// Prints a summary to standard error, or one JSON line to standard output.
@@ -141,7 +150,17 @@ impl std::fmt::Display for Report {
                 spans.join(", ")
             )?;
         }
+        let Damage { jams, burnt_in_jams, loaded_during_jams } = self.damage;
+        if jams > 0 {
+            writeln!(
+                f,
+                "  robots   {jams} jammed; {burnt_in_jams} pizzas burnt that were in an oven, {loaded_during_jams} more were loaded"
+            )?;
+        }
         match self.is_good() {
+            true if self.burnt > 0 => {
+                writeln!(f, "  result   nothing lost, nothing made twice, nothing burnt handed out")
+            }
             true => writeln!(f, "  result   nothing lost, nothing made twice, nothing burnt"),
             false => writeln!(f, "  result   WRONG: {}", self.describe_faults()),
         }

@@ -1,4 +1,4 @@
-//! Follows the demo's orders until all are closed. Meanwhile, places the orders of a replayed day, and kills leaders.
+//! Follows the demo's orders until all are closed. Meanwhile, places the orders of a replayed day, kills leaders and jams robots.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,6 +8,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::jams::Jams;
 use super::kills::Kills;
 use super::kitchen::Kitchen;
 use super::replay::Replay;
@@ -30,6 +31,7 @@ pub async fn wait_for_orders(
     stop: &CancellationToken,
 ) -> Result<()> {
     let (since, mut kills, mut display) = (Instant::now(), Kills::start(args), Display::start(total));
+    let mut jams = Jams::start(args);
     loop {
         let progress = read_progress(kitchen, total).await;
         if let Some(Progress { closed, .. }) = progress {
@@ -46,6 +48,11 @@ pub async fn wait_for_orders(
         }
         if let Some(leader) = kills.kill_if_due(kitchen, progress).await? {
             display.bar.suspend(|| say(&format!("Killed node {leader}, the leader")));
+        }
+        if let Some(progress) = progress
+            && let Some(news) = jams.advance(kitchen, progress).await?
+        {
+            display.bar.suspend(|| say(&news));
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }

@@ -108,7 +108,11 @@ impl Processes {
 
     /// Breaks or repairs a simulated device.
     pub fn send_fault(&mut self, fault: &Fault) -> Result<()> {
-        writeln!(self.faults, "{}", serde_json::to_string(fault)?).context("the devices are not running")
+        self.tell_devices(fault)
+    }
+
+    pub(crate) fn tell_devices(&mut self, command: &impl serde::Serialize) -> Result<()> {
+        writeln!(self.faults, "{}", serde_json::to_string(command)?).context("the devices are not running")
     }
 
     /// Restarts each killed controller once `RESTART_DELAY` has passed. This includes controllers that the user killed manually.

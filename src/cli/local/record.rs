@@ -36,6 +36,10 @@ impl Record {
         Ok(offset + bytes.len() as u64)
     }
 
+    pub(crate) fn facts(&self) -> &[DeviceFact] {
+        &self.0
+    }
+
     fn pizzas(&self, event: &str) -> impl Iterator<Item = (PizzaId, u64)> {
         let named = move |f: &DeviceFact| Some((f.pizza.as_deref()?.parse().ok()?, f.t_ms));
         self.0.iter().filter(move |f| f.event == event).filter_map(named)

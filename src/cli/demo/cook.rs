@@ -1,0 +1,64 @@
+//! The cook in a demo with jams. They follow the kitchen's instructions through its API, and reach into a station only while it is locked.
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use super::kitchen::Kitchen;
+use crate::cli::mishap::Mishap;
+
+/// The cook takes the first of these decisions that a question offers.
+const DECISIONS: [&str; 7] = ["lane_clear", "pizza_gone", "retry", "bad", "remake", "cleaned", "resolved"];
+
+#[derive(Default)]
+pub struct Cook {
+    has_held: bool,
+}
+
+impl Cook {
+    /// Attends to the open questions. Returns true if nothing is left to do. A request that fails is repeated by the next call.
+    pub async fn work(&mut self, kitchen: &Kitchen) -> Result<bool> {
+        let Some(questions) = list_questions(kitchen).await else { return Ok(false) };
+        for question in &questions {
+            self.attend(kitchen, question).await?;
+        }
+        if self.has_held && !questions.iter().any(needs_hands) {
+            self.has_held = !kitchen.client.post("/v1/kitchen/resume", &json!({})).await;
+        }
+        Ok(questions.is_empty() && !self.has_held)
+    }
+
+    async fn attend(&mut self, kitchen: &Kitchen, question: &Value) -> Result<()> {
+        match question["message"]["values"]["variant"].as_str() {
+            Some("hold") => {
+                self.has_held = true;
+                kitchen.client.post("/v1/kitchen/hold", &json!({})).await;
+                return Ok(());
+            }
+            Some("locked") if needs_hands(question) => {
+                let (device, lane) = serde_json::from_value(json!([question["device"], question["lane"]]))?;
+                kitchen.processes.lock().await.tell_devices(&Mishap::Clear(device, lane))?;
+            }
+            _ if needs_hands(question) => return Ok(()),
+            _ => {}
+        }
+        if let Some(decision) = DECISIONS.into_iter().find(|decision| offers(question, decision)) {
+            let answer = json!({ "decision": decision, "actor": "cook", "reason": "came back" });
+            kitchen.client.post(&format!("/v1/incidents/{}/decision", question["id"]), &answer).await;
+        }
+        Ok(())
+    }
+}
+
+/// Returns None if no replica responds.
+pub async fn list_questions(kitchen: &Kitchen) -> Option<Vec<Value>> {
+    kitchen.client.get("/v1/incidents?open=true").await?["items"].as_array().cloned()
+}
+
+/// Returns true if the question asks a person to empty a lane.
+pub fn needs_hands(question: &Value) -> bool {
+    offers(question, "lane_clear")
+}
+
+fn offers(question: &Value, decision: &str) -> bool {
+    question["decisions"].as_array().is_some_and(|offered| offered.iter().any(|word| word == decision))
+}

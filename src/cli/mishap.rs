@@ -1,0 +1,29 @@
+//! The commands with which `brigade demo` jams a simulated robot, and acts as the cook who attends to it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::device::line::LineHandle;
+use crate::device::sim::Grip;
+use crate::protocol::{Action, DeviceId, Lane};
+
+/// Sent as one line of JSON to the standard input of `brigade device`.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Mishap {
+    /// The robot jams during its next unload, and can't tell what is in its gripper.
+    Jam(DeviceId),
+    /// Calls off a jam that has not happened yet.
+    Spare(DeviceId),
+    /// A person empties a lane.
+    Clear(DeviceId, Lane),
+}
+
+impl Mishap {
+    pub fn apply(&self, running: &LineHandle) {
+        match self {
+            Self::Jam(id) => running.find_faults(id).iter().for_each(|it| it.jam_next(Action::Unload, Grip::Unknown)),
+            Self::Spare(id) => running.find_faults(id).iter().for_each(|it| it.end_mishaps()),
+            Self::Clear(id, lane) => drop(running.clear(id, *lane)),
+        }
+    }
+}
