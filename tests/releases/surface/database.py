@@ -16,6 +16,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from chain import fill_chain_tables, list_unused_tables
 from servers import Site, cook, wait_for
 
 FROZEN = Path(__file__).resolve().parents[2] / "golden/schemas"
@@ -42,6 +43,7 @@ def fill(site, database, schema):
     leave_open_orders(backend, kitchen, tokens["client"], schema)
     escalate(backend)
     paths = ["/v1/configuration", "/v1/kitchens/k1/configuration", "/v1/kitchens/k1", "/v1/kitchens/polled"]
+    paths += fill_chain_tables(backend, tokens["client"], schema)
     paths += ["/v1/escalations", "/v1/logs?kitchen=k1"]
     paths += [f"/v1/orders/{order}{part}" for order in ORDERS for part in ["", "/history"]]
     paths += ["/v1/audit", "/v1/tokens"] * (schema >= 2) + ["/v1/webhooks"] * (schema >= 4)
@@ -106,6 +108,7 @@ def main(program, schema):
             dump, expected = record(site, int(schema))
         tables = re.findall(r"CREATE TABLE (?:public\.)?(\w+)", dump)
         empty = set(tables) - set(re.findall(r'INSERT INTO (?:public\.|")(\w+)', dump))
+        empty -= list_unused_tables(name)
         assert not empty, f"these tables have no rows: {empty}"
         files |= {f"{name}.sql.gz": dump, f"{name}.json.gz": json.dumps(expected)}
     folder.mkdir(parents=True)

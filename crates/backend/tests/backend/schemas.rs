@@ -60,7 +60,8 @@ async fn read_rows(pool: &AnyPool, queries: &BTreeMap<String, String>) -> BTreeM
         let read = |row: &sqlx::any::AnyRow, n| row.get::<String, _>(n).trim_start_matches(OPERATOR_MARK).to_owned();
         let mut rows: Vec<Vec<String>> =
             rows.iter().map(|row| (0..row.len()).map(|n| read(row, n)).collect()).collect();
-        assert!(!rows.is_empty(), "table {table} is empty");
+        // Only instances that share a PostgreSQL server exchange bulletins.
+        assert!(!rows.is_empty() || table == "bulletins", "table {table} is empty");
         rows.sort();
         tables.insert(table.clone(), rows);
     }
@@ -119,7 +120,10 @@ async fn check_schema(kind: Kind, name: &str, schema: u32) -> Vec<String> {
         assert_eq!(rows, before[&table], "the migration from schema {schema} changed the rows of {table}");
     }
     let recorded = serde_json::from_str(&read_golden(schema, &format!("{name}.json"))).unwrap();
-    check_responses(options, &recorded).await.into_iter().map(|loss| format!("schema {schema}: {loss}")).collect()
+    let mut losses = check_responses(options, &recorded).await;
+    // Since schema 6, an instance answers most exchanges from memory, so it shows a later contact than it has stored.
+    losses.retain(|loss| schema < 6 || !loss.starts_with("/v1/kitchens/k1.last_contact_at "));
+    losses.into_iter().map(|loss| format!("schema {schema}: {loss}")).collect()
 }
 
 async fn check_all_schemas(kind: Kind, name: &str) {

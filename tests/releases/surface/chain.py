@@ -1,0 +1,24 @@
+"""Fills the tables that the backend has had since schema 5: areas, groups, rollouts and refused imports."""
+
+from servers import Api
+
+PLACE = {"lat": 45.0703, "lon": 7.6869}
+
+
+def fill_chain_tables(backend: Api, client_token: str, schema: int) -> list[str]:
+    """Returns the paths that show what was stored."""
+    if schema < 5:
+        return []
+    backend.call("PUT", "/v1/kitchens/k4", {"place": PLACE, "area": {"radius_m": 5000}, "groups": ["pilot"]})
+    backend.call("PUT", "/v1/rollouts/spring", {"settings": {"failures_max": 4}, "group": "pilot"})
+    paths = ["/v1/kitchens/k4", "/v1/rollouts/spring"]
+    if schema >= 7:
+        status = backend.find_status("POST", "/v1/imports/square", {"order": "Jürgen's"}, client_token)
+        assert 400 <= status < 500, f"the import was not refused: {status}"
+        paths.append("/v1/refused-imports")
+    return paths
+
+
+def list_unused_tables(database: str) -> set[str]:
+    """Returns the tables that the backend never writes to. Only instances that share a server exchange bulletins."""
+    return {"bulletins"} if database == "sqlite" else set()
