@@ -1,4 +1,4 @@
-//! What a replica without contact to a leader knows about the rest of the kitchen. `http::state::neighbours` asks the other replicas.
+//! Concludes whether the kitchen is under control, for a replica without a leader. `http::state::neighbours` asks the other replicas.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ pub(crate) enum Elsewhere {
     Unknown,
     /// This replica, at this API address, has contact with a leader.
     Controlled { node: NodeId, address: String },
-    /// So many voters lack a leader that no majority can have one.
+    /// At least half of the voters lack a leader, so no majority can have one.
     Uncontrolled,
 }
 

@@ -4,7 +4,7 @@
 //! anyway. Any other station must be put on hold by a person. A lock lasts until the question is answered, even if a robot could do the job
 //! by then: the person's hands may already be inside. `clearance` tells staff which case applies.
 //!
-//! This is no safety function. It only stops the kitchen from sending robots.
+//! A lock is not a safety function. It only stops the kitchen from sending robots.
 
 use std::collections::BTreeMap;
 

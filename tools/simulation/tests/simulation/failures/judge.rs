@@ -20,7 +20,7 @@ const SILENCE_MS: Millis = 9_000;
 /// Time for which a station stays out of use after its question, until a person has stepped back.
 const AFTER_QUESTION_MS: Millis = 7_000;
 
-/// What is known about one device.
+/// The known failures of one device.
 #[derive(Clone, Default)]
 struct Health {
     has_failed: bool,
