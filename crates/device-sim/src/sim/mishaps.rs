@@ -64,7 +64,7 @@ impl FaultHandle {
 #[derive(Debug)]
 pub(super) struct Sensors {
     shown: Vec<Lane>,
-    /// The changes that are not shown yet, each with its time. There are no more than the moves within one lag.
+    /// The changes that are not shown yet, each with its time. The moves within one lag limit their number.
     pending: VecDeque<(Millis, Vec<Lane>)>,
 }
 

@@ -1,6 +1,6 @@
 //! Records which devices have confirmed that a hold has stopped them. Since rules version 9.
 //!
-//! The condition HELD is no such confirmation: a machine that can't pause reports it too, and keeps its tasks RUNNING.
+//! The condition HELD does not confirm that: a machine that can't pause reports it too, and keeps its tasks RUNNING.
 
 use crate::table::{Table, owns_rows};
 use crate::{DeviceId, Kitchen, Report, TaskState};

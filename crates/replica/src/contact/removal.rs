@@ -39,7 +39,7 @@ impl RaftNode {
         })
     }
 
-    /// Notes the latest membership that includes this replica. A new replica first replays memberships without itself, which are no removal.
+    /// Notes the latest membership that includes this replica. Earlier ones, which a new replica replays, must not count as a removal.
     pub(super) fn note_membership(&self) {
         let effective = self.metrics().membership_config;
         if let Some(id) = effective.log_id().as_ref().filter(|_| effective.get_node(&self.node_id()).is_some()) {
