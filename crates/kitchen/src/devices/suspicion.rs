@@ -4,7 +4,10 @@
 //! is loaded in the meantime may burn. A doubtful robot still counts as available, and still unloads the pizzas that are in the ovens.
 
 use crate::table::{Table, owns_rows};
-use crate::{Action, Attempt, Device, DeviceId, DeviceKind, Kitchen, Life, Millis, Pizza, PizzaId, PizzaState, Place};
+use crate::{
+    Action, Attempt, Device, DeviceId, DeviceKind, Incident, Kitchen, Life, Millis, Pizza, PizzaId, PizzaState, Place,
+    Question,
+};
 
 /// Allowance for late reports, on top of one and a half times a task's expected duration.
 const OVERRUN_MARGIN_MS: Millis = 2_000;
@@ -44,12 +47,24 @@ pub(crate) fn is_doubtful(kitchen: &Kitchen, robot: &Device, loading: Option<Piz
             // A person's pace varies too much for a slow task to mean anything.
             || (robot.facts.kind != DeviceKind::Human && is_overrunning(kitchen, robot, kitchen.now()))
             || (kitchen.unproven.contains(&robot.id)
-                && (kitchen.pizzas.list_active().any(is_on_trial) || list_removals(kitchen, robot).next().is_some())))
+                && (kitchen.pizzas.list_active().any(is_on_trial)
+                    || list_removals(kitchen, robot).next().is_some()
+                    || may_have_missed_pizza(kitchen, robot))))
 }
 
-/// Returns true if a robot has failed, and a person has been asked to empty one of its ovens. Another trial would only fill the next oven.
+/// Returns true if a robot has failed, and a person has been asked about a pizza that it left in an oven or let fall off a belt. Another
+/// trial would only fill the next oven, or drop the next pizza.
 pub(super) fn awaits_person(kitchen: &Kitchen, robot: &Device) -> bool {
-    kitchen.unproven.contains(&robot.id) && list_removals(kitchen, robot).any(|slot| kitchen.removals.is_asked(slot))
+    let is_fall = |incident: &Incident| matches!(&incident.question, Question::PizzaFell { device } if robot.facts.layout.reaches(device));
+    kitchen.unproven.contains(&robot.id)
+        && (list_removals(kitchen, robot).any(|slot| kitchen.removals.is_asked(slot))
+            || kitchen.incidents.open().any(is_fall))
+}
+
+/// Returns true if a pizza is gone from one of the robot's belts, and the kitchen is still waiting for the sensors to confirm that it fell.
+fn may_have_missed_pizza(kitchen: &Kitchen, robot: &Device) -> bool {
+    let ovens = kitchen.devices.values().filter(|oven| robot.facts.layout.reaches(&oven.id));
+    ovens.flat_map(|oven| oven.lanes.values()).any(|lane| lane.ride.is_some() && lane.is_free())
 }
 
 fn list_removals<'k>(kitchen: &'k Kitchen, robot: &'k Device) -> impl Iterator<Item = &'k Place> {

@@ -1,8 +1,9 @@
 //! Tests how the kitchen handles conveyor ovens. These tests drop pizzas off the belt manually; `tools/simulation` simulates a moving belt.
 
+use brigade_kitchen::status::KitchenState;
 use brigade_kitchen::{
-    Command, Conveyor, DeviceKind, Directive, DiscardReason, Event, Facts, Gate, Job, OrderStatus, PizzaState as S,
-    Question, Recipe, Reply, Rules,
+    Command, CommandResult, Conveyor, DeviceKind, Directive, DiscardReason, Event, Facts, Gate, Job, OrderStatus,
+    PizzaState as S, Question, Recipe, Reply, Rules,
 };
 
 use crate::line::{Line, quick};
@@ -199,4 +200,21 @@ fn conveyor_is_refused_if_invalid_or_unsupported_by_rules_version() {
     ] {
         assert!(matches!(Line::under(rules).tenure(declare(kind, belt)), Reply::Refused(_)), "{kind} {belt:?}");
     }
+}
+
+#[test]
+fn robot_whose_pizza_fell_off_belt_gets_no_other_until_person_has_come() {
+    let mut line = Line::new(1, 0, 1, 0);
+    install_belt(&mut line, "belt", BELT);
+    line.order("o1", &["plain"]);
+    line.until_state(S::Baking);
+    let slot = line.pizza().oven.clone().unwrap();
+    line.device("a1").faults.refuse = Some((1_000, Some(CommandResult::RejectedBusy)));
+    line.until("the pizza is given up", |line| discards(line) == [DiscardReason::Dropped]);
+    line.world.take(&slot);
+    line.pass(300_000);
+    assert_eq!((count_opened(&line, Job::Load), line.kitchen().status().state), (1, KitchenState::OutOfOrder));
+    line.device("a1").faults.refuse = None;
+    line.answer_all();
+    ends_ready(&mut line);
 }
