@@ -113,8 +113,7 @@ impl<'c> Judge<'c> {
     }
 
     /// Compares what staff are shown with the devices.
-    pub fn look(&mut self, sim: &mut Simulation) -> Result<(), String> {
-        self.read_devices(sim);
+    pub fn look(&mut self, sim: &Simulation) -> Result<(), String> {
         let open: Vec<Incident> = sim.read_kitchen().incidents().filter(|i| i.answer.is_none()).cloned().collect();
         open.iter().try_for_each(|incident| self.judge_question(sim, incident))?;
         if !sim.read_kitchen().held_zones().is_empty() {
@@ -131,7 +130,8 @@ impl<'c> Judge<'c> {
         }
     }
 
-    fn read_devices(&mut self, sim: &mut Simulation) {
+    /// Reads the sensors. Call this before judging the facts of the same step, because the kitchen may already have acted on a reading.
+    pub fn read_devices(&mut self, sim: &mut Simulation) {
         for (n, device) in self.case.line.devices.iter().enumerate() {
             let holds =
                 sim.devices[n].running.as_mut().map(|(machine, _)| machine.status(sim.now).holds).unwrap_or_default();

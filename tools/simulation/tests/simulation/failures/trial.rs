@@ -72,13 +72,14 @@ impl<'c> Trial<'c> {
     }
 
     fn take_step(&mut self) -> Result<(), String> {
+        self.judge.read_devices(&mut self.sim);
         for fact in self.sim.facts.replace(Vec::new()).unwrap_or_default() {
             self.judge.note_fact(&self.sim, &fact)?;
             self.break_devices(&fact);
         }
         self.provoke_discard();
         self.sim.check_stations();
-        self.judge.look(&mut self.sim)?;
+        self.judge.look(&self.sim)?;
         if self.person.work(&mut self.sim, self.judge.first_failure_at()) {
             self.judge.note_repair(self.sim.now);
         }
