@@ -92,25 +92,42 @@ async fn freeze_while_locking(fleet: &mut Fleet, second: &Backend, server: &Serv
     fleet.backend.kill().await;
     let has_moved = async || second.kitchen("kitchen1").await.is_ok_and(|kitchen| kitchen["status"] == "NORMAL");
     retry("the kitchen to reach the second instance", has_moved).await;
-    let mut holder = server.command("psql").stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
-    let mut input = holder.stdin.take().unwrap();
-    writeln!(input, "BEGIN; SELECT 1 FROM kitchens WHERE id = 'kitchen1' FOR UPDATE;").unwrap();
-    let count =
-        |condition: &str| server.query(&format!("SELECT COUNT(*) FROM pg_stat_activity WHERE {condition}")) != "0";
-    retry("the lock", async || count("state = 'idle in transaction' AND query LIKE '%FOR UPDATE%'")).await;
-    // The kitchen's reply to a new configuration is a stored exchange.
-    let settings = serde_json::json!({ "settings": { "promise_ms": 1_700_000 } });
-    second.request(reqwest::Method::PUT, "/v1/configuration", settings).await.unwrap();
-    retry("the exchange to wait", async || count("wait_event_type = 'Lock'")).await;
-    second.set_frozen(true).unwrap();
-    drop(input);
-    holder.wait().unwrap();
-    retry("the frozen transaction", async || count("state = 'idle in transaction' AND query LIKE 'UPDATE kitchens%'"))
-        .await;
+    for promise_ms in 1_700_000.. {
+        if freeze_waiter(second, server, promise_ms).await {
+            break;
+        }
+        assert!(promise_ms < 1_700_010, "the instance never froze inside a transaction");
+        second.set_frozen(false).unwrap();
+    }
 
     fleet.backend.run().unwrap();
     fleet.links[0].redirect(fleet.backend.url());
     fleet.order(4, 4).await;
     fleet.order_for_pickup(4, 0).await;
     fleet.wait_until_all_closed().await;
+}
+
+/// Returns true if the frozen instance has the lock. It does not if it, or the server, gave up the statement just before the freeze.
+async fn freeze_waiter(instance: &Backend, server: &Server, promise_ms: u64) -> bool {
+    let has_session =
+        |condition: &str| server.query(&format!("SELECT COUNT(*) FROM pg_stat_activity WHERE {condition}")) != "0";
+    let has_update = |condition: &str| has_session(&format!("query LIKE 'UPDATE kitchens%' AND {condition}"));
+    let mut holder = server.command("psql").stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
+    let mut input = holder.stdin.take().unwrap();
+    writeln!(input, "BEGIN; SELECT 'holder' FROM kitchens WHERE id = 'kitchen1' FOR UPDATE;").unwrap();
+    retry("the lock", async || has_session("state = 'idle in transaction' AND query LIKE 'SELECT ''holder''%'")).await;
+    // The kitchen's reply to a new configuration is a stored exchange.
+    let settings = serde_json::json!({ "settings": { "promise_ms": promise_ms } });
+    instance.request(reqwest::Method::PUT, "/v1/configuration", settings).await.unwrap();
+    retry("the exchange to wait", async || has_update("wait_event_type = 'Lock'")).await;
+    instance.set_frozen(true).unwrap();
+    drop(input);
+    holder.wait().unwrap();
+    // Further statements may be waiting behind the one that gets the lock.
+    let holds_lock = || has_update("state = 'idle in transaction' AND backend_xid IS NOT NULL");
+    let mut has_lock = false;
+    while !has_lock && has_update("state = 'active'") {
+        has_lock = holds_lock();
+    }
+    has_lock || holds_lock()
 }
