@@ -17,6 +17,7 @@ use super::codec::{decode, encode};
 use super::types::{ApplyResult, LogEntry, LogId, Observed, Proposal, SnapshotMeta, StoredMembership, Types, Vote};
 use crate::snapshot::file::{Part, SnapshotReader, SnapshotWriter, checksum};
 use crate::storage::identity::{Identity, VoteSeen};
+use crate::transport::messages::{AppendResponse, Ballot};
 use crate::transport::wire::Refused;
 use brigade_testkit::mutation::{cases, mutated, says_what_is_wrong, survives};
 
@@ -77,11 +78,12 @@ fn records() -> Vec<Vec<u8>> {
         leader_commit: Some(log_id(1)),
     };
     let mut records = vec![encode(&append), encode(&vote()), encode(&log_id(7)), encode(&StoredMembership::default())];
-    records.push(encode(&VoteRequest::<Types> {
+    records.push(encode(&Ballot::from(VoteRequest::<Types> {
         vote: vote(),
         last_log_id: Some(log_id(4)),
-        leadership_transfer: true,
-    }));
+        leadership_transfer_from: Some(vote()),
+    })));
+    records.push(encode(&AppendResponse::HigherVote(vote())));
     records.extend(entries().iter().map(encode));
     records.push(encode(&SnapshotMeta { last_log_id: Some(log_id(7)), ..SnapshotMeta::default() }));
     let observed = Observed { index: 7, at: 5, wall: 9, events: Vec::new() };
@@ -112,7 +114,8 @@ proptest! {
     #[test]
     fn decoding_mutated_record_never_panics(bytes in mutated(records())) {
         check_decoder::<AppendEntriesRequest<Types>>(&bytes)?;
-        check_decoder::<VoteRequest<Types>>(&bytes)?;
+        check_decoder::<Ballot>(&bytes)?;
+        check_decoder::<AppendResponse>(&bytes)?;
         check_decoder::<TransferLeaderRequest<Types>>(&bytes)?;
         check_decoder::<LogEntry>(&bytes)?;
         check_decoder::<LogId>(&bytes)?;

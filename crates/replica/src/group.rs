@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use futures::StreamExt;
 use openraft::errors::{ClientWriteError, Fatal, RaftError};
-use openraft::raft::WriteResponse;
+use openraft::raft::{WriteOption, WriteResponse};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
@@ -56,7 +56,7 @@ async fn send(group: Arc<Group>, raft: Raft) {
     let in_turn = group.hand_over.lock().await;
     let (proposals, waiting): (Vec<_>, Vec<_>) = group.take().into_iter().unzip();
     // On error, the channels are dropped, which signals to the callers that openraft has stopped.
-    let Ok(mut written) = raft.client_write_many(proposals).await else { return };
+    let Ok(mut written) = raft.client_write_many(proposals, WriteOption::default()).await else { return };
     drop(in_turn);
     for done in waiting {
         let Some(written) = written.next().await else { return };

@@ -236,7 +236,7 @@ impl RaftNode {
 
     /// Stops Raft, joins the sync thread, and closes the database. RocksDB must be closed before the process exits.
     pub async fn shutdown(&self) {
-        if let Err(error) = self.0.raft.shutdown().await {
+        if let Err(error) = self.0.raft.try_shutdown().await {
             self.0.fatal.raise(format!("raft did not stop: {error}"));
         }
         let store = self.0.store.lock().take();

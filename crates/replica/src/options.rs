@@ -108,7 +108,7 @@ impl Options {
             // If the leader can't reach enough nodes to commit, let the remaining majority elect a new leader (openraft #2080).
             quorum_loss_probe_interval: Some(2 * self.election_max_ms + self.election_min_ms),
             broadcast_submitted_on_append: Some(true),
-            backoff: "20ms 40ms 80ms ...400ms".to_owned(),
+            backoff: Some("20ms 40ms 80ms ...400ms".to_owned()),
             ..openraft::Config::default()
         };
         config.validate().map_err(|e| Error::Options(e.to_string()))

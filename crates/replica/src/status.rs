@@ -88,7 +88,7 @@ impl Status {
             snapshot: metrics.snapshot.map(|id| id.index),
             purged: metrics.purged.map(|id| id.index),
             voters: membership.voter_ids().map(|id| (id, address(&id))).collect(),
-            learners: membership.membership().learner_ids().map(|id| (id, address(&id))).collect(),
+            learners: membership.membership().non_write_voter_ids().map(|id| (id, address(&id))).collect(),
             millis_since_quorum_ack: metrics.last_quorum_acked.map(|at| at.elapsed().as_millis() as u64),
             matched: matched.map(|(id, log_id)| (*id, log_id.map(|at| at.index))).collect(),
         }

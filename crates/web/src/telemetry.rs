@@ -61,7 +61,7 @@ pub fn start(options: &Options) {
 /// about 18 lines a second. These lines are redundant, because the replica itself reports unreachable peers and storage errors.
 fn is_raft_retry(line: &Metadata<'_>) -> bool {
     match line.target() {
-        "openraft::core::heartbeat::worker"
+        "openraft::core::heartbeat::failure_log"
         | "openraft::core::raft_core"
         | "openraft::engine::handler::replication_handler"
         | "openraft::replication" => *line.level() == Level::WARN,

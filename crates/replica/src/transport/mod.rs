@@ -1,6 +1,7 @@
 //! HTTP between the replicas: the client, the server and their messages.
 
 pub mod crash;
+pub mod messages;
 pub mod network;
 pub mod server;
 pub mod wire;

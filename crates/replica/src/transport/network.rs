@@ -14,7 +14,7 @@ use openraft::alias::SnapshotOf;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout as RpcTimeout, Unreachable};
 use openraft::network::{RPCOption, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
 };
 use reqwest::Body;
@@ -25,6 +25,7 @@ use tokio_util::io::ReaderStream;
 use brigade_kitchen::NodeId;
 use brigade_net::tls::PeerHttp;
 
+use super::messages::{AppendResponse, Ballot};
 use super::wire::{self, Refused};
 use crate::codec;
 use crate::contact::{Contacts, Greeting};
@@ -318,16 +319,15 @@ impl PeerClient {
     fn check_acknowledgement(
         &self,
         request: &AppendEntriesRequest<Types>,
-        response: &AppendEntriesResponse<Types>,
+        response: &AppendResult<Types>,
     ) -> Result<(), Refused> {
         let (term, previous) = (request.vote.leader_id.term, request.prev_log_id.map(|id| id.index));
         let acknowledged = match response {
-            AppendEntriesResponse::Success => request.entries.last().map(|entry| entry.log_id.index).or(previous),
-            AppendEntriesResponse::PartialSuccess(upto) => upto.map(|id| id.index),
-            AppendEntriesResponse::Conflict => {
+            Ok(last) => last.map(|id| id.index),
+            Err(AppendError::Conflict { .. }) => {
                 return previous.map_or(Ok(()), |index| self.disks.check_missing_entry(self.target, term, index));
             }
-            AppendEntriesResponse::HigherVote(_) => None,
+            Err(AppendError::HigherVote(_)) => None,
         };
         if let Some(index) = acknowledged {
             self.disks.acknowledge(self.target, term, index);
@@ -368,14 +368,16 @@ impl RaftNetworkV2<Types> for PeerClient {
         &mut self,
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
         // A heartbeat must be answered before the next one is due. A request with log entries may take longer, because the peer writes them
         // to disk. It must still be answered within the election timeout.
         let limit = match request.entries.is_empty() {
             true => option.soft_ttl(),
             false => option.soft_ttl().max(self.append_deadline),
         };
-        let response = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, limit).await?;
+        let response: AppendResponse = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, limit).await?;
+        let invalid = || Unreachable::new(&PeerRequestError::Failed("a conflict with no entry".to_owned()));
+        let response = response.into_result(&request).ok_or_else(invalid)?;
         self.check_acknowledgement(&request, &response)
             .map_err(|refused| Unreachable::new(&PeerRequestError::Refused(refused)))?;
         Ok(response)
@@ -386,7 +388,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.rpc(wire::VOTE, RPCTypes::Vote, &request, option.soft_ttl()).await
+        self.rpc(wire::VOTE, RPCTypes::Vote, &Ballot::from(request), option.soft_ttl()).await
     }
 
     async fn pre_vote(
@@ -394,7 +396,7 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: VoteRequest<Types>,
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.rpc(wire::PRE_VOTE, RPCTypes::Vote, &request, option.soft_ttl()).await
+        self.rpc(wire::PRE_VOTE, RPCTypes::Vote, &Ballot::from(request), option.soft_ttl()).await
     }
 
     async fn transfer_leader(

@@ -14,12 +14,13 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use axum::{Json, Router};
 use futures::StreamExt;
-use openraft::raft::{AppendEntriesResponse, VoteRequest};
+use openraft::raft::VoteRequest;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::AsyncWriteExt;
 use tokio_util::sync::CancellationToken;
 
+use super::messages::{AppendResponse, Ballot};
 use super::wire::{self, Refused};
 use crate::codec;
 use crate::membership::peer_rules::RELEASE;
@@ -141,8 +142,8 @@ async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) 
     if time.is_some() {
         node.replica().leader_sends_its_time();
     }
-    let response = node.raft().append_entries(body(&bytes)?).await;
-    let is_accepted = !matches!(response, Err(_) | Ok(AppendEntriesResponse::HigherVote(_)));
+    let response = node.raft().append_entries(body(&bytes)?).await.map(AppendResponse::from);
+    let is_accepted = !matches!(response, Err(_) | Ok(AppendResponse::HigherVote(_)));
     if let Some(at) = time.and_then(|time| time.parse().ok()).filter(|_| is_accepted) {
         node.replica().follow_leader_time(at);
     }
@@ -150,11 +151,15 @@ async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) 
 }
 
 async fn vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    encoded(node.raft().vote(body(&bytes)?).await)
+    encoded(node.raft().vote(read_ballot(&node, &bytes)?).await)
+}
+
+fn read_ballot(node: &RaftNode, bytes: &Bytes) -> Result<VoteRequest<Types>, Refused> {
+    Ok(body::<Ballot>(bytes)?.into_request(node.metrics().vote))
 }
 
 async fn pre_vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    let request: VoteRequest<Types> = body(&bytes)?;
+    let request = read_ballot(&node, &bytes)?;
     let asked = request.last_log_id;
     let response = node.raft().pre_vote(request).await;
     if response.as_ref().is_ok_and(|response| !response.vote_granted && response.last_log_id > asked) {
