@@ -56,7 +56,7 @@ pub struct Identity {
     pub disk: String,
     /// True until the database has been created. While this flag is set, the replica has not acknowledged any votes or entries.
     pub fresh: bool,
-    /// The highest vote that this replica has acknowledged.
+    /// The highest vote that is known to be synced. It is recorded just after the vote has been acknowledged.
     pub vote: Option<VoteSeen>,
     /// Index up to which the log is known to be synced. While entries are being appended, this value is updated only once per
     /// `FLOOR_EVERY`, so it may lag behind.

@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
 use rocksdb::{IteratorMode, ReadOptions, WriteBatch};
+use tokio::sync::oneshot;
 
 use super::identity::VoteSeen;
 use super::store::{LOG, Store, key};
@@ -125,10 +126,19 @@ impl RaftLogStorage<Types> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
+        let before: Option<Vote> = self.store.meta(key::VOTE)?;
         let mut batch = WriteBatch::default();
         self.store.put_meta(&mut batch, key::VOTE, vote);
         self.store.write(batch)?;
-        self.writer.wait(|done| Job::Vote(VoteSeen::of(vote), done)).await
+        let job = |done| Job::Vote(VoteSeen::of(vote), done);
+        if before.is_some_and(|before| before.leader_id == vote.leader_id) {
+            // The synced vote for this leader already refuses every earlier one. Only the mark that it has won could be lost, and not once
+            // one of its entries is synced, because both are in the same write-ahead log.
+            self.writer.submit(job(oneshot::channel().0));
+        } else {
+            self.writer.wait(job).await?;
+        }
+        Ok(())
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> io::Result<()>

@@ -5,6 +5,7 @@ pub mod events;
 #[cfg(test)]
 mod figures;
 pub mod identity;
+mod keeper;
 pub mod log_store;
 pub mod manifest;
 pub mod open;
