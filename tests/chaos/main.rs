@@ -12,4 +12,5 @@ mod harness;
 mod kills;
 mod menu;
 mod random;
+mod slowness;
 mod upgrade;

@@ -14,6 +14,7 @@ pub mod backup;
 mod clock;
 mod codec;
 mod contact;
+mod elections;
 mod error;
 mod fatal;
 mod group;

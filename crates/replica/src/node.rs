@@ -79,12 +79,21 @@ impl RaftNode {
         let opened = tokio::task::spawn_blocking(move || open::open(&opening, &raised)).await;
         let opened = opened.map_err(|e| Error::Raft(e.to_string()))??;
         let failed = |e: &dyn std::fmt::Display| Error::Raft(e.to_string());
-        let Opened { store, replica, shelf, log, state_machine, writer, disks } = opened;
+        let Opened { store, replica, shelf, log, state_machine, writer, disks, elections } = opened;
         let rules = Arc::new(PeerRules::new(options.node_id, options.rules_max));
         let sidelines = Arc::new(Sidelines::load(options.node_id, options.witness, options.data_dir.clone()));
         let contacts = Arc::new(Contacts::default());
         let network = || {
-            Network::new(&options, disks.clone(), rules.clone(), sidelines.clone(), replica.clone(), contacts.clone())
+            let (contacts, elections) = (contacts.clone(), elections.clone());
+            Network::new(
+                &options,
+                disks.clone(),
+                rules.clone(),
+                sidelines.clone(),
+                replica.clone(),
+                contacts,
+                elections,
+            )
         };
         let (network, for_raft) = (network(), network());
         let raft = Raft::new(options.node_id, config, for_raft, log, state_machine).await.map_err(|e| failed(&e))?;

@@ -114,7 +114,7 @@ impl Options {
         config.validate().map_err(|e| Error::Options(e.to_string()))
     }
 
-    /// Returns the timeout for append requests that carry entries. It is shorter than the election timeout.
+    /// Returns the shortest timeout for append requests that carry entries. It is shorter than the election timeout.
     pub(crate) fn append_deadline(&self) -> Duration {
         Duration::from_millis(self.election_min_ms * 3 / 4)
     }

@@ -20,6 +20,7 @@ mod process;
 mod proxies;
 mod rabbitmq;
 mod site;
+mod slowness;
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -75,6 +76,7 @@ pub struct TestKitchen {
     runtime: Runtime,
     net: Net,
     site: Site,
+    slow_sync: Option<brigade_testkit::shim::Shim>,
 }
 
 /// Returns the path of the program under test. Set `CHAOS_PROGRAM` to use another build, for example to check that the tests detect a known
@@ -124,6 +126,7 @@ impl TestKitchen {
             runtime,
             net,
             site,
+            slow_sync: plan.has_slow_disks.then(slowness::compile_slow_sync),
         };
         if let Brokers::Mosquitto(count) = plan.brokers {
             (1..=count).for_each(|number| kitchen.start_mosquitto(number));
@@ -217,6 +220,7 @@ impl TestKitchen {
         let program = if self.old.contains(&node) { old_program() } else { program() };
         let mut command = self.net.command(Party::Node(node), &program);
         command.args(["controller", "--config"]).arg(self.site.node_config(node));
+        self.preload_slow_sync(node, &mut command);
         let controller = self.spawn(command, &format!("node{node}"));
         self.net.register_process(Party::Node(node), controller.0.id());
         self.controllers.insert(node, controller);

@@ -42,6 +42,8 @@ pub struct Plan {
     pub has_backend: bool,
     /// Newest rules version that the controllers support until the test upgrades them.
     pub rules_max: Option<u32>,
+    /// True if the test can delay the controllers' syncs.
+    pub has_slow_disks: bool,
 }
 
 impl Default for Plan {
@@ -55,6 +57,7 @@ impl Default for Plan {
             snapshot_every: 20_000,
             has_backend: false,
             rules_max: None,
+            has_slow_disks: false,
         }
     }
 }

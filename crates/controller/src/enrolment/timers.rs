@@ -30,7 +30,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// Delay before the leader restarts. The followers restart at once, and should be back by then.
 const LEADER_DELAY: Duration = Duration::from_secs(2);
 
-/// Returns timers with which a heartbeat and an append request are each answered in half their time limit.
+/// Returns timers with which a heartbeat and an append request are each answered in half their time limit, and the first election succeeds.
+/// An election takes a round trip and up to three syncs in a row: the candidate's, one that the voter has already begun, and the voter's.
 pub fn choose_timers(round_trip_ms: u64, sync_ms: u64) -> Timers {
     let heartbeat_ms = (2 * round_trip_ms).max(round_trip_ms + sync_ms).max(1).next_multiple_of(STEP_MS);
     let election_min_ms = 3 * heartbeat_ms;
@@ -127,6 +128,7 @@ mod tests {
             let Timers { heartbeat_ms, election_min_ms, election_max_ms } = choose_timers(round_trip_ms, sync_ms);
             assert!(2 * heartbeat_ms <= election_min_ms && election_min_ms < election_max_ms);
             assert!(heartbeat_ms >= 2 * round_trip_ms && election_min_ms * 3 / 4 >= 2 * (round_trip_ms + sync_ms));
+            assert!(election_min_ms >= round_trip_ms + 3 * sync_ms, "an election fits into its timeout");
         }
     }
 }

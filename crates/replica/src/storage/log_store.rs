@@ -14,12 +14,14 @@ use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
 use rocksdb::{IteratorMode, ReadOptions, WriteBatch};
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 
 use super::identity::VoteSeen;
 use super::store::{LOG, Store, key};
 use super::tail::Tail;
 use super::writer::{Job, Writer};
 use crate::codec::{decode, encode, invalid};
+use crate::elections::Elections;
 use crate::types::{LogEntry, LogId, Types, Vote};
 
 /// The log in the database. All clones share the same log.
@@ -30,13 +32,14 @@ pub(crate) struct LogStore {
     /// The first index that has not been purged. Reads start here, so that they never scan the tombstones of purged entries.
     first: Arc<AtomicU64>,
     tail: Arc<Tail>,
+    elections: Arc<Elections>,
 }
 
 impl LogStore {
-    pub fn new(store: Arc<Store>, writer: Writer) -> io::Result<Self> {
+    pub fn new(store: Arc<Store>, writer: Writer, elections: Arc<Elections>) -> io::Result<Self> {
         let purged: Option<LogId> = store.meta(key::PURGED)?;
         let first = AtomicU64::new(purged.map_or(0, |id| id.index + 1));
-        Ok(Self { store, writer, first: Arc::new(first), tail: Arc::default() })
+        Ok(Self { store, writer, first: Arc::new(first), tail: Arc::default(), elections })
     }
 
     fn first(&self) -> u64 {
@@ -138,6 +141,7 @@ impl RaftLogStorage<Types> for LogStore {
         } else {
             self.writer.wait(job).await?;
         }
+        self.elections.note_vote(vote, Instant::now());
         Ok(())
     }
 

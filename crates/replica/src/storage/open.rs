@@ -17,6 +17,7 @@ use super::state_machine::StateMachine;
 use super::store::{STATE, Store, is_damage, key};
 use super::writer::Writer;
 use crate::codec;
+use crate::elections::Elections;
 use crate::error::Error;
 use crate::fatal::Fatal;
 use crate::membership::disks::{DiskIdentity, Disks};
@@ -35,6 +36,7 @@ pub(crate) struct Opened {
     pub state_machine: StateMachine,
     pub writer: JoinHandle<()>,
     pub disks: Arc<Disks>,
+    pub elections: Arc<Elections>,
 }
 
 /// Opens the configured data directory, or creates it.
@@ -153,6 +155,7 @@ fn load(options: &Options, store: Arc<Store>, identity: IdentityFile, last_log: 
         DiskIdentity { node: options.node_id, disk: identity.identity().disk.clone(), edition: identity.edition() };
     let disks = Arc::new(Disks::load(&store, own)?);
     let (handle, writer) = Writer::start(store.clone(), identity);
-    let log = LogStore::new(store.clone(), handle)?;
-    Ok(Opened { store, replica, shelf, log, state_machine, writer, disks })
+    let elections = Arc::new(Elections::new(options));
+    let log = LogStore::new(store.clone(), handle, elections.clone())?;
+    Ok(Opened { store, replica, shelf, log, state_machine, writer, disks, elections })
 }

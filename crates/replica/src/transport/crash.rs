@@ -5,8 +5,8 @@
 //! leader's lease, and campaign one after another. If the whole machine dies, freezes or is cut off, the connections are not closed, and
 //! the election timeout detects the failure as usual.
 //!
-//! A false alarm causes at most one election. If only one replica raises a false alarm, nothing changes. The others do not vote for that
-//! replica as long as they are in contact with the leader. The replica becomes a follower again when it receives the leader's next message.
+//! A false alarm causes at most one election. If only one replica raises a false alarm, the others do not vote for it as long as they are
+//! in contact with the leader. openraft then ignores the leader's lease for the rest of the term, so `elections` stands in for that lease.
 //!
 //! If a majority raises a false alarm, a new leader can be elected while the old leader's quorum lease is still valid. That lease expires
 //! `election_min_ms` after the majority's last acknowledgement. To allow for this overlap, the kitchen adds a margin of `election_max_ms`
@@ -18,7 +18,7 @@ use std::time::Duration;
 use openraft::raft::TransferLeaderRequest;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use brigade_kitchen::NodeId;
 
@@ -103,6 +103,7 @@ impl RaftNode {
     pub async fn replace_dead_leader(&self, dead: NodeId) {
         tracing::info!("The leader's process (node {dead}) has exited. Another replica is taking over");
         let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
+        self.network().elections().note_alarm(Instant::now());
         // Expire the dead leader's lease by simulating a leadership transfer. The target is the dead node itself, so the transfer has no
         // other effect.
         let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;

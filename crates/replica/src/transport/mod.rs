@@ -4,4 +4,5 @@ pub mod crash;
 pub mod messages;
 pub mod network;
 pub mod server;
+mod timeout;
 pub mod wire;

@@ -1,7 +1,7 @@
 //! HTTP client for requests to other replicas. It sends one request at a time to each peer, over persistent HTTP/1.1 connections.
 //!
-//! Except for snapshots, Raft requests time out before an election would start. Heartbeats and snapshots have their own connections, so
-//! that they are never queued behind log entries. This module does not retry failed requests; openraft does.
+//! Timeouts grow while a peer is slow (see `timeout` and `elections`). Heartbeats and snapshots have their own connections, so that they
+//! are never queued behind log entries. This module does not retry failed requests; openraft does.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -20,15 +20,18 @@ use openraft::raft::{
 use reqwest::Body;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio::time::Instant;
 use tokio_util::io::ReaderStream;
 
 use brigade_kitchen::NodeId;
 use brigade_net::tls::PeerHttp;
 
 use super::messages::{AppendResponse, Ballot};
+use super::timeout::AdaptiveTimeout;
 use super::wire::{self, Refused};
 use crate::codec;
 use crate::contact::{Contacts, Greeting};
+use crate::elections::Elections;
 use crate::membership::disks::Disks;
 use crate::membership::peer_rules::{PeerRules, RELEASE};
 use crate::membership::sideline::Sidelines;
@@ -42,7 +45,9 @@ use crate::types::{Peer, Types, Vote};
 pub(crate) struct Network {
     cluster: String,
     node: NodeId,
-    append_deadline: Duration,
+    entries_timeout: AdaptiveTimeout,
+    heartbeat_timeout: AdaptiveTimeout,
+    elections: Arc<Elections>,
     entries: PeerHttp,
     heartbeats: PeerHttp,
     snapshots: PeerHttp,
@@ -63,11 +68,14 @@ impl Network {
         sidelines: Arc<Sidelines>,
         replica: Arc<Replica>,
         contacts: Arc<Contacts>,
+        elections: Arc<Elections>,
     ) -> Self {
         Self {
             cluster: options.cluster.clone(),
             node: options.node_id,
-            append_deadline: options.append_deadline(),
+            entries_timeout: AdaptiveTimeout::for_entries(options),
+            heartbeat_timeout: AdaptiveTimeout::for_heartbeats(options),
+            elections,
             entries: PeerHttp::new(&options.dialer),
             heartbeats: PeerHttp::new(&options.dialer),
             snapshots: PeerHttp::new(&options.dialer),
@@ -89,7 +97,8 @@ impl Network {
             scheme: self.scheme,
             address: peer.peer.clone(),
             contacts: self.contacts.clone(),
-            append_deadline: self.append_deadline,
+            append_timeout: self.entries_timeout,
+            elections: self.elections.clone(),
             disks: self.disks.clone(),
             rules: self.rules.clone(),
             sidelines: self.sidelines.clone(),
@@ -99,6 +108,10 @@ impl Network {
 
     pub fn contacts(&self) -> &Contacts {
         &self.contacts
+    }
+
+    pub fn elections(&self) -> &Elections {
+        &self.elections
     }
 
     /// Sends a greeting to a member, using only the given address. Returns None if the member runs a release that does not support
@@ -160,7 +173,7 @@ impl RaftNetworkFactory<Types> for Network {
     }
 
     async fn new_heartbeat_client(&mut self, target: NodeId, node: &Peer) -> PeerClient {
-        self.to(target, node, &self.heartbeats)
+        PeerClient { append_timeout: self.heartbeat_timeout, ..self.to(target, node, &self.heartbeats) }
     }
 
     async fn new_snapshot_client(&mut self, target: NodeId, node: &Peer) -> PeerClient {
@@ -178,7 +191,8 @@ pub(crate) struct PeerClient {
     /// Fallback address, used only if `contacts` has no route to the peer.
     address: String,
     contacts: Arc<Contacts>,
-    append_deadline: Duration,
+    append_timeout: AdaptiveTimeout,
+    elections: Arc<Elections>,
     disks: Arc<Disks>,
     rules: Arc<PeerRules>,
     sidelines: Arc<Sidelines>,
@@ -367,15 +381,12 @@ impl RaftNetworkV2<Types> for PeerClient {
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
-        // A heartbeat must be answered before the next one is due. A request with log entries may take longer, because the peer writes them
-        // to disk. It must still be answered within the election timeout.
-        let limit = match request.entries.is_empty() {
-            true => option.soft_ttl(),
-            false => option.soft_ttl().max(self.append_deadline),
-        };
-        let response: AppendResponse = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, limit).await?;
+        let began = Instant::now();
+        let response = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, self.append_timeout.get()).await;
+        self.append_timeout.note_duration(began.elapsed());
+        let response: AppendResponse = response?;
         let invalid = || Unreachable::new(&PeerRequestError::Failed("a conflict with no entry".to_owned()));
         let response = response.into_result(&request).ok_or_else(invalid)?;
         self.check_acknowledgement(&request, &response)
@@ -386,25 +397,28 @@ impl RaftNetworkV2<Types> for PeerClient {
     async fn vote(
         &mut self,
         request: VoteRequest<Types>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.rpc(wire::VOTE, RPCTypes::Vote, &Ballot::from(request), option.soft_ttl()).await
+        self.rpc(wire::VOTE, RPCTypes::Vote, &Ballot::from(request), self.elections.measure_request_limit()).await
     }
 
     async fn pre_vote(
         &mut self,
         request: VoteRequest<Types>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.rpc(wire::PRE_VOTE, RPCTypes::Vote, &Ballot::from(request), option.soft_ttl()).await
+        if !self.elections.may_campaign(Instant::now()) {
+            return Err(Unreachable::new(&PeerRequestError::Failed("it is too early to campaign".to_owned())).into());
+        }
+        self.rpc(wire::PRE_VOTE, RPCTypes::Vote, &Ballot::from(request), self.elections.measure_request_limit()).await
     }
 
     async fn transfer_leader(
         &mut self,
         request: TransferLeaderRequest<Types>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
-        self.rpc(wire::TRANSFER, RPCTypes::TransferLeader, &request, option.soft_ttl()).await
+        self.rpc(wire::TRANSFER, RPCTypes::TransferLeader, &request, self.elections.measure_request_limit()).await
     }
 
     async fn full_snapshot(

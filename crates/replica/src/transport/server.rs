@@ -14,10 +14,11 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use axum::{Json, Router};
 use futures::StreamExt;
-use openraft::raft::VoteRequest;
+use openraft::raft::{VoteRequest, VoteResponse};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::AsyncWriteExt;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::messages::{AppendResponse, Ballot};
@@ -144,6 +145,9 @@ async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) 
     }
     let response = node.raft().append_entries(body(&bytes)?).await.map(AppendResponse::from);
     let is_accepted = !matches!(response, Err(_) | Ok(AppendResponse::HigherVote(_)));
+    if is_accepted {
+        node.network().elections().note_leader(Instant::now());
+    }
     if let Some(at) = time.and_then(|time| time.parse().ok()).filter(|_| is_accepted) {
         node.replica().follow_leader_time(at);
     }
@@ -160,6 +164,9 @@ fn read_ballot(node: &RaftNode, bytes: &Bytes) -> Result<VoteRequest<Types>, Ref
 
 async fn pre_vote(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
     let request = read_ballot(&node, &bytes)?;
+    if node.network().elections().is_leader_alive(Instant::now()) {
+        return Ok(codec::encode(&VoteResponse::<Types>::new(node.metrics().vote, None, false)));
+    }
     let asked = request.last_log_id;
     let response = node.raft().pre_vote(request).await;
     if response.as_ref().is_ok_and(|response| !response.vote_granted && response.last_log_id > asked) {

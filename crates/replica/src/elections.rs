@@ -1,0 +1,125 @@
+//! Gives each election more time than the last failed one, so that a slow disk delays an election, but can't prevent it.
+//!
+//! openraft's timers are fixed, and would abandon an election whose votes are still being synced. But every timed campaign starts with a
+//! pre-vote, so `network` holds pre-votes back. This affects only liveness: a node that does not campaign can't break a lease.
+
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::options::Options;
+use crate::types::Vote;
+
+/// An election gets at most 2^4 maximum election timeouts. By default, that is 4.8 s, which is also the longest pause after a repair.
+const DOUBLINGS_MAX: u32 = 4;
+
+/// This replica's recent elections. They are kept only in memory.
+pub(crate) struct Elections {
+    timeout_min: Duration,
+    timeout_max: Duration,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The election that has no known winner yet.
+    open: Option<Election>,
+    /// When this replica took the current leader's process for dead.
+    alarm_at: Option<Instant>,
+    /// When that leader was last heard in spite of the alarm.
+    refuted_at: Option<Instant>,
+}
+
+#[derive(Clone, Copy)]
+struct Election {
+    term: u64,
+    /// The number of elections that failed immediately before this one.
+    failures: u32,
+    voted_at: Instant,
+}
+
+impl Elections {
+    pub fn new(options: &Options) -> Self {
+        let [timeout_min, timeout_max] = [options.election_min_ms, options.election_max_ms].map(Duration::from_millis);
+        Self { timeout_min, timeout_max, state: Mutex::default() }
+    }
+
+    /// Records that a vote has been saved. A committed vote ends the elections.
+    pub fn note_vote(&self, vote: &Vote, now: Instant) {
+        let (mut state, term) = (self.state.lock(), vote.leader_id.term);
+        let failures = state.open.map_or(0, |last| last.failures.saturating_add(u32::from(last.term < term)));
+        let open = (!vote.committed).then(|| Election { term, failures, voted_at: now });
+        *state = State { open, ..State::default() };
+    }
+
+    /// Records that this replica has given up the leader's lease, because the leader's process seemed dead.
+    pub fn note_alarm(&self, now: Instant) {
+        let mut state = self.state.lock();
+        (state.alarm_at, state.refuted_at) = (Some(now), None);
+    }
+
+    /// Records a message from the leader. One that arrives just after an alarm may have been the dead leader's last.
+    pub fn note_leader(&self, now: Instant) {
+        let mut state = self.state.lock();
+        if state.alarm_at.is_some_and(|at| now - at > self.timeout_min) {
+            state.refuted_at = Some(now);
+        }
+    }
+
+    /// Returns true if the alarm was false, and the leader's lease would be valid. openraft does not restore a lease within a term.
+    pub fn is_leader_alive(&self, now: Instant) -> bool {
+        self.state.lock().refuted_at.is_some_and(|at| now - at <= self.timeout_max)
+    }
+
+    /// Returns true if this replica may ask for pre-votes.
+    pub fn may_campaign(&self, now: Instant) -> bool {
+        let open = self.state.lock().open;
+        open.is_none_or(|election| now - election.voted_at >= self.measure_allowance()) && !self.is_leader_alive(now)
+    }
+
+    /// Returns the timeout for a vote request. A late vote still counts until the next election has begun.
+    pub fn measure_request_limit(&self) -> Duration {
+        2 * self.measure_allowance()
+    }
+
+    fn measure_allowance(&self) -> Duration {
+        let failures = self.state.lock().open.map_or(0, |election| election.failures);
+        self.timeout_max * (1 << failures.min(DOUBLINGS_MAX))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    fn create_elections() -> (Elections, impl Fn(u64) -> Instant) {
+        let began = Instant::now();
+        (Elections::new(&Options::new("k", 1, "", BTreeMap::new())), move |ms| began + Duration::from_millis(ms))
+    }
+
+    #[test]
+    fn allowance_doubles_with_each_failed_term_until_leader_is_known() {
+        let (elections, at) = create_elections();
+        let measure_pause_ms = |vote: Vote| {
+            elections.note_vote(&vote, at(0));
+            (0..).find(|ms| elections.may_campaign(at(*ms))).unwrap()
+        };
+        let failed = [(1, 1), (1, 2), (2, 1), (3, 1), (4, 1), (5, 1), (6, 1)].map(|(term, node)| Vote::new(term, node));
+        assert_eq!(failed.map(measure_pause_ms), [300, 300, 600, 1_200, 2_400, 4_800, 4_800]);
+        assert_eq!([Vote::new_committed(6, 1), Vote::new(7, 2)].map(measure_pause_ms), [0, 300]);
+    }
+
+    #[test]
+    fn leader_is_protected_again_after_false_alarm() {
+        let (elections, at) = create_elections();
+        elections.note_alarm(at(0));
+        elections.note_leader(at(5));
+        assert!(elections.may_campaign(at(10)), "a dead leader's last message does not refute the alarm");
+        elections.note_leader(at(200));
+        assert!(elections.is_leader_alive(at(500)) && !elections.may_campaign(at(500)));
+        assert!(!elections.is_leader_alive(at(501)) && elections.may_campaign(at(501)));
+    }
+}

@@ -1,0 +1,61 @@
+//! The timeout for append requests to one peer. It is short while the peer is quick, so that a lost packet costs little. It grows while the
+//! peer is slow, because a request that always times out would never be acknowledged.
+
+use std::time::Duration;
+
+use crate::options::Options;
+
+/// The longest wait for a peer's disk: a sync that is in progress, and then its own, each of the longest supported time.
+const ENTRIES_MAX: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct AdaptiveTimeout {
+    min: Duration,
+    max: Duration,
+    current: Duration,
+}
+
+impl AdaptiveTimeout {
+    pub fn for_entries(options: &Options) -> Self {
+        Self::between(options.append_deadline(), ENTRIES_MAX)
+    }
+
+    /// A response that takes longer than the minimum election timeout would not renew the quorum lease.
+    pub fn for_heartbeats(options: &Options) -> Self {
+        Self::between(
+            Duration::from_millis(options.heartbeat_ms * 3 / 4),
+            Duration::from_millis(options.election_min_ms),
+        )
+    }
+
+    fn between(min: Duration, max: Duration) -> Self {
+        Self { min, max: max.max(min), current: min }
+    }
+
+    pub fn get(&self) -> Duration {
+        self.current
+    }
+
+    /// Records how long a request took, whether it was answered or timed out. The timeout shrinks slowly, because requests that need no
+    /// sync alternate with those that do.
+    pub fn note_duration(&mut self, took: Duration) {
+        self.current = (self.current * 31 / 32).max(2 * took).clamp(self.min, self.max);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn timeout_doubles_when_it_expires_and_recovers_with_peer() {
+        let mut timeout = AdaptiveTimeout::between(Duration::from_millis(100), Duration::from_millis(500));
+        let expired = [(); 4].map(|()| {
+            timeout.note_duration(timeout.get());
+            timeout.get().as_millis()
+        });
+        assert_eq!(expired, [200, 400, 500, 500]);
+        (0..60).for_each(|_| timeout.note_duration(Duration::from_millis(1)));
+        assert_eq!(timeout.get().as_millis(), 100);
+    }
+}
