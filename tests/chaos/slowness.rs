@@ -1,6 +1,9 @@
 //! Tests failovers between controllers that are slow, but not dead.
 
-use brigade_check_history::Need;
+use brigade_check_history::{Answer, Ask, Need};
+
+use reqwest::Method;
+use serde_json::json;
 
 use crate::harness::{Plan, TestKitchen};
 
@@ -19,4 +22,23 @@ fn leader_is_replaced_although_disks_have_become_slow() {
         kitchen.wait_until_ready(&[1, 2, 3]);
     }
     kitchen.finish_and_verify(&[Need::Failover]);
+}
+
+/// The frozen leader never responds, so each request succeeds only if its replica turns to the new leader.
+#[test]
+fn requests_that_wait_for_frozen_leader_follow_new_one() {
+    let mut kitchen = TestKitchen::with_orders(&Plan::default(), 1);
+    let (leader, followers) = (kitchen.leader(), kitchen.followers());
+    kitchen.pause(leader);
+    let place = Ask::Place { order: "waiting".to_owned(), items: vec!["quick".to_owned()] };
+    let (placed, read, other) = std::thread::scope(|scope| {
+        let read = scope.spawn(|| kitchen.get_from(followers[0], "/v1/orders/dinner-0").status);
+        let other = scope.spawn(|| kitchen.send(Method::POST, followers[0], "/v1/kitchen/undrain", &json!({})));
+        (kitchen.call(followers[1], place), read.join().unwrap(), other.join().unwrap())
+    });
+    assert!(matches!(placed, Answer::Placed { created: true, .. }), "{placed:?}");
+    assert_eq!(read, 200);
+    assert!(other.status == 200 || other.problem().contains("outcome-unknown"), "{}", other.problem());
+    kitchen.resume(leader);
+    kitchen.finish_and_verify(&[Need::Pause, Need::Failover]);
 }

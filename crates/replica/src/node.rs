@@ -162,6 +162,15 @@ impl RaftNode {
         self.0.status.subscribe()
     }
 
+    /// Waits until this replica no longer takes `node` for the leader. Never returns once the replica has stopped.
+    pub async fn wait_until_superseded(&self, node: NodeId) {
+        // The watched status may lag behind the metrics, so it only serves to wake this task.
+        let is_superseded = |_: &Status| self.with_metrics(|now| now.current_leader != Some(node));
+        if self.watch_status().wait_for(is_superseded).await.is_err() {
+            std::future::pending().await
+        }
+    }
+
     /// Returns how many milliseconds ago a majority last acknowledged this leader. Returns None if this node is not the leader, if no
     /// majority has responded yet, or if the machine has been suspended since the last acknowledgement.
     ///

@@ -163,15 +163,27 @@ impl RaftNode {
     /// leader.
     pub async fn read_barrier(&self) -> Result<u64, ReadError> {
         let limit = Instant::now() + self.options().propose_limit;
-        let index = match self.read_index().await {
-            Err(ReadError::NotLeader { leader: Some(leader) }) => self.ask_read_index(&leader).await?,
-            other => other?,
-        };
+        let index = timeout_at(limit, self.find_read_index()).await.unwrap_or(Err(ReadError::NoQuorum))?;
         let mut applied = self.applied_watch();
         match timeout_at(limit, applied.wait_for(|applied| *applied >= index)).await {
             Ok(Ok(_)) => Ok(index),
             Ok(Err(_)) => Err(ReadError::Stopped),
             Err(_) => Err(ReadError::NoQuorum),
+        }
+    }
+
+    /// Gets the read index from the leader. Starts again if the leader changes, because a silent one would never respond.
+    async fn find_read_index(&self) -> Result<u64, ReadError> {
+        loop {
+            let leader = match self.read_index().await {
+                Err(ReadError::NotLeader { leader: Some(leader) }) => leader,
+                other => return other,
+            };
+            tokio::select! {
+                biased;
+                index = self.ask_read_index(&leader) => return index,
+                () = self.wait_until_superseded(leader.node) => {}
+            }
         }
     }
 

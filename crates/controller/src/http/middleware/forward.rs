@@ -2,7 +2,8 @@
 //! one that is not.
 //!
 //! The body is read once, with a size limit, so that the request can be retried during an election. A request is retried only if it is known not to
-//! have been applied. Otherwise, its outcome is unknown, and the client must retry the request with the same key.
+//! have been applied, or can't take effect twice (see `failover`). Otherwise, its outcome is unknown, and the client must retry the request
+//! with the same key.
 
 use std::time::Duration;
 
@@ -19,6 +20,7 @@ use tokio::time::{Instant, timeout};
 
 use brigade_kitchen::NodeId;
 
+use super::failover::{Repeatable, wait_until_hopeless};
 use crate::http::answer::{LEADER_WAIT, RETRY_PAUSE};
 use crate::http::paths;
 use crate::http::problems::{Kind, NOT_APPLIED_HEADER, Problem};
@@ -40,6 +42,9 @@ const LARGE_BODY_WAIT: Duration = Duration::from_secs(5);
 /// immediately, the client might not see the response.
 const DRAIN_BYTES_MAX: usize = 32 << 20;
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A request whose first try took longer than this is not sent again, because the second try might exceed the request timeout.
+const REPEAT_WITHIN: Duration = Duration::from_secs(5);
 
 /// Header with the node ID of the replica that forwarded the request. A request with this header is not forwarded again.
 const FORWARDED_HEADER: HeaderName = HeaderName::from_static("brigade-forwarded-by");
@@ -70,10 +75,23 @@ fn is_passed_on(headers: &HeaderMap) -> bool {
 async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let (body, _held) = read_body(api, &parts, body).await?;
+    let began = Instant::now();
+    match (send_to_leader(api, &parts, &body, &next).await, Repeatable::classify(&parts)) {
+        (Err(problem), Some(repeatable))
+            if problem.kind() == Kind::OutcomeUnknown && began.elapsed() < REPEAT_WITHIN =>
+        {
+            repeatable.conclude(send_to_leader(api, &parts, &body, &next).await)
+        }
+        (result, _) => result,
+    }
+}
+
+/// Waits for a leader if there is none, and passes the request to it.
+async fn send_to_leader(api: &Api, parts: &Parts, body: &Bytes, next: &Next) -> Result<Response, Problem> {
     let limit = Instant::now() + LEADER_WAIT;
     let mut status = api.node().watch_status();
     loop {
-        let problem = match try_once(api, &parts, &body, next.clone()).await {
+        let problem = match try_once(api, parts, body, next.clone()).await {
             Ok(response) => return Ok(response),
             Err(problem) => problem,
         };
@@ -99,9 +117,11 @@ async fn try_once(api: &Api, parts: &Parts, body: &Bytes, next: Next) -> Result<
     }
     let others = api.node().leader().filter(|leader| leader.node != api.node().node_id());
     match others {
-        Some(leader) if !parts.headers.contains_key(FORWARDED_HEADER) => {
-            forward(api, (leader.node, &leader.api), FORWARDED_HEADER, parts, body).await
-        }
+        Some(leader) if !parts.headers.contains_key(FORWARDED_HEADER) => tokio::select! {
+            biased;
+            result = forward(api, (leader.node, &leader.api), FORWARDED_HEADER, parts, body) => result,
+            () = wait_until_hopeless(api, leader.node, Repeatable::classify(parts)) => Err(Problem::outcome_unknown()),
+        },
         _ => Err(Problem::no_leader()),
     }
 }
