@@ -351,6 +351,7 @@ impl Facts {
         let warnings = [
             when(self.replica.is_disk_low, "headline.disk"),
             self.question.clone(),
+            when(self.replica.is_leader_slow, "headline.slow_control"),
             slower,
             when(self.is_menu_empty, "headline.no_menu"),
             when(self.is_draining, "headline.draining"),

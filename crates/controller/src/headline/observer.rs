@@ -40,6 +40,8 @@ pub struct ReplicaFacts {
     pub are_ovens_unattended: bool,
     pub is_disk_low: bool,
     pub is_member_missing: bool,
+    /// True if the leader answers the devices late, and no other replica would do better.
+    pub is_leader_slow: bool,
     /// Members that keep the kitchen on older rules than this node supports.
     pub outdated_members: Vec<NodeId>,
     pub backend_problem: Option<BackendProblem>,
@@ -62,6 +64,7 @@ impl Observer {
             are_ovens_unattended: self.unattended.update(!is_attended, now).exceeds(outage_ms, now),
             is_disk_low: node.space().is_low(),
             is_member_missing: node.is_member_missing(),
+            is_leader_slow: node.is_leader_slow(),
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
             backend_problem: status.backend_problem,
         }

@@ -21,6 +21,7 @@ pub mod memory;
 pub mod monitor;
 mod observations;
 mod presence;
+mod promptness;
 mod rivals;
 mod room;
 pub mod rules;

@@ -58,12 +58,14 @@ pub(super) async fn intake(shared: &Arc<Shared>, inbox: &mut mpsc::Receiver<Inbo
     let mut release = tokio::time::interval(RELEASE_TICK);
     release.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
+        let has_waiting = throttle.has_waiting() || shared.promptness.lock().has_deferred();
         tokio::select! {
             inbound = inbox.recv(), if records.len() < REPORTS_MAX => match inbound {
                 Some(inbound) => receive_or_defer(shared, inbound, &mut throttle, &mut records),
                 None => return,
             },
-            _ = release.tick(), if throttle.has_waiting() && records.len() < REPORTS_MAX => {
+            _ = release.tick(), if has_waiting && records.len() < REPORTS_MAX => {
+                answer_deferred_beats(shared);
                 for inbound in throttle.release_due(boottime_ms()) {
                     receive(shared, inbound, &mut records);
                 }
@@ -106,7 +108,11 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
     match meaning {
         MessageAction::Beat(device, heartbeat) => {
             shared.recorder.record_heartbeat(&device, &heartbeat, inbound.link);
-            answer_beat(shared, inbound.link, &device, &heartbeat);
+            if answer_beat(shared, inbound.link, &device, &heartbeat) {
+                shared.promptness.lock().note_answered(&device);
+            } else {
+                shared.promptness.lock().defer(device, inbound.link, heartbeat);
+            }
         }
         MessageAction::Nothing => {}
         MessageAction::Leader(leader) => replace_leader_message(shared, &leader),
@@ -147,17 +153,26 @@ async fn record(shared: Arc<Shared>, command: Command) -> bool {
     true
 }
 
-/// Responds to a heartbeat with a start lease, if the quorum lease is valid.
-fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Heartbeat) {
+fn answer_deferred_beats(shared: &Shared) {
+    if shared.quorum.holds() {
+        let deferred = shared.promptness.lock().take_deferred();
+        for (device, (link, heartbeat)) in deferred {
+            answer_beat(shared, link, &device, &heartbeat);
+        }
+    }
+}
+
+/// Responds to a heartbeat with a start lease, if the device may have one. Returns false if the quorum lease is not valid.
+fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Heartbeat) -> bool {
     if !shared.quorum.holds() {
-        return;
+        return false;
     }
     let (answer, is_tablet) = {
         let kitchen = shared.node.kitchen();
         let answer = lease::answer(&kitchen, &mut shared.memory(), shared.epoch, device, heartbeat, shared.node.now());
         (answer, kitchen.device(device).is_some_and(is_tablet))
     };
-    let Some(mut answer) = answer else { return };
+    let Some(mut answer) = answer else { return true };
     if is_tablet && answer.open.len() <= TABLET_TASKS_MAX {
         answer.headline.clone_from(&shared.headline.lock());
     }
@@ -166,6 +181,7 @@ fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Hear
     if shared.links.publish(Some(link), &publication) {
         shared.leases.fetch_add(1, Relaxed);
     }
+    true
 }
 
 fn is_tablet(device: &Device) -> bool {
@@ -197,9 +213,11 @@ fn replace_leader_message(shared: &Shared, leader: &Leader) {
 pub(super) async fn dispatch(shared: Arc<Shared>) {
     let mut applied = shared.node.applied_watch();
     loop {
+        // Nothing announces that the quorum lease is back.
+        let pause = if shared.quorum.holds() { TICK } else { RELEASE_TICK };
         send_due(&shared);
         tokio::select! {
-            () = tokio::time::sleep(TICK) => {}
+            () = tokio::time::sleep(pause) => {}
             changed = applied.changed() => if changed.is_err() { return },
         }
     }
@@ -273,6 +291,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
         let mono = boottime_ms();
         if reports.0 + ASK_OTHERS_MS <= mono {
             reports = (mono, ask_others(&http, &heartbeat_urls(&shared)).await);
+            shared.promptness.lock().note_reports(&reports.1);
             refresh_headline(&shared, &mut observer);
         }
         let hearing = MonitorInput {

@@ -25,6 +25,7 @@ use super::heartbeats::HeartbeatRecorder;
 use super::lease::QuorumLease;
 use super::link::{Connections, Links};
 use super::memory::Memory;
+use super::promptness::{self, Promptness};
 use super::rivals::RivalWatch;
 use super::{HandOverRequest, Options, Status, backend_sync, deadlines, deaf_devices, initial_setup, rules, serve};
 
@@ -43,6 +44,8 @@ pub enum EndOfTenure {
     Deaf,
     /// This node's disk is nearly full, and the given node's disk is not.
     StorageLow(NodeId),
+    /// This node often answers heartbeats late, and the given node would do better.
+    Slow(NodeId),
     /// This node is in maintenance.
     Maintenance,
     /// This cluster is reclaiming the devices, which requires a new epoch.
@@ -62,6 +65,7 @@ impl fmt::Display for EndOfTenure {
             Self::NoBroker => "it can't reach any broker, but another replica can",
             Self::Deaf => "another replica hears from more devices",
             Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
+            Self::Slow(_) => "it answers the devices late, and another replica would do better",
             Self::Maintenance => "it is in maintenance",
             Self::Renewed => "it is reclaiming the devices with a new epoch",
             Self::Reconfigured => "its brokers or its backend have changed",
@@ -98,6 +102,7 @@ pub struct Shared {
     pub headline: Mutex<Option<brigade_protocol::Headline>>,
     /// The latest inputs to the headline that are not part of the replicated state.
     pub(super) replica_facts: Mutex<crate::headline::ReplicaFacts>,
+    pub(super) promptness: Mutex<Promptness>,
     memory: Mutex<Memory>,
 }
 
@@ -160,6 +165,7 @@ impl Tenure {
             forecasts: Forecasts::default(),
             headline: Mutex::default(),
             replica_facts: Mutex::default(),
+            promptness: Mutex::default(),
             memory: Mutex::new(memory),
         });
         shared.status.send_modify(|s| {
@@ -200,6 +206,7 @@ impl Tenure {
             () = wait_until_replaced(shared) => EndOfTenure::Replaced,
             () = connections.endpoints.clone().wait_for_change(&shared.node) => EndOfTenure::Reconfigured,
             () = rivals.run() => EndOfTenure::Renewed,
+            better = promptness::wait_for_better_node(shared.clone()) => EndOfTenure::Slow(better),
             end = &mut monitor => end.unwrap_or(EndOfTenure::Broken),
             _ = tasks.join_next() => EndOfTenure::Broken,
         };
@@ -224,7 +231,7 @@ impl Tenure {
         let (to, answer) = match end {
             EndOfTenure::Requested(request) => (request.to, Some(request.answer)),
             EndOfTenure::Stopped | EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Maintenance => (None, None),
-            EndOfTenure::StorageLow(to) => (Some(to), None),
+            EndOfTenure::StorageLow(to) | EndOfTenure::Slow(to) => (Some(to), None),
             EndOfTenure::Replaced | EndOfTenure::Renewed | EndOfTenure::Reconfigured | EndOfTenure::Broken => return,
         };
         let alone = shared.node.peers().len() < 2;

@@ -5,6 +5,7 @@
 //! request. Nothing in this module may affect votes or leases.
 
 mod agreed_time;
+mod audition;
 mod book;
 mod moves;
 mod outages;
@@ -49,6 +50,8 @@ pub(crate) struct Greeting {
     used_ids: BTreeSet<NodeId>,
     wall_ms: u64,
     roll: Option<removal::Roll>,
+    /// True if the sender is slow as the leader, and has found no successor.
+    is_slow: bool,
 }
 
 /// The result of a replica's latest round of greetings.
@@ -69,6 +72,7 @@ pub(crate) struct Contacts {
     peer_clocks: Mutex<PeerClocks>,
     /// Log index of the latest membership that included this replica.
     member_at: Mutex<Option<u64>>,
+    slowness: Mutex<audition::Slowness>,
 }
 
 impl Contacts {
@@ -156,6 +160,7 @@ impl RaftNode {
 
     fn write_greeting(&self) -> Greeting {
         let (configured, used_ids) = (self.find_configured(self.node_id()), self.disks().list_used_ids());
+        let is_slow = self.contacts().slowness.lock().is_announced(self.node_id());
         let (roll, book) = (self.read_roll(), self.contacts().book.lock());
         Greeting {
             configured,
@@ -164,6 +169,7 @@ impl RaftNode {
             used_ids,
             wall_ms: wall_ms(),
             roll,
+            is_slow,
         }
     }
 
@@ -205,6 +211,7 @@ impl RaftNode {
             self.contacts().clock.lock().compare_with_peer(response.wall_ms, wall_ms());
             self.contacts().peer_clocks.lock().record(node, response.wall_ms, boottime_ms());
             self.disks().add_used_ids(&response.used_ids);
+            self.contacts().slowness.lock().record(node, response.is_slow);
             response.roll.iter().for_each(|roll| self.check_roll(roll));
         }
         self.contacts().book.lock().set_route(node, at, response.unwrap_or_default())

@@ -148,6 +148,11 @@ impl Network {
         self.to(target, peer, &self.heartbeats).call(wire::READ_INDEX, &(), limit).await
     }
 
+    /// Asks a follower whether it is in prompt contact with a majority.
+    pub async fn audition(&self, target: NodeId, peer: &Peer, limit: Duration) -> Result<bool, PeerRequestError> {
+        self.to(target, peer, &self.heartbeats).call(wire::AUDITION, &(), limit).await
+    }
+
     /// Waits until the peer's process exits, or the peer announces that it is shutting down.
     pub async fn wait_for_peer_exit(&self, target: NodeId, peer: &Peer) -> PeerExit {
         self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await

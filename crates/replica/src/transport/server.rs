@@ -39,6 +39,7 @@ pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
         .route(wire::READ_INDEX, post(read_index))
         .route(wire::MAINTENANCE, post(maintenance))
         .route(wire::GREET, post(greet))
+        .route(wire::AUDITION, post(audition))
         .route(wire::ALIVE, post(move || alive(stop)))
         .layer(DefaultBodyLimit::max(wire::BODY_BYTES_MAX))
         .route(wire::SNAPSHOT, post(snapshot))
@@ -196,6 +197,10 @@ async fn read_index(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
 
 async fn greet(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -> Result<Vec<u8>, Refused> {
     Ok(codec::encode(&node.answer_greeting(number(&headers, wire::FROM_HEADER), body(&bytes)?)))
+}
+
+async fn audition(State(node): State<RaftNode>, headers: HeaderMap) -> Vec<u8> {
+    codec::encode(&node.audition(number(&headers, wire::FROM_HEADER)).await)
 }
 
 async fn maintenance(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {

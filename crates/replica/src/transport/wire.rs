@@ -13,6 +13,8 @@ pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const READ_INDEX: &str = "/raft/read-index";
 pub(crate) const MAINTENANCE: &str = "/raft/maintenance";
 pub(crate) const GREET: &str = "/raft/greet";
+/// Asks a follower whether it would lead better. Releases before 0.4.0 respond with 404.
+pub(crate) const AUDITION: &str = "/raft/audition";
 /// Liveness endpoint. The response stays open as long as this process is running, so that the caller notices when the process exits.
 pub(crate) const ALIVE: &str = "/raft/alive";
 

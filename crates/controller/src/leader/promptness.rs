@@ -1,0 +1,139 @@
+//! Judges the node in charge by the heartbeats that it answers. A node that is starved of CPU, or loses packets, keeps its place in Raft, but
+//! often lacks the quorum lease when a heartbeat arrives. It then hands over if another node would do better.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+use tracing::warn;
+
+use brigade_kitchen::{DeviceId, NodeId};
+use brigade_protocol::Heartbeat;
+
+use super::heartbeats::HeartbeatReport;
+use super::memory::DEVICES_MAX;
+use super::tenure::Shared;
+
+/// Length of a round. A round is bad if at least one in `MISSED_ONE_IN` of its heartbeats could not be answered on arrival.
+const ROUND: Duration = Duration::from_millis(500);
+const MISSED_ONE_IN: u32 = 5;
+
+/// The node is slow once this many of its last `ROUNDS` were bad. A single pause, however long, spoils at most two.
+const BAD_ROUNDS: usize = 4;
+const ROUNDS: usize = 6;
+
+/// Time for which no other node must have been better before staff are told, and auditions become rare.
+const ANNOUNCE_AFTER: Duration = Duration::from_secs(10);
+const RARE_AUDITION: Duration = Duration::from_secs(10);
+
+/// The heartbeats that the node in charge has answered, or has yet to answer.
+#[derive(Default)]
+pub(super) struct Promptness {
+    /// Each device's latest heartbeat that arrived without the quorum lease, with the index of its broker.
+    deferred: BTreeMap<DeviceId, (usize, Heartbeat)>,
+    /// Counts of the current round.
+    arrived: u32,
+    missed: u32,
+    /// For each recent round, whether it was bad.
+    rounds: VecDeque<bool>,
+    /// The nodes that would hand over again at once, because they lack a broker or disk space.
+    unfit: BTreeSet<NodeId>,
+}
+
+impl Promptness {
+    pub fn note_answered(&mut self, device: &DeviceId) {
+        self.arrived += 1;
+        self.deferred.remove(device);
+    }
+
+    /// Keeps a heartbeat until the quorum lease is back. A late answer is safe, because a device counts its lease from the heartbeat.
+    pub fn defer(&mut self, device: DeviceId, link: usize, heartbeat: Heartbeat) {
+        (self.arrived, self.missed) = (self.arrived + 1, self.missed + 1);
+        if self.deferred.len() < DEVICES_MAX || self.deferred.contains_key(&device) {
+            self.deferred.insert(device, (link, heartbeat));
+        }
+    }
+
+    pub fn has_deferred(&self) -> bool {
+        !self.deferred.is_empty()
+    }
+
+    pub fn take_deferred(&mut self) -> BTreeMap<DeviceId, (usize, Heartbeat)> {
+        std::mem::take(&mut self.deferred)
+    }
+
+    pub fn note_reports(&mut self, reports: &[HeartbeatReport]) {
+        self.unfit.retain(|node| reports.iter().all(|report| report.node != *node));
+        self.unfit
+            .extend(reports.iter().filter(|report| !report.listening || report.storage_low).map(|report| report.node));
+    }
+
+    /// Ends a round, and returns true if this node is slow. Without any majority, it is cut off instead.
+    fn end_round(&mut self, has_majority: bool) -> bool {
+        let (arrived, missed) = (std::mem::take(&mut self.arrived), std::mem::take(&mut self.missed));
+        if !has_majority {
+            self.rounds.clear();
+        } else if arrived > 0 {
+            self.rounds.push_front(missed * MISSED_ONE_IN >= arrived);
+            self.rounds.truncate(ROUNDS);
+        }
+        self.rounds.iter().filter(|is_bad| **is_bad).count() >= BAD_ROUNDS
+    }
+}
+
+/// Returns the node that should take charge instead of this one. Until then, keeps the announcement of slowness up to date.
+pub(super) async fn wait_for_better_node(shared: Arc<Shared>) -> NodeId {
+    let silence_ms_max = 4 * shared.node.options().election_max_ms;
+    let (mut slow_since, mut audition_at) = (None, Instant::now());
+    let mut was_announced = false;
+    shared.node.announce_slowness(false);
+    loop {
+        sleep(ROUND).await;
+        let has_majority = shared.node.quorum_age_ms().is_some_and(|age| age <= silence_ms_max);
+        let is_slow = shared.promptness.lock().end_round(has_majority);
+        slow_since = is_slow.then(|| slow_since.unwrap_or_else(Instant::now));
+        let is_announced = slow_since.is_some_and(|since: Instant| since.elapsed() >= ANNOUNCE_AFTER);
+        if is_announced && !was_announced {
+            warn!(
+                "Node {} answers the devices late, and no other node would do better. Check load and network",
+                shared.options.node
+            );
+        }
+        shared.node.announce_slowness(is_announced);
+        was_announced = is_announced;
+        if is_slow && (!is_announced || Instant::now() >= audition_at) {
+            let unfit = shared.promptness.lock().unfit.clone();
+            if let Some(better) = shared.node.choose_prompt_successor(&unfit).await {
+                shared.node.announce_slowness(false);
+                return better;
+            }
+            audition_at = Instant::now() + RARE_AUDITION;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the verdict after each round. A round is the number of heartbeats missed out of ten, or None without a majority.
+    fn judge<const N: usize>(rounds: [Option<u32>; N]) -> [bool; N] {
+        let mut promptness = Promptness::default();
+        rounds.map(|missed| {
+            (promptness.arrived, promptness.missed) = (10, missed.unwrap_or(10));
+            promptness.end_round(missed.is_some())
+        })
+    }
+
+    #[test]
+    fn node_is_slow_only_while_it_keeps_missing_heartbeats() {
+        assert_eq!(judge([10, 10, 1, 0, 1, 1].map(Some)), [false; 6]);
+        assert_eq!(judge([2, 5, 0, 10, 3, 0, 0].map(Some)), [false, false, false, false, true, true, false]);
+    }
+
+    #[test]
+    fn outage_of_majority_is_not_slowness() {
+        assert_eq!(judge([Some(9), Some(10), Some(10), None, None, Some(10), Some(0)]), [false; 7]);
+    }
+}

@@ -1,0 +1,108 @@
+//! Finds out whether another replica would lead better than a slow leader. The controller decides when a leader is slow.
+//!
+//! A candidate must be in prompt contact with a majority that does not include the leader. If all machines are slow, none is, so leadership
+//! stays where it is.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::future::join_all;
+use futures::stream::FuturesUnordered;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use brigade_kitchen::NodeId;
+
+use crate::membership::quorum::response_limit;
+use crate::node::RaftNode;
+use crate::types::Peer;
+
+/// Number of requests, two in each heartbeat interval, that must all be answered on time. A link that loses a fifth of its packets passes
+/// about once in a thousand auditions.
+const PROBES: u32 = 16;
+
+/// Time for which a replica declines after it has been replaced for being slow. The work of leading may itself make a machine slow, and
+/// leadership would then go round in circles.
+const REST: Duration = Duration::from_secs(300);
+
+/// The replicas that have been slow as leaders.
+#[derive(Default)]
+pub(super) struct Slowness {
+    /// The replicas, including this one, that say that they lead slowly and have no successor.
+    announced: BTreeSet<NodeId>,
+    /// When this replica was last replaced for being slow.
+    replaced_at: Option<Instant>,
+}
+
+impl Slowness {
+    pub fn record(&mut self, node: NodeId, is_slow: bool) {
+        if is_slow {
+            self.announced.insert(node);
+        } else {
+            self.announced.remove(&node);
+        }
+    }
+
+    pub fn is_announced(&self, node: NodeId) -> bool {
+        self.announced.contains(&node)
+    }
+}
+
+impl RaftNode {
+    /// Returns the first voter that passes an audition, except for those in `unfit`. The caller must then hand over to it.
+    pub async fn choose_prompt_successor(&self, unfit: &BTreeSet<NodeId>) -> Option<NodeId> {
+        let limit = PROBES * self.measure_probe_interval() + response_limit(self.options());
+        let eligible = self.eligible_successors();
+        let candidates = self.peers().into_iter().filter(|(node, _)| eligible.contains(node) && !unfit.contains(node));
+        let ask =
+            |(node, peer): (NodeId, Peer)| async move { (node, self.network().audition(node, &peer, limit).await) };
+        let mut results: FuturesUnordered<_> = candidates.map(ask).collect();
+        while let Some((node, result)) = results.next().await {
+            if matches!(result, Ok(true)) {
+                self.contacts().slowness.lock().replaced_at = Some(Instant::now());
+                return Some(node);
+            }
+        }
+        None
+    }
+
+    /// Tells all replicas whether this leader is slow, and has found no successor.
+    pub fn announce_slowness(&self, is_slow: bool) {
+        self.contacts().slowness.lock().record(self.node_id(), is_slow);
+    }
+
+    /// Returns true if the current leader has announced that it is slow.
+    pub fn is_leader_slow(&self) -> bool {
+        self.leader().is_some_and(|leader| self.contacts().slowness.lock().is_announced(leader.node))
+    }
+
+    /// Returns true if this replica could lead promptly without `leader`.
+    pub(crate) async fn audition(&self, leader: NodeId) -> bool {
+        let replaced_at = self.contacts().slowness.lock().replaced_at;
+        if replaced_at.is_some_and(|at| at.elapsed() < REST) {
+            return false;
+        }
+        let voters = self.status().voters;
+        let others = self.peers().into_iter().filter(|(node, _)| *node != leader && voters.contains_key(node));
+        let prompt = join_all(others.map(|(node, peer)| self.is_prompt(node, peer))).await;
+        prompt.into_iter().filter(|is_prompt| *is_prompt).count() > voters.len() / 2
+    }
+
+    /// The probes follow a fixed timetable, so a pause of this process also fails them.
+    async fn is_prompt(&self, node: NodeId, peer: Peer) -> bool {
+        let (began, interval) = (Instant::now(), self.measure_probe_interval());
+        for probe in 0..PROBES {
+            let (due, deadline) = (began + probe * interval, began + (probe + 4) * interval);
+            sleep_until(due).await;
+            let response = timeout_at(deadline, self.is_responding(node, &peer)).await;
+            if response != Ok(true) || Instant::now() > deadline {
+                return false;
+            }
+        }
+        true
+    }
+
+    fn measure_probe_interval(&self) -> Duration {
+        Duration::from_millis(self.options().heartbeat_ms) / 2
+    }
+}
