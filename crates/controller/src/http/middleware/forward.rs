@@ -76,7 +76,9 @@ async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Prob
     let (parts, body) = request.into_parts();
     let (body, _held) = read_body(api, &parts, body).await?;
     let began = Instant::now();
-    match (send_to_leader(api, &parts, &body, &next).await, Repeatable::classify(&parts)) {
+    // A leader that can't commit would only keep the client waiting twice as long.
+    let repeatable = Repeatable::classify(&parts).filter(|_| !api.node().is_leading());
+    match (send_to_leader(api, &parts, &body, &next).await, repeatable) {
         (Err(problem), Some(repeatable))
             if problem.kind() == Kind::OutcomeUnknown && began.elapsed() < REPEAT_WITHIN =>
         {
