@@ -10,12 +10,13 @@ use tracing::warn;
 
 use brigade_kitchen::{DeviceId, NodeId};
 use brigade_protocol::Heartbeat;
+use brigade_replica::RaftNode;
 
 use super::heartbeats::HeartbeatReport;
 use super::memory::DEVICES_MAX;
 use super::tenure::Shared;
 
-/// Length of a round. A round is bad if at least one in `MISSED_ONE_IN` of its heartbeats could not be answered on arrival.
+/// Length of a round. A round is bad if at least one in `MISSED_ONE_IN` of its heartbeats was missed or nearly missed.
 const ROUND: Duration = Duration::from_millis(500);
 const MISSED_ONE_IN: u32 = 5;
 
@@ -42,8 +43,9 @@ pub(super) struct Promptness {
 }
 
 impl Promptness {
-    pub fn note_answered(&mut self, device: &DeviceId) {
-        self.arrived += 1;
+    /// `is_near_miss` is true if the majority's response was already overdue. Packet loss ends the lease too rarely to show otherwise.
+    pub fn note_answered(&mut self, device: &DeviceId, is_near_miss: bool) {
+        (self.arrived, self.missed) = (self.arrived + 1, self.missed + u32::from(is_near_miss));
         self.deferred.remove(device);
     }
 
@@ -80,6 +82,11 @@ impl Promptness {
         }
         self.rounds.iter().filter(|is_bad| **is_bad).count() >= BAD_ROUNDS
     }
+}
+
+/// Returns true if no majority has responded for two heartbeat intervals.
+pub(super) fn is_quorum_overdue(node: &RaftNode) -> bool {
+    node.quorum_age_ms().is_none_or(|age| age > 2 * node.options().heartbeat_ms)
 }
 
 /// Returns the node that should take charge instead of this one. Until then, keeps the announcement of slowness up to date.

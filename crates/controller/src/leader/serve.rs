@@ -21,6 +21,7 @@ use super::heartbeats::{HeartbeatReport, ask_others, merged};
 use super::intake::{MessageAction, is_outdated_leader_message, read};
 use super::link::Inbound;
 use super::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_liveness};
+use super::promptness::is_quorum_overdue;
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
 use super::throttle::Throttle;
@@ -109,7 +110,7 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
         MessageAction::Beat(device, heartbeat) => {
             shared.recorder.record_heartbeat(&device, &heartbeat, inbound.link);
             if answer_beat(shared, inbound.link, &device, &heartbeat) {
-                shared.promptness.lock().note_answered(&device);
+                shared.promptness.lock().note_answered(&device, is_quorum_overdue(&shared.node));
             } else {
                 shared.promptness.lock().defer(device, inbound.link, heartbeat);
             }

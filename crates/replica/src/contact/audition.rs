@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt;
-use futures::future::join_all;
+use futures::future::{join_all, select_ok};
 use futures::stream::FuturesUnordered;
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use brigade_kitchen::NodeId;
 
@@ -20,6 +20,9 @@ use crate::types::Peer;
 /// Number of requests, two in each heartbeat interval, that must all be answered on time. A link that loses a fifth of its packets passes
 /// about once in a thousand auditions.
 const PROBES: u32 = 16;
+
+/// Number of times that a leader asks for one audition. Its own link may be the fault, so most requests can get lost.
+const REQUESTS: u32 = 10;
 
 /// Time for which a replica declines after it has been replaced for being slow. The work of leading may itself make a machine slow, and
 /// leadership would then go round in circles.
@@ -51,19 +54,28 @@ impl Slowness {
 impl RaftNode {
     /// Returns the first voter that passes an audition, except for those in `unfit`. The caller must then hand over to it.
     pub async fn choose_prompt_successor(&self, unfit: &BTreeSet<NodeId>) -> Option<NodeId> {
-        let limit = PROBES * self.measure_probe_interval() + response_limit(self.options());
         let eligible = self.eligible_successors();
         let candidates = self.peers().into_iter().filter(|(node, _)| eligible.contains(node) && !unfit.contains(node));
-        let ask =
-            |(node, peer): (NodeId, Peer)| async move { (node, self.network().audition(node, &peer, limit).await) };
-        let mut results: FuturesUnordered<_> = candidates.map(ask).collect();
-        while let Some((node, result)) = results.next().await {
-            if matches!(result, Ok(true)) {
+        let mut results: FuturesUnordered<_> =
+            candidates.map(|(node, peer)| self.ask_to_audition(node, peer)).collect();
+        while let Some(result) = results.next().await {
+            if result.is_some() {
                 self.contacts().slowness.lock().replaced_at = Some(Instant::now());
-                return Some(node);
+                return result;
             }
         }
         None
+    }
+
+    /// Returns the node if it has passed. The request is repeated before it has failed, and the first response counts.
+    async fn ask_to_audition(&self, node: NodeId, peer: Peer) -> Option<NodeId> {
+        let (span, peer) = (PROBES * self.measure_probe_interval(), &peer);
+        let ask = |number: u32| async move {
+            sleep(number * span / 2).await;
+            self.network().audition(node, peer, span + response_limit(self.options())).await
+        };
+        let (has_passed, _) = select_ok((0..REQUESTS).map(|number| Box::pin(ask(number)))).await.ok()?;
+        has_passed.then_some(node)
     }
 
     /// Tells all replicas whether this leader is slow, and has found no successor.
