@@ -57,6 +57,18 @@ fn leader_that_cannot_send_is_replaced() {
     kitchen.finish_and_verify(&[Need::Cut, Need::Failover]);
 }
 
+/// Row 66 of the failure catalogue.
+#[test]
+fn follower_cut_off_from_leader_accepts_orders() {
+    let kitchen = TestKitchen::with_orders(&plan(), 2);
+    let (leader, follower) = (kitchen.leader(), kitchen.followers()[0]);
+    kitchen.disconnect(&[(Party::Node(follower), Party::Node(leader))]);
+    let place = Ask::Place { order: "relayed".to_owned(), items: vec!["quick".to_owned()] };
+    kitchen.wait_until("the follower accepts", |k| matches!(k.call(follower, place.clone()), Answer::Placed { .. }));
+    kitchen.heal();
+    kitchen.finish_and_verify(&[Need::Cut]);
+}
+
 /// Row 44 of the failure catalogue.
 #[test]
 fn leader_cut_off_from_broker_hands_over_leadership() {

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::harness::{Plan, TestKitchen};
 
-/// The disks become slow after the timers have been chosen. With 400 ms, a single sync outlasts the first election.
+/// Row 68 of the failure catalogue. The disks become slow after the timers have been chosen. With 400 ms, a single sync outlasts the first election.
 #[test]
 fn leader_is_replaced_although_disks_have_become_slow() {
     let mut kitchen = TestKitchen::with_orders(&Plan { has_slow_disks: true, ..Plan::default() }, 2);
@@ -24,7 +24,7 @@ fn leader_is_replaced_although_disks_have_become_slow() {
     kitchen.finish_and_verify(&[Need::Failover]);
 }
 
-/// The frozen leader never responds, so each request succeeds only if its replica turns to the new leader.
+/// Row 69 of the failure catalogue. The frozen leader never responds, so each request succeeds only if its replica turns to the new leader.
 #[test]
 fn requests_that_wait_for_frozen_leader_follow_new_one() {
     let mut kitchen = TestKitchen::with_orders(&Plan::default(), 1);
@@ -43,6 +43,7 @@ fn requests_that_wait_for_frozen_leader_follow_new_one() {
     kitchen.finish_and_verify(&[Need::Pause, Need::Failover]);
 }
 
+/// Row 70 of the failure catalogue.
 #[test]
 fn starved_leader_hands_over_and_headline_warns_if_all_are_starved() {
     let kitchen = TestKitchen::with_orders(&Plan::default(), 2);

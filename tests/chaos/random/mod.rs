@@ -3,6 +3,7 @@
 //! A run consists of two-minute rounds, each with a new kitchen and its own seed. This keeps each history short enough to read, and allows
 //! a failed round to be repeated on its own. With `KILLS=200`, the test kills the leader 200 times, and injects no other faults.
 
+mod idle;
 mod report;
 mod schedule;
 
@@ -22,6 +23,9 @@ const ROUND: Duration = Duration::from_secs(120);
 const KILLS_PER_ROUND: u64 = 40;
 /// Number of guests. Together, they order more pizzas than the devices can handle at once.
 const GUESTS: u64 = 8;
+/// Longest time that a device may stand idle while it can reach a broker and a majority. If its own broker has become useless, it first waits
+/// for four heartbeats, and then for up to a second.
+const IDLE_MS_MAX: u64 = 8_000;
 
 fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
     std::env::var(name)
@@ -59,6 +63,7 @@ fn random_faults_cause_no_loss_or_duplication() {
         None => &[Need::Kill, Need::Failover, Need::StaleCommand][..],
     };
     assert_eq!(report.not_exercised(needs), Vec::<String>::new(), "these required events did not occur");
+    assert_eq!(report.list_stalls(IDLE_MS_MAX), [], "these faults left a device idle for too long");
 }
 
 /// Runs one kitchen and checks its history. If the checks fail, returns false and keeps the kitchen's files.
@@ -72,7 +77,7 @@ fn run_round(seed: u64, span: Duration, kills: Option<u64>, report: &mut Report)
     // An embedded broker that has no user accounts listens only on the loopback interface. Connections to such a broker can be cut only by
     // routing them through proxies.
     let wiring = if brokers == Brokers::Embedded { Wiring::Proxied } else { Wiring::Cuttable };
-    let plan = Plan { brokers, wiring, snapshot_every: 150, ..Plan::default() };
+    let plan = Plan { brokers, wiring, snapshot_every: 150, has_slow_disks: true, ..Plan::default() };
     let mut kitchen = TestKitchen::open(&plan);
     println!("  brokers: {brokers:?}, network: {}", kitchen.network_name());
     kitchen.start_guests(GUESTS);

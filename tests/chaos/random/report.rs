@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::ops::Range;
 
 use brigade_check_history::{DeviceFact, Need};
 
+use super::idle::measure_longest_idle_ms;
 use super::schedule::FaultKind;
 use crate::harness::Verdict;
 
@@ -12,11 +14,13 @@ use crate::harness::Verdict;
 #[derive(Default)]
 pub struct Report {
     rounds: usize,
-    /// Faults in the current round, with their times.
-    open: Vec<(FaultKind, u64)>,
+    /// Faults in the current round, each with the time from its start until the next fault.
+    open: Vec<(FaultKind, Range<u64>)>,
     injected: BTreeMap<FaultKind, u64>,
     /// Recovery times in milliseconds, measured from each fault until a device receives an instruction.
     recoveries: BTreeMap<FaultKind, Vec<u64>>,
+    /// The longest time for which a fault has left one device idle, in milliseconds.
+    idle_ms: BTreeMap<FaultKind, u64>,
     accepted: u64,
     ended: BTreeMap<String, u64>,
     facts: usize,
@@ -28,9 +32,9 @@ pub struct Report {
 
 impl Report {
     /// Records a fault.
-    pub fn injected(&mut self, what: FaultKind, at_ms: u64) {
+    pub fn injected(&mut self, what: FaultKind, span_ms: Range<u64>) {
         *self.injected.entry(what).or_default() += 1;
-        self.open.push((what, at_ms));
+        self.open.push((what, span_ms));
     }
 
     /// Returns the number of faults that killed only the leader.
@@ -43,13 +47,20 @@ impl Report {
         needs.iter().filter(|need| !self.exercised.contains(need)).map(ToString::to_string).collect()
     }
 
+    /// Returns the faults that should only cause a failover, but have left a device idle for longer than `limit_ms`.
+    pub fn list_stalls(&self, limit_ms: u64) -> Vec<(FaultKind, u64)> {
+        let stalls = self.idle_ms.iter().filter(|(what, idle_ms)| what.spares_devices() && **idle_ms > limit_ms);
+        stalls.map(|(what, idle_ms)| (*what, *idle_ms)).collect()
+    }
+
     /// Adds the results of a round.
     pub fn add_round(&mut self, verdict: &Verdict, accepted: u64) {
         let history = &verdict.history;
         let instructions: Vec<&DeviceFact> = history.devices().map(|(_, f)| f).filter(is_instruction).collect();
-        for (what, at) in std::mem::take(&mut self.open) {
-            let span = recovery(&instructions, what, at);
-            self.recoveries.entry(what).or_default().extend(span);
+        for (what, span) in std::mem::take(&mut self.open) {
+            self.recoveries.entry(what).or_default().extend(recovery(&instructions, what, span.start));
+            let idle_ms = self.idle_ms.entry(what).or_default();
+            *idle_ms = measure_longest_idle_ms(history, &span).max(*idle_ms);
         }
         let count = |event: &str| history.devices().filter(|(_, f)| f.event == event).count();
         self.rounds += 1;
@@ -97,14 +108,15 @@ impl fmt::Display for Report {
         writeln!(f, "Instructions refused by devices: {}", self.refused)?;
         writeln!(
             f,
-            "\n{:32} {:>6} {:>9} {:>9} {:>9}   (ms until the next instruction)",
-            "fault", "count", "p50", "p99", "max"
+            "\n{:32} {:>6} {:>9} {:>9} {:>9} {:>9}   (ms until the next instruction; longest ms of a device without a lease)",
+            "fault", "count", "p50", "p99", "max", "idle"
         )?;
         for (what, times) in &self.injected {
             let mut spans = self.recoveries.get(what).cloned().unwrap_or_default();
             spans.sort_unstable();
             let (p50, p99, max) = (percentile(&spans, 50), percentile(&spans, 99), percentile(&spans, 100));
-            writeln!(f, "{what:32} {times:>6} {p50:>9} {p99:>9} {max:>9}")?;
+            let idle_ms = self.idle_ms.get(what).copied().unwrap_or(0);
+            writeln!(f, "{what:32} {times:>6} {p50:>9} {p99:>9} {max:>9} {idle_ms:>9}")?;
         }
         let exercised: Vec<String> = self.exercised.iter().map(ToString::to_string).collect();
         writeln!(f, "\nEvents that occurred: {}", exercised.join(", "))?;

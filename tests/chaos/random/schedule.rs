@@ -26,12 +26,29 @@ pub enum FaultKind {
     BrokerKilled,
     BrokerWiped,
     PowerCut,
+    FollowerWithoutLeader,
+    KillLeaderOfSlowDisks,
+    StarveLeader,
 }
 
 impl FaultKind {
     /// Returns true if this fault ends the current tenure. Devices then receive no instructions until the next tenure begins.
     pub fn ends_tenure(self) -> bool {
-        matches!(self, Self::KillLeader | Self::KillTwo | Self::KillAll | Self::PauseLeader | Self::LeaderWithoutPeers)
+        matches!(
+            self,
+            Self::KillLeader
+                | Self::KillTwo
+                | Self::KillAll
+                | Self::PauseLeader
+                | Self::LeaderWithoutPeers
+                | Self::KillLeaderOfSlowDisks
+        )
+    }
+
+    /// Returns true if the devices can still reach a broker and a majority during this fault.
+    pub fn spares_devices(self) -> bool {
+        use FaultKind::*;
+        !matches!(self, KillTwo | KillAll | DevicesWithoutBroker | BrokerKilled | BrokerWiped | PowerCut)
     }
 }
 
@@ -52,6 +69,9 @@ impl fmt::Display for FaultKind {
             Self::BrokerKilled => "broker killed",
             Self::BrokerWiped => "broker killed and wiped",
             Self::PowerCut => "all devices lost power",
+            Self::FollowerWithoutLeader => "follower cut off from leader",
+            Self::KillLeaderOfSlowDisks => "leader killed, with slow disks",
+            Self::StarveLeader => "leader starved of CPU",
         })
     }
 }
@@ -88,6 +108,9 @@ impl Step {
             FollowerWithoutPeers,
             DevicesWithoutBroker,
             PowerCut,
+            FollowerWithoutLeader,
+            KillLeaderOfSlowDisks,
+            StarveLeader,
         ];
         let with_mosquitto = [LeaderWithoutBroker, BrokerKilled, BrokerWiped];
         let is_mosquitto = matches!(brokers, Brokers::Mosquitto(_));
@@ -117,11 +140,11 @@ impl Step {
         let duration_s = self.duration.as_secs_f64();
         println!("  {at_s:6.1} s  {} for {duration_s:.1} s (leader: node {leader})", self.what);
         let at = self.inject(kitchen, leader, follower);
-        report.injected(self.what, at);
         if self.replays_instructions {
             kitchen.replay_instructions();
         }
         kitchen.run_for(self.pause);
+        report.injected(self.what, at..brigade::clock::boottime_ms());
     }
 
     fn inject(self, kitchen: &mut TestKitchen, leader: u64, follower: u64) -> u64 {
@@ -145,6 +168,20 @@ impl Step {
             FaultKind::PowerCut => {
                 kitchen.reboot_devices();
                 brigade::clock::boottime_ms()
+            }
+            FaultKind::FollowerWithoutLeader => {
+                self.disconnect(kitchen, &[(Party::Node(follower), Party::Node(leader))])
+            }
+            FaultKind::KillLeaderOfSlowDisks => {
+                (1..=3).for_each(|node| kitchen.delay_syncs(node, [40, 200][self.which]));
+                let at = self.kill(kitchen, &[leader]);
+                (1..=3).for_each(|node| kitchen.delay_syncs(node, 0));
+                at
+            }
+            FaultKind::StarveLeader => {
+                let at = brigade::clock::boottime_ms();
+                kitchen.starve(&[leader], || std::thread::sleep(self.duration));
+                at
             }
         }
     }
