@@ -32,7 +32,7 @@ fn requests_that_wait_for_frozen_leader_follow_new_one() {
     kitchen.pause(leader);
     let place = Ask::Place { order: "waiting".to_owned(), items: vec!["quick".to_owned()] };
     let (placed, read, other) = std::thread::scope(|scope| {
-        let read = scope.spawn(|| kitchen.get_from(followers[0], "/v1/orders/dinner-0").status);
+        let read = scope.spawn(|| kitchen.send(Method::GET, followers[0], "/v1/orders/dinner-0", &json!({})).status);
         let other = scope.spawn(|| kitchen.send(Method::POST, followers[0], "/v1/kitchen/undrain", &json!({})));
         (kitchen.call(followers[1], place), read.join().unwrap(), other.join().unwrap())
     });
