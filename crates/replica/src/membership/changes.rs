@@ -110,11 +110,13 @@ impl RaftNode {
     }
 
     /// Waits until the latest membership is committed, because Raft allows only one change at a time. A new leader can inherit an
-    /// uncommitted change from an interrupted request, and commits it only with its own first entry.
+    /// uncommitted change from an interrupted request, and may start none until its own first entry is committed.
     async fn wait_for_earlier_change(&self) -> Result<(), MemberError> {
         let waiting = self.raft().wait(Some(self.options().propose_limit));
         let is_settled = |now: &RaftMetrics| {
-            !now.state.is_leader() || now.membership_config.log_id() == now.committed_membership_config.log_id()
+            let is_established = now.cluster_committed.is_some_and(|id| id.leader_id == now.vote.leader_id);
+            !now.state.is_leader()
+                || (is_established && now.membership_config.log_id() == now.committed_membership_config.log_id())
         };
         match waiting.metrics(is_settled, "the membership is committed").await {
             Ok(_) => Ok(()),
@@ -221,8 +223,10 @@ impl RaftNode {
         match error {
             RaftError::Fatal(_) => MemberError::Stopped,
             RaftError::APIError(ForwardToLeader(_)) => MemberError::NotLeader,
-            // Another membership change is still in progress, and must be committed before this one can start.
-            RaftError::APIError(ChangeMembershipError(Change::InProgress(_))) => MemberError::TimedOut,
+            // Another membership change, or the leader's first entry, must be committed before this change can start.
+            RaftError::APIError(ChangeMembershipError(Change::InProgress(_) | Change::UncommittedLeaderLog(_))) => {
+                MemberError::TimedOut
+            }
             RaftError::APIError(other) => MemberError::Refused(other.to_string()),
         }
     }
