@@ -143,7 +143,7 @@ impl TestKitchen {
     /// Suspends a node (SIGSTOP). Returns the time of the fault.
     pub fn pause(&mut self, node: u64) -> u64 {
         let at = self.mark(Fault::Pause, &[node], "");
-        self.controllers[&node].signal(Signal::STOP);
+        self.controllers[&node].suspend();
         self.paused.push(node);
         at
     }

@@ -2,12 +2,20 @@
 
 use std::process::Child;
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::io::retry_on_intr;
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 /// A process that is killed (SIGKILL) on drop.
 pub struct Running(pub Child);
 
 impl Running {
+    /// Returns once every thread has stopped. On a busy machine, some keep working for a while after the signal has been sent.
+    pub fn suspend(&self) {
+        self.signal(Signal::STOP);
+        let changes = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        let _ = retry_on_intr(|| waitid(WaitId::Pid(Pid::from_child(&self.0)), changes));
+    }
+
     pub fn signal(&self, signal: Signal) {
         let pid = Pid::from_raw(self.0.id() as i32).expect("the process ID is not 0");
         kill_process(pid, signal).expect("the process can receive signals");
