@@ -49,7 +49,7 @@ impl Elections {
     pub fn note_vote(&self, vote: &Vote, now: Instant) {
         let (mut state, term) = (self.state.lock(), vote.leader_id.term);
         let failures = state.open.map_or(0, |last| last.failures.saturating_add(u32::from(last.term < term)));
-        let open = (!vote.committed).then(|| Election { term, failures, voted_at: now });
+        let open = (!vote.committed).then_some(Election { term, failures, voted_at: now });
         *state = State { open, ..State::default() };
     }
 
