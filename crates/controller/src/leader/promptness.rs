@@ -24,8 +24,9 @@ const MISSED_ONE_IN: u32 = 5;
 const BAD_ROUNDS: usize = 4;
 const ROUNDS: usize = 6;
 
-/// Time for which no other node must have been better before staff are told, and auditions become rare.
+/// Time after which a slow node without a successor warns staff.
 const ANNOUNCE_AFTER: Duration = Duration::from_secs(10);
+/// Interval between auditions once staff have been warned.
 const RARE_AUDITION: Duration = Duration::from_secs(10);
 
 /// The heartbeats that the node in charge has answered, or has yet to answer.
@@ -43,7 +44,7 @@ pub(super) struct Promptness {
 }
 
 impl Promptness {
-    /// `is_near_miss` is true if the majority's response was already overdue. Packet loss ends the lease too rarely to show otherwise.
+    /// `is_near_miss` is true if the majority's response was already overdue. Under packet loss, the lease itself seldom expires.
     pub fn note_answered(&mut self, device: &DeviceId, is_near_miss: bool) {
         (self.arrived, self.missed) = (self.arrived + 1, self.missed + u32::from(is_near_miss));
         self.deferred.remove(device);

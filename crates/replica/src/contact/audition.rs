@@ -17,8 +17,7 @@ use crate::membership::quorum::response_limit;
 use crate::node::RaftNode;
 use crate::types::Peer;
 
-/// Number of requests, two in each heartbeat interval, that must all be answered on time. A link that loses a fifth of its packets passes
-/// about once in a thousand auditions.
+/// Number of requests, two in each heartbeat interval, that must all be answered on time. With fewer, a lossy link would often pass.
 const PROBES: u32 = 16;
 
 /// Number of times that a leader asks for one audition. Its own link may be the fault, so most requests can get lost.
@@ -67,7 +66,7 @@ impl RaftNode {
         None
     }
 
-    /// Returns the node if it has passed. The request is repeated before it has failed, and the first response counts.
+    /// Returns the node if it has passed. Further requests are sent while the first is still waiting, and the first response counts.
     async fn ask_to_audition(&self, node: NodeId, peer: Peer) -> Option<NodeId> {
         let (span, peer) = (PROBES * self.measure_probe_interval(), &peer);
         let ask = |number: u32| async move {

@@ -21,7 +21,7 @@ pub(super) enum Progress {
     Log(u64),
     /// This vote is synced.
     Vote(VoteSeen),
-    /// The log will be truncated after this index, once the floor in the file is no higher.
+    /// The log is about to be truncated after this index. The truncation waits until the floor in the file has been lowered.
     Truncation(Option<u64>, oneshot::Sender<io::Result<()>>),
 }
 

@@ -135,8 +135,8 @@ impl RaftLogStorage<Types> for LogStore {
         self.store.write(batch)?;
         let job = |done| Job::Vote(VoteSeen::of(vote), done);
         if before.is_some_and(|before| before.leader_id == vote.leader_id) {
-            // The synced vote for this leader already refuses every earlier one. Only the mark that it has won could be lost, and not once
-            // one of its entries is synced, because both are in the same write-ahead log.
+            // The synced vote for this leader already refuses every earlier one. This write only marks the leader as elected. It reaches
+            // the disk no later than the leader's first entry, because both use the same write-ahead log.
             self.writer.submit(job(oneshot::channel().0));
         } else {
             self.writer.wait(job).await?;

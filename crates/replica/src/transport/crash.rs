@@ -6,7 +6,8 @@
 //! the election timeout detects the failure as usual.
 //!
 //! A false alarm causes at most one election. If only one replica raises a false alarm, the others do not vote for it as long as they are
-//! in contact with the leader. openraft then ignores the leader's lease for the rest of the term, so `elections` stands in for that lease.
+//! in contact with the leader. On that replica, openraft ignores the leader's lease for the rest of the term. `elections` therefore refuses
+//! pre-votes while the leader is heard.
 //!
 //! If a majority raises a false alarm, a new leader can be elected while the old leader's quorum lease is still valid. That lease expires
 //! `election_min_ms` after the majority's last acknowledgement. To allow for this overlap, the kitchen adds a margin of `election_max_ms`

@@ -53,7 +53,7 @@ impl Repeatable {
     }
 }
 
-/// With 200, the order exists, but either the earlier try or another request may have created it. Only the client knows which.
+/// With 200, the order exists, but either the earlier try or another request may have created it.
 fn proves_first_try_failed(status: StatusCode) -> bool {
     status == StatusCode::CREATED || (status.is_client_error() && status != StatusCode::TOO_MANY_REQUESTS)
 }
@@ -79,7 +79,7 @@ async fn wait_for_relay(api: &Api) {
     }
 }
 
-/// Takes at least `CHECK_INTERVAL`. A node that is no longer a member can't be asked, so it counts as responding.
+/// Probes a node, and returns after `CHECK_INTERVAL` at the earliest. The address of a former member is unknown, so the result is then true.
 async fn is_responding(api: &Api, node: NodeId) -> bool {
     let peer = api.node().peers().remove(&node);
     let ask = async {

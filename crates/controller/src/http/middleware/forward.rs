@@ -76,7 +76,7 @@ async fn write(api: &Api, request: Request, next: Next) -> Result<Response, Prob
     let (parts, body) = request.into_parts();
     let (body, _held) = read_body(api, &parts, body).await?;
     let began = Instant::now();
-    // A leader that can't commit would only keep the client waiting twice as long.
+    // The leader does not repeat its own requests. If it can't commit, a second try would only double the client's wait.
     let repeatable = Repeatable::classify(&parts).filter(|_| !api.node().is_leading());
     match (send_to_leader(api, &parts, &body, &next).await, repeatable) {
         (Err(problem), Some(repeatable))
