@@ -164,8 +164,10 @@ async fn replica_with_failing_disk_stops_and_reports_reason() {
     let node = cluster.node(1).clone();
     let fatal = node.watch_fatal();
     assert!(fatal.borrow().is_none());
-    fs::remove_file(cluster.dir(1).join("identity.json")).unwrap();
-    fs::create_dir_all(cluster.dir(1).join("identity.json/in-the-way")).unwrap();
+    // The replica may write the file again between the two steps.
+    let identity = cluster.dir(1).join("identity.json");
+    let obstruct = || fs::remove_file(&identity).and_then(|()| fs::create_dir(&identity)).ok();
+    wait_for("a directory to replace the identity file", obstruct).await;
     let _ = node.propose(command(), None).await;
     let why = wait_for("the replica to report a fatal error", || fatal.borrow().clone()).await;
     assert!(why.starts_with("identity file"), "{why}");
