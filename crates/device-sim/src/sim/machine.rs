@@ -10,7 +10,7 @@ use rand::{Rng, SeedableRng};
 use super::faults::{FaultHandle, Faults};
 use super::mishaps::{Grip, Sensors};
 use super::world::{ImpossibleMove, Place, World};
-use brigade_device::session::Notice;
+use brigade_device::session::{Notice, Session};
 use brigade_device::{Device, DeviceEvent, End, Status};
 use brigade_history::DeviceFact;
 use brigade_protocol::{Action, Attempt, Condition, DeviceId, Facts, Hold, Id, Lane, Millis, TaskStart, Verdict};
@@ -49,6 +49,8 @@ pub struct Machine {
     events: Vec<DeviceEvent>,
     is_held: bool,
     polled_at: Millis,
+    /// When the latest lease arrived.
+    answered_at: Option<Millis>,
     /// For each attempt, the epoch of the instruction that requested it. The epoch is included in recorded events.
     epochs: BTreeMap<Attempt, u64>,
 }
@@ -84,6 +86,7 @@ impl Machine {
             events,
             is_held: false,
             polled_at: 0,
+            answered_at: None,
             epochs,
         };
         machine.record("booted", None, |_| {});
@@ -391,6 +394,14 @@ impl Device for Machine {
     fn next_poll(&self, now: Millis) -> Option<Millis> {
         let left_us = self.motions.iter().map(|motion| motion.total_us.saturating_sub(motion.done_us)).min();
         Some(now + left_us.map_or(SENSE_MS, |left_us| left_us.div_ceil(1_000)).clamp(1, SENSE_MS))
+    }
+
+    /// Leases arrive even while the kitchen is idle, so a record in memory leaves them out.
+    fn on_step(&mut self, _now: Millis, session: &Session) {
+        let is_new = std::mem::replace(&mut self.answered_at, session.answered_at()) != session.answered_at();
+        if is_new && self.world.record().has_file() {
+            self.note("answered", None, |entry| entry.epoch = Some(session.fence().0));
+        }
     }
 
     fn on_notice(&mut self, _now: Millis, notice: &Notice) {

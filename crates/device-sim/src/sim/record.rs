@@ -36,6 +36,10 @@ impl Record {
         Self { set_time: Some(AtomicU64::new(0)), ..Self::in_memory() }
     }
 
+    pub(crate) fn has_file(&self) -> bool {
+        self.file.is_some()
+    }
+
     /// Sets the virtual time. Does nothing if the real clock is used.
     pub fn set_time(&self, now: Millis) {
         if let Some(time) = &self.set_time {
