@@ -40,6 +40,10 @@ impl Brokers {
         self.urls.get(self.current).cloned().unwrap_or_default()
     }
 
+    pub fn has_alternative(&self) -> bool {
+        self.urls.len() > 1
+    }
+
     pub fn connect_timeout(&self) -> Duration {
         Duration::from_millis((CONNECT_MS.0 << self.failures).min(CONNECT_MS.1))
     }

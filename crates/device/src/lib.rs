@@ -9,6 +9,7 @@ mod brokers;
 mod firmware;
 pub mod runtime;
 pub mod session;
+mod silence;
 mod verifier;
 
 pub use brigade_protocol as protocol;

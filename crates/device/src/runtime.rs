@@ -12,6 +12,7 @@ use tracing::{debug, info, warn};
 use super::brokers::Brokers;
 use super::firmware::Device;
 use super::session::{Output, Session};
+use super::silence::{Remedy, Silence};
 use super::verifier::Verifier;
 use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos};
 use brigade_net::clock;
@@ -97,6 +98,10 @@ pub struct Runtime<D> {
     session: Session,
     options: Options,
     link: Link,
+    /// When the device began to open its current connection.
+    dialled_at: Millis,
+    /// Set once the connection is subscribed.
+    silence: Option<Silence>,
     brokers: Brokers,
     requires_tls: bool,
     /// Topics that the device subscribes to.
@@ -122,12 +127,26 @@ impl<D: Device> Runtime<D> {
         let session = Session::new(now, options.boot, Facts { controller_keys, ..device.facts() }, device.status(now));
         let (link, topics) = (Link::Down { retry_at: now }, device_filters(&options.kitchen, &options.device));
         let brokers = Brokers::new(options.brokers.clone());
-        Self { device, session, options, link, brokers, requires_tls, topics, verifier, next_warning_at: 0 }
+        let (dialled_at, silence, next_warning_at) = (now, None, 0);
+        Self {
+            device,
+            session,
+            options,
+            link,
+            dialled_at,
+            silence,
+            brokers,
+            requires_tls,
+            topics,
+            verifier,
+            next_warning_at,
+        }
     }
 
     /// Runs until `stop` is cancelled, then publishes the offline message and closes the connection. Returns the device.
     pub async fn run(mut self, stop: CancellationToken) -> D {
         loop {
+            self.check_broker();
             self.connect_when_due();
             self.step();
             let until = Duration::from_millis(self.next_at().saturating_sub(clock::boottime_ms()));
@@ -149,11 +168,25 @@ impl<D: Device> Runtime<D> {
         }
         let will = self.session.next_will();
         match Client::connect(self.client_options(&will)) {
-            Ok(client) => self.link = Link::Up(client),
+            Ok(client) => (self.link, self.dialled_at) = (Link::Up(client), now),
             Err(error) => {
                 warn!(device.id = %self.options.device, %error, "Device {} can't connect to its broker", self.options.device);
                 self.switch_broker(now);
             }
+        }
+    }
+
+    fn check_broker(&mut self) {
+        let (Link::Up(client), Some(silence)) = (&self.link, &mut self.silence) else { return };
+        let now = clock::boottime_ms();
+        match silence.check(now, client.publisher.count_received()).filter(|_| self.brokers.has_alternative()) {
+            // If the queue is full, the next message makes the device switch.
+            Some(Remedy::Probe) => drop(client.publisher.probe_broker()),
+            Some(Remedy::Switch) => {
+                info!(device.id = %self.options.device, "Device {} leaves a broker that does not respond", self.options.device);
+                self.switch_broker(now);
+            }
+            None => {}
         }
     }
 
@@ -179,6 +212,7 @@ impl<D: Device> Runtime<D> {
             Some(Event::Subscribed) => {
                 debug!(device.id = %self.options.device, "Device {} is connected", self.options.device);
                 self.brokers.note_connection(now);
+                self.silence = Some(Silence::new(now, now - self.dialled_at));
                 let outputs = self.session.connected(now);
                 self.apply(now, outputs);
             }
@@ -252,6 +286,9 @@ impl<D: Device> Runtime<D> {
         let copies = self.options.wire.as_mut().map_or(1, |wire| wire.copies(message));
         let publication = self.publication(message);
         let Link::Up(client) = &self.link else { return };
+        if let (Message::Heartbeat(_), Some(silence)) = (message, &mut self.silence) {
+            silence.note_heartbeat();
+        }
         let sent = (0..copies).try_for_each(|_| client.publisher.publish(publication.clone()));
         // The send queue is far larger than a device normally needs. If it is full, the broker has stopped accepting messages.
         if sent.is_err() {
@@ -269,6 +306,7 @@ impl<D: Device> Runtime<D> {
     /// Closes the connection, and connects to the next broker after a random delay.
     fn switch_broker(&mut self, now: Millis) {
         self.session.disconnected();
+        self.silence = None;
         self.link = Link::Down { retry_at: now + draw_random() % (self.brokers.switch(now) + 1) };
     }
 

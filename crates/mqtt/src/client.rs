@@ -1,7 +1,7 @@
 //! Manages a single connection to a broker. A background task drives the connection until it ends or its `Events` are dropped.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use rumqttc::{
@@ -11,7 +11,7 @@ use rumqttc::{
 use tokio::sync::mpsc;
 
 use super::Error;
-use super::events::{Events, Message, run};
+use super::events::{Contact, Events, Message, run};
 use super::options::{Acks, Options, Publication, Qos, Session};
 
 /// Maximum size of a received packet, in bytes. A `state` message can have a payload of up to 16 KiB, plus its topic.
@@ -36,11 +36,11 @@ impl Client {
         let mqtt = mqtt_options(&options)?;
         let client = AsyncClient::builder(mqtt).capacity(options.capacity).try_build();
         let (client, eventloop) = client.map_err(|error| Error::Ended { why: error.to_string() })?;
-        let connected = Arc::new(AtomicBool::new(false));
+        let contact = Arc::new(Contact::default());
         let (sender, receiver) = mpsc::channel(options.capacity);
         let subscriptions = options.subscriptions;
-        let task = tokio::spawn(run(eventloop, client.clone(), subscriptions, connected.clone(), sender));
-        Ok(Self { publisher: Publisher { client, connected }, events: Events::new(receiver, task) })
+        let task = tokio::spawn(run(eventloop, client.clone(), subscriptions, contact.clone(), sender));
+        Ok(Self { publisher: Publisher { client, contact }, events: Events::new(receiver, task) })
     }
 
     /// Sends the queued messages and disconnects cleanly, so that the broker does not publish the will message. Takes at most
@@ -56,7 +56,7 @@ impl Client {
 #[derive(Clone, Debug)]
 pub struct Publisher {
     client: AsyncClient,
-    connected: Arc<AtomicBool>,
+    contact: Arc<Contact>,
 }
 
 impl Publisher {
@@ -93,7 +93,17 @@ impl Publisher {
 
     /// Returns true while the connection is established.
     pub fn is_connected(&self) -> bool {
-        self.connected.load(Ordering::Acquire)
+        self.contact.is_connected.load(Ordering::Acquire)
+    }
+
+    /// Returns the number of packets that the broker has sent, including acknowledgements.
+    pub fn count_received(&self) -> u64 {
+        self.contact.received.load(Ordering::Relaxed)
+    }
+
+    /// Makes the broker send a packet, by ending a subscription that does not exist. The library sends pings only on its own schedule.
+    pub fn probe_broker(&self) -> Result<(), Error> {
+        self.client.try_unsubscribe("brigade-probe").map_err(refused)
     }
 }
 

@@ -1,7 +1,7 @@
 //! The background task that drives a connection and emits its events. It exits on the first error and never reconnects.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
 use rumqttc::{
@@ -100,12 +100,20 @@ impl Drop for Events {
     }
 }
 
+/// What the background task tells the `Publisher`.
+#[derive(Debug, Default)]
+pub(super) struct Contact {
+    pub is_connected: AtomicBool,
+    /// Number of packets from the broker.
+    pub received: AtomicU64,
+}
+
 /// Drives the connection until it ends, and then drops the event loop with all queued messages.
 pub(super) async fn run(
     mut eventloop: EventLoop,
     client: AsyncClient,
     subscriptions: Vec<(String, Qos)>,
-    connected: Arc<AtomicBool>,
+    contact: Arc<Contact>,
     events: mpsc::Sender<Event>,
 ) {
     let why = loop {
@@ -115,9 +123,10 @@ pub(super) async fn run(
             Err(ConnectionError::ConnectionRefused(code)) => break Error::Refused { why: format!("{code:?}") },
             Err(error) => break Error::Ended { why: error.to_string() },
         };
+        contact.received.fetch_add(1, Ordering::Relaxed);
         let step = match event {
             Incoming::ConnAck(connack) => {
-                connected.store(true, Ordering::Release);
+                contact.is_connected.store(true, Ordering::Release);
                 let event = Event::Connected { session_present: connack.session_present };
                 check_capabilities(&connack, &subscriptions)
                     .and_then(|()| subscribe(&client, &subscriptions))
@@ -139,7 +148,7 @@ pub(super) async fn run(
             Err(error) => break error,
         }
     };
-    connected.store(false, Ordering::Release);
+    contact.is_connected.store(false, Ordering::Release);
     drop(eventloop);
     let _ = events.send(Event::Ended(why)).await;
 }
