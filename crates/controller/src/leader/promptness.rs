@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep_until};
 use tracing::warn;
 
 use brigade_kitchen::{DeviceId, NodeId};
@@ -19,6 +19,10 @@ use super::tenure::Shared;
 /// Length of a round. A round is bad if at least one in `MISSED_ONE_IN` of its heartbeats was missed or nearly missed.
 const ROUND: Duration = Duration::from_millis(500);
 const MISSED_ONE_IN: u32 = 5;
+
+/// Number of times in each round that the node checks whether it could answer a heartbeat. Each check counts as one, because a few devices
+/// send too few heartbeats for a quick verdict.
+const CHECKS: u32 = 10;
 
 /// The node is slow once this many of its last `ROUNDS` were bad. A single pause, however long, spoils at most two.
 const BAD_ROUNDS: usize = 4;
@@ -46,13 +50,13 @@ pub(super) struct Promptness {
 impl Promptness {
     /// `is_near_miss` is true if the majority's response was already overdue. Under packet loss, the lease itself seldom expires.
     pub fn note_answered(&mut self, device: &DeviceId, is_near_miss: bool) {
-        (self.arrived, self.missed) = (self.arrived + 1, self.missed + u32::from(is_near_miss));
+        self.count_heartbeat(is_near_miss);
         self.deferred.remove(device);
     }
 
     /// Keeps a heartbeat until the quorum lease is back. A late answer is safe, because a device counts its lease from the heartbeat.
     pub fn defer(&mut self, device: DeviceId, link: usize, heartbeat: Heartbeat) {
-        (self.arrived, self.missed) = (self.arrived + 1, self.missed + 1);
+        self.count_heartbeat(true);
         if self.deferred.len() < DEVICES_MAX || self.deferred.contains_key(&device) {
             self.deferred.insert(device, (link, heartbeat));
         }
@@ -72,12 +76,16 @@ impl Promptness {
             .extend(reports.iter().filter(|report| !report.listening || report.storage_low).map(|report| report.node));
     }
 
+    fn count_heartbeat(&mut self, is_missed: bool) {
+        (self.arrived, self.missed) = (self.arrived + 1, self.missed + u32::from(is_missed));
+    }
+
     /// Ends a round, and returns true if this node is slow. Without any majority, it is cut off instead.
     fn end_round(&mut self, has_majority: bool) -> bool {
         let (arrived, missed) = (std::mem::take(&mut self.arrived), std::mem::take(&mut self.missed));
         if !has_majority {
             self.rounds.clear();
-        } else if arrived > 0 {
+        } else {
             self.rounds.push_front(missed * MISSED_ONE_IN >= arrived);
             self.rounds.truncate(ROUNDS);
         }
@@ -97,7 +105,7 @@ pub(super) async fn wait_for_better_node(shared: Arc<Shared>) -> NodeId {
     let mut was_announced = false;
     shared.node.announce_slowness(false);
     loop {
-        sleep(ROUND).await;
+        watch_round(&shared).await;
         let has_majority = shared.node.quorum_age_ms().is_some_and(|age| age <= silence_ms_max);
         let is_slow = shared.promptness.lock().end_round(has_majority);
         slow_since = is_slow.then(|| slow_since.unwrap_or_else(Instant::now));
@@ -118,6 +126,16 @@ pub(super) async fn wait_for_better_node(shared: Arc<Shared>) -> NodeId {
             }
             audition_at = Instant::now() + RARE_AUDITION;
         }
+    }
+}
+
+/// The checks follow a fixed timetable, so those that fall into a pause of this process count as missed.
+async fn watch_round(shared: &Shared) {
+    let (began, late) = (Instant::now(), 2 * Duration::from_millis(shared.node.options().heartbeat_ms));
+    for due in (1..=CHECKS).map(|check| began + check * ROUND / CHECKS) {
+        sleep_until(due).await;
+        let is_missed = due.elapsed() > late || is_quorum_overdue(&shared.node);
+        shared.promptness.lock().count_heartbeat(is_missed);
     }
 }
 
