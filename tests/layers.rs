@@ -26,6 +26,7 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("calamine", &["crates/menu"]),
     ("rust_xlsxwriter", &["crates/menu"]),
     ("plotters", &["tools/bench"]),
+    ("smoltcp", &["tools/machines"]),
     ("ratatui", &["."]),
     ("if-addrs", &["."]),
     (

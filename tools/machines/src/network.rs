@@ -1,0 +1,83 @@
+//! Carries IP packets between machines. Each direction between two machines is a link of its own, which keeps its packets in order.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::time::Duration;
+
+use rand::Rng;
+use smoltcp::wire::{Ipv4Packet, TcpPacket};
+
+/// The state of one direction between two machines. The default is a perfect link.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Link {
+    /// A packet takes between one and one and a half times this long.
+    pub delay: Duration,
+    /// Share of the packets that are lost. 100 cuts the link.
+    pub loss_pct: u32,
+}
+
+#[derive(Default)]
+pub(crate) struct Network {
+    /// Each link, and when its latest packet arrives.
+    links: BTreeMap<(Ipv4Addr, Ipv4Addr), (Link, Duration)>,
+    /// Packets by their time of arrival and their number.
+    in_flight: BTreeMap<(Duration, u64), Packet>,
+    sent: u64,
+    trace: DefaultHasher,
+}
+
+impl Network {
+    pub fn set_link(&mut self, from: Ipv4Addr, to: Ipv4Addr, link: Link) {
+        self.links.entry((from, to)).or_default().0 = link;
+    }
+
+    pub fn send(&mut self, now: Duration, packet: Packet, chance: &mut impl Rng) {
+        (now, &packet.0).hash(&mut self.trace);
+        self.sent += 1;
+        let (link, arrives_at) = self.links.entry((*packet.source().ip(), *packet.destination().ip())).or_default();
+        if !chance.random_ratio(link.loss_pct, 100) {
+            *arrives_at = (now + link.delay * chance.random_range(100..=150) / 100).max(*arrives_at);
+            self.in_flight.insert((*arrives_at, self.sent), packet);
+        }
+    }
+
+    pub fn find_next_arrival(&self) -> Option<Duration> {
+        self.in_flight.keys().next().map(|(at, _)| *at)
+    }
+
+    pub fn take_arrived(&mut self, now: Duration) -> Option<Packet> {
+        self.in_flight.first_entry().filter(|first| first.key().0 <= now).map(|first| first.remove())
+    }
+
+    pub fn digest_trace(&self) -> u64 {
+        self.trace.finish()
+    }
+}
+
+/// An IPv4 packet that contains a TCP segment.
+pub(crate) struct Packet(pub Vec<u8>);
+
+impl Packet {
+    pub fn source(&self) -> SocketAddrV4 {
+        SocketAddrV4::new(self.read_ip().src_addr(), self.read_tcp().src_port())
+    }
+
+    pub fn destination(&self) -> SocketAddrV4 {
+        SocketAddrV4::new(self.read_ip().dst_addr(), self.read_tcp().dst_port())
+    }
+
+    /// Returns true for the first packet of a connection.
+    pub fn is_syn(&self) -> bool {
+        self.read_tcp().syn() && !self.read_tcp().ack()
+    }
+
+    fn read_ip(&self) -> Ipv4Packet<&[u8]> {
+        Ipv4Packet::new_unchecked(&self.0)
+    }
+
+    fn read_tcp(&self) -> TcpPacket<&[u8]> {
+        TcpPacket::new_unchecked(self.read_ip().payload())
+    }
+}
