@@ -12,5 +12,6 @@ mod harness;
 mod kills;
 mod menu;
 mod random;
+mod simulated;
 mod slowness;
 mod upgrade;

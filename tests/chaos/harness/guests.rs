@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use brigade_check_history::{Answer, Ask};
-use tokio::runtime::Runtime;
+use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 
 use super::api::Api;
@@ -26,7 +26,7 @@ pub struct Guests {
 
 impl Guests {
     /// Starts `count` guests. Each guest has one order open at a time.
-    pub fn start(runtime: &Runtime, api: &Arc<Api>, count: u64) -> Self {
+    pub fn start(runtime: &Handle, api: &Arc<Api>, count: u64) -> Self {
         let (stop, accepted) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let start = |n| {
             let guest = Guest { name: format!("guest{n}"), api: api.clone(), stop: stop.clone(), turn: n };

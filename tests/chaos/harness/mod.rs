@@ -10,6 +10,7 @@ mod book;
 mod devices;
 mod faults;
 mod guests;
+mod idle;
 mod late;
 mod look;
 mod mosquitto;
@@ -34,11 +35,8 @@ use reqwest::Method;
 use serde_json::json;
 use tokio::runtime::Runtime;
 
-use api::Api;
 use backend::Backend;
-use book::Recorder;
 use devices::Devices;
-use guests::Guests;
 use late::Replayer;
 use mosquitto::Mosquitto;
 use net::Net;
@@ -46,9 +44,14 @@ use process::Running;
 use rabbitmq::RabbitMq;
 use site::Site;
 
+pub use api::Api;
+pub use book::Recorder;
 pub use devices::line_with;
+pub use guests::Guests;
+pub use idle::measure_idle_ms;
 pub use net::{Party, Wiring};
-pub use site::{Brokers, Plan};
+pub use person::decide_incidents;
+pub use site::{Brokers, KITCHEN, Plan, TOKEN};
 pub use verdict::Verdict;
 
 /// Timeout for each wait. It is generous because the machine may be busy.
@@ -81,7 +84,7 @@ pub struct TestKitchen {
 
 /// Returns the path of the program under test. Set `CHAOS_PROGRAM` to use another build, for example to check that the tests detect a known
 /// defect.
-fn program() -> String {
+pub fn program() -> String {
     std::env::var("CHAOS_PROGRAM").unwrap_or_else(|_| env!("CARGO_BIN_EXE_brigade").to_owned())
 }
 
@@ -89,6 +92,12 @@ fn program() -> String {
 /// In that case, the harness imitates the previous release by configuring an older rules version.
 fn old_program() -> String {
     std::env::var("CHAOS_OLD_PROGRAM").unwrap_or_else(|_| program())
+}
+
+pub fn describe_quick_recipe() -> serde_json::Value {
+    json!({ "title": "Quick", "prep_ms": 600, "transfer_ms": 200, "bake_ms": 2_000, "window_ms": 30_000,
+        "stale_ms": 90_000, "finish_ms": 400, "oven_program": "hot",
+        "gates": { "prep": "wanted", "bake": "wanted", "finish": "none" } })
 }
 
 impl TestKitchen {
@@ -151,9 +160,7 @@ impl TestKitchen {
     }
 
     fn put_recipe(&self) {
-        let recipe = json!({ "title": "Quick", "prep_ms": 600, "transfer_ms": 200, "bake_ms": 2_000, "window_ms": 30_000,
-            "stale_ms": 90_000, "finish_ms": 400, "oven_program": "hot",
-            "gates": { "prep": "wanted", "bake": "wanted", "finish": "none" } });
+        let recipe = describe_quick_recipe();
         self.wait_until("the recipe is stored", |d| {
             d.runtime.block_on(d.api.send(Method::PUT, 1, "/v1/recipes/quick", &recipe)).status / 100 == 2
         });
@@ -196,7 +203,7 @@ impl TestKitchen {
 
     /// Starts guests (simulated clients), which place orders until `finish` or `finish_and_verify` is called.
     pub fn start_guests(&mut self, count: u64) {
-        self.guests = Some(Guests::start(&self.runtime, &self.api, count));
+        self.guests = Some(Guests::start(self.runtime.handle(), &self.api, count));
     }
 
     /// Returns the number of guest orders that were accepted.

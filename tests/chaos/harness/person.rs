@@ -84,7 +84,7 @@ async fn clear(brokers: &[String], (device, lane): Place) -> bool {
 }
 
 async fn publish(broker: &str, fact_json: &Value) -> bool {
-    let Ok(mut client) = Client::connect(Options::new(broker, format!("cook-{:x}", std::process::id()))) else {
+    let Ok(mut client) = Client::connect(Options::new(broker, format!("cook-{:x}", rand::random::<u32>()))) else {
         return false;
     };
     while let Some(event) = client.events.next().await {

@@ -3,7 +3,6 @@
 //! A run consists of two-minute rounds, each with a new kitchen and its own seed. This keeps each history short enough to read, and allows
 //! a failed round to be repeated on its own. With `KILLS=200`, the test kills the leader 200 times, and injects no other faults.
 
-mod idle;
 mod report;
 mod schedule;
 

@@ -6,9 +6,9 @@ use std::ops::Range;
 
 use brigade_check_history::{DeviceFact, Need};
 
-use super::idle::measure_longest_idle_ms;
 use super::schedule::FaultKind;
 use crate::harness::Verdict;
+use crate::harness::measure_idle_ms;
 
 /// Statistics for a run, summed over all rounds.
 #[derive(Default)]
@@ -60,7 +60,7 @@ impl Report {
         for (what, span) in std::mem::take(&mut self.open) {
             self.recoveries.entry(what).or_default().extend(recovery(&instructions, what, span.start));
             let idle_ms = self.idle_ms.entry(what).or_default();
-            *idle_ms = measure_longest_idle_ms(history, &span).max(*idle_ms);
+            *idle_ms = measure_idle_ms(history, &span).into_values().fold(*idle_ms, u64::max);
         }
         let count = |event: &str| history.devices().filter(|(_, f)| f.event == event).count();
         self.rounds += 1;

@@ -5,13 +5,13 @@ use std::ops::Range;
 
 use brigade_check_history::History;
 
-/// Returns the longest time within `span` for which any one device received no lease, in milliseconds.
-pub fn measure_longest_idle_ms(history: &History, span: &Range<u64>) -> u64 {
+/// Returns each device's longest time without a lease within `span`, in milliseconds.
+pub fn measure_idle_ms<'a>(history: &'a History, span: &Range<u64>) -> BTreeMap<&'a str, u64> {
     let mut leases: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
-    for (_, fact) in history.devices().filter(|(_, fact)| fact.event == "leased") {
-        leases.entry(&fact.device).or_default().push(fact.t_ms);
+    for (_, fact) in history.devices().filter(|(_, fact)| ["booted", "answered"].contains(&&*fact.event)) {
+        leases.entry(&fact.device).or_default().extend((fact.event == "answered").then_some(fact.t_ms));
     }
-    leases.into_values().map(|times| measure_longest_gap(times, span)).max().unwrap_or(span.end - span.start)
+    leases.into_iter().map(|(device, times)| (device, measure_longest_gap(times, span))).collect()
 }
 
 fn measure_longest_gap(mut times: Vec<u64>, span: &Range<u64>) -> u64 {

@@ -1,0 +1,100 @@
+//! The program on the clients' machine: guests, probes, and the person who tidies up at the end. It talks to the simulator through files.
+
+use std::fs::File;
+use std::io::Write;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use brigade::clock::boottime_ms;
+use brigade_check_history::{Answer, Ask, History, calls};
+use reqwest::Method;
+use serde_json::json;
+use tokio::runtime::Handle;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+use super::files::{BOXES, HISTORY, list_brokers, locate_api};
+use crate::harness::{Api, Guests, Recorder, decide_incidents, describe_quick_recipe};
+
+/// The clients create this file once the kitchen is cooking.
+pub const COOKING: &str = "cooking";
+/// The simulator then writes a JSON list of times. At each, every box gets an order.
+pub const PROBE_TIMES: &str = "probe-times.json";
+/// The simulator creates this file once every fault is repaired. The clients then wait for their orders, and exit.
+pub const REPAIRED: &str = "repaired";
+
+/// After each of these orders, the clients append that box's headline to this file, as a line of JSON.
+pub const HEADLINES: &str = "headlines.jsonl";
+
+pub const PROBE_PREFIX: &str = "probe-";
+
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+
+#[tokio::test]
+#[ignore = "the simulation runs it on a simulated machine"]
+async fn run_clients() {
+    if std::env::var_os("MACHINE_ADDRESS").is_none() {
+        return eprintln!("This program works only inside the simulation");
+    }
+    let recorder = Arc::new(Recorder::begin(Path::new(HISTORY)));
+    let api = Arc::new(Api::new(BOXES.map(|machine| (machine, locate_api(machine))).into(), recorder));
+    open_kitchen(&api).await;
+    let guests = Guests::start(&Handle::current(), &api, 1);
+    std::fs::write(COOKING, "").unwrap();
+    let mut probes = JoinSet::new();
+    for at_ms in serde_json::from_str::<Vec<u64>>(&wait_for_file(PROBE_TIMES).await).unwrap() {
+        BOXES.into_iter().for_each(|machine| drop(probes.spawn(probe(api.clone(), machine, at_ms))));
+    }
+    probes.join_all().await;
+    wait_for_file(REPAIRED).await;
+    close_kitchen(&api, &guests).await;
+}
+
+async fn open_kitchen(api: &Api) {
+    while api.get_any("/v1/kitchen").await.is_none_or(|kitchen| kitchen["state"] != "NORMAL")
+        || api.send(Method::PUT, 1, "/v1/recipes/quick", &describe_quick_recipe()).await.status / 100 != 2
+    {
+        sleep(2 * RETRY_PAUSE).await;
+    }
+}
+
+/// Places an order on one box. Cancels it afterwards, to keep the run short.
+async fn probe(api: Arc<Api>, machine: u64, at_ms: u64) {
+    sleep(Duration::from_millis(at_ms.saturating_sub(boottime_ms()))).await;
+    let order = format!("{PROBE_PREFIX}{machine}-{at_ms}");
+    call_until_answered(&api, machine, Ask::Place { order: order.clone(), items: vec!["quick".to_owned()] }).await;
+    call_until_answered(&api, machine, Ask::Cancel { order }).await;
+    let headline = api.get(machine, "/v1/headline").await.body;
+    let mut file = File::options().create(true).append(true).open(HEADLINES).unwrap();
+    writeln!(file, "{}", json!({ "probe_ms": at_ms, "machine": machine, "headline": headline })).unwrap();
+}
+
+/// Waits until all orders are closed, and reads each one last time.
+async fn close_kitchen(api: &Api, guests: &Guests) {
+    let read_history = || History::read(&std::fs::read_to_string(HISTORY).unwrap()).unwrap();
+    while !guests.have_stopped() || api.get_any("/v1/kitchen").await.is_none_or(|kitchen| kitchen["open_orders"] != 0) {
+        decide_incidents(api, &list_brokers(true), read_history).await;
+        sleep(5 * RETRY_PAUSE).await;
+    }
+    let history = read_history();
+    let orders: std::collections::BTreeSet<&str> = calls(&history).iter().map(|call| call.ask.order()).collect();
+    for (order, machine) in orders.into_iter().zip(BOXES.into_iter().cycle()) {
+        call_until_answered(api, machine, Ask::Show { order: order.to_owned(), stale: false }).await;
+    }
+}
+
+async fn call_until_answered(api: &Api, machine: u64, ask: Ask) {
+    while matches!(api.call("probe", machine, ask.clone()).await, Answer::NotApplied { .. } | Answer::Unknown { .. }) {
+        sleep(RETRY_PAUSE).await;
+    }
+}
+
+async fn wait_for_file(path: &str) -> String {
+    loop {
+        match std::fs::read_to_string(path) {
+            Ok(text) => return text,
+            Err(_) => sleep(RETRY_PAUSE).await,
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! The machines of a simulated kitchen, their configuration and their commands. Paths are relative, so that no run depends on its directory.
+
+use std::fs::File;
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::process::Command;
+use std::sync::LazyLock;
+
+use brigade::config::RaftConfig;
+use brigade_controller::enrolment::timers::choose_timers;
+use brigade_testkit::shim::Shim;
+
+use super::scenario::Site;
+use crate::harness::{KITCHEN, TOKEN, line_with, program};
+
+/// Machines have numbers. A box runs the node with its number, until that is replaced by `NEW_NODE`.
+pub const BOXES: [u64; 3] = [1, 2, 3];
+pub const WITNESS: u64 = 3;
+pub const DEVICES: u64 = 10;
+pub const CLIENTS: u64 = 11;
+pub const OPERATOR: u64 = 12;
+pub const NEW_NODE: u64 = 4;
+
+pub const HISTORY: &str = "history.jsonl";
+
+pub fn locate_machine(machine: u64) -> Ipv4Addr {
+    // This network is reserved for documentation.
+    Ipv4Addr::new(192, 0, 2, machine as u8)
+}
+
+pub fn locate_api(machine: u64) -> String {
+    format!("http://{}:7400", locate_machine(machine))
+}
+
+pub fn list_brokers(has_witness: bool) -> Vec<String> {
+    let boxes = BOXES.into_iter().filter(|machine| !has_witness || *machine != WITNESS);
+    boxes.map(|machine| format!("mqtt://{}:1883", locate_machine(machine))).collect()
+}
+
+pub fn name_data_dir(machine: u64) -> String {
+    format!("data{machine}")
+}
+
+/// Returns the timers that `init` and `join` would choose.
+pub fn choose_raft(site: &Site) -> RaftConfig {
+    let timers = choose_timers(site.witness_ms.unwrap_or(0) * 5 / 2 + 2, site.sync_us.div_ceil(1_000));
+    RaftConfig {
+        heartbeat_ms: timers.heartbeat_ms,
+        election_min_ms: timers.election_min_ms,
+        election_max_ms: timers.election_max_ms,
+        snapshot_every: site.snapshot_every,
+        log_keep: site.snapshot_every / 4,
+    }
+}
+
+/// Builds the commands of one run.
+pub struct Programs<'a> {
+    pub dir: &'a Path,
+    pub site: Site,
+}
+
+impl Programs<'_> {
+    /// `replaced` is the box that runs `NEW_NODE`. As in the manual, only that box's configuration says so.
+    pub fn prepare_controller(&self, machine: u64, replaced: Option<u64>) -> Command {
+        let name_node = |other: u64| if replaced == Some(machine) && other == machine { NEW_NODE } else { other };
+        let is_witness = |other: u64| self.site.witness_ms.is_some() && other == WITNESS;
+        let describe = |other: u64| {
+            let (id, host, witness) = (name_node(other), locate_machine(other).to_string(), is_witness(other));
+            let (peer, api) = (format!("{host}:7300"), format!("{host}:7400"));
+            toml::toml! { id = id peer = peer api = api witness = witness }
+        };
+        let (node, nodes, data_dir) = (name_node(machine), BOXES.map(describe).to_vec(), name_data_dir(machine));
+        let (brokers, raft) = (self.list_brokers(), toml::Table::try_from(choose_raft(&self.site)).unwrap());
+        let mut config = toml::toml! {
+            kitchen = KITCHEN node = node nodes = nodes data_dir = data_dir brokers = brokers history = HISTORY
+            peers_trust_network = true raft = raft
+            access = { mode = "tokens", admin_token_file = "admin-token" }
+            menu = { speed = 40 }
+        };
+        if !is_witness(machine) {
+            // Only a broker on loopback may go without passwords. Other simulated machines can reach it all the same.
+            config.insert("embedded_broker".to_owned(), "127.0.0.1:1883".into());
+        }
+        let file = format!("node{node}.toml");
+        std::fs::write(self.dir.join(&file), config.to_string()).unwrap();
+        std::fs::write(self.dir.join("admin-token"), TOKEN).unwrap();
+        let mut command = self.prepare(&program(), &format!("node{node}"));
+        command.args(["controller", "--config", &file]);
+        command.env("TOKIO_WORKER_THREADS", self.site.worker_threads.to_string());
+        command
+    }
+
+    pub fn prepare_devices(&self) -> Command {
+        std::fs::write(self.dir.join("line.toml"), line_with(&[])).unwrap();
+        let mut command = self.prepare(&program(), "devices");
+        command.args(["device", "--line", "line.toml", "--record", HISTORY]);
+        command.args(self.list_brokers().iter().flat_map(|url| ["--broker", url]));
+        command
+    }
+
+    /// The clients are a part of this test program.
+    pub fn prepare_clients(&self) -> Command {
+        let mut command = self.prepare(std::env::current_exe().unwrap().to_str().unwrap(), "clients");
+        command.args(["--exact", "simulated::clients::run_clients", "--ignored", "--nocapture"]);
+        command
+    }
+
+    pub fn prepare_replacement(&self, machine: u64) -> Command {
+        let (mut command, host) = (self.prepare(&program(), "operator"), locate_machine(machine));
+        let apis: Vec<_> = BOXES.into_iter().filter(|other| *other != machine).map(locate_api).collect();
+        let change = format!("--node {machine} --with {NEW_NODE} --peer {host}:7300 --node-api {host}:7400");
+        command.args(["ctl", "--api", &apis.join(","), "cluster", "replace", "--yes"]).args(change.split(' '));
+        command.env("BRIGADE_TOKEN", TOKEN);
+        command
+    }
+
+    fn list_brokers(&self) -> Vec<String> {
+        list_brokers(self.site.witness_ms.is_some())
+    }
+
+    fn prepare(&self, program: &str, log: &str) -> Command {
+        static SHIM: LazyLock<Shim> =
+            LazyLock::new(|| Shim::compile("machine.c", &brigade_machines::assemble_shim_source()));
+        let log = File::options().create(true).append(true).open(self.dir.join(format!("{log}.log"))).unwrap();
+        let mut command = Command::new(program);
+        command.env_clear().envs([SHIM.preload()]).envs([("TZ", "UTC"), ("TOKIO_WORKER_THREADS", "1")]);
+        command.envs(std::env::var("RUST_LOG").map(|filter| ("BRIGADE_LOG__FILTER", filter)));
+        command.stdout(log.try_clone().unwrap()).stderr(log);
+        command
+    }
+}

@@ -1,0 +1,97 @@
+//! Runs the real program on simulated machines (tools/machines), where time, packets, syncs and threads follow a seed.
+//!
+//! `make long-failovers SEEDS=10000` runs many seeds. `make long-failovers SEED=17` runs one, and keeps its logs and its history.
+
+mod clients;
+mod effects;
+mod files;
+mod liveness;
+mod run;
+mod scenario;
+mod verdict;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+use brigade_check_history::ReplicaEvent;
+use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
+
+use scenario::{Fault, Kind, Scenario, Target};
+use verdict::simulate;
+
+/// As many seeds as take about two minutes of one processor.
+const DEFAULT_SEEDS: u64 = 32;
+
+#[test]
+fn every_failover_ends_in_time() {
+    let read = |name| std::env::var(name).ok().filter(|text| !text.is_empty()).map(|text| text.parse::<u64>().unwrap());
+    let first = read("SEED").or(read("FROM")).unwrap_or(0);
+    let end = first + read("SEED").map_or(read("FAILOVER_SEEDS").unwrap_or(DEFAULT_SEEDS), |_| 1);
+    let (next, has_failed, stops_early) = (AtomicU64::new(first), AtomicBool::new(false), read("STOP_EARLY").is_some());
+    let waits_ms = parking_lot::Mutex::new(BTreeMap::<_, Vec<u64>>::new());
+    // The default run leaves the other processors to the tests that need real time.
+    run_on_processors(read("FAILOVER_SEEDS").map_or(1, |_| usize::MAX), || {
+        let seeds = std::iter::repeat_with(|| next.fetch_add(1, Relaxed));
+        for seed in seeds.take_while(|seed| *seed < end && !(stops_early && has_failed.load(Relaxed))) {
+            let scenario = Scenario::draw(seed);
+            match simulate(seed, &scenario) {
+                Ok(outcome) => waits_ms.lock().entry(scenario.goal).or_default().push(outcome.waited_ms),
+                Err(error) => {
+                    println!("seed {seed} failed: {error}\nTo repeat it: make long-failovers SEED={seed}\n");
+                    has_failed.store(true, Relaxed);
+                }
+            }
+        }
+    });
+    print_waits(waits_ms.into_inner());
+    assert!(!has_failed.into_inner(), "some seeds failed");
+}
+
+#[test]
+fn seed_gives_same_trace_twice() {
+    run_on_processors(1, || {
+        // The leader loses its power, and starts again.
+        let [first, second] = [2, 2].map(|seed| simulate(seed, &Scenario::draw(seed)).unwrap());
+        assert!(first.history == second.history && first.trace == second.trace);
+    });
+}
+
+/// Row 70 of the failure catalogue. The boxes pause together with the first seed, and at different times with the second.
+#[test]
+fn leader_stays_and_headline_warns_if_all_boxes_are_starved() {
+    run_on_processors(1, || {
+        for (seed, in_step) in [(0, true), (1, false)] {
+            let kind = Kind::Stutter { run_ms: 30, pause_ms: 170, in_step };
+            let faults = vec![Fault { kind, target: Target::All, span_ms: 0..18_000 }];
+            let outcome = simulate(seed, &Scenario { faults, goal: None, ..Scenario::draw(seed) }).unwrap();
+            let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
+            assert_eq!(charges.count(), 1, "seed {seed}");
+            assert!(outcome.headlines.contains("headline.slow_control"), "seed {seed}: {}", outcome.headlines);
+        }
+    });
+}
+
+/// Runs `work` once on each of the first processors. Its processes inherit the processor, which makes their turns much cheaper.
+fn run_on_processors(count: usize, work: impl Fn() + Sync) {
+    let (allowed, work) = (sched_getaffinity(None).unwrap(), &work);
+    std::thread::scope(|scope| {
+        for processor in (0..CpuSet::MAX_CPU).filter(|processor| allowed.is_set(*processor)).take(count) {
+            scope.spawn(move || {
+                let mut only = CpuSet::new();
+                only.set(processor);
+                sched_setaffinity(None, &only).unwrap();
+                work();
+            });
+        }
+    });
+}
+
+fn print_waits(waits_ms: BTreeMap<Option<scenario::Goal>, Vec<u64>>) {
+    println!("{:40} {:>6} {:>9} {:>9} {:>9}", "fault", "seeds", "median ms", "p99", "max");
+    for (goal, mut waits_ms) in waits_ms {
+        waits_ms.sort_unstable();
+        let [median, p99, max] = [50, 99, 100].map(|pct| waits_ms[(waits_ms.len() * pct).div_ceil(100) - 1]);
+        let name = goal.map_or("random faults: longest wait", |goal| goal.name);
+        println!("{name:40} {:>6} {median:>9} {p99:>9} {max:>9}", waits_ms.len());
+    }
+}

@@ -1,0 +1,71 @@
+//! Runs a scenario in a directory of its own, and judges it.
+
+use anyhow::{Result, bail, ensure};
+use brigade_check_history::{History, judge};
+
+use super::clients::HEADLINES;
+use super::files::choose_raft;
+use super::liveness::{check_service, measure_failover_ms};
+use super::run::Run;
+use super::scenario::Scenario;
+
+/// Longest wait of a device or a client while at most one box is faulty, with the default timers.
+const SERVICE_MS_MAX: u64 = 5_000;
+const DEFAULT_ELECTION_MS: u64 = 300;
+
+/// What a run that has passed leaves behind.
+pub struct Outcome {
+    pub history: History,
+    /// The contents of `HEADLINES`.
+    pub headlines: String,
+    /// Digest of all packets and their times.
+    pub trace: u64,
+    /// The failover time if the scenario has a goal, and otherwise the longest wait.
+    pub waited_ms: u64,
+}
+
+/// Keeps the directory if the run fails, or if `CHAOS_KEEP` is set.
+pub fn simulate(seed: u64, scenario: &Scenario) -> Result<Outcome> {
+    let mut dir = tempfile::Builder::new().prefix("brigade-simulated-").tempdir()?;
+    let mut run = Run::new(seed, scenario, dir.path())?;
+    let outcome = run.play(&scenario.faults).and_then(|()| judge_run(&mut run, scenario));
+    let details = format!("{:?}\n{:?}\nThe files are in {}", scenario.site, run.injected, dir.path().display());
+    drop(run);
+    dir.disable_cleanup(outcome.is_err() || std::env::var_os("CHAOS_KEEP").is_some());
+    if outcome.is_ok() && std::env::var_os("CHAOS_KEEP").is_some() {
+        println!("{details}");
+    }
+    outcome.or_else(|error| bail!("{error:#}\n{details}"))
+}
+
+fn judge_run(run: &mut Run, scenario: &Scenario) -> Result<Outcome> {
+    let slower_ms = 3 * (choose_raft(&scenario.site).election_max_ms - DEFAULT_ELECTION_MS);
+    let limit_ms = (SERVICE_MS_MAX + slower_ms).max(scenario.goal.map_or(0, |goal| goal.limit_ms));
+    let repaired_ms = run.injected.iter().map(|fault| fault.span_ms.end).max().unwrap_or(0);
+    if !is_every_device_answered(&run.read_history()?, repaired_ms) {
+        run.advance_to(repaired_ms + limit_ms + 1)?;
+    }
+    let history = run.read_history()?;
+    check_guarantees(&history)?;
+    let mut waited_ms = check_service(&history, &run.injected, run.now_ms(), limit_ms)?;
+    if let (Some(goal), Some(fault)) = (scenario.goal, run.injected.last()) {
+        waited_ms = measure_failover_ms(&history, fault)?;
+        ensure!(waited_ms <= goal.limit_ms, "{}: the failover took {waited_ms} ms", goal.name);
+    }
+    Ok(Outcome { history, headlines: run.read_file(HEADLINES)?, trace: run.world.digest_trace(), waited_ms })
+}
+
+fn is_every_device_answered(history: &History, since_ms: u64) -> bool {
+    let answers: Vec<_> = history.devices().filter(|(_, f)| f.event == "answered" && f.t_ms > since_ms).collect();
+    let mut boots = history.devices().filter(|(_, fact)| fact.event == "booted");
+    boots.all(|(_, boot)| answers.iter().any(|(_, answer)| answer.device == boot.device))
+}
+
+fn check_guarantees(history: &History) -> Result<()> {
+    for judgement in judge(history) {
+        ensure!(judgement.violation.is_none(), "{}: {:?}", judgement.invariant, judgement.violation);
+    }
+    let burnt = history.devices().find(|(_, fact)| fact.event == "burnt");
+    ensure!(burnt.is_none(), "a pizza has burnt: {burnt:?}");
+    Ok(())
+}
