@@ -181,7 +181,10 @@ impl<D: Device> Runtime<D> {
         let now = clock::boottime_ms();
         match silence.check(now, client.publisher.count_received()).filter(|_| self.brokers.has_alternative()) {
             // If the queue is full, the next message makes the device switch.
-            Some(Remedy::Probe) => drop(client.publisher.probe_broker()),
+            Some(Remedy::Probe) => {
+                let leases = Topic::Device(self.options.device.clone(), Leaf::Lease).name(&self.options.kitchen);
+                let _ = client.publisher.probe_broker(&leases);
+            }
             Some(Remedy::Switch) => {
                 info!(device.id = %self.options.device, "Device {} leaves a broker that does not respond", self.options.device);
                 self.switch_broker(now);

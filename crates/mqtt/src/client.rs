@@ -101,9 +101,10 @@ impl Publisher {
         self.contact.received.load(Ordering::Relaxed)
     }
 
-    /// Makes the broker send a packet, by ending a subscription that does not exist. The library sends pings only on its own schedule.
-    pub fn probe_broker(&self) -> Result<(), Error> {
-        self.client.try_unsubscribe("brigade-probe").map_err(refused)
+    /// Makes the broker send a packet, by repeating a subscription with QoS 0. Its topics should have no retained messages, because they would
+    /// arrive again. The library sends pings only on its own schedule.
+    pub fn probe_broker(&self, filter: &str) -> Result<(), Error> {
+        self.client.try_subscribe(filter, QoS::AtMostOnce).map_err(refused)
     }
 }
 

@@ -116,6 +116,7 @@ pub(super) async fn run(
     contact: Arc<Contact>,
     events: mpsc::Sender<Event>,
 ) {
+    let mut is_subscribed = subscriptions.is_empty();
     let why = loop {
         let event = match eventloop.poll().await {
             Ok(rumqttc::Event::Incoming(incoming)) => incoming,
@@ -132,7 +133,10 @@ pub(super) async fn run(
                     .and_then(|()| subscribe(&client, &subscriptions))
                     .map(|()| Some(event))
             }
-            Incoming::SubAck(suback) => granted(&suback, &subscriptions).map(|()| Some(Event::Subscribed)),
+            // Later acknowledgements belong to probes.
+            Incoming::SubAck(suback) if !std::mem::replace(&mut is_subscribed, true) => {
+                granted(&suback, &subscriptions).map(|()| Some(Event::Subscribed))
+            }
             Incoming::Publish(publish) => Ok(Some(Event::Message(publish.into()))),
             Incoming::Disconnect(disconnect) => {
                 Err(Error::Ended { why: format!("closed by the broker with reason {:?}", disconnect.reason_code) })
