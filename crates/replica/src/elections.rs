@@ -1,18 +1,23 @@
-//! Gives each election more time than the last failed one, so that a slow disk delays an election, but can't prevent it.
+//! Decides when this replica may campaign. Each election gets more time than the last failed one, so that a slow disk delays an election, but
+//! can't prevent it. A replica's own pauses don't count as the leader's silence, so that slow machines don't depose each other.
 //!
 //! openraft's timers are fixed, and would abandon an election whose votes are still being synced. But every timed campaign starts with a
 //! pre-vote, so `network` holds pre-votes back. This affects only liveness: a node that does not campaign can't break a lease.
 
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use crate::options::Options;
 use crate::types::Vote;
 
 /// An election gets at most 2^4 maximum election timeouts. By default, that is 4.8 s, which is also the longest pause after a repair.
 const DOUBLINGS_MAX: u32 = 4;
+
+/// Longest time for which a leader that has abdicated stays silent, in maximum election timeouts. That is enough for two elections.
+const ABDICATION: u32 = 8;
 
 /// This replica's recent elections. They are kept only in memory.
 pub(crate) struct Elections {
@@ -29,6 +34,10 @@ struct State {
     alarm_at: Option<Instant>,
     /// When that leader was last heard in spite of the alarm.
     refuted_at: Option<Instant>,
+    /// How long this process has been running since it last heard the leader. None if it has not heard the current one.
+    silence: Option<Duration>,
+    /// When this replica, as the leader, asked to be replaced.
+    abdicated_at: Option<Instant>,
 }
 
 #[derive(Clone, Copy)]
@@ -62,6 +71,7 @@ impl Elections {
     /// Records a message from the leader. One that arrives just after an alarm may have been the dead leader's last.
     pub fn note_leader(&self, now: Instant) {
         let mut state = self.state.lock();
+        state.silence = Some(Duration::ZERO);
         if state.alarm_at.is_some_and(|at| now - at > self.timeout_min) {
             state.refuted_at = Some(now);
         }
@@ -72,10 +82,33 @@ impl Elections {
         self.state.lock().refuted_at.is_some_and(|at| now - at <= self.timeout_max)
     }
 
+    /// Records that this process has been running for `span`.
+    fn note_running(&self, span: Duration) {
+        if let Some(silence) = &mut self.state.lock().silence {
+            *silence += span;
+        }
+    }
+
+    /// Stops this leader's heartbeats and entries until it learns of an election. The others then need nothing from it to elect a leader.
+    pub fn abdicate(&self, now: Instant) {
+        self.state.lock().abdicated_at = Some(now);
+    }
+
+    pub fn has_abdicated(&self, now: Instant) -> bool {
+        self.state.lock().abdicated_at.is_some_and(|at| now - at < ABDICATION * self.timeout_max)
+    }
+
     /// Returns true if this replica may ask for pre-votes.
     pub fn may_campaign(&self, now: Instant) -> bool {
         let open = self.state.lock().open;
-        open.is_none_or(|election| now - election.voted_at >= self.measure_allowance()) && !self.is_leader_alive(now)
+        let is_election_over = open.is_none_or(|election| now - election.voted_at >= self.measure_allowance());
+        is_election_over && self.has_missed_leader() && !self.is_leader_alive(now) && !self.has_abdicated(now)
+    }
+
+    /// openraft waits for the maximum and the minimum timeout together, so this delays only a replica that has been paused.
+    fn has_missed_leader(&self) -> bool {
+        let (state, limit) = (self.state.lock(), self.timeout_max + self.timeout_min / 3);
+        state.alarm_at.is_some() || state.silence.is_none_or(|silence| silence >= limit)
     }
 
     /// Returns the timeout for a vote request. A late vote still counts until the next election has begun.
@@ -87,6 +120,16 @@ impl Elections {
         let failures = self.state.lock().open.map_or(0, |election| election.failures);
         self.timeout_max * (1 << failures.min(DOUBLINGS_MAX))
     }
+}
+
+/// Starts a task that counts the time for which this process runs. A pause of any length counts as one heartbeat interval.
+pub(crate) fn count_running_time(elections: &Arc<Elections>, options: &Options) {
+    let (elections, interval) = (Arc::downgrade(elections), Duration::from_millis(options.heartbeat_ms));
+    tokio::spawn(async move {
+        while Weak::upgrade(&elections).map(|elections| elections.note_running(interval)).is_some() {
+            sleep(interval).await;
+        }
+    });
 }
 
 #[cfg(test)]
@@ -110,6 +153,25 @@ mod tests {
         let failed = [(1, 1), (1, 2), (2, 1), (3, 1), (4, 1), (5, 1), (6, 1)].map(|(term, node)| Vote::new(term, node));
         assert_eq!(failed.map(measure_pause_ms), [300, 300, 600, 1_200, 2_400, 4_800, 4_800]);
         assert_eq!([Vote::new_committed(6, 1), Vote::new(7, 2)].map(measure_pause_ms), [0, 300]);
+    }
+
+    #[test]
+    fn own_pause_is_not_silence_of_leader() {
+        let (elections, at) = create_elections();
+        elections.note_leader(at(0));
+        elections.note_running(Duration::from_millis(300));
+        assert!(!elections.may_campaign(at(5_000)));
+        elections.note_running(Duration::from_millis(50));
+        assert!(elections.may_campaign(at(5_050)));
+    }
+
+    #[test]
+    fn abdication_ends_with_next_vote_or_after_a_while() {
+        let (elections, at) = create_elections();
+        elections.abdicate(at(0));
+        assert_eq!([2_399, 2_400].map(|ms| elections.has_abdicated(at(ms))), [true, false]);
+        elections.note_vote(&Vote::new_committed(2, 2), at(500));
+        assert!(!elections.has_abdicated(at(500)));
     }
 
     #[test]

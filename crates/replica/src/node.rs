@@ -17,6 +17,7 @@ use brigade_kitchen::{Kitchen, Millis, NodeId, Rules};
 
 use super::clock::{Anchor, SleepGuard};
 use super::contact::{self, Contacts};
+use super::elections::count_running_time;
 use super::error::{Error, EventsError};
 use super::fatal::Fatal;
 use super::group::Group;
@@ -80,6 +81,7 @@ impl RaftNode {
         let opened = opened.map_err(|e| Error::Raft(e.to_string()))??;
         let failed = |e: &dyn std::fmt::Display| Error::Raft(e.to_string());
         let Opened { store, replica, shelf, log, state_machine, writer, disks, elections } = opened;
+        count_running_time(&elections, &options);
         let rules = Arc::new(PeerRules::new(options.node_id, options.rules_max));
         let sidelines = Arc::new(Sidelines::load(options.node_id, options.witness, options.data_dir.clone()));
         let contacts = Arc::new(Contacts::default());

@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 
 use brigade_kitchen::NodeId;
 
-use crate::membership::quorum::response_limit;
+use crate::membership::quorum::{responding_members, response_limit};
 use crate::node::RaftNode;
 use crate::types::Peer;
 
@@ -52,6 +52,8 @@ impl Slowness {
 
 impl RaftNode {
     /// Returns the first voter that passes an audition, except for those in `unfit`. The caller must then hand over to it.
+    ///
+    /// From then on, this leader sends no entries or heartbeats, so that it is replaced even if its link loses the transfer.
     pub async fn choose_prompt_successor(&self, unfit: &BTreeSet<NodeId>) -> Option<NodeId> {
         let eligible = self.eligible_successors();
         let candidates = self.peers().into_iter().filter(|(node, _)| eligible.contains(node) && !unfit.contains(node));
@@ -60,6 +62,7 @@ impl RaftNode {
         while let Some(result) = results.next().await {
             if result.is_some() {
                 self.contacts().slowness.lock().replaced_at = Some(Instant::now());
+                self.network().elections().abdicate(Instant::now());
                 return result;
             }
         }
@@ -75,6 +78,13 @@ impl RaftNode {
         };
         let (has_passed, _) = select_ok((0..REQUESTS).map(|number| Box::pin(ask(number)))).await.ok()?;
         has_passed.then_some(node)
+    }
+
+    /// On the leader, returns the voters that have answered no request that was sent within the last `limit`.
+    pub fn list_silent_voters(&self, limit: Duration) -> Vec<NodeId> {
+        let metrics = self.metrics();
+        let responding = responding_members(&metrics, limit);
+        metrics.membership_config.voter_ids().filter(|voter| !responding.contains(voter)).collect()
     }
 
     /// Tells all replicas whether this leader is slow, and has found no successor.

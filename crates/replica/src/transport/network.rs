@@ -389,6 +389,9 @@ impl RaftNetworkV2<Types> for PeerClient {
         _: RPCOption,
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
         let began = Instant::now();
+        if self.elections.has_abdicated(began) {
+            return Err(Unreachable::new(&PeerRequestError::Failed("this leader has abdicated".to_owned())).into());
+        }
         let response = self.rpc(wire::APPEND, RPCTypes::AppendEntries, &request, self.append_timeout.get()).await;
         self.append_timeout.note_duration(began.elapsed());
         let response: AppendResponse = response?;

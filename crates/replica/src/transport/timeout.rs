@@ -20,11 +20,11 @@ impl AdaptiveTimeout {
         Self::between(options.append_deadline(), ENTRIES_MAX)
     }
 
-    /// A response that takes longer than the minimum election timeout would not renew the quorum lease.
+    /// openraft keeps a leader in place for the maximum election timeout after it has sent a heartbeat that is then answered.
     pub fn for_heartbeats(options: &Options) -> Self {
         Self::between(
             Duration::from_millis(options.heartbeat_ms * 3 / 4),
-            Duration::from_millis(options.election_min_ms),
+            Duration::from_millis(options.election_max_ms),
         )
     }
 
