@@ -2,6 +2,7 @@
 //! often lacks the quorum lease when a heartbeat arrives. It then hands over if another node would do better.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::mem::take;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,7 +17,8 @@ use super::heartbeats::HeartbeatReport;
 use super::memory::DEVICES_MAX;
 use super::tenure::Shared;
 
-/// Length of a round. A round is bad if at least one in `MISSED_ONE_IN` of its heartbeats was missed or nearly missed.
+/// Length of a round. A round is bad if at least one in `MISSED_ONE_IN` of its heartbeats was missed or nearly missed. It is also bad if too
+/// many voters were each overdue that often. Under packet loss, they are seldom overdue at the same moment.
 const ROUND: Duration = Duration::from_millis(500);
 const MISSED_ONE_IN: u32 = 5;
 
@@ -28,8 +30,8 @@ const CHECKS: u32 = 10;
 const BAD_ROUNDS: usize = 4;
 const ROUNDS: usize = 6;
 
-/// Time after which a slow node without a successor warns staff.
-const ANNOUNCE_AFTER: Duration = Duration::from_secs(10);
+/// Number of bad rounds without a recovery after which a node that has no successor warns staff.
+const ANNOUNCE_ROUNDS: u32 = 20;
 /// Interval between auditions once staff have been warned.
 const RARE_AUDITION: Duration = Duration::from_secs(10);
 
@@ -41,8 +43,12 @@ pub(super) struct Promptness {
     /// Counts of the current round.
     arrived: u32,
     missed: u32,
+    /// For each voter, the number of checks at which its response was overdue.
+    overdue: BTreeMap<NodeId, u32>,
     /// For each recent round, whether it was bad.
     rounds: VecDeque<bool>,
+    /// Number of bad rounds since the last good one after which the node was not slow.
+    unrecovered: u32,
     /// The nodes that would hand over again at once, because they lack a broker or disk space.
     unfit: BTreeSet<NodeId>,
 }
@@ -67,7 +73,7 @@ impl Promptness {
     }
 
     pub fn take_deferred(&mut self) -> BTreeMap<DeviceId, (usize, Heartbeat)> {
-        std::mem::take(&mut self.deferred)
+        take(&mut self.deferred)
     }
 
     pub fn note_reports(&mut self, reports: &[HeartbeatReport]) {
@@ -81,15 +87,19 @@ impl Promptness {
     }
 
     /// Ends a round, and returns true if this node is slow. Without any majority, it is cut off instead.
-    fn end_round(&mut self, has_majority: bool) -> bool {
-        let (arrived, missed) = (std::mem::take(&mut self.arrived), std::mem::take(&mut self.missed));
+    fn end_round(&mut self, has_majority: bool, voters: usize) -> bool {
+        let (arrived, missed) = (take(&mut self.arrived), take(&mut self.missed));
+        let late = take(&mut self.overdue).into_values().filter(|checks| checks * MISSED_ONE_IN >= CHECKS).count();
         if !has_majority {
             self.rounds.clear();
-        } else {
-            self.rounds.push_front(missed * MISSED_ONE_IN >= arrived);
-            self.rounds.truncate(ROUNDS);
+            return false;
         }
-        self.rounds.iter().filter(|is_bad| **is_bad).count() >= BAD_ROUNDS
+        let is_bad = missed * MISSED_ONE_IN >= arrived || 2 * late >= voters;
+        self.rounds.push_front(is_bad);
+        self.rounds.truncate(ROUNDS);
+        let is_slow = self.rounds.iter().filter(|is_bad| **is_bad).count() >= BAD_ROUNDS;
+        self.unrecovered = if is_bad || is_slow { self.unrecovered + u32::from(is_bad) } else { 0 };
+        is_slow
     }
 }
 
@@ -101,15 +111,14 @@ pub(super) fn is_quorum_overdue(node: &RaftNode) -> bool {
 /// Returns the node that should take charge instead of this one. Until then, keeps the announcement of slowness up to date.
 pub(super) async fn wait_for_better_node(shared: Arc<Shared>) -> NodeId {
     let silence_ms_max = 4 * shared.node.options().election_max_ms;
-    let (mut slow_since, mut audition_at) = (None, Instant::now());
-    let mut was_announced = false;
+    let (mut audition_at, mut was_announced) = (Instant::now(), false);
     shared.node.announce_slowness(false);
     loop {
         watch_round(&shared).await;
         let has_majority = shared.node.quorum_age_ms().is_some_and(|age| age <= silence_ms_max);
-        let is_slow = shared.promptness.lock().end_round(has_majority);
-        slow_since = is_slow.then(|| slow_since.unwrap_or_else(Instant::now));
-        let is_announced = slow_since.is_some_and(|since: Instant| since.elapsed() >= ANNOUNCE_AFTER);
+        let voters = shared.node.status().voters.len();
+        let is_slow = shared.promptness.lock().end_round(has_majority, voters);
+        let is_announced = shared.promptness.lock().unrecovered >= ANNOUNCE_ROUNDS;
         if is_announced && !was_announced {
             warn!(
                 "Node {} answers the devices late, and no other node would do better. Check load and network",
@@ -135,7 +144,9 @@ async fn watch_round(shared: &Shared) {
     for due in (1..=CHECKS).map(|check| began + check * ROUND / CHECKS) {
         sleep_until(due).await;
         let is_missed = due.elapsed() > late || is_quorum_overdue(&shared.node);
-        shared.promptness.lock().count_heartbeat(is_missed);
+        let (overdue, mut promptness) = (shared.node.list_silent_voters(late), shared.promptness.lock());
+        promptness.count_heartbeat(is_missed);
+        overdue.into_iter().for_each(|voter| *promptness.overdue.entry(voter).or_default() += 1);
     }
 }
 
@@ -148,7 +159,7 @@ mod tests {
         let mut promptness = Promptness::default();
         rounds.map(|missed| {
             (promptness.arrived, promptness.missed) = (10, missed.unwrap_or(10));
-            promptness.end_round(missed.is_some())
+            promptness.end_round(missed.is_some(), 3)
         })
     }
 
@@ -156,6 +167,17 @@ mod tests {
     fn node_is_slow_only_while_it_keeps_missing_heartbeats() {
         assert_eq!(judge([10, 10, 1, 0, 1, 1].map(Some)), [false; 6]);
         assert_eq!(judge([2, 5, 0, 10, 3, 0, 0].map(Some)), [false, false, false, false, true, true, false]);
+    }
+
+    #[test]
+    fn round_is_bad_if_no_majority_was_prompt_throughout() {
+        let is_bad = |overdue: [u32; 2]| {
+            let mut promptness =
+                Promptness { arrived: 10, overdue: (2..).zip(overdue).collect(), ..Default::default() };
+            promptness.end_round(true, 3);
+            promptness.rounds[0]
+        };
+        assert_eq!([[10, 0], [10, 1], [2, 2]].map(is_bad), [false, false, true]);
     }
 
     #[test]
