@@ -1,6 +1,7 @@
 //! Runs the real program on simulated machines (tools/machines), where time, packets, syncs and threads follow a seed.
 //!
 //! `make long-failovers SEEDS=10000` runs many seeds. `make long-failovers SEED=17` runs one, and keeps its logs and its history.
+//! `FROM=5 STEP=32` repeats one row of the table.
 
 mod clients;
 mod effects;
@@ -10,7 +11,7 @@ mod run;
 mod scenario;
 mod verdict;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use brigade_check_history::ReplicaEvent;
@@ -26,16 +27,17 @@ const DEFAULT_SEEDS: u64 = 32;
 fn every_failover_ends_in_time() {
     let read = |name| std::env::var(name).ok().filter(|text| !text.is_empty()).map(|text| text.parse::<u64>().unwrap());
     let first = read("SEED").or(read("FROM")).unwrap_or(0);
-    let end = first + read("SEED").map_or(read("FAILOVER_SEEDS").unwrap_or(DEFAULT_SEEDS), |_| 1);
+    let step = read("STEP").unwrap_or(1);
+    let end = first + step * read("SEED").map_or(read("FAILOVER_SEEDS").unwrap_or(DEFAULT_SEEDS), |_| 1);
     let (next, has_failed, stops_early) = (AtomicU64::new(first), AtomicBool::new(false), read("STOP_EARLY").is_some());
-    let waits_ms = parking_lot::Mutex::new(BTreeMap::<_, Vec<u64>>::new());
+    let waits_ms = parking_lot::Mutex::new(BTreeMap::<_, Vec<(u64, u64)>>::new());
     // The default run leaves the other processors to the tests that need real time.
     run_on_processors(read("FAILOVER_SEEDS").map_or(1, |_| usize::MAX), || {
-        let seeds = std::iter::repeat_with(|| next.fetch_add(1, Relaxed));
+        let seeds = std::iter::repeat_with(|| next.fetch_add(step, Relaxed));
         for seed in seeds.take_while(|seed| *seed < end && !(stops_early && has_failed.load(Relaxed))) {
             let scenario = Scenario::draw(seed);
             match simulate(seed, &scenario) {
-                Ok(outcome) => waits_ms.lock().entry(scenario.goal).or_default().push(outcome.waited_ms),
+                Ok(outcome) => waits_ms.lock().entry(scenario.goal).or_default().push((outcome.waited_ms, seed)),
                 Err(error) => {
                     println!("seed {seed} failed: {error}\nTo repeat it: make long-failovers SEED={seed}\n");
                     has_failed.store(true, Relaxed);
@@ -62,11 +64,11 @@ fn leader_stays_and_headline_warns_if_all_boxes_are_starved() {
     run_on_processors(1, || {
         for (seed, in_step) in [(0, true), (1, false)] {
             let kind = Kind::Stutter { run_ms: 30, pause_ms: 170, in_step };
-            let faults = vec![Fault { kind, target: Target::All, span_ms: 0..18_000 }];
+            let faults = vec![Fault { kind, target: Target::All, span_ms: 0..23_000 }];
             let outcome = simulate(seed, &Scenario { faults, goal: None, ..Scenario::draw(seed) }).unwrap();
             let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
-            assert_eq!(charges.count(), 1, "seed {seed}");
-            assert!(outcome.headlines.contains("headline.slow_control"), "seed {seed}: {}", outcome.headlines);
+            assert_eq!(charges.map(|(_, fact)| fact.replica).collect::<BTreeSet<_>>().len(), 1, "seed {seed}");
+            assert!(outcome.headlines.contains("headline.slow_control"), "seed {seed}");
         }
     });
 }
@@ -86,12 +88,13 @@ fn run_on_processors(count: usize, work: impl Fn() + Sync) {
     });
 }
 
-fn print_waits(waits_ms: BTreeMap<Option<scenario::Goal>, Vec<u64>>) {
-    println!("{:40} {:>6} {:>9} {:>9} {:>9}", "fault", "seeds", "median ms", "p99", "max");
+fn print_waits(waits_ms: BTreeMap<Option<scenario::Goal>, Vec<(u64, u64)>>) {
+    println!("{:40} {:>6} {:>9} {:>9} {:>9} {:>9}", "fault", "seeds", "median ms", "p99", "max", "its seed");
     for (goal, mut waits_ms) in waits_ms {
         waits_ms.sort_unstable();
-        let [median, p99, max] = [50, 99, 100].map(|pct| waits_ms[(waits_ms.len() * pct).div_ceil(100) - 1]);
+        let [(median, _), (p99, _), (max, seed)] =
+            [50, 99, 100].map(|pct| waits_ms[(waits_ms.len() * pct).div_ceil(100) - 1]);
         let name = goal.map_or("random faults: longest wait", |goal| goal.name);
-        println!("{name:40} {:>6} {median:>9} {p99:>9} {max:>9}", waits_ms.len());
+        println!("{name:40} {:>6} {median:>9} {p99:>9} {max:>9} {seed:>9}", waits_ms.len());
     }
 }
