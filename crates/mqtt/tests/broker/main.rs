@@ -76,6 +76,26 @@ async fn qos_1_message_is_delivered_and_acknowledged() {
 }
 
 #[tokio::test]
+async fn probe_is_answered_and_changes_no_subscription() {
+    for_each_broker(async |broker| {
+        let (mut client, _) = connect(subscriber(broker, "prober", "probed")).await;
+        let before = client.publisher.count_received();
+        client.publisher.probe_broker("probed").unwrap();
+        let answered = async {
+            while client.publisher.count_received() == before {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(30), answered).await.expect("the broker answers");
+        for payload in ["first", "second"] {
+            client.publisher.publish(publication("probed", payload)).unwrap();
+            assert_eq!(next_message(&mut client).await.payload(), payload.as_bytes());
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn messages_from_one_client_arrive_in_order() {
     for_each_broker(async |broker| {
         let (mut reader, _) = connect(subscriber(broker, "reader", "n")).await;
