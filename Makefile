@@ -18,7 +18,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-layouts long-failures long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	long long-ci long-simulate long-layouts long-failures long-failovers long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -85,6 +85,7 @@ long: long-ci ## Run all long tests, with fixed seeds
 	$(MAKE) long-simulate SEEDS=200 FROM=300
 	$(MAKE) long-layouts SEEDS=200 FROM=20
 	$(MAKE) long-failures
+	$(MAKE) long-failovers SEEDS=640
 	$(MAKE) long-mutants
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
@@ -95,6 +96,9 @@ long-layouts: deps ## Simulate each ready-made line with faults: SEEDS=1000 FROM
 
 long-failures: deps ## Run every failure of one device, and of two on one side, without a cook; CASE=17 traces one pair
 	$(TEST) --quiet --test simulation -- --nocapture --test-threads 1 $(if $(CASE),--ignored,--include-ignored) failures::
+
+long-failovers: release-build ## Run the real program on simulated machines, with faults: SEEDS=10000 FROM=0
+	CHAOS_PROGRAM=$(abspath $(TARGET))/release/brigade FAILOVER_SEEDS=$(SEEDS) $(TEST) --test chaos -- --nocapture every_failover_ends
 
 long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \

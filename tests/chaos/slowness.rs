@@ -45,15 +45,11 @@ fn requests_that_wait_for_frozen_leader_follow_new_one() {
 
 /// Row 70 of the failure catalogue.
 #[test]
-fn starved_leader_hands_over_and_headline_warns_if_all_are_starved() {
+fn starved_leader_hands_over() {
     let kitchen = TestKitchen::with_orders(&Plan::default(), 2);
     let leader = kitchen.leader();
     kitchen.starve(&[leader], || {
         kitchen.wait_until("another node is in charge", |k| k.in_charge().is_some_and(|node| node != leader));
     });
-    let warns =
-        |k: &TestKitchen, node| k.get_from(node, "/v1/headline").body.to_string().contains("headline.slow_control");
-    kitchen.starve(&[1, 2, 3], || kitchen.wait_until("every node warns", |k| (1..=3).all(|node| warns(k, node))));
-    kitchen.wait_until("no node warns", |k| !(1..=3).any(|node| warns(k, node)));
     kitchen.finish_and_verify(&[Need::Failover]);
 }

@@ -17,18 +17,25 @@ struct Probe {
     span_ms: Range<u64>,
 }
 
+impl Probe {
+    /// Returns true if the fault has hit the probe's own box by `at_ms`. The client may then have to wait for its own timeout.
+    fn has_met(&self, fault: &Injected, at_ms: u64) -> bool {
+        fault.touches(self.machine) && fault.span_ms.start <= at_ms && fault.span_ms.end > self.span_ms.start
+    }
+}
+
 /// Checks each period between two changes of the faults, if at most one box is faulty in it. In such a period, no device may wait longer than
 /// `limit_ms` for a lease, and no client of a healthy box for its order. Returns the longest wait.
 pub fn check_service(history: &History, faults: &[Injected], end_ms: u64, limit_ms: u64) -> Result<u64> {
     let changes: BTreeSet<u64> = faults.iter().flat_map(|f| [f.span_ms.start, f.span_ms.end]).chain([end_ms]).collect();
     let (probes, mut longest_ms) = (list_probes(history), 0);
     for period in changes.iter().zip(changes.iter().skip(1)).map(|(start, end)| *start..*end) {
-        let faults: Vec<_> = faults.iter().filter(|fault| fault.span_ms.contains(&period.start)).collect();
-        if faults.iter().any(|fault| fault.machine != faults[0].machine) {
+        let current: Vec<_> = faults.iter().filter(|fault| fault.span_ms.contains(&period.start)).collect();
+        if current.iter().any(|fault| fault.machine != current[0].machine) {
             continue;
         }
         let devices = measure_idle_ms(history, &period).into_iter().map(|(device, ms)| (device.to_owned(), ms));
-        let clients = probes.iter().filter(|probe| !faults.iter().any(|fault| fault.touches(probe.machine)));
+        let clients = probes.iter().filter(|probe| !faults.iter().any(|fault| probe.has_met(fault, period.start)));
         let clients = clients.map(|Probe { machine, span_ms }| {
             let waited_ms = span_ms.end.min(period.end).saturating_sub(span_ms.start.max(period.start));
             (format!("the order sent to box {machine} at {} ms", span_ms.start), waited_ms)

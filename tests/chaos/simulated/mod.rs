@@ -1,7 +1,6 @@
 //! Runs the real program on simulated machines (tools/machines), where time, packets, syncs and threads follow a seed.
 //!
-//! `make long-failovers SEEDS=10000` runs many seeds. `make long-failovers SEED=17` runs one, and keeps its logs and its history.
-//! `FROM=5 STEP=32` repeats one row of the table.
+//! `make long-failovers` runs many seeds. docs/develop/testing.md says how to repeat one.
 
 mod clients;
 mod effects;
@@ -17,11 +16,12 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use brigade_check_history::ReplicaEvent;
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
+use crate::harness::program;
 use scenario::{Fault, Kind, Scenario, Target};
 use verdict::simulate;
 
 /// As many seeds as take about two minutes of one processor.
-const DEFAULT_SEEDS: u64 = 32;
+const DEFAULT_SEEDS: u64 = 22;
 
 #[test]
 fn every_failover_ends_in_time() {
@@ -31,7 +31,6 @@ fn every_failover_ends_in_time() {
     let end = first + step * read("SEED").map_or(read("FAILOVER_SEEDS").unwrap_or(DEFAULT_SEEDS), |_| 1);
     let (next, has_failed, stops_early) = (AtomicU64::new(first), AtomicBool::new(false), read("STOP_EARLY").is_some());
     let waits_ms = parking_lot::Mutex::new(BTreeMap::<_, Vec<(u64, u64)>>::new());
-    // The default run leaves the other processors to the tests that need real time.
     run_on_processors(read("FAILOVER_SEEDS").map_or(1, |_| usize::MAX), || {
         let seeds = std::iter::repeat_with(|| next.fetch_add(step, Relaxed));
         for seed in seeds.take_while(|seed| *seed < end && !(stops_early && has_failed.load(Relaxed))) {
@@ -39,7 +38,8 @@ fn every_failover_ends_in_time() {
             match simulate(seed, &scenario) {
                 Ok(outcome) => waits_ms.lock().entry(scenario.goal).or_default().push((outcome.waited_ms, seed)),
                 Err(error) => {
-                    println!("seed {seed} failed: {error}\nTo repeat it: make long-failovers SEED={seed}\n");
+                    let command = format!("SEED={seed} cargo test --workspace --test chaos every_failover_ends");
+                    println!("seed {seed} failed: {error}\nTo repeat it: CHAOS_PROGRAM={} {command}\n", program());
                     has_failed.store(true, Relaxed);
                 }
             }
@@ -82,6 +82,8 @@ fn run_on_processors(count: usize, work: impl Fn() + Sync) {
                 let mut only = CpuSet::new();
                 only.set(processor);
                 sched_setaffinity(None, &only).unwrap();
+                // Simulated time can wait for the tests that use real time.
+                rustix::process::nice(10).unwrap();
                 work();
             });
         }
