@@ -11,6 +11,7 @@ mod boxes;
 mod broker;
 mod distribution;
 mod events;
+mod evidence;
 mod failover;
 mod goals;
 mod http1;

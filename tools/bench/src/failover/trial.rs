@@ -8,6 +8,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
+use super::super::evidence::{describe_replica, keep_logs};
 use super::super::http1::Connection;
 use super::super::listener::MessageContent;
 use super::dinner::{BusyKitchen, is_query};
@@ -122,18 +123,37 @@ impl BusyKitchen {
                 MessageContent::State(_) | MessageContent::Heartbeat | MessageContent::Instruction(_) => {}
             }
         }
+        if took.is_none() {
+            self.explain_silence(&format!("{} devices have moved to another broker", reconnected.len())).await;
+        }
         self.open.brokers[lost].restart().await?;
         Ok(took)
     }
 
     async fn wait_for_next_tenure(&mut self, at: Instant) -> Option<Duration> {
+        let (mut old, mut queries) = (0, 0);
         while let Some(received) = self.broker_listener.next(at + PATIENCE).await {
             if self.note(&received) {
                 self.epochs_caused += 1;
                 return Some(received.at.saturating_duration_since(at));
             }
+            if let MessageContent::Instruction(cmd) = &received.content {
+                *if cmd.epoch.0 > self.epoch { &mut queries } else { &mut old } += 1;
+            }
         }
+        // Old instructions mean that the fault missed the leader. Queries alone mean that the new leader had no work.
+        self.explain_silence(&format!("{old} messages with the old epoch, {queries} queries with a new one")).await;
         None
+    }
+
+    async fn explain_silence(&self, seen: &str) {
+        let mut views = Vec::new();
+        for node in self.open.site.nodes() {
+            views.push(describe_replica(self.read_cluster(node)).await);
+        }
+        let kept =
+            keep_logs(self.open.site.dir()).map_or_else(|error| error.to_string(), |dir| dir.display().to_string());
+        crate::print_timestamped(&format!("No instruction: {seen}; {}. Logs: {kept}", views.join("; ")));
     }
 
     /// Waits until all replicas are responding, agree on the leader and have caught up. Also waits until a device receives a new
@@ -168,10 +188,13 @@ impl BusyKitchen {
 
     /// Returns the leader and the applied index, as reported by one replica.
     async fn cluster_view(&self, node: u64) -> Result<(Option<u64>, u64)> {
-        let mut api = Connection::open(self.open.address(node)?).await?;
-        let response = api.send("GET", "/v1/cluster?consistency=stale", "").await?;
-        let view: Value = serde_json::from_slice(&response.body)?;
+        let view = self.read_cluster(node).await?;
         Ok((view["leader"].as_u64(), view.pointer("/log/applied").and_then(Value::as_u64).unwrap_or(0)))
+    }
+
+    async fn read_cluster(&self, node: u64) -> Result<Value> {
+        let mut api = Connection::open(self.open.address(node)?).await?;
+        Ok(serde_json::from_slice(&api.send("GET", "/v1/cluster?consistency=stale", "").await?.body)?)
     }
 
     /// Returns true if a device receives an instruction within half a second.
