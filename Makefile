@@ -19,7 +19,7 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 
 .PHONY: help help-all demo test verify fix build docs release deps \
 	long long-ci long-simulate long-layouts long-failures long-failovers long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
-	bench bench-schedule bench-system bench-witness bench-archive bench-page \
+	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
 
@@ -185,6 +185,10 @@ bench-schedule: deps ## Compare schedules with their lower bounds; ONLY=pass mea
 bench-system: deps ## Benchmark orders and failovers against etcd, NATS and RabbitMQ: TRIALS=50
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
 	$(TARGET)/release/brigade-bench --trials $(or $(TRIALS),10) --svg $(TARGET)/plots
+
+bench-faults: deps ## Measure failovers after seven faults, beside etcd: TRIALS=200; needs root, etcd, nftables and strace
+	$(CARGO) build --release --locked --package brigade --package brigade-bench
+	$(ISOLATED) $(TARGET)/release/brigade-bench faults --trials $(or $(TRIALS),200)
 
 bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms away; needs root
 	$(CARGO) build --release --locked --package brigade

@@ -13,7 +13,9 @@ mod distribution;
 mod events;
 mod evidence;
 mod failover;
+mod faults;
 mod goals;
+mod hosts;
 mod http1;
 mod idle;
 mod intake;
@@ -69,7 +71,7 @@ enum Part {
 /// Benchmark selection and options.
 #[derive(clap::Args, Clone, Debug)]
 struct Args {
-    /// Benchmarks to run; `raw` is always included [default: all except `memory`, `signed` and those of the backend]
+    /// Benchmarks to run; `raw` is always included [default: all except `faults`, `memory`, `signed` and those of the backend]
     #[arg(value_enum)]
     what: Vec<What>,
     /// Trials per failover scenario; etcd gets one fifth as many (minimum five)
@@ -119,6 +121,8 @@ enum What {
     Failover,
     /// Recovery time of a kitchen made by `brigade init`, after its leading box is killed or goes silent
     Boxes,
+    /// Recovery time after seven faults of the leader, beside etcd; needs its own network namespace
+    Faults,
     /// Memory and CPU usage of idle replicas, and restart time
     Idle,
     /// etcd, NATS JetStream and RabbitMQ, if installed
@@ -154,6 +158,8 @@ struct Figures {
     failover: Option<failover::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     boxes: Option<boxes::Figures>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    faults: Option<faults::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
     idle: Option<idle::Figures>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -235,7 +241,10 @@ async fn run(args: Args) -> Result<()> {
 impl Args {
     fn wants(&self, what: What) -> bool {
         let is_default = self.what.is_empty()
-            && !matches!(what, What::Memory | What::Backend | What::Overload | What::Lists | What::Signed);
+            && !matches!(
+                what,
+                What::Faults | What::Memory | What::Backend | What::Overload | What::Lists | What::Signed
+            );
         self.what.contains(&what) || is_default
     }
 }
@@ -244,6 +253,9 @@ impl Args {
 /// over time.
 async fn measure(args: &Args, stop: &CancellationToken) -> Result<Figures> {
     let machine = Some(machine::Machine::here());
+    if args.wants(What::Faults) {
+        hosts::ensure_isolation().await?;
+    }
     print_progress("raw limits");
     let before = raw::measure().await?;
     let figures = groups(args, stop).await;
@@ -267,6 +279,7 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
             .measure(What::Failover, "failovers", failover::measure(args.trials, args.keep.as_deref(), false, stop))
             .await,
         boxes: groups.measure(What::Boxes, "failed boxes", boxes::measure(args.trials)).await,
+        faults: groups.measure(What::Faults, "faults of the leader", faults::measure(args.trials)).await,
         memory: groups.measure(What::Memory, "memory", memory::measure(args.archived, stop)).await,
         backend: groups.measure(What::Backend, "backend", backend::measure(args)).await,
         overload: groups.measure(What::Overload, "overload", backend::overload::measure(args)).await,
@@ -328,6 +341,7 @@ impl Figures {
             rivals.print();
         }
         goals::print(&self.goals);
+        self.faults.iter().for_each(faults::Figures::print);
         self.memory.iter().for_each(memory::Figures::print);
         self.backend.iter().for_each(backend::Figures::print);
         self.overload.iter().for_each(backend::overload::Figures::print);

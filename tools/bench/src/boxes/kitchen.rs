@@ -1,4 +1,4 @@
-//! Three boxes on loopback, opened with `brigade init` and `brigade join`.
+//! Three boxes, opened with `brigade init` and `brigade join`.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -10,18 +10,18 @@ use serde_json::{Value, json};
 use tokio::process::Child;
 use tokio::time::sleep;
 
+use crate::hosts::{HOSTS, Hosts};
 use crate::process;
 use brigade_controller::enrolment::keys::TOKEN;
-use brigade_net::loopback::Claim;
 use brigade_net::tls::{CA, Dialer};
 
-pub(super) const BOXES: usize = 3;
+pub(super) const BOXES: usize = HOSTS;
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 const PORT_OPTIONS: [&str; 3] = ["--api-port", "--peer-port", "--mqtt-port"];
 
-pub(super) struct Kitchen {
+pub(crate) struct Kitchen {
     pub dir: tempfile::TempDir,
-    ports: Claim,
+    pub hosts: Hosts,
     /// The subcommand that starts each box, and its argument.
     commands: Vec<[String; 2]>,
     children: Vec<Child>,
@@ -30,10 +30,10 @@ pub(super) struct Kitchen {
 }
 
 impl Kitchen {
-    pub async fn open() -> Result<Self> {
-        let (dir, ports) = (tempfile::tempdir()?, Claim::of(BOXES * PORT_OPTIONS.len())?);
+    pub async fn open(hosts: Hosts) -> Result<Self> {
+        let dir = tempfile::tempdir()?;
         let (commands, http) = (vec![["init", "bench"].map(str::to_owned)], Dialer::plain().http().build()?);
-        let mut kitchen = Self { dir, ports, commands, children: Vec::new(), http, token: String::new() };
+        let mut kitchen = Self { dir, hosts, commands, children: Vec::new(), http, token: String::new() };
         kitchen.children.push(kitchen.start(0).await?);
         let keys = kitchen.locate(0).join("keys");
         kitchen.http = Dialer::trusting(&keys.join(CA))?.http().timeout(PATIENCE).build()?;
@@ -52,19 +52,19 @@ impl Kitchen {
     /// Runs a box's command, and waits until it reports success.
     async fn start(&self, n: usize) -> Result<Child> {
         let (dir, log) = (self.locate(n), self.locate(n).with_extension("log"));
-        let addresses = &self.ports.addresses()[n * PORT_OPTIONS.len()..];
+        let addresses = [0, 1, 2].map(|port| self.hosts.locate(n, port));
         let ports = PORT_OPTIONS.iter().zip(addresses).map(|(option, at)| format!("{option}={}", at.port()));
         let place = [format!("--address={}", addresses[0].ip()), format!("--dir={}", dir.display())];
         std::fs::write(&log, "")?;
-        let words = self.commands[n].iter().cloned().chain(place).chain(ports);
-        let child = process::start(&crate::program()?, words, &[], &log)?;
+        let words: Vec<_> = self.commands[n].iter().cloned().chain(place).chain(ports).collect();
+        let child = self.hosts.start(n, &crate::program()?, &words, &log)?;
         let read_log = || std::fs::read_to_string(&log).unwrap_or_default();
         let started = wait_for("a box to start", async || read_log().contains("in the foreground").then_some(())).await;
         started.with_context(read_log).map(|()| child)
     }
 
     fn locate_api(&self, n: usize, path: &str) -> String {
-        format!("https://{}{path}", self.ports.addresses()[n * PORT_OPTIONS.len()])
+        format!("https://{}{path}", self.hosts.locate(n, 0))
     }
 
     fn post(&self, n: usize, path: &str, body: &Value) -> RequestBuilder {
@@ -80,6 +80,18 @@ impl Kitchen {
     pub fn hold(&self, n: usize) -> impl Future<Output = Result<()>> + use<> {
         let request = self.post(n, "/v1/kitchen/hold", &json!({}));
         async { send(request).await.map(drop) }
+    }
+
+    /// Sends an order. Returns true if the leader has decided it: a kitchen without robots may well refuse it.
+    pub async fn is_order_answered(&self, n: usize, id: &str) -> bool {
+        let request = self.http.put(self.locate_api(n, &format!("/v1/orders/{id}"))).bearer_auth(&self.token);
+        let response = request.json(&json!({ "items": ["margherita"] })).send().await;
+        response.is_ok_and(|response| !response.status().is_server_error())
+    }
+
+    /// Returns a box's own view of the cluster.
+    pub async fn view_cluster(&self, n: usize) -> Result<Value> {
+        send(self.http.get(self.locate_api(n, "/v1/cluster?consistency=stale")).bearer_auth(&self.token)).await
     }
 
     pub async fn resume(&self) -> Result<()> {
@@ -118,7 +130,7 @@ async fn send(request: RequestBuilder) -> Result<Value> {
     Ok(response.json().await?)
 }
 
-pub(super) async fn wait_for<T>(what: &str, probe: impl AsyncFn() -> Option<T>) -> Result<T> {
+pub(crate) async fn wait_for<T>(what: &str, probe: impl AsyncFn() -> Option<T>) -> Result<T> {
     let began = Instant::now();
     loop {
         if let Some(found) = probe().await {

@@ -3,8 +3,8 @@
 //! Right after the fault, the other boxes are asked to hold the kitchen. A trial ends when the last device has obeyed, so it includes the
 //! election, a commit, and the move of a third of the devices to another broker.
 
-mod kitchen;
-mod probe;
+pub(super) mod kitchen;
+pub(super) mod probe;
 
 use std::time::{Duration, Instant};
 
@@ -15,6 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::Spread;
+use super::hosts::Hosts;
 use kitchen::{BOXES, Kitchen, PATIENCE};
 use probe::Probes;
 
@@ -33,7 +34,7 @@ pub(super) struct Figures {
 }
 
 pub(super) async fn measure(trials: u32) -> Result<Figures> {
-    let mut kitchen = Kitchen::open().await?;
+    let mut kitchen = Kitchen::open(Hosts::on_loopback()?).await?;
     let pairing = Probes::pair(&kitchen).await?;
     let mut spans = [Vec::new(), Vec::new()];
     for (signal, spans) in [Signal::KILL, Signal::STOP].into_iter().zip(&mut spans) {
@@ -49,13 +50,19 @@ pub(super) async fn measure(trials: u32) -> Result<Figures> {
     Ok(Figures { killed_ms, silent_ms })
 }
 
-async fn run_trial(kitchen: &mut Kitchen, probes: &Probes, signal: Signal) -> Result<Duration> {
+/// Releases the devices, and returns the leader's box once they have settled.
+pub(super) async fn prepare_trial(kitchen: &Kitchen, probes: &Probes) -> Result<usize> {
     kitchen.resume().await?;
     probes.wait_until_free().await?;
     // Don't fall into step with the devices' heartbeats.
     sleep(SETTLE + Duration::from_millis(rand::random_range(0..1_000))).await;
     let leader = kitchen.find_leader().await?;
     ensure!(probes.are_free(), "a device was on hold before the fault");
+    Ok(leader)
+}
+
+async fn run_trial(kitchen: &mut Kitchen, probes: &Probes, signal: Signal) -> Result<Duration> {
+    let leader = prepare_trial(kitchen, probes).await?;
     let (began, mut requests) = (Instant::now(), JoinSet::new());
     kitchen.signal(leader, signal)?;
     while !std::iter::from_fn(|| requests.try_join_next()).any(|sent| matches!(sent, Ok(Ok(())))) {

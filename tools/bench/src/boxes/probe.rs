@@ -60,7 +60,7 @@ impl Device for Probe {
 }
 
 #[derive(Default)]
-pub(super) struct Probes {
+pub(crate) struct Probes {
     seen: Vec<Arc<Mutex<Seen>>>,
     tasks: JoinSet<Probe>,
     stop: CancellationToken,
@@ -89,6 +89,10 @@ impl Probes {
     /// Returns true if every device has a controller, and none is on hold.
     pub fn are_free(&self) -> bool {
         self.seen.iter().map(|seen| seen.lock()).all(|seen| seen.is_answered && seen.held_at.is_none())
+    }
+
+    pub fn count_free(&self) -> usize {
+        self.seen.iter().filter(|seen| seen.lock().held_at.is_none()).count()
     }
 
     pub async fn wait_until_free(&self) -> Result<()> {

@@ -18,11 +18,11 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::super::Spread;
+use super::super::hosts::Hosts;
 use super::super::http1::Connection;
 use super::super::load::{self, CLIENTS, WriteClient};
 use super::super::process;
 use super::{Rival, VALUE, version};
-use brigade_net::loopback::Claim;
 
 const PUT: &str = "/v3/kv/put";
 /// Maximum time for an election.
@@ -31,14 +31,14 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// a stuck request does not delay the others.
 const RETRY_INTERVAL: Duration = Duration::from_millis(10);
 /// Time for a restarted member to catch up.
-const CATCH_UP: Duration = Duration::from_secs(2);
+pub(crate) const CATCH_UP: Duration = Duration::from_secs(2);
 
 /// Measures etcd, or returns the reason why it can't be measured.
 pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
     let Some(program) = process::installed("etcd") else {
         return Ok(Rival::left_out("not installed (Debian package: etcd-server)"));
     };
-    let mut members = Members::start(program).await?;
+    let mut members = Members::start(program, Hosts::on_loopback()?).await?;
     let mut steps = Vec::new();
     for count in CLIENTS {
         let leader = members.client_address(members.leader().await?);
@@ -66,17 +66,16 @@ pub(super) async fn measure(span: Duration, trials: u32) -> Result<Rival> {
 }
 
 /// A cluster of three members, which are killed when this value is dropped.
-struct Members {
+pub(crate) struct Members {
     program: PathBuf,
     dir: tempfile::TempDir,
-    claim: Claim,
-    children: Vec<Child>,
+    pub hosts: Hosts,
+    pub children: Vec<Child>,
 }
 
 impl Members {
-    async fn start(program: PathBuf) -> Result<Self> {
-        let (dir, claim) = (tempfile::tempdir()?, Claim::of(6)?);
-        let mut members = Self { program, dir, claim, children: Vec::new() };
+    pub async fn start(program: PathBuf, hosts: Hosts) -> Result<Self> {
+        let mut members = Self { program, dir: tempfile::tempdir()?, hosts, children: Vec::new() };
         for n in 0..3 {
             let child = members.run(n)?;
             members.children.push(child);
@@ -85,12 +84,12 @@ impl Members {
         Ok(members)
     }
 
-    fn client_address(&self, member: usize) -> SocketAddr {
-        self.claim.addresses()[member]
+    pub fn client_address(&self, member: usize) -> SocketAddr {
+        self.hosts.locate(member, 0)
     }
 
-    fn run(&self, member: usize) -> Result<Child> {
-        let peer = |n: usize| format!("http://{}", self.claim.addresses()[3 + n]);
+    pub fn run(&self, member: usize) -> Result<Child> {
+        let peer = |n: usize| format!("http://{}", self.hosts.locate(n, 1));
         let clients = format!("http://{}", self.client_address(member));
         let cluster = (0..3).map(|n| format!("m{n}={}", peer(n))).collect::<Vec<_>>().join(",");
         let (name, data) = (format!("m{member}"), self.dir.path().join(format!("m{member}")));
@@ -105,11 +104,12 @@ impl Members {
             ["--initial-advertise-peer-urls", &own],
             ["--initial-cluster", &cluster],
         ];
-        process::start(&self.program, args.as_flattened(), &[], &log(self.dir.path(), member))
+        let args: Vec<String> = args.into_iter().flatten().map(str::to_owned).collect();
+        self.hosts.start(member, &self.program, &args, &log(self.dir.path(), member))
     }
 
     /// Waits until a member is the leader, and returns its index.
-    async fn leader(&self) -> Result<usize> {
+    pub async fn leader(&self) -> Result<usize> {
         let limit = Instant::now() + TIMEOUT;
         while Instant::now() < limit {
             for member in 0..3 {
@@ -158,19 +158,19 @@ fn log(dir: &Path, member: usize) -> PathBuf {
     dir.join(format!("m{member}.log"))
 }
 
-async fn status(member: SocketAddr) -> Result<Value> {
+pub(crate) async fn status(member: SocketAddr) -> Result<Value> {
     let response = Connection::open(member).await?.send("POST", "/v3/maintenance/status", "{}").await?;
     Ok(serde_json::from_slice(&response.body)?)
 }
 
 /// True if the member that returned this status is the leader.
-fn leads(status: &Value) -> bool {
+pub(crate) fn leads(status: &Value) -> bool {
     let leader = status["leader"].as_str().filter(|id| *id != "0");
     leader.is_some() && leader == status.pointer("/header/member_id").and_then(Value::as_str)
 }
 
 /// Sends one put request on a new connection, and returns the time at which the response arrived.
-async fn put(member: SocketAddr) -> Result<Instant> {
+pub(crate) async fn put(member: SocketAddr) -> Result<Instant> {
     let response = Connection::open(member).await?.send("POST", PUT, &body("failover")).await?;
     response.is_success().then(Instant::now).context("the put was refused")
 }

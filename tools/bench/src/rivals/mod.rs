@@ -1,7 +1,7 @@
 //! Benchmarks the baseline systems that are installed: etcd, NATS JetStream and RabbitMQ. Each runs as three processes on this machine.
 //! The load generator, concurrency levels and payload size are the same as for orders. See each submodule for its setup.
 
-mod etcd;
+pub(super) mod etcd;
 mod nats;
 mod rabbitmq;
 

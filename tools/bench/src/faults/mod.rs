@@ -1,0 +1,122 @@
+//! Measures each row of the table of failover times (docs/develop/reliability.md) with real processes. A kitchen and an etcd cluster get the
+//! same faults, side by side.
+
+mod etcd;
+mod kitchen;
+mod trial;
+
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use futures::future::try_join_all;
+use serde::Serialize;
+
+use super::Spread;
+use super::hosts::Hosts;
+use super::rivals::etcd::Members;
+use kitchen::ProbedKitchen;
+use trial::{Cluster, Fault, run_trial};
+
+/// The first cases get all trials, and the others a share of them.
+const QUICK_CASES: usize = 2;
+const SLOW_TRIALS_PCT: u32 = 15;
+
+#[derive(Clone, Copy)]
+struct Case {
+    name: &'static str,
+    fault: Fault,
+    /// Delay of each sync while the cluster is set up, and during the trials.
+    sync_delays_ms: [u64; 2],
+    goal_ms: u64,
+}
+
+const CASES: [Case; 7] = [
+    Case { name: "killed", fault: Fault::Kill, sync_delays_ms: [0, 0], goal_ms: 500 },
+    Case { name: "frozen", fault: Fault::Freeze, sync_delays_ms: [0, 0], goal_ms: 2_000 },
+    Case { name: "starved", fault: Fault::Starve, sync_delays_ms: [0, 0], goal_ms: 5_000 },
+    Case { name: "loses 20% of packets", fault: Fault::Loss, sync_delays_ms: [0, 0], goal_ms: 5_000 },
+    Case { name: "killed, 40 ms syncs", fault: Fault::Kill, sync_delays_ms: [0, 40], goal_ms: 3_000 },
+    Case { name: "killed, 200 ms after init", fault: Fault::Kill, sync_delays_ms: [0, 200], goal_ms: 15_000 },
+    Case { name: "killed, 200 ms since init", fault: Fault::Kill, sync_delays_ms: [200, 200], goal_ms: 15_000 },
+];
+
+#[derive(Debug, Serialize)]
+pub(super) struct Figures(Vec<Comparison>);
+
+#[derive(Debug, Serialize)]
+struct Comparison {
+    fault: &'static str,
+    goal_ms: u64,
+    brigade: Trials,
+    etcd: Trials,
+}
+
+#[derive(Debug, Serialize)]
+struct Trials {
+    failover_ms: Spread,
+    /// Number of trials in which no new leader served in time.
+    unfinished: usize,
+}
+
+pub(super) async fn measure(trials: u32) -> Result<Figures> {
+    let program = super::process::installed("etcd").context("etcd is not installed (Debian package: etcd-server)")?;
+    let mut comparisons = Vec::new();
+    // Clusters mostly wait, so several share the machine. One after the other, they would take two hours.
+    let (quick, slow) = CASES.split_at(QUICK_CASES);
+    for (cases, count) in [(quick, trials), (slow, (trials * SLOW_TRIALS_PCT).div_ceil(100))] {
+        comparisons.extend(try_join_all(cases.iter().map(|case| compare(*case, count, &program))).await?);
+    }
+    Ok(Figures(comparisons))
+}
+
+async fn compare(case: Case, count: u32, etcd: &Path) -> Result<Comparison> {
+    let (brigade, etcd) = tokio::try_join!(
+        async { run_trials(ProbedKitchen::open(prepare_hosts(case).await?).await?, case, count).await },
+        async { run_trials(Members::start(etcd.to_owned(), prepare_hosts(case).await?).await?, case, count).await },
+    )
+    .context(case.name)?;
+    let comparison = Comparison { fault: case.name, goal_ms: case.goal_ms, brigade, etcd };
+    super::print_timestamped(&comparison.to_string());
+    Ok(comparison)
+}
+
+async fn prepare_hosts(case: Case) -> Result<Hosts> {
+    let mut hosts = Hosts::in_namespaces().await?;
+    hosts.sync_delay_ms = case.sync_delays_ms[0];
+    Ok(hosts)
+}
+
+async fn run_trials(mut cluster: impl Cluster, case: Case, count: u32) -> Result<Trials> {
+    if case.sync_delays_ms[0] != case.sync_delays_ms[1] {
+        cluster.hosts().sync_delay_ms = case.sync_delays_ms[1];
+        for host in 0..super::hosts::HOSTS {
+            cluster.restart(host).await?;
+        }
+    }
+    let (patience, mut spans) = (Duration::from_millis((2 * case.goal_ms).max(10_000)), Vec::new());
+    for _ in 0..count {
+        spans.extend(run_trial(&mut cluster, case.fault, patience).await?);
+    }
+    Ok(Trials { failover_ms: Spread::of_spans(&spans), unfinished: count as usize - spans.len() })
+}
+
+impl Figures {
+    pub(super) fn print(&self) {
+        println!("\n  Failover after a fault of the leader, in ms: median / p99 / maximum");
+        self.0.iter().for_each(|comparison| println!("  {comparison}"));
+    }
+}
+
+impl std::fmt::Display for Comparison {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:26} goal {:>5}   Brigade {}   etcd {}", self.fault, self.goal_ms, self.brigade, self.etcd)
+    }
+}
+
+impl std::fmt::Display for Trials {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let super::Distribution { count, p50, p99, max, .. } = self.failover_ms.distribution;
+        write!(f, "{p50:>5.0} / {p99:>5.0} / {max:>5.0} in {count:>3} trials, {:>2} unfinished", self.unfinished)
+    }
+}

@@ -1,0 +1,75 @@
+//! One trial: a fault of the leader, the wait for a new one, and the repair.
+
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use rustix::process::Signal;
+use tokio::time::{sleep, timeout};
+
+use crate::hosts::Hosts;
+
+/// Interval at which the surviving hosts are asked whether they lead, and at which a failed request is repeated.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fault {
+    Kill,
+    Freeze,
+    /// The leader runs for 30 ms in every 200 ms.
+    Starve,
+    Loss,
+}
+
+/// A system under test.
+pub(super) trait Cluster {
+    fn hosts(&mut self) -> &mut Hosts;
+
+    /// Waits until the cluster is healthy, and returns the leader's host.
+    async fn prepare(&mut self) -> Result<usize>;
+
+    fn signal(&self, host: usize, signal: Signal) -> Result<()>;
+
+    /// Waits until another host has replaced `leader` and serves. Returns the time at which it did.
+    async fn wait_for_failover(&self, leader: usize) -> Result<Instant>;
+
+    /// Says why a failover has not finished.
+    async fn explain_failure(&self) -> Result<()>;
+
+    async fn restart(&mut self, host: usize) -> Result<()>;
+}
+
+/// Returns None if the failover takes longer than `patience`.
+pub(super) async fn run_trial(
+    cluster: &mut impl Cluster,
+    fault: Fault,
+    patience: Duration,
+) -> Result<Option<Duration>> {
+    let leader = cluster.prepare().await?;
+    let began = Instant::now();
+    match fault {
+        Fault::Kill => cluster.signal(leader, Signal::KILL)?,
+        Fault::Freeze | Fault::Starve => cluster.signal(leader, Signal::STOP)?,
+        Fault::Loss => cluster.hosts().set_loss(leader, 20).await?,
+    }
+    let ended = tokio::select! {
+        ended = timeout(patience, cluster.wait_for_failover(leader)) => ended.ok().transpose()?,
+        Err(error) = starve(cluster, leader), if fault == Fault::Starve => return Err(error),
+    };
+    if ended.is_none() {
+        cluster.explain_failure().await?;
+    }
+    if fault == Fault::Loss {
+        cluster.hosts().set_loss(leader, 0).await?;
+    }
+    cluster.restart(leader).await?;
+    Ok(ended.map(|ended| ended - began))
+}
+
+async fn starve(cluster: &impl Cluster, host: usize) -> Result<()> {
+    loop {
+        for (signal, span_ms) in [(Signal::STOP, 170), (Signal::CONT, 30)] {
+            cluster.signal(host, signal)?;
+            sleep(Duration::from_millis(span_ms)).await;
+        }
+    }
+}
