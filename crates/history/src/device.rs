@@ -13,8 +13,8 @@ pub struct DeviceFact {
     /// Boot ID, as 16 hex digits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub boot: Option<String>,
-    /// Event name: instructed, fenced, leased, started, finished, failed, cancelled, picked, placed, burnt, packed, dropped, rejected,
-    /// discarded, shelved, expired, refused, booted, unpowered or cleared.
+    /// Event name: instructed, fenced, answered, leased, started, finished, failed, cancelled, picked, placed, burnt, packed, dropped,
+    /// rejected, discarded, shelved, expired, refused, booted, unpowered or cleared.
     pub event: String,
     /// ID of the pizza.
     #[serde(skip_serializing_if = "Option::is_none")]

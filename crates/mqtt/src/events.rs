@@ -100,7 +100,7 @@ impl Drop for Events {
     }
 }
 
-/// What the background task tells the `Publisher`.
+/// State that the background task shares with the `Publisher`.
 #[derive(Debug, Default)]
 pub(super) struct Contact {
     pub is_connected: AtomicBool,

@@ -13,7 +13,7 @@ use super::scenario::Scenario;
 const SERVICE_MS_MAX: u64 = 5_000;
 const DEFAULT_ELECTION_MS: u64 = 300;
 
-/// What a run that has passed leaves behind.
+/// The records of a run that has passed.
 pub struct Outcome {
     pub history: History,
     /// The contents of `HEADLINES`.

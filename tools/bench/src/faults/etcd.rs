@@ -38,7 +38,7 @@ impl Cluster for Members {
         }
     }
 
-    /// etcd keeps a leader that is only slow, so this is no surprise.
+    /// etcd keeps a leader that is only slow, so its unfinished trials are expected.
     async fn explain_failure(&self) -> Result<()> {
         Ok(())
     }
