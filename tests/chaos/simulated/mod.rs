@@ -64,11 +64,18 @@ fn leader_stays_and_headline_warns_if_all_boxes_are_starved() {
     run_on_processors(1, || {
         for (seed, in_step) in [(0, true), (1, false)] {
             let kind = Kind::Stutter { run_ms: 30, pause_ms: 170, in_step };
-            let faults = vec![Fault { kind, target: Target::All, span_ms: 0..23_000 }];
+            // A fault without any effect makes the clients read the headlines again after the repair.
+            let later = Fault { kind: Kind::Drift { ppm: 0 }, target: Target::All, span_ms: 27_000..27_500 };
+            let faults = vec![Fault { kind, target: Target::All, span_ms: 0..23_000 }, later];
             let outcome = simulate(seed, &Scenario { faults, goal: None, ..Scenario::draw(seed) }).unwrap();
             let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
             assert_eq!(charges.map(|(_, fact)| fact.replica).collect::<BTreeSet<_>>().len(), 1, "seed {seed}");
-            assert!(outcome.headlines.contains("headline.slow_control"), "seed {seed}");
+            for machine in files::BOXES {
+                let is_own = |line: &&str| line.contains(&format!("\"machine\":{machine}"));
+                let warns = |line: &str| line.contains("headline.slow_control");
+                let warnings: Vec<bool> = outcome.headlines.lines().filter(is_own).map(warns).collect();
+                assert!(warnings.contains(&true) && warnings.ends_with(&[false]), "seed {seed}, box {machine}");
+            }
         }
     });
 }
