@@ -62,7 +62,7 @@ struct Trials {
 pub(super) async fn measure(trials: u32) -> Result<Figures> {
     let program = super::process::installed("etcd").context("etcd is not installed (Debian package: etcd-server)")?;
     let mut comparisons = Vec::new();
-    // Clusters mostly wait, so several share the machine. One after the other, they would take two hours.
+    // The cases of each group run at the same time, which shortens the run but loads the machine.
     let (quick, slow) = CASES.split_at(QUICK_CASES);
     for (cases, count) in [(quick, trials), (slow, (trials * SLOW_TRIALS_PCT).div_ceil(100))] {
         comparisons.extend(try_join_all(cases.iter().map(|case| compare(*case, count, &program))).await?);
