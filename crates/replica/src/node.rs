@@ -331,7 +331,7 @@ impl RaftNode {
 
     /// Runs `look` on openraft's current metrics. `look` must return quickly, because it blocks openraft's core. Every
     /// API request reads the metrics, and borrowing them is cheaper than copying them.
-    fn with_metrics<T>(&self, look: impl FnOnce(&RaftMetrics) -> T) -> T {
+    pub(crate) fn with_metrics<T>(&self, look: impl FnOnce(&RaftMetrics) -> T) -> T {
         look(&self.0.raft.metrics().borrow_watched())
     }
 

@@ -82,9 +82,10 @@ impl RaftNode {
 
     /// On the leader, returns the voters that have answered no request that was sent within the last `limit`.
     pub fn list_silent_voters(&self, limit: Duration) -> Vec<NodeId> {
-        let metrics = self.metrics();
-        let responding = responding_members(&metrics, limit);
-        metrics.membership_config.voter_ids().filter(|voter| !responding.contains(voter)).collect()
+        self.with_metrics(|metrics| {
+            let responding = responding_members(metrics, limit);
+            metrics.membership_config.voter_ids().filter(|voter| !responding.contains(voter)).collect()
+        })
     }
 
     /// Tells all replicas whether this leader is slow, and has found no successor.
