@@ -77,6 +77,9 @@ struct Args {
     /// Trials per failover scenario; etcd gets one fifth as many (minimum five)
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     trials: u32,
+    /// Rows of the table of `faults` to measure [default: all seven]
+    #[arg(long, value_delimiter = ',', value_parser = clap::value_parser!(u8).range(1..=7))]
+    rows: Vec<u8>,
     /// Duration of each load measurement, after a 1 s warm-up
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=600))]
     span: u64,
@@ -279,7 +282,7 @@ async fn groups(args: &Args, stop: &CancellationToken) -> Figures {
             .measure(What::Failover, "failovers", failover::measure(args.trials, args.keep.as_deref(), false, stop))
             .await,
         boxes: groups.measure(What::Boxes, "failed boxes", boxes::measure(args.trials)).await,
-        faults: groups.measure(What::Faults, "faults of the leader", faults::measure(args.trials)).await,
+        faults: groups.measure(What::Faults, "faults of the leader", faults::measure(args.trials, &args.rows)).await,
         memory: groups.measure(What::Memory, "memory", memory::measure(args.archived, stop)).await,
         backend: groups.measure(What::Backend, "backend", backend::measure(args)).await,
         overload: groups.measure(What::Overload, "overload", backend::overload::measure(args)).await,

@@ -19,8 +19,10 @@ use kitchen::ProbedKitchen;
 use trial::{Cluster, Fault, run_trial};
 
 /// The first cases get all trials, and the others a share of them.
-const QUICK_CASES: usize = 2;
+const QUICK_CASES: u8 = 2;
 const SLOW_TRIALS_PCT: u32 = 15;
+/// More cases would compete for two cores, and so lengthen each other's failovers.
+const CASES_AT_ONCE: usize = 2;
 
 #[derive(Clone, Copy)]
 struct Case {
@@ -59,13 +61,15 @@ struct Trials {
     unfinished: usize,
 }
 
-pub(super) async fn measure(trials: u32) -> Result<Figures> {
+pub(super) async fn measure(trials: u32, rows: &[u8]) -> Result<Figures> {
     let program = super::process::installed("etcd").context("etcd is not installed (Debian package: etcd-server)")?;
     let mut comparisons = Vec::new();
-    // The cases of each group run at the same time, which shortens the run but loads the machine.
-    let (quick, slow) = CASES.split_at(QUICK_CASES);
-    for (cases, count) in [(quick, trials), (slow, (trials * SLOW_TRIALS_PCT).div_ceil(100))] {
-        comparisons.extend(try_join_all(cases.iter().map(|case| compare(*case, count, &program))).await?);
+    let selected = (1..).zip(CASES).filter(|(row, _)| rows.is_empty() || rows.contains(row));
+    let slow_trials = (trials * SLOW_TRIALS_PCT).div_ceil(100);
+    let runs =
+        Vec::from_iter(selected.map(|(row, case)| (case, if row <= QUICK_CASES { trials } else { slow_trials })));
+    for group in runs.chunks(CASES_AT_ONCE) {
+        comparisons.extend(try_join_all(group.iter().map(|(case, count)| compare(*case, *count, &program))).await?);
     }
     Ok(Figures(comparisons))
 }
