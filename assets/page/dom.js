@@ -2,18 +2,19 @@
 // preserved, even though the page is redrawn up to ten times a second. All values are inserted as text, so data from clients can't become markup.
 
 const SVG = "http://www.w3.org/2000/svg";
+const isShown = child => child !== null && child !== undefined && child !== false;
 
 /** Describes an element: `h("button.small", { onclick, key }, "Hold")`. Children that are null or false are omitted. */
 export function h(name, props, ...children) {
   const [tag, ...classes] = name.split(".");
   const all = { ...props };
   if (classes.length) all.class = [...classes, all.class].filter(Boolean).join(" ");
-  return { tag, props: all, children: children.flat(5).filter(c => c !== null && c !== undefined && c !== false) };
+  return { tag, props: all, children: children.flat(5).filter(isShown) };
 }
 
-/** Changes the children of `parent` to match the descriptions. */
-export function patch(parent, wanted) {
-  const keyed = new Map();
+/** Changes the children of `parent` to match the descriptions. As in `h`, those that are null or false are omitted. */
+export function patch(parent, described) {
+  const wanted = described.filter(isShown), keyed = new Map();
   for (const node of parent.childNodes) if (node.made?.props.key !== undefined) keyed.set(node.made.props.key, node);
   // Unwanted nodes go first. Otherwise, their successors would be moved, which ends a transition and takes the focus away.
   const keys = new Set(keyed.size ? wanted.map(want => want.props?.key) : []);
