@@ -13,6 +13,8 @@ RECORDED_RELEASE := 6a7ebbb5
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
 TEST   := $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
+# Builds the program as `make test` does, so that a suite that follows it compiles nothing again.
+BUILD_TESTED := $(CARGO) build --quiet --profile test
 ARTIFACTS := $(TARGET)/release-artifacts
 ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
@@ -71,22 +73,19 @@ long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 	$(MAKE) long-later
 	$(MAKE) long-monitoring
 
-long: long-ci ## Run all long tests, with fixed seeds
-	$(MAKE) long-adapter SEED=7
-	$(MAKE) long-day
-	$(MAKE) long-rabbitmq
-	$(MAKE) long-fuzz SECONDS=60 SEED=7
-	$(MAKE) long-pooler
-	$(MAKE) long-recording
-	$(MAKE) long-conform
-	$(MAKE) long-api PHASES=examples,coverage SEED=7
-	$(MAKE) long-page
-	$(MAKE) long-camera
-	$(MAKE) long-simulate SEEDS=200 FROM=300
-	$(MAKE) long-layouts SEEDS=200 FROM=20
-	$(MAKE) long-failures
-	$(MAKE) long-failovers SEEDS=640
-	$(MAKE) long-mutants
+release-check: ## Run every suite that CI omits, and list each as passed, failed or unable to run: SUITES="long-page long-day"
+	@scripts/release-check $(SUITES)
+
+test-views: deps ## Open every view of the web pages in Chromium, in both languages
+	$(BUILD_TESTED)
+	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py
+
+long-compatibility: deps ## Run the last release's examples and ctl against this release: LAST_RELEASE=commit
+	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test releases ctl_of_last_release -- --ignored
+	scripts/test-last-release $(TARGET)/debug/brigade $(LAST_RELEASE)
+
+long-semver: deps ## Compare the public Rust items with those of the last release: LAST_RELEASE=commit
+	scripts/check-semver $(LAST_RELEASE)
 
 long-simulate: deps ## Simulate kitchens in virtual time: SEEDS=10000 FROM=0, or SEED=17 for a single run
 	SEEDS=$(SEEDS) $(TEST) $(if $(SEED),,--config .cargo/simulate.toml) --quiet --test simulation -- --nocapture every_order_ends
@@ -142,14 +141,9 @@ long-adapter: deps ## Check all three forms of `brigade robot` against every rul
 long-api: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7 PHASES=fuzzing
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) API_PHASES=$(PHASES) scripts/api-test
 
-long-page: build ## Test the web pages in Chromium, and save screenshots in target/page; needs root
-	@scripts/install-deps page
-	npm install --silent --no-audit --ignore-scripts --prefix $(TARGET)/axe axe-core@4.14.1
-	/usr/bin/python3 tests/page/planner.py $(TARGET)/debug/brigade $(TARGET)/page $(TARGET)/axe/node_modules/axe-core/axe.min.js
-	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/run.py $(TARGET)/debug/brigade $(TARGET)/page
-	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/owner.py $(TARGET)/debug/brigade $(TARGET)/page
-	AXE_CORE=$(TARGET)/axe/node_modules/axe-core/axe.min.js /usr/bin/python3 tests/page/office.py $(TARGET)/debug/brigade $(TARGET)/page
-	SCREENSHOTS=$(TARGET)/page $(ISOLATED) /usr/bin/python3 -B tests/install/run.py $(TARGET)/debug/brigade screens screen_stays_signed_in_until_it_is_revoked
+long-page: deps ## Test the web pages in Chromium, and save screenshots in target/page: ONLY=hand_out selects tests by name
+	$(BUILD_TESTED)
+	scripts/test-pages $(TARGET)/debug/brigade -k "$(ONLY)"
 
 long-camera: build ## Test the camera with its real model in a kitchen, and save screenshots in target/camera; installs PyTorch
 	@scripts/install-deps page
@@ -197,8 +191,9 @@ bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
 	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
 
-bench-page: ## Run long-page, and also enforce the limits for first paint, update delay and frame rate; needs an idle machine
-	PAGE_TIMED=1 $(MAKE) long-page
+bench-page: deps ## Measure the pages' first paint, update delay and frame rate; needs an idle machine
+	$(BUILD_TESTED)
+	scripts/test-pages $(TARGET)/debug/brigade -m speed --capture no
 
 ## Packages
 release-build: deps ## Build the optimised programs

@@ -1,15 +1,15 @@
 """Runs the camera with its real model in a kitchen, and looks at the page. `make long-camera` starts this test."""
 
 import hashlib
-import os
 import shutil
 import subprocess
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.request import urlopen
 
 from brigade.camera.pictures import encode_photo
-from browser import Browser
 from drawing import draw_doubtful_pizza, draw_pizza, write_pizzas
+from pages import find_launch_options, open_page, shoot, wait_for
+from playwright.sync_api import sync_playwright
 from support import HOST, KINDS, TIMEOUT, Case, wait_until
 
 
@@ -57,34 +57,34 @@ class RealModel(Case):
         pizzas = self.get(f"orders/{self.order_id}/history")["pizzas"]
         return [judgement["verdict"] for pizza in pizzas for judgement in pizza["judgements"] if judgement["verdict"]]
 
-    def wait_for_photos(self, browser, photos, parent, name):
+    def wait_for_photos(self, page, photos, parent, name):
         for photo in photos:
             content = urlopen(self.url + photo["path"], timeout=TIMEOUT).read()
             self.assertEqual(hashlib.sha256(content).hexdigest(), photo["sha256"])
         images = f"[...document.querySelectorAll('{parent} img.photo')]"
         shown = f"{images}.filter(image => image.naturalWidth > 0 && image.checkVisibility())"
-        browser.wait_for("the photos", f"{shown}.length === {len(photos)}")
-        browser.shoot(f"{os.environ['SCREENSHOTS']}/{name}.png")
+        wait_for(page, f"{shown}.length === {len(photos)}")
+        shoot(page, name)
 
     def check_watching(self):
         self.order_pizza("watched", draw_pizza(50, 0.4))
         self.assertEqual(set(self.wait_for_verdicts()), {"UNSURE"})
         self.assertIn("1 of 1 (100%)", self.run_command("report"))
 
-    def check_remake(self, browser):
+    def check_remake(self, page):
         self.order_pizza("remade", draw_pizza(51, is_bare=True), draw_pizza(56))
         self.assertEqual(sorted(self.wait_for_verdicts()), ["FAIL", "PASS"])
         photos = self.get(f"pizzas/{self.find_pizza()}/photos")["items"]
         rejected, passed = sorted(photos, key=lambda photo: photo["verdict"])
         self.assertEqual([rejected["verdict"], passed["verdict"]], ["FAIL", "PASS"])
-        browser.click("button.reject")
-        self.wait_for_photos(browser, photos, "dialog[open]", "pizza")
-        browser.key("Escape")
+        page.click("button.reject")
+        self.wait_for_photos(page, photos, "dialog[open]", "pizza")
+        page.keyboard.press("Escape")
 
-    def check_question(self, browser):
+    def check_question(self, page):
         self.order_pizza("doubted", draw_doubtful_pizza(54))
         [incident] = wait_until(lambda: [one for one in self.get("incidents?open=true")["items"] if one.get("photo")])
-        self.wait_for_photos(browser, [incident["photo"]], ".question", "question")
+        self.wait_for_photos(page, [incident["photo"]], ".question", "question")
         return incident
 
     def check_learning(self, incident):
@@ -100,9 +100,11 @@ class RealModel(Case):
         self.check_watching()
         self.kitchen.collect_order("watched")
         self.run_command("switch", "on")
-        with Browser() as browser:
-            browser.open(f"{self.url}/#whole")
-            self.check_remake(browser)
-            incident = self.check_question(browser)
-            self.assertEqual(browser.faults, [])
+        faults = []
+        with sync_playwright() as playwright, playwright.chromium.launch(**find_launch_options()) as browser:
+            page = open_page(browser.new_context(viewport={"width": 1600, "height": 1200}), faults)
+            page.goto(f"{self.url}/#whole")
+            self.check_remake(page)
+            incident = self.check_question(page)
+        self.assertEqual(faults, [])
         self.check_learning(incident)

@@ -29,11 +29,10 @@ class Kitchen:
     def __init__(self, program, orders=40, speed=10, closed=True, options=()):
         command = [program, "demo", "--random-ports", "--no-restart", "--orders", "1", "--speed", str(speed), *options] + ["--closed"] * closed
         self.process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
-        # The demo suggests this command once its own order is done.
-        found = next(filter(None, (re.search(r"--api (\S+)(?: --token-file (\S+))?", line) for line in self.process.stderr)), None)
-        assert found, "the demo did not start"
-        self.apis = dict(enumerate(found[1].split(","), start=1))
-        self.token = pathlib.Path(found[2]).read_text() if closed else None
+        assert any(line.startswith("The kitchen accepted") for line in self.process.stderr), "the demo did not start"
+        config = pathlib.Path(self.child("node1.toml")[1][-1])
+        self.apis = {n: f"http://{api}" for n, api in enumerate(re.findall(r'^api = "(.+)"', config.read_text(), re.MULTILINE), start=1)}
+        self.token = config.with_name("admin-token").read_text() if closed else None
         # This order is due soon, but has the lowest priority, so it will be late.
         self.put("/v1/orders/table-0", {"items": ["margherita"] * 4, "promise_ms": 20_000, "priority": -10})
         menu = [offer["recipe"] for offer in self.get("/v1/menu")["items"] if not offer.get("sold_out")]
@@ -81,6 +80,10 @@ class Kitchen:
                 pass  # There is no leader yet.
             time.sleep(0.1)
         raise TimeoutError("no replica is in charge after 30 s")
+
+    def wait_for_own_order(self):
+        """Waits until the demo has finished its own order. Before that, it ends as soon as a replica dies."""
+        assert any("keeps running" in line for line in self.process.stderr), "the demo has ended"
 
     def kill(self, words):
         """Kills (SIGKILL) the demo's child process whose command line contains `words`."""

@@ -1,0 +1,141 @@
+"""What staff do on the kitchen's page: holds, decisions, the menu and changes to orders."""
+
+import re
+import time
+
+import pytest
+from inspection import inspect
+from pages import confirm_dialog, fill_dialog, shoot, show, submit_dialog, wait_for, wait_for_redraw, wait_until
+from playwright.sync_api import expect
+from recipes import copy_recipe
+
+DOUBLE_TAP_MS = 500
+
+
+def test_new_orders_are_stopped(kitchen, visit):
+    page = visit(kitchen)
+    page.get_by_role("button", name="Stop new orders").click()
+    confirm_dialog(page, reason="closing time")
+    assert kitchen.get("/v1/kitchen")["draining"]
+    expect(page.get_by_role("button", name="Accept new orders")).to_be_visible()
+
+
+def test_device_is_held(kitchen, visit):
+    page = visit(kitchen)
+    page.locator(".device-name").first.click()
+    expect(fill_dialog(page, "Hold", "looks odd")).to_contain_text("not lock-out/tag-out")
+    shoot(page, "hold-dialog")
+    submit_dialog(page)
+    expect(page.locator(".device .state").first).to_have_text("held")
+
+
+@pytest.mark.parametrize(("name", "owner"), [(" ", "admin"), ("Maria", "admin: Maria")])
+def test_one_press_stops_kitchen_and_name_follows(kitchen, visit, name, owner):
+    page = visit(kitchen, "tablet")
+    page.locator("#controls .danger").click()
+    expect(page.locator("#dialog")).to_be_visible()
+    assert kitchen.get("/v1/kitchen")["held_zones"] == [""]
+    expect(page.locator("#headline")).to_have_text(re.compile("^Stopped by"))
+    shoot(page, "hold-all")
+    confirm_dialog(page, reason="strange noise", actor=name)
+    assert [hold["owner"] for hold in kitchen.get("/v1/kitchen")["holds"]] == [owner]
+    expect(page.locator("#headline")).to_contain_text(f"Stopped by {owner}{': strange noise' if name.strip() else ''}.")
+
+
+def test_hold_of_another_person_needs_second_confirmation(kitchen, visit):
+    kitchen.ask("/v1/devices/robot4/hold", {"actor": "bob", "reason": "cleaning the gripper"})
+    page = visit(kitchen)
+    expect(page.locator(".device[data-id=robot4] .state")).to_have_text("held")
+    page.evaluate("localStorage.setItem('actor', 'bob')")
+    page.locator(".device[data-id=robot4] .device-name").click()
+    expect(page.locator("#dialog")).to_contain_text("held by admin: bob")
+    assert page.input_value("[name=actor]") == "", "the dialog must not suggest the owner's name"
+    fill_dialog(page, "Resume", "Bob has gone home").locator("[type=submit]").click()
+    expect(page.locator("[name=override]")).to_be_visible()
+    shoot(page, "override-dialog")
+    assert kitchen.get("/v1/devices/robot4")["held"]
+    assert not page.locator("#dialog form").evaluate("form => form.checkValidity()")
+    page.locator("[name=override]").check()
+    submit_dialog(page)
+    record = kitchen.get("/v1/audit?object=devices/robot4")["items"][0]
+    assert (record["outcome"], record["overrides"], record["reason"]) == ("done", ["admin: bob"], "Bob has gone home")
+
+
+def test_hand_out_card_shows_allergens_and_note_as_text(kitchen, visit):
+    options = [{"id": "anchovies", "part": "left"}]
+    item = {"recipe": "funghi", "size": "large", "options": options, "note": "<img src=x>"}
+    kitchen.put("/v1/orders/wishes", {"items": [item], "note": "ring twice", "priority": 100})
+    expected = "allergens: fish, gluten, milk · Large, Anchovies (left half) · “<img src=x>”"
+    expect(visit(kitchen, "tablet").locator("#ready")).to_contain_text(expected)
+
+
+@pytest.mark.parametrize(
+    ("entry", "choice", "value", "shown"),
+    [("option/anchovies", "for a while", "30", "sold out until"), ("ingredient/dough", "delivery", "9000000", " left")],
+)
+def test_stock_is_changed(kitchen, visit, entry, choice, value, shown):
+    page = visit(kitchen, "tablet")
+    page.locator(f"#menu [data-id='{entry}']").click()
+    fill_dialog(page, choice).locator("[name=field]").fill(value)
+    submit_dialog(page)
+    expect(page.locator("#menu")).to_contain_text(shown)
+
+
+def test_duplicate_devices_share_one_question(kitchen, visit):
+    page, twin = visit(kitchen), kitchen.twin()
+    try:
+        expect(page.locator("#headline")).to_contain_text("no device is working")
+        expect(page.locator(".question", has_text="duplicate names")).to_have_count(1)
+        inspect(page, "question")
+    finally:
+        twin.kill()
+        twin.wait()
+    show(page, "tablet")
+    number = page.locator(".question").first.get_attribute("data-id")
+    assert page.evaluate(f"brigade.store.incidents.find(incident => incident.id === {number}).blocks_device")
+    question = page.locator(f".question[data-id='{number}']")
+    question.locator("button").first.click()
+    confirm_dialog(page, reason="I looked")
+    expect(question).to_have_count(0)
+
+
+def test_pizza_that_is_reported_as_bad_is_made_again(kitchen, visit):
+    copy_recipe(kitchen, "slow", prep_ms=600_000)
+    pizza = kitchen.put("/v1/orders/slow", {"items": ["slow"]})["pizzas"][0]["id"]
+    wait_until("a robot has started", lambda: kitchen.get(f"/v1/pizzas/{pizza}")["state"] == "PREPPING")
+    page = visit(kitchen)
+    wait_for(page, "brigade.store.open?.some(order => order.id === 'slow')")
+    page.locator(f".chip[data-id='{pizza}'] .name").click()
+    confirm_dialog(page, reason="wrong topping")
+    word = kitchen.get(f"/v1/pizzas/{pizza}")["word"]
+    assert (word["reason"], word["actor"]) == ("wrong topping", "admin: ann")
+    expect(page.locator("li.order", has_text=re.compile("Made again: .*judged bad"))).to_be_visible()
+
+
+def test_order_for_later_is_changed(kitchen, visit):
+    tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
+    order = {"items": ["funghi"], "ready_at": tomorrow, "display_number": "42", "guest_name": "<b>Zoë</b>"}
+    kitchen.put("/v1/orders/later", order)
+    page = visit(kitchen)
+    for choice, shown in [
+        ("Add Diavola", "42 · <b>Zoë.*Funghi.*Diavola"),
+        ("Replace with a plain Marinara", "Diavola.*Marinara"),
+        ("Cancel this pizza", "^(?!.*(Diavola|Funghi)).*Marinara"),
+    ]:
+        page.locator("#later .edit").nth(-1 if choice.startswith("Add") else 0).click()
+        confirm_dialog(page, choice, "the guest called")
+        expect(page.locator("#later")).to_contain_text(re.compile(shown))
+    shoot(page, "order-changes")
+
+
+def test_hand_out_is_undone(kitchen, visit):
+    wait_until("the order is ready", lambda: kitchen.get("/v1/orders/table-0")["status"] == "READY")
+    page = visit(kitchen, "tablet")
+    ticket = page.locator(".ticket", has_text="#2")
+    ticket.locator(".handout").click()
+    wait_until("the order is handed out", lambda: kitchen.get("/v1/orders/table-0")["status"] == "COLLECTED")
+    wait_for_redraw(page)
+    wait_for(page, f"performance.now() > {page.evaluate('performance.now()') + DOUBLE_TAP_MS}")
+    page.locator("#undo button").first.click()
+    expect(ticket).to_be_visible()
+    assert kitchen.get("/v1/orders/table-0")["status"] == "READY"

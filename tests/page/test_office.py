@@ -1,0 +1,156 @@
+"""The views of head office. Two kitchens are real, and up to 998 others send copies of their report."""
+
+import json
+import re
+
+import pytest
+from inspection import inspect
+from pages import shoot, show, wait_for, wait_until
+from playwright.sync_api import expect
+
+KITCHENS = 1000
+REFRESH_BYTES_MAX = 100_000
+TOWNS = {"Berlin": (52.52, 13.4), "München": (48.14, 11.58), "Lisboa": (38.72, -9.14), "Porto": (41.15, -8.61)}
+HOSTILE_NAME = "<img src=x onerror=alert(1)> & Söhne"
+
+
+@pytest.fixture
+def office(chain, page):
+    page.goto(chain.page_url)
+    expect(page.locator(".card[data-tone=good]")).to_have_count(2)
+    expect(page.locator("tbody tr").first).to_be_visible()
+    return page
+
+
+def add_kitchens(chain, numbers):
+    report = chain.call("GET", "/v1/kitchens/kitchen1")["report"]
+    all_well = {"key": "headline.ok", "values": {}, "text": ""}
+    report["overview"].update(level="ok", messages=[all_well], next_order_at=None)
+    for number in numbers:
+        add_kitchen(chain, number, report)
+
+
+def add_kitchen(chain, number, report):
+    town, (lat, lon) = list(TOWNS.items())[number % len(TOWNS)]
+    name = HOSTILE_NAME if number == 7 else f"{town} {number}"
+    profile = {
+        "name": name,
+        "place": {"lat": lat, "lon": lon},
+        "area": {"radius_m": 4000},
+        "groups": [town.lower().replace("ü", "ue")],
+    }
+    token = chain.call("PUT", f"/v1/kitchens/k{number}", profile)["token"]
+    counts = {
+        "pizzas_packed": 900 + number,
+        "pizzas_discarded": number % 41,
+        "promises_kept": 400,
+        "promises_broken": number % 53,
+    }
+    later = {**report, "statistics": counts}
+    if number == 500:
+        sentence = {"key": "from.a.later.release", "values": {}, "text": "The oven is full of cats."}
+        later["overview"] = {**report["overview"], "level": "alarm", "messages": [sentence], "questions": [sentence]}
+        # These hours never close, so the test passes at any time of day.
+        week = [[{"opens": 360, "closes": 900}, {"opens": 900, "closes": 1800}]] * 7
+        later["hours"] = {
+            "week": week,
+            "exceptions": [],
+            "last_order_ms": 1800000,
+            "zone": {"name": "UTC", "offsets": []},
+        }
+    for sent in [{**report, "statistics": {}}, later]:
+        chain.call(
+            "POST",
+            f"/v1/kitchens/k{number}/exchange",
+            {"v": 1, "series": "s", "as_of": 1, "first": 1, "report": sent},
+            token,
+        )
+
+
+def measure_refresh(page):
+    """Returns the size of all responses from one read of the headline to the next."""
+    page.evaluate("performance.clearResourceTimings()")
+    entries = "performance.getEntriesByType('resource').map(e => [e.name, e.decodedBodySize])"
+    wait_for(page, f"{entries}.filter(([name]) => name.endsWith('overview?limit=3')).length >= 2")
+    reads = page.evaluate(entries)
+    first, second = [n for n, (name, _) in enumerate(reads) if name.endswith("overview?limit=3")][:2]
+    return sum(size for _, size in reads[first:second])
+
+
+def test_overview_of_large_chain_is_small_and_searchable(chain, office):
+    add_kitchens(chain, range(KITCHENS - 2))
+    expect(office.locator(".range")).to_contain_text(f"of {KITCHENS}")
+    expect(office.locator(".card").first).to_contain_text("full of cats")
+    size = measure_refresh(office)
+    print(f"the overview of {KITCHENS} kitchens loads {size} bytes per refresh")
+    assert 0 < size < REFRESH_BYTES_MAX
+    inspect(office, "office")
+    office.click("button[name=next]")
+    expect(office.locator(".range")).to_have_text(re.compile("^25"))
+    office.fill("input[type=search]", "SÖHNE")
+    expect(office.locator(".card a").first).to_have_text(HOSTILE_NAME)
+
+
+def test_message_of_later_release_is_shown_as_sent(chain, office):
+    add_kitchens(chain, [500])
+    show(office, "kitchen/k500")
+    for selector, text in [("#headline", "cats"), (".questions", "cats"), (".hours", "Monday06:00")]:
+        expect(office.locator(selector)).to_contain_text(text)
+    shoot(office, "office-question")
+
+
+def test_area_with_swapped_coordinates_is_refused(chain, office):
+    show(office, "kitchen/kitchen1")
+    expect(office.locator(".devices")).not_to_be_empty()
+    for name, value in {"lat": "52.52", "lon": "13.4", "groups": "pilot"}.items():
+        office.fill(f"input[name={name}]", value)
+    corners = [[13.36, 52.5], [13.45, 52.49], [13.47, 52.54], [13.4, 52.56], [13.35, 52.53], [13.36, 52.5]]
+    for ring, outcome in [([corner[::-1] for corner in corners], "longitude first"), (corners, "Saved")]:
+        content = json.dumps({"type": "Polygon", "coordinates": [ring]}).encode()
+        office.set_input_files("input[type=file]", {"name": "area.geojson", "mimeType": "", "buffer": content})
+        office.click("form .main")
+        expect(office.locator("main [role=status]")).to_contain_text(outcome)
+    expect(office.locator("path.area")).to_be_attached()
+    assert chain.call("GET", "/v1/kitchens/kitchen1")["groups"] == ["pilot"]
+    inspect(office, "office-kitchen")
+
+
+def test_comparison_sorts_and_filters(chain, office):
+    add_kitchens(chain, range(100))
+    show(office, "compare")
+    first = office.locator(".figures tbody a").first
+    expect(first).to_have_text("Porto 99")
+    office.locator(".search select").first.select_option("berlin")
+    office.click("button[name=waste]")
+    expect(first).to_have_text("Berlin 40")
+    inspect(office, "office-compare")
+
+
+def test_rollback_restores_recipe_that_backend_never_knew(chain, office):
+    def read_price(kitchen):
+        return chain.call("GET", f"/v1/kitchens/{kitchen}")["report"]["menu"]["funghi"].get("price")
+
+    def wait_for_price(kitchen, price):
+        wait_until(f"{kitchen} reports {price}", lambda: read_price(kitchen) == price)
+
+    chain.call("PATCH", "/v1/kitchens/kitchen1", {"groups": ["pilot"]})
+    own, new = read_price("kitchen1"), {"amount": 1234, "currency": "EUR"}
+    times = {"prep_ms": 2000, "transfer_ms": 400, "bake_ms": 0, "window_ms": 3000, "stale_ms": 45000, "finish_ms": 1500}
+    recipe = {"title": "Funghi", "oven_program": "funghi-320", "price": new, **times}
+    show(office, "changes")
+    office.select_option("select[name=group]", "pilot")
+    for bake_ms, selector, outcome in [(0, "[role=alert]", "recipes.funghi.bake_ms"), (8000, ".preview", "1234")]:
+        office.fill("textarea", json.dumps({"recipes": {"funghi": {**recipe, "bake_ms": bake_ms}}}))
+        office.click("form button[type=submit]")
+        expect(office.locator(selector)).to_contain_text(outcome)
+    shoot(office, "office-preview")
+    office.click("button[name=start]")
+    wait_for_price("kitchen1", new)
+    assert read_price("kitchen2") == own
+    expect(office.locator(".rollouts .card")).to_contain_text("Running: 1")
+    inspect(office, "office-changes")
+    office.click("button[name=release]")
+    wait_for_price("kitchen2", new)
+    office.click("button[name=rollback]")
+    for kitchen in ["kitchen1", "kitchen2"]:
+        wait_for_price(kitchen, own)
