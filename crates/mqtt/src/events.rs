@@ -122,6 +122,10 @@ pub(super) async fn run(
             Ok(rumqttc::Event::Incoming(incoming)) => incoming,
             Ok(_) => continue,
             Err(ConnectionError::ConnectionRefused(code)) => break Error::Refused { why: format!("{code:?}") },
+            Err(ConnectionError::MqttState(rumqttc::StateError::ServerDisconnect {
+                reason_code: rumqttc::DisconnectReasonCode::SessionTakenOver,
+                ..
+            })) => break Error::Ended { why: super::TAKEOVER.to_owned() },
             Err(error) => break Error::Ended { why: error.to_string() },
         };
         contact.received.fetch_add(1, Ordering::Relaxed);

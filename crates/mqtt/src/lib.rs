@@ -38,9 +38,12 @@ pub enum Error {
     PublishRefused { why: String },
 }
 
+/// The reason for the reason code "Session taken over". Device programs match `Error::Ended`, so it can't get a field for the code.
+const TAKEOVER: &str = "another client has connected with the same ID (SessionTakenOver)";
+
 impl Error {
     /// Returns true if the broker has closed the connection because another one uses the same client ID.
     pub fn is_takeover(&self) -> bool {
-        matches!(self, Self::Ended { why } if why.contains("SessionTakenOver"))
+        matches!(self, Self::Ended { why } if why == TAKEOVER)
     }
 }

@@ -159,7 +159,9 @@ async fn duplicate_client_id_disconnects_existing_client() {
     for_each_broker(async |broker| {
         let (mut first, _) = connect(Options::new(broker.url(), "same")).await;
         let (second, _) = connect(Options::new(broker.url(), "same")).await;
-        assert!(matches!(wait_for_end(&mut first).await, Error::Ended { .. }));
+        let end = wait_for_end(&mut first).await;
+        // Debian 12's mosquitto closes the connection without a reason code.
+        assert!(matches!(end, Error::Ended { .. }) && (end.is_takeover() || broker.name() == "mosquitto"), "{end}");
         assert!(!first.publisher.is_connected());
         assert!(matches!(first.publisher.publish(publication("x", "y")), Err(Error::Ended { .. })));
         second.publisher.publish_acknowledged(publication("x", "y")).await.unwrap();
