@@ -220,7 +220,9 @@ fn renewed_certificate_is_used_without_restart() {
     );
     let without_ca = run(brigade(&["ctl", "--api", &api, "status"]));
     assert_eq!(without_ca.code(), 3, "{}", without_ca.stderr);
-    assert!(without_ca.stderr.contains("UnknownIssuer"), "{}", without_ca.stderr);
+    assert!(without_ca.stderr.contains("--ca FILE"), "{}", without_ca.stderr);
+    let without_tls = run(brigade(&["ctl", "--api", &api.replace("https:", "http:"), "status"]));
+    assert!(without_tls.stderr.contains("write https:// instead"), "{}", without_tls.stderr);
     let shown = run(brigade(&["certs", "show", &kitchen.path("node-1/node.pem").to_string_lossy()]));
     assert!(shown.stdout.contains("node 1 of k1") && shown.stdout.contains("localhost"), "{}", shown.stdout);
 }

@@ -1,5 +1,7 @@
 //! Puts a parser's error into the user's terms, for JSON and TOML alike.
 
+use brigade_types::error_text;
+
 /// Returns a phrase for a type that serde expects, such as `u64`. Any other text is returned unchanged.
 pub fn name_type(expected: &str) -> &str {
     match expected {
@@ -20,8 +22,8 @@ pub fn name_type(expected: &str) -> &str {
 
 /// Rewrites a message of serde: it gets plain names for types, and a suggestion for an unknown name.
 pub fn reword_error(message: &str) -> String {
-    let Some((found, expected)) = message.rsplit_once(", expected ") else { return format!("{message:.500}") };
-    if let Some(value) = found.strip_prefix("invalid type: ").or(found.strip_prefix("invalid value: ")) {
+    let Some((found, expected)) = error_text::split_expectation(message) else { return format!("{message:.500}") };
+    if let Some(value) = error_text::find_refused_value(found) {
         return format!("found {:.100}, but expected {}", name_value(value), name_type(expected));
     }
     let hint = suggest(found.split('`').nth(1).unwrap_or_default(), expected.split('`').skip(1).step_by(2));

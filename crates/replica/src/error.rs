@@ -71,12 +71,16 @@ impl MissingResource {
     /// Identifies the exhausted resource from an error message. The text has to be parsed, because the error code is lost when an error is
     /// wrapped.
     pub fn find_in_text(text: &str) -> Option<Self> {
+        use rustix::io::Errno;
+
         let known = [
-            ("No space left on device", Self::Room),
-            ("Too many open files", Self::Files),
-            ("Cannot allocate memory", Self::Memory),
+            (Errno::NOSPC, Self::Room),
+            (Errno::MFILE, Self::Files),
+            (Errno::NFILE, Self::Files),
+            (Errno::NOMEM, Self::Memory),
         ];
-        known.into_iter().find(|(words, _)| text.contains(words)).map(|(_, lack)| lack)
+        let is_described = |errno: Errno| brigade_types::error_text::describes_os_error(text, errno.raw_os_error());
+        known.into_iter().find(|(errno, _)| is_described(*errno)).map(|(_, lack)| lack)
     }
 }
 

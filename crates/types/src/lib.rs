@@ -5,6 +5,7 @@ mod cluster_id;
 mod conveyor;
 pub mod dish;
 pub mod encoding;
+pub mod error_text;
 mod flaw;
 pub mod formula;
 pub mod hours;

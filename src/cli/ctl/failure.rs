@@ -216,12 +216,14 @@ fn hint_for_file(error: &io::Error) -> &'static str {
 
 /// Returns a troubleshooting hint for connection errors with cryptic messages.
 pub fn hint_for_connection(cause: &str) -> Option<&'static str> {
-    let hints = [
-        ("InvalidContentType", "this port does not use TLS: write http:// instead of https://"),
-        ("invalid HTTP version", "this port may require TLS: write https:// instead of http://"),
-        ("UnknownIssuer", "set the kitchen's CA certificate with --ca FILE"),
-    ];
-    hints.into_iter().find(|(text, _)| cause.contains(text)).map(|(_, hint)| hint)
+    use brigade_types::error_text::{TlsMistake, find_tls_mistake};
+
+    match find_tls_mistake(cause)? {
+        TlsMistake::ServerIsPlain => Some("this port does not use TLS: write http:// instead of https://"),
+        TlsMistake::ServerNeedsTls => Some("this port may require TLS: write https:// instead of http://"),
+        TlsMistake::UnknownAuthority => Some("set the kitchen's CA certificate with --ca FILE"),
+        _ => None,
+    }
 }
 
 #[cfg(test)]

@@ -82,7 +82,7 @@ impl Watch {
         let rule = match error {
             Error::TooLarge { .. } | Error::Topic { .. } => "C6",
             Error::Version { .. } => "C8",
-            Error::Form { why, .. } if why.contains("`v`") => "C8",
+            Error::Form { why, .. } if brigade_types::error_text::find_missing_field(why) == Some("v") => "C8",
             Error::Form { .. } => of_form,
         };
         self.check_rule(false, rule, || (format!("a valid {leaf} message"), error.to_string()));

@@ -11,6 +11,8 @@ use serde::de::{DeserializeOwned, Error as _};
 use serde_json::{Error, Value};
 use serde_path_to_error::Segment;
 
+use brigade_types::error_text;
+
 use crate::wording::reword_error;
 pub use lines::add_line;
 
@@ -22,7 +24,7 @@ pub fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Error> {
     let bytes = &surrogates::replace_unpaired(skip_mark(bytes));
     // Deep nesting is valid JSON, so it is an error of the data and not of the syntax.
     duplicates::check_keys(bytes)
-        .map_err(|error| if error.to_string().starts_with("recursion limit") { Error::custom(error) } else { error })?;
+        .map_err(|error| if error_text::is_too_deep(&error.to_string()) { Error::custom(error) } else { error })?;
     serde_json::from_slice(bytes).or_else(|_| convert_edited(serde_json::from_slice(bytes)?, bytes))
 }
 
@@ -40,7 +42,7 @@ pub fn convert<T: DeserializeOwned>(mut value: Value, path: &str) -> Result<T, E
             Err(error) => error,
         };
         let (segments, why) = (Vec::from_iter(error.path()), error.inner().to_string());
-        if !(why.starts_with("invalid type") && passes.next().is_some() && mend_field(&mut value, &segments)) {
+        if !(error_text::is_wrong_type(&why) && passes.next().is_some() && mend_field(&mut value, &segments)) {
             let field = format!("{path}.{}", error.path()).replace(".[", "[");
             return Err(Error::custom(match field.trim_matches('.') {
                 "" => reword_error(&why),
@@ -52,8 +54,7 @@ pub fn convert<T: DeserializeOwned>(mut value: Value, path: &str) -> Result<T, E
 
 /// Returns true if the error is about a field that the type does not have.
 pub fn is_unknown_field(error: &Error) -> bool {
-    let message = error.to_string();
-    message.split_once("unknown field `").is_some_and(|(path, _)| !path.contains(": found "))
+    error_text::split_unknown_field(&error.to_string()).is_some_and(|(path, _)| !path.contains(": found "))
 }
 
 /// Returns the bytes after a UTF-8 byte-order mark.

@@ -77,7 +77,7 @@ pub fn syntax(path: &Path, text: &str, error: &toml::de::Error) -> Error {
     let column = before.chars().rev().take_while(|c| *c != '\n').count() + 1;
     let why = error.message().lines().collect::<Vec<_>>().join(" ");
     // If a number is out of range, the parser includes it in the error message. Hide it, because it may be an unquoted secret.
-    let why = if why.contains("integer `") {
+    let why = if brigade_types::error_text::quotes_integer(&why) {
         "the number is too large: if it is meant as a string, put it in double quotes".to_owned()
     } else if let Some(c) = text[before.len()..].chars().next().filter(is_invisible) {
         format!("there is an invisible character, U+{:04X}: remove it", u32::from(c))

@@ -237,8 +237,7 @@ impl Error {
         if text.lines().nth(line).is_some_and(|line| line.replace([' ', '\t'], "").contains("key=")) {
             why = format!("line {} is not shown, because it contains a key. Keys must be in double quotes", line + 1);
         }
-        let key = error.message().strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
-        match key {
+        match brigade_types::error_text::find_unknown_field(error.message()) {
             Some(key) => Error::UnknownKey { key: key.to_owned(), why },
             None => Error::Form { why },
         }

@@ -4,6 +4,8 @@
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
+use brigade_types::error_text;
+
 use crate::message::{Denial, RecipeFlaw, Violation};
 use crate::{Recipe, Refusal, Settings, rows};
 
@@ -82,8 +84,8 @@ fn read_fields<T: DeserializeOwned>(fields: Map<String, Value>) -> Result<T, Fau
     serde_path_to_error::deserialize(fields).map_err(|error| {
         let (path, text) = (error.path().to_string(), error.inner().to_string());
         // The list of all expected fields is too long to help.
-        let why = text.split(", expected one of").next().filter(|_| text.starts_with("unknown field")).unwrap_or(&text);
-        let missing = why.strip_prefix("missing field `").map(|rest| rest.trim_end_matches('`'));
+        let why = error_text::remove_known_fields(&text);
+        let missing = error_text::find_missing_field(why);
         let parts: Vec<&str> = [path.trim_matches('.')].into_iter().chain(missing).filter(|p| !p.is_empty()).collect();
         Fault::new(&parts.join("."), why)
     })
