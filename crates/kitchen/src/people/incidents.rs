@@ -174,34 +174,8 @@ fn check_decision(kitchen: &Kitchen, question: &Question, decision: &Decision) -
                 return Err(Violation::EmergencyStopPressed { device: device.clone() }.into());
             }
         }
-        (Question::WhereIsPizza { .. }, Decision::PizzaGone)
-        | (
-            Question::ClearLane { .. } | Question::SlotDisputed { .. } | Question::RemoveFromOven { .. },
-            Decision::LaneClear,
-        )
-        | (
-            Question::DevicesUncontrolled { cause: crate::Uncontrolled::Foreign { .. }, .. }
-            | Question::AnotherCluster { has_yielded: true, .. },
-            Decision::TakeOver,
-        )
-        | (Question::JudgePizza { .. }, Decision::Good | Decision::Bad)
-        | (Question::ItemFails { .. } | Question::OrderOverdue { .. }, Decision::Retry | Decision::GiveUp)
-        | (Question::NoOven(_), Decision::GiveUp)
-        | (Question::HoldingLimit { .. }, Decision::HandOut | Decision::Remake | Decision::WriteOff)
-        | (Question::Cleaning { .. }, Decision::Cleaned)
-        | (
-            Question::TwinDevices { .. }
-            | Question::ObeysAnotherController { .. }
-            | Question::DevicesUncontrolled { .. }
-            | Question::AnotherCluster { .. }
-            | Question::PizzaFell { .. }
-            | Question::Refill(_)
-            | Question::ColdOven { .. }
-            | Question::NoOven(_)
-            | Question::RemoveFromCounter { .. },
-            Decision::Resolved,
-        ) => {}
-        (question, _) => return Err(Violation::WrongDecision { question: Box::new(question.clone()) }.into()),
+        _ if question.accepts(decision) => {}
+        _ => return Err(Violation::WrongDecision { question: Box::new(question.clone()) }.into()),
     }
     Ok(())
 }

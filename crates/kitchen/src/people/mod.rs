@@ -4,6 +4,7 @@ pub mod access;
 pub mod audit;
 mod audit_sections;
 mod clearance;
+mod decisions;
 pub mod holds;
 pub mod incident;
 mod incidents;

@@ -19,14 +19,13 @@ brigade_api::define_incident_views!();
 
 impl IncidentView {
     pub fn of(incident: &Incident, kitchen: &Kitchen, now: Millis) -> Self {
-        let (kind, decisions) = kind(&incident.question);
         let mut view = Self {
             id: incident.id,
-            kind,
+            kind: kind(&incident.question),
             question: write_cleared_prompt(&incident.question, kitchen),
             message: describe_question_at(&incident.question, kitchen, now),
             blocks_device: incident.question.blocks_device(),
-            decisions,
+            decisions: incident.question.decisions(),
             pizza: None,
             order: None,
             orders: Vec::new(),
@@ -105,31 +104,28 @@ impl IncidentView {
     }
 }
 
-fn kind(question: &Question) -> (&'static str, &'static [&'static str]) {
+fn kind(question: &Question) -> &'static str {
     match question {
-        Question::WhereIsPizza { .. } => ("where_is_pizza", &["pizza_gone", "on_device"]),
-        Question::ClearLane { .. } => ("clear_lane", &["lane_clear"]),
-        Question::JudgePizza { .. } => ("judge_pizza", &["good", "bad"]),
-        Question::ItemFails { .. } => ("item_fails", &["retry", "give_up"]),
-        Question::TwinDevices { .. } => ("twin_devices", &["resolved"]),
-        Question::ObeysAnotherController { .. } => ("obeys_another_controller", &["resolved"]),
-        Question::DevicesUncontrolled { cause: Uncontrolled::Foreign { .. }, .. } => {
-            ("obeys_another_controller", &["resolved", "take_over"])
-        }
-        Question::DevicesUncontrolled { cause: Uncontrolled::Deaf, .. } => ("ignores_instructions", &["resolved"]),
-        Question::AnotherCluster { has_yielded: true, .. } => ("another_cluster", &["resolved", "take_over"]),
-        Question::AnotherCluster { has_yielded: false, .. } => ("another_cluster", &["resolved"]),
-        Question::EmergencyStop { .. } => ("emergency_stop", &["resolved"]),
-        Question::RemoveFromCounter { .. } => ("remove_from_counter", &["resolved"]),
-        Question::SlotDisputed { .. } => ("slot_disputed", &["lane_clear"]),
-        Question::RemoveFromOven { .. } => ("remove_from_oven", &["lane_clear"]),
-        Question::Refill(_) => ("refill", &["resolved"]),
-        Question::PizzaFell { .. } => ("pizza_fell", &["resolved"]),
-        Question::ColdOven { .. } => ("cold_oven", &["resolved"]),
-        Question::OrderOverdue { .. } => ("order_overdue", &["retry", "give_up"]),
-        Question::NoOven(_) => ("no_oven", &["resolved", "give_up"]),
-        Question::HoldingLimit { .. } => ("holding_limit", &["hand_out", "remake", "write_off"]),
-        Question::Cleaning { .. } => ("cleaning", &["cleaned"]),
+        Question::WhereIsPizza { .. } => "where_is_pizza",
+        Question::ClearLane { .. } => "clear_lane",
+        Question::JudgePizza { .. } => "judge_pizza",
+        Question::ItemFails { .. } => "item_fails",
+        Question::TwinDevices { .. } => "twin_devices",
+        Question::ObeysAnotherController { .. } => "obeys_another_controller",
+        Question::DevicesUncontrolled { cause: Uncontrolled::Foreign { .. }, .. } => "obeys_another_controller",
+        Question::DevicesUncontrolled { cause: Uncontrolled::Deaf, .. } => "ignores_instructions",
+        Question::AnotherCluster { .. } => "another_cluster",
+        Question::EmergencyStop { .. } => "emergency_stop",
+        Question::RemoveFromCounter { .. } => "remove_from_counter",
+        Question::SlotDisputed { .. } => "slot_disputed",
+        Question::RemoveFromOven { .. } => "remove_from_oven",
+        Question::Refill(_) => "refill",
+        Question::PizzaFell { .. } => "pizza_fell",
+        Question::ColdOven { .. } => "cold_oven",
+        Question::OrderOverdue { .. } => "order_overdue",
+        Question::NoOven(_) => "no_oven",
+        Question::HoldingLimit { .. } => "holding_limit",
+        Question::Cleaning { .. } => "cleaning",
     }
 }
 
