@@ -5,14 +5,18 @@
 //! data directory. `Config::faults` finds invalid and contradictory settings. docs/reference/configuration.md explains every key.
 
 mod access;
+pub(crate) mod access_options;
 mod backend_link;
+pub(crate) mod backups;
 mod broker_user;
 mod check;
 pub mod document;
 mod embedded_access;
+pub(crate) mod enrolment;
 pub mod environment;
 pub mod error;
 mod signing;
+pub(crate) mod traces;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -23,13 +27,10 @@ use figment::Figment;
 use figment::providers::Serialized;
 use serde::{Deserialize, Serialize};
 
-use crate::node::{backups, traces};
-use crate::{http, leader};
 use brigade_kitchen::ceiling::BAKE_MS_MAX;
-use brigade_kitchen::recipe::built_in_menu;
 use brigade_kitchen::{Millis, NodeId, Recipe, Rules, Settings};
 use brigade_mqtt::broker;
-use brigade_net::tls::{self, ClusterSecret, Dialer, Identity};
+use brigade_net::tls::{self, ClusterSecret, Identity};
 use brigade_protocol as protocol;
 use brigade_replica as raft;
 use brigade_web::telemetry;
@@ -130,7 +131,7 @@ pub struct Config {
     pub tls: Option<TlsConfig>,
     /// Lets nodes and devices join with a code. `brigade init` and `brigade join` write this section.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub enrolment: Option<crate::enrolment::Options>,
+    pub enrolment: Option<enrolment::Options>,
     /// Maximum baking time while this node is in charge, in milliseconds. API requests can't raise it.
     #[serde(default = "bake_ms_max")]
     pub bake_ms_max: Millis,
@@ -318,7 +319,7 @@ impl Config {
     }
 
     /// Returns the API access control options. Fails if the token file can't be used.
-    pub fn access_options(&self) -> Result<http::access::Options, Error> {
+    pub fn access_options(&self) -> Result<access_options::Options, Error> {
         self.access.options(&self.data_dir).map_err(Error::Value)
     }
 
@@ -345,34 +346,12 @@ impl Config {
         let identity = identity.filter(|_| access.is_some());
         self.embedded_broker.map(|address| broker::Options { access, identity, ..broker::Options::new(address) })
     }
-
-    pub fn leader_options(&self) -> leader::Options {
-        let is_built_in = self.menu.recipes.is_empty() && !self.menu.start_empty;
-        let menu = if is_built_in { built_in_menu() } else { self.menu.recipes.clone() };
-        leader::Options {
-            kitchen: self.kitchen.clone(),
-            node: self.node,
-            incarnation: self.incarnation,
-            brokers: self.brokers.clone(),
-            credentials: self.broker_user.as_ref().map(|user| user.credentials(self.node)),
-            signing_key: None,
-            allow_unsigned_devices: self.allow_unsigned_devices,
-            broker_dialer: Dialer::plain(),
-            peer_dialer: Dialer::plain(),
-            quorum_lease_ms: self.raft.election_min_ms,
-            menu: menu.iter().map(|recipe| recipe.sped_up(self.menu.speed)).collect(),
-            speed: self.menu.speed,
-            backend: self.backend.as_ref().map(BackendConfig::options),
-            bake_ms_max: self.bake_ms_max,
-            site: self.site.clone(),
-            settings: Settings { election_max_ms: self.raft.election_max_ms, ..self.settings.clone() },
-        }
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use brigade_kitchen::recipe::built_in_menu;
 
     const GOOD: &str = r#"
         kitchen = "k1"

@@ -5,9 +5,11 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::access_options::{Mode, Options};
 use crate::address::is_host_and_port;
-use crate::http::access::{self, FAILURES_PER_MIN, Mode, Options, REQUESTS_PER_S};
+use crate::token;
 use brigade_kitchen::TokenHash;
+use brigade_web::access::{FAILURES_PER_MIN, REQUESTS_PER_S};
 
 /// Minimum length of the configured admin token, in characters (128 bits, hex-encoded).
 const TOKEN_LENGTH_MIN: usize = 32;
@@ -114,7 +116,7 @@ fn read(path: &Path) -> Result<TokenHash, String> {
             path.display()
         ));
     }
-    Ok(access::hash(&text))
+    Ok(token::hash(&text))
 }
 
 #[cfg(test)]
@@ -156,7 +158,7 @@ mod tests {
         }
         std::fs::write(&path, format!("{}\n", "ab".repeat(32))).unwrap();
         let options = config.options(dir.path()).unwrap();
-        assert_eq!(options.admin, Some(access::hash(&"ab".repeat(32))));
+        assert_eq!(options.admin, Some(token::hash(&"ab".repeat(32))));
         assert!(!format!("{config:?} {options:?}").contains(options.admin.as_ref().unwrap().as_str()));
     }
 

@@ -4,9 +4,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use crate::leader::backend_sync::{self, ChangeLimits};
 use brigade_kitchen::Millis;
-use brigade_kitchen::enrolment::BackendLink;
 use brigade_net::tls::{self, Dialer};
 
 /// The side that opens the connection.
@@ -74,14 +72,6 @@ impl BackendConfig {
         Self { mode: Mode::Pull, urls, token: Some(token), ..Self::poll() }
     }
 
-    /// Returns the worker's options for a connection that was made with a code.
-    pub(crate) fn options_for(link: &BackendLink) -> backend_sync::Options {
-        let options = Self::pull(link.urls.clone(), link.token.clone()).options();
-        // The certificate was checked when the connection was made. A dialer that trusts nobody is the safe fallback.
-        let dialer = link.ca.as_deref().map(|ca| Dialer::trusting_pem(ca).unwrap_or_default());
-        backend_sync::Options { dialer: dialer.unwrap_or(options.dialer), ..options }
-    }
-
     /// Returns poll-mode settings with default timing.
     pub fn poll() -> Self {
         let (wait_ms, lease_margin_ms) = (wait_ms(), lease_margin_ms());
@@ -97,28 +87,11 @@ impl BackendConfig {
         }
     }
 
-    /// Returns the options for the worker that synchronizes with the backend.
-    pub fn options(&self) -> backend_sync::Options {
-        backend_sync::Options {
-            urls: if self.mode == Mode::Pull { self.urls.clone() } else { Vec::new() },
-            token: self.read_token().unwrap_or_default(),
-            dialer: self.dialer().unwrap_or_default(),
-            wait_ms: self.wait_ms,
-            change_limits: self.change_limits(),
-        }
-    }
-
-    /// Returns the limits on what the backend may change.
-    pub fn change_limits(&self) -> ChangeLimits {
-        let accept_configuration = self.accept_configuration.unwrap_or(self.mode == Mode::Pull);
-        ChangeLimits { margin_ms: self.lease_margin_ms, accept_configuration }
-    }
-
-    fn dialer(&self) -> Result<Dialer, tls::Error> {
+    pub(crate) fn dialer(&self) -> Result<Dialer, tls::Error> {
         Dialer::for_urls(self.urls.iter().map(String::as_str), self.ca.as_deref())
     }
 
-    fn read_token(&self) -> Result<String, String> {
+    pub(crate) fn read_token(&self) -> Result<String, String> {
         match (&self.token, &self.token_file) {
             (Some(token), None) => Ok(brigade_net::input::trim_secret(token).to_owned()),
             (None, Some(path)) => brigade_net::input::read_secret(path)

@@ -163,7 +163,7 @@ fn values(config: &Config, faults: &mut Vec<Error>) {
     faults.extend(config.access.faults(listens).into_iter().map(Error::Value));
     let backend = config.backend.as_ref().map(super::BackendConfig::faults).unwrap_or_default();
     faults.extend(backend.into_iter().map(Error::Value));
-    faults.extend(config.backup.iter().flat_map(crate::node::backups::Options::faults).map(Error::Value));
+    faults.extend(config.backup.iter().flat_map(super::backups::Options::faults).map(Error::Value));
     faults.extend(config.leader_options().settings.check().err().map(|refusal| Error::Value(refusal.to_string())));
 }
 
@@ -223,7 +223,7 @@ pub(super) fn unsafe_notes(config: &Config) -> Vec<String> {
             "UNSAFE: no TLS between replicas (peers_trust_network): anyone who can reach the peer port can take over the kitchen".to_owned()
         }),
         (is_plain && beyond_loopback(api)).then(|| "UNSAFE: no TLS for the API: tokens can be read in transit".to_owned()),
-        (config.access.mode == crate::http::access::Mode::Open && !config.access.names.is_empty())
+        (config.access.mode == super::access_options::Mode::Open && !config.access.names.is_empty())
             .then(|| "UNSAFE: access.mode is open: anyone who can reach the proxy in access.names has full access".to_owned()),
         plain_broker.filter(|_| config.broker_user.is_some()).map(|url| {
             format!("UNSAFE: no TLS to broker {url}: anyone on the network path can read passwords and alter device reports")

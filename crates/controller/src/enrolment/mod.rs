@@ -10,14 +10,4 @@ pub(crate) mod renewal;
 pub(crate) mod roster;
 pub mod timers;
 
-use std::path::PathBuf;
-
-use serde::{Deserialize, Serialize};
-
-/// The `[enrolment]` section.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Options {
-    /// Directory with the node's keys (see `keys`).
-    pub dir: PathBuf,
-}
+pub use crate::config::enrolment::Options;

@@ -16,8 +16,8 @@ use brigade_replica::{MemberError, Peer, RaftNode};
 
 use super::{keys, logins, timers};
 use crate::config::Config;
-use crate::http::access::hash;
 use crate::leader::HandOverRequest;
+use crate::token::hash;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Time for one attempt to add a node. The node goes on receiving the log between attempts.

@@ -19,12 +19,12 @@ use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
 
+use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::status::KitchenState;
 use brigade_kitchen::{Action, Device, Hold, HoldTarget, Kitchen, Millis, Order, OrderStatus, Standing, Urgency};
 use brigade_web::Message;
 
 use crate::forecasts::Forecasts;
-use crate::leader::BackendProblem;
 use crate::site::SiteConfig;
 
 use contact::Elsewhere;

@@ -1,11 +1,10 @@
 //! Decides when a condition has lasted long enough to be reported. An election or a start briefly looks like an outage, and staff must not
 //! be told to empty the ovens for either. The API and the leader each call an `Observer` several times a second.
 
+use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::{Kitchen, Millis, NodeId};
 use brigade_net::clock::boottime_ms;
 use brigade_replica::RaftNode;
-
-use crate::leader::{BackendProblem, Status};
 
 /// Minimum duration of an outage before staff are told to empty the ovens.
 const OUTAGE_MS_MIN: Millis = 3_000;
@@ -49,7 +48,12 @@ pub struct ReplicaFacts {
 
 impl Observer {
     /// Records the current conditions, and returns the facts that follow from them.
-    pub fn observe(&mut self, node: &RaftNode, status: &Status, is_cut_off: bool) -> ReplicaFacts {
+    pub fn observe(
+        &mut self,
+        node: &RaftNode,
+        backend_problem: Option<BackendProblem>,
+        is_cut_off: bool,
+    ) -> ReplicaFacts {
         let now = boottime_ms();
         let outage_ms = OUTAGE_MS_MIN.max(OUTAGE_ELECTIONS * node.options().election_max_ms);
         let kitchen_now = node.now();
@@ -66,7 +70,7 @@ impl Observer {
             is_member_missing: node.is_member_missing(),
             is_leader_slow: node.is_leader_slow(),
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
-            backend_problem: status.backend_problem,
+            backend_problem,
         }
     }
 

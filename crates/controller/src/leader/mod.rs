@@ -7,6 +7,7 @@
 
 pub mod backend_sync;
 mod backoff;
+mod configured;
 mod copies;
 pub mod deadlines;
 mod deaf_devices;

@@ -193,7 +193,7 @@ fn is_tablet(device: &Device) -> bool {
 /// headline's forecasts itself, it would delay the leases for other devices.
 fn refresh_headline(shared: &Shared, observer: &mut Observer) {
     let status = shared.status.borrow().clone();
-    let replica = observer.observe(&shared.node, &status, false);
+    let replica = observer.observe(&shared.node, status.backend_problem, false);
     shared.replica_facts.lock().clone_from(&replica);
     if !shared.node.kitchen().devices().any(is_tablet) {
         return;

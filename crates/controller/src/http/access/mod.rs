@@ -6,9 +6,7 @@
 
 mod first;
 mod invited;
-mod options;
 mod routes;
-mod token;
 mod uses;
 
 use axum::extract::FromRequestParts;
@@ -24,13 +22,14 @@ use brigade_web::bearer;
 
 use super::problems::{Kind, Problem};
 use super::state::Api;
+use crate::token;
 
+pub use crate::config::access_options::{Mode, Options};
+pub use crate::token::{draw, hash};
 pub use brigade_web::access::{Bucket, FAILURES_PER_MIN, Gate, Limiter, REQUESTS_PER_S};
 pub use first::{ensure_admin_token, is_first_token};
 pub(super) use invited::Invited;
-pub use options::{Mode, Options};
 pub use routes::{OPEN, RULES, Rule, Who, who};
-pub use token::{draw, hash};
 pub use uses::RecordedUses;
 
 /// Name given to callers that authenticate with the token in `access.admin_token_file`.

@@ -11,13 +11,12 @@
 mod otlp;
 mod spans;
 
+pub use crate::config::traces::Options;
 pub use spans::trace_id;
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast::error::RecvError;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
@@ -25,38 +24,10 @@ use tracing::{debug, warn};
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
 use brigade_kitchen::{ArchivedOrder, Event, OrderId};
-use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
 /// Timeout for a request to the collector.
 const LIMIT: Duration = Duration::from_secs(5);
-
-/// Options for sending traces.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Options {
-    /// OTLP/HTTP URL of the collector, for example `http://host:4318`.
-    pub endpoint: String,
-    /// CA certificate (PEM) for verifying the collector's certificate if `endpoint` begins with `https://`. If None, the system's trust
-    /// store is used.
-    #[serde(default)]
-    pub ca: Option<PathBuf>,
-}
-
-impl Options {
-    /// Validates the options and returns the error, if any.
-    pub fn fault(&self) -> Option<String> {
-        let is_url = reqwest::Url::parse(&self.endpoint).is_ok_and(|url| ["http", "https"].contains(&url.scheme()));
-        if !is_url {
-            return Some(format!("traces.endpoint: {:?} is not a URL: use http://host:4318", self.endpoint));
-        }
-        self.dialer().err().map(|error| format!("traces.ca: {error}"))
-    }
-
-    fn dialer(&self) -> Result<Dialer, brigade_net::tls::Error> {
-        Dialer::for_urls([self.endpoint.as_str()], self.ca.as_deref())
-    }
-}
 
 /// Exports a trace for each order that closes while this replica is the leader. Runs until `stop` is cancelled.
 pub async fn follow(node: RaftNode, kitchen: String, options: Options, stop: CancellationToken) {

@@ -1,0 +1,43 @@
+//! The `[backup]` section.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+/// Options for scheduled backups.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Options {
+    /// Directory for backups, preferably on another disk or another machine.
+    pub dir: PathBuf,
+    /// Interval between backups, in hours.
+    #[serde(default = "day")]
+    pub every_h: u64,
+    /// Number of backups to keep.
+    #[serde(default = "default_keep")]
+    pub keep: usize,
+}
+
+fn day() -> u64 {
+    24
+}
+
+fn default_keep() -> usize {
+    14
+}
+
+impl Options {
+    /// Returns all errors in these options.
+    pub fn faults(&self) -> Vec<String> {
+        let hours =
+            (!(1..=720).contains(&self.every_h)).then(|| format!("backup.every_h is {}: use 1 to 720", self.every_h));
+        let keep = (!(1..=1_000).contains(&self.keep)).then(|| format!("backup.keep is {}: use 1 to 1000", self.keep));
+        let dir = self.dir.as_os_str().is_empty().then(|| "backup.dir is empty: specify a directory".to_owned());
+        [hours, keep, dir].into_iter().flatten().collect()
+    }
+
+    pub(crate) fn every(&self) -> Duration {
+        Duration::from_secs(self.every_h * 3_600)
+    }
+}
