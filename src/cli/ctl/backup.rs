@@ -57,13 +57,16 @@ pub struct Restore {
     incarnation: Option<u32>,
 }
 
+const NEWER_RELEASE: &str = "the kitchen runs a newer release. The backup is complete and its checksums match, but only that release can \
+    verify its content and restore it";
+
 /// Writes a backup to a temporary file, and renames it into place once it is verified.
 pub async fn back_up(session: &Session, what: Backup, out: Out<'_>) -> Result<(), Failure> {
     let part = what.out.clone().unwrap_or_else(|| PathBuf::from("kitchen.backup")).with_added_extension("part");
     let file = |why| Failure::File { path: part.clone(), why };
     // Remove the partial file left by an earlier attempt.
     fs::remove_file(&part).or_else(unless_missing).map_err(file)?;
-    let notes = match &what.data_dir {
+    let mut notes = match &what.data_dir {
         Some(dir) => back_up_directory(dir, &part, what.before_entry)?,
         None => {
             let written = session.client.download("/v1/cluster/backup", || backup::CopyFile::create(&part)).await?;
@@ -71,11 +74,18 @@ pub async fn back_up(session: &Session, what: Backup, out: Out<'_>) -> Result<()
             Vec::new()
         }
     };
-    let summary = backup::verify(&part)?;
-    let path = what.out.unwrap_or_else(|| PathBuf::from(file_name(&summary.kitchen, wall_ms())));
+    let (kitchen, mut said) = match backup::verify(&part) {
+        Err(backup::Error::NewerRules { found, .. }) => {
+            let kitchen = backup::verify_checksums(&part)?;
+            notes.push(NEWER_RELEASE.to_owned());
+            let bytes = fs::metadata(&part).map_err(file)?.len();
+            (kitchen.clone(), json!({ "kitchen": kitchen, "rules": found, "bytes": bytes }))
+        }
+        verified => verified.map(|summary| (summary.kitchen.clone(), json!(summary)))?,
+    };
+    let path = what.out.unwrap_or_else(|| PathBuf::from(file_name(&kitchen, wall_ms())));
     files::rename(&part, &path).map_err(file)?;
     notes.iter().for_each(|note| eprintln!("brigade ctl: {note}"));
-    let mut said = json!(summary);
     said["file"] = json!(path);
     session.print(out, &said, show)
 }

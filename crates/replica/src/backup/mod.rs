@@ -26,7 +26,7 @@ use paced::Paced;
 pub use directory::{of_directory, of_directory_before};
 pub use file::CopyFile;
 pub use restore::{Restored, restore};
-pub use verify::{read_index, verify};
+pub use verify::{read_index, verify, verify_checksums};
 
 /// Summary of a backup's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

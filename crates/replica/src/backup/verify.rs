@@ -15,10 +15,7 @@ pub fn verify(path: &Path) -> Result<Summary, Error> {
     let file = |source| Error::File { path: path.to_owned(), source };
     let opened = File::open(path).map_err(file)?;
     let bytes = opened.metadata().map_err(file)?.len();
-    let content_error = |error: io::Error| match error.kind() {
-        io::ErrorKind::InvalidData => Error::Damaged { path: path.to_owned(), why: error.to_string() },
-        _ => file(error),
-    };
+    let content_error = |error| describe_read_error(path, error);
     let reader = SnapshotReader::open(opened).map_err(content_error)?;
     if reader.rules > Rules::NEWEST {
         return Err(Error::NewerRules { found: reader.rules, known: Rules::NEWEST });
@@ -42,6 +39,24 @@ pub fn verify(path: &Path) -> Result<Summary, Error> {
         audit_records: archive.audited,
         bytes,
     })
+}
+
+/// Checks that a backup is complete and unchanged, and returns the kitchen's name. Unlike [`verify`], this also works for the backup of a
+/// newer release, because it does not interpret the rows.
+pub fn verify_checksums(path: &Path) -> Result<String, Error> {
+    let read = || {
+        let reader = SnapshotReader::open(File::open(path)?)?;
+        let kitchen = reader.cluster.clone();
+        reader.verify().map(|_| kitchen)
+    };
+    read().map_err(|error| describe_read_error(path, error))
+}
+
+fn describe_read_error(path: &Path, error: io::Error) -> Error {
+    match error.kind() {
+        io::ErrorKind::InvalidData => Error::Damaged { path: path.to_owned(), why: error.to_string() },
+        _ => Error::File { path: path.to_owned(), source: error },
+    }
 }
 
 /// Returns the index of the last log entry that a backup includes. Reads only the beginning of the file.
