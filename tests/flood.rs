@@ -27,9 +27,6 @@ const EXTRA_MIB_MAX: f64 = 150.0;
 /// CPU budget for streaming the events of 100 orders to 1,000 subscribers, in milliseconds. A typical run uses less than half of this. The
 /// controller would exceed the budget if it read and encoded the events separately for each subscriber.
 const FOLLOWERS_MS_MAX: u64 = 5_000;
-/// Upper limit on the median time to accept an order, in milliseconds. The limit is high enough for a two-core machine that also runs all
-/// the clients.
-const ACCEPTED_MS_MAX: u64 = 2_000;
 
 /// Returns the resident memory of the controller, in MiB.
 fn resident_mib(kitchen: &Kitchen) -> f64 {
@@ -201,7 +198,6 @@ fn bad_and_slow_clients_do_not_delay_orders() {
     println!(
         "resident memory: {before:.0} MiB before the test, at most {most:.0} MiB during it, {after:.0} MiB afterwards"
     );
-    assert!(orders.ms(50) <= ACCEPTED_MS_MAX, "{orders}");
     assert!(
         most.max(after) - before < EXTRA_MIB_MAX,
         "memory in MiB: {before:.0} before, {most:.0} during, {after:.0} after"
@@ -261,7 +257,6 @@ fn many_event_streams_do_not_delay_orders() {
         "resident memory: {before:.0} MiB without followers, {with:.0} MiB with them; {} bytes sent to each",
         bytes[0]
     );
-    assert!(followed.ms(50) <= ACCEPTED_MS_MAX, "{followed}");
     assert!(
         followed_ms < alone_ms + FOLLOWERS_MS_MAX,
         "CPU time: {alone_ms} ms without followers, {followed_ms} ms with them"

@@ -2,6 +2,7 @@
 //! order placement, the Raft log on its own, and the baseline systems.
 
 use std::future::Future;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use anyhow::{Result, bail};
@@ -38,87 +39,88 @@ pub(super) struct Step {
 
 /// Runs the clients for `span`, after a 1 s warm-up.
 pub(super) async fn run<C: WriteClient>(clients: Vec<C>, span: Duration) -> Result<Step> {
-    run_after(WARM_UP, clients, span).await
+    let (count, from) = (clients.len(), Instant::now() + WARM_UP);
+    let tasks: JoinSet<_> =
+        clients.into_iter().map(|client| send_writes(client, Tally::new(from..=from + span))).collect();
+    let tallies = tasks.join_all().await.into_iter().collect::<Result<Vec<_>>>()?;
+    summarize(count, &tallies, span)
 }
 
-async fn run_after<C: WriteClient>(warm_up: Duration, clients: Vec<C>, span: Duration) -> Result<Step> {
-    let (count, from) = (clients.len(), Instant::now() + warm_up);
-    let until = from + span;
-    let mut tasks = JoinSet::new();
-    for client in clients {
-        tasks.spawn(send_until(client, from, until));
+async fn send_writes<C: WriteClient>(mut client: C, mut tally: Tally) -> Result<Tally> {
+    loop {
+        let sent = Instant::now();
+        if sent >= *tally.window.end() {
+            return Ok(tally);
+        }
+        let is_acknowledged = client.send().await?;
+        tally.record(sent, Instant::now(), is_acknowledged);
     }
-    let (mut latencies_ms, mut refused) = (Vec::new(), 0);
-    while let Some(client) = tasks.join_next().await {
-        let (ms, no) = client??;
-        latencies_ms.extend(ms);
-        refused += no;
+}
+
+/// The writes of one client that both started and ended within the measurement window.
+struct Tally {
+    window: RangeInclusive<Instant>,
+    latencies_ms: Vec<f64>,
+    refused: usize,
+}
+
+impl Tally {
+    fn new(window: RangeInclusive<Instant>) -> Self {
+        Self { window, latencies_ms: Vec::new(), refused: 0 }
     }
+
+    fn record(&mut self, sent: Instant, answered: Instant, is_acknowledged: bool) {
+        match (self.window.contains(&sent) && self.window.contains(&answered), is_acknowledged) {
+            (true, true) => self.latencies_ms.push((answered - sent).as_secs_f64() * 1_000.0),
+            (true, false) => self.refused += 1,
+            (false, _) => {}
+        }
+    }
+}
+
+fn summarize(clients: usize, tallies: &[Tally], span: Duration) -> Result<Step> {
+    let latencies_ms: Vec<f64> = tallies.iter().flat_map(|tally| tally.latencies_ms.iter().copied()).collect();
+    let refused = tallies.iter().map(|tally| tally.refused).sum();
     if latencies_ms.is_empty() {
         bail!("no write succeeded within {} s, and {refused} were refused", span.as_secs_f64());
     }
     let per_s = latencies_ms.len() as f64 / span.as_secs_f64();
-    Ok(Step { clients: count, per_s, ms: Distribution::of(latencies_ms), refused })
-}
-
-/// Returns the latency of each acknowledged write, in milliseconds, and the number of refused writes.
-async fn send_until<C: WriteClient>(mut client: C, from: Instant, until: Instant) -> Result<(Vec<f64>, usize)> {
-    let (mut latencies_ms, mut refused) = (Vec::new(), 0);
-    loop {
-        let asked = Instant::now();
-        if asked >= until {
-            return Ok((latencies_ms, refused));
-        }
-        let is_acknowledged = client.send().await?;
-        let answered = Instant::now();
-        // Count only requests that both started and completed within the measurement window.
-        if asked < from || answered > until {
-            continue;
-        }
-        match is_acknowledged {
-            true => latencies_ms.push((answered - asked).as_secs_f64() * 1_000.0),
-            false => refused += 1,
-        }
-    }
+    Ok(Step { clients, per_s, ms: Distribution::of(latencies_ms), refused })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    struct RefusesEveryFourth(usize);
-
-    impl WriteClient for RefusesEveryFourth {
-        async fn send(&mut self) -> Result<bool> {
-            tokio::task::yield_now().await;
-            self.0 += 1;
-            Ok(!self.0.is_multiple_of(4))
-        }
+    /// Summarizes two equal clients for a window from second 2 to second 6. Each write is sent at the given second, and takes one.
+    fn summarize_writes(writes: &[(u64, bool)]) -> Result<Step> {
+        let began = Instant::now();
+        let at = |second| began + Duration::from_secs(second);
+        let tallies = [(); 2].map(|()| {
+            let mut tally = Tally::new(at(2)..=at(6));
+            writes
+                .iter()
+                .for_each(|&(second, is_acknowledged)| tally.record(at(second), at(second + 1), is_acknowledged));
+            tally
+        });
+        summarize(2, &tallies, at(6) - at(2))
     }
 
-    struct RefusesAll;
-
-    impl WriteClient for RefusesAll {
-        async fn send(&mut self) -> Result<bool> {
-            tokio::task::yield_now().await;
-            Ok(false)
-        }
+    #[test]
+    fn refused_writes_are_counted_separately() {
+        let step = summarize_writes(&[(2, true), (3, true), (4, false), (5, true)]).unwrap();
+        assert_eq!((step.per_s, step.ms.count, step.ms.max, step.refused), (1.5, 6, 1_000.0, 2));
     }
 
-    const SPAN: Duration = Duration::from_millis(20);
-
-    #[tokio::test]
-    async fn refused_writes_are_counted_separately() {
-        let step = run_after(Duration::ZERO, vec![RefusesEveryFourth(0), RefusesEveryFourth(0)], SPAN).await.unwrap();
-        assert_eq!(step.clients, 2);
-        let kept = (step.per_s * SPAN.as_secs_f64()).round() as usize;
-        assert_eq!(kept, step.ms.count);
-        assert!(kept.abs_diff(3 * step.refused) <= 6, "{step:?}");
+    #[test]
+    fn writes_that_overlap_the_window_are_not_counted() {
+        let step = summarize_writes(&[(1, true), (1, false), (2, true), (6, true)]).unwrap();
+        assert_eq!((step.ms.count, step.refused), (2, 0));
     }
 
-    #[tokio::test]
-    async fn run_fails_if_all_writes_are_refused() {
-        let error = run_after(Duration::ZERO, vec![RefusesAll], SPAN).await.unwrap_err();
+    #[test]
+    fn run_fails_if_all_writes_are_refused() {
+        let error = summarize_writes(&[(2, false)]).unwrap_err();
         assert!(error.to_string().starts_with("no write succeeded"), "{error}");
     }
 }

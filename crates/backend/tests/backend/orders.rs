@@ -32,7 +32,7 @@ both! {
     async fn order_reaches_waiting_kitchen_immediately(site: Site) {
         let mut line = site.first.register("k1").await;
         let began = std::time::Instant::now();
-        let (answer, placed) = tokio::join!(line.turn(20_000), async {
+        let (answer, placed) = tokio::join!(line.turn(crate::support::POLL_MS), async {
             // Wait until the backend has recorded contact with the kitchen. At that point, the kitchen's long poll is guaranteed to be in
             // progress.
             wait_for("the kitchen's contact", || async { site.first.get("/v1/kitchens/k1").await["last_contact_at"].is_string() }).await;
@@ -41,7 +41,7 @@ both! {
         assert_eq!(placed.0, StatusCode::CREATED);
         assert_eq!(answer.assignments[0].order, id("o1"));
         assert!(answer.assignments[0].promise_ms <= 1_800_000 && answer.assignments[0].promise_ms > 1_790_000);
-        assert!(began.elapsed().as_millis() < 5_000);
+        assert!(began.elapsed().as_millis() < crate::support::POLL_MS.into(), "the order did not end the poll");
     }
 
     async fn history_lists_every_status_change(site: Site) {

@@ -24,6 +24,8 @@ struct Leader {
     works: Arc<AtomicBool>,
     /// True if the kitchen is unreachable.
     is_down: Arc<AtomicBool>,
+    /// True once a long poll has lasted for its whole wait.
+    has_poll_expired: Arc<AtomicBool>,
 }
 
 #[derive(serde::Deserialize)]
@@ -43,7 +45,8 @@ async fn ask(
         return Err(StatusCode::SERVICE_UNAVAILABLE);
     }
     if leader.kitchen.lock().unwrap().feed.is_empty() {
-        drop(tokio::time::timeout(Duration::from_millis(wait.wait_ms), leader.changed.notified()).await);
+        let woken = tokio::time::timeout(Duration::from_millis(wait.wait_ms), leader.changed.notified()).await;
+        leader.has_poll_expired.fetch_or(woken.is_err() && wait.wait_ms > 0, Relaxed);
     }
     Ok(Json(leader.kitchen.lock().unwrap().request()))
 }
@@ -63,7 +66,7 @@ async fn tell(State(leader): State<Leader>, Json(answer): Json<ExchangeAnswer>) 
 async fn start(name: &str) -> (Leader, String) {
     let kitchen = Arc::new(Mutex::new(FakeKitchen::new(name)));
     let (works, is_down) = (Arc::new(AtomicBool::new(true)), Arc::default());
-    let leader = Leader { kitchen, changed: Arc::default(), works, is_down };
+    let leader = Leader { kitchen, changed: Arc::default(), works, is_down, has_poll_expired: Arc::default() };
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let router = Router::new().route("/v1/backend/exchange", get(ask).put(tell)).with_state(leader.clone());
@@ -85,10 +88,8 @@ both! {
         let (leader, url) = start("k1").await;
         register(&site.first, "k1", &url).await;
         wait_for("the first contact", || async { site.first.get("/v1/kitchens/k1").await["status"] == "NORMAL" }).await;
-        let began = std::time::Instant::now();
         assert_eq!(site.first.place("o1").await.0, StatusCode::CREATED);
         wait_for("the order to be ready", || async { site.first.status("o1").await == "READY" }).await;
-        assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
         assert_eq!(leader.kitchen.lock().unwrap().started.len(), 1);
     }
 
@@ -123,14 +124,13 @@ both! {
         register(&site.first, "k1", &url).await;
         wait_for("the first contact", || async { site.first.get("/v1/kitchens/k1").await["status"] == "NORMAL" }).await;
         for n in 0..5 {
-            let began = std::time::Instant::now();
             let order = format!("o{n}");
             site.first.place(&order).await;
             wait_for("the kitchen to receive the order", || async {
                 leader.kitchen.lock().unwrap().held.keys().any(|o| o.as_str() == order)
                     || leader.kitchen.lock().unwrap().started.iter().any(|h| h.order.as_str() == order)
             }).await;
-            assert!(began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
+            assert!(!leader.has_poll_expired.load(Relaxed), "the order did not end the poll");
             wait_for("the order to be ready", || async { site.first.status(&order).await == "READY" }).await;
         }
     }

@@ -47,6 +47,9 @@ macro_rules! both {
 }
 pub(crate) use both;
 
+/// The wait of a long poll, in milliseconds. A poll that lasts this long has missed its wake-up.
+pub const POLL_MS: u64 = 12_000;
+
 /// Creates an HTTP client without TLS.
 pub fn plain() -> reqwest::Client {
     Dialer::plain().http().build().expect("the client can be built")

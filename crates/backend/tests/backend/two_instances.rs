@@ -9,7 +9,7 @@ use brigade_protocol::Id;
 use brigade_protocol::exchange::{Held, Progress};
 use serde_json::Value;
 
-use super::support::{Kind, Line, Site, wait_for};
+use super::support::{Kind, Line, POLL_MS, Site, wait_for};
 
 async fn site() -> Option<Site> {
     Site::open(Kind::Postgres).await
@@ -25,10 +25,10 @@ async fn order_reaches_kitchen_connected_to_other_instance() {
     })
     .await;
     let began = std::time::Instant::now();
-    let (answer, placed) = tokio::join!(line.turn(12_000), second.place("o1"));
+    let (answer, placed) = tokio::join!(line.turn(POLL_MS), second.place("o1"));
     assert_eq!(placed.0.as_u16(), 201);
     assert_eq!(answer.assignments.len(), 1);
-    assert!(began.elapsed().as_millis() < 2_000, "{:?}", began.elapsed());
+    assert!(began.elapsed().as_millis() < POLL_MS.into(), "the order did not end the poll");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
