@@ -16,6 +16,7 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 # Builds the program as `make test` does, so that a suite that follows it compiles nothing again.
 BUILD_TESTED := $(CARGO) build --quiet --profile test
 ARTIFACTS := $(TARGET)/release-artifacts
+SERVERS_REQUIRED := BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1
 ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
@@ -30,7 +31,13 @@ demo: build ## Run a kitchen on this machine until Ctrl-C: DEMO="--kitchens 2"
 	$(CARGO) run --quiet -- demo $(DEMO)
 
 test: deps ## Run the tests that every change must pass
-	BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1 scripts/test
+ifeq ($(shell $(CARGO) nextest --version 2>/dev/null),)
+	@echo "This is quicker with cargo-nextest: cargo install --locked cargo-nextest"
+	$(SERVERS_REQUIRED) $(TEST) --no-fail-fast
+else
+	$(SERVERS_REQUIRED) $(CARGO) nextest run --workspace --test-threads $$((2 * $$(nproc) + 2))
+	$(TEST) --doc --quiet
+endif
 
 verify: deps ## Check formatting, lints, types, API docs, prose, advisories and the list of deliberate defects
 	$(CARGO) fmt --check
