@@ -21,7 +21,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	long long-ci long-simulate long-layouts long-failures long-failovers long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -45,6 +45,7 @@ verify: deps ## Check formatting, lints, types, API docs, prose, advisories and 
 	RUSTDOCFLAGS="--deny warnings" $(CARGO) doc --workspace --no-deps
 	scripts/lint
 	scripts/mutants --check
+	scripts/release-check --check
 	scripts/prose
 	scripts/reference --check
 	scripts/advisories
@@ -54,6 +55,7 @@ fix: ## Fix formatting and lints where possible
 	$(CARGO) fmt
 
 build: deps ## Build the program
+	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and 400 crates. It takes about 15 minutes on two cores."
 	$(CARGO) build
 
 docs: ## Build the documentation site in target/book
@@ -73,10 +75,12 @@ help-all:
 long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 	$(TEST) --no-run --quiet
 	scripts/test-examples $(TARGET)/debug/brigade light
+	$(MAKE) test-views
+	$(MAKE) long-api PHASES=examples SEED=7
 	$(MAKE) long-power ROUNDS=20 SEED=4200
 	$(MAKE) long-chaos KILLS=20 SEED=2000
 	$(MAKE) long-fleet ORDERS=200 SEED=7
-	if git cat-file -e $(LAST_RELEASE) 2>/dev/null; then $(MAKE) long-upgrade; else echo "Skipped long-upgrade: this checkout has no history"; fi
+	if git cat-file -e $(LAST_RELEASE) 2>/dev/null; then $(MAKE) long-upgrade long-compatibility; else echo "Skipped two suites: this checkout has no history"; fi
 	$(MAKE) long-later
 	$(MAKE) long-monitoring
 
@@ -145,7 +149,8 @@ long-conform: deps ## Test the conformance kit with 87 devices that each break o
 long-adapter: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
 	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
 
-long-api: build ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7 PHASES=fuzzing
+long-api: deps ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7 PHASES=fuzzing
+	$(BUILD_TESTED)
 	API_SECONDS=$(SECONDS) API_SEED=$(SEED) API_PHASES=$(PHASES) scripts/api-test
 
 long-page: deps ## Test the web pages in Chromium, and save screenshots in target/page: ONLY=hand_out selects tests by name
