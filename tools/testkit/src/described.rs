@@ -2,6 +2,7 @@
 //! match the schema.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use jsonschema::{Draft, Registry, Resource, Validator};
 use serde_json::{Value, json};
@@ -9,7 +10,8 @@ use serde_json::{Value, json};
 /// An OpenAPI document, with a validator for the JSON body of each response.
 pub struct Description {
     pub document: Value,
-    validators: BTreeMap<String, Validator>,
+    /// The reference to each schema, and its validator once a test has needed it. Building all of them takes many seconds.
+    validators: BTreeMap<String, (String, OnceLock<Validator>)>,
 }
 
 pub struct Got<'a> {
@@ -22,7 +24,7 @@ impl Description {
     /// Reads the document from a golden file.
     pub fn read(golden: &str) -> Self {
         let document: Value = serde_json::from_str(&std::fs::read_to_string(golden).unwrap()).unwrap();
-        let validators = schemas(&document).into_iter().map(|(name, at)| (name, validator(&document, &at))).collect();
+        let validators = schemas(&document).into_iter().map(|(name, at)| (name, (at, OnceLock::new()))).collect();
         Self { document, validators }
     }
 
@@ -62,8 +64,9 @@ impl Description {
         assert!(!response["content"][media].is_null(), "{name}: the media type is not documented");
         if media.ends_with("json") && media != "application/x-ndjson" {
             let body: Value = serde_json::from_str(got.text).unwrap();
-            let faults: Vec<String> =
-                validators[&name].iter_errors(&body).map(|e| format!("{}: {e}", e.instance_path())).collect();
+            let (at, built) = &validators[&name];
+            let errors = built.get_or_init(|| validator(document, at)).iter_errors(&body);
+            let faults: Vec<String> = errors.map(|e| format!("{}: {e}", e.instance_path())).collect();
             assert!(faults.is_empty(), "{name}: {faults:#?} in {body:#}");
             if media == "application/problem+json" {
                 let word = body["type"].as_str().unwrap().rsplit(':').next().unwrap();
