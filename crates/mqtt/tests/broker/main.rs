@@ -154,14 +154,33 @@ async fn will_is_published_only_on_connection_loss() {
     .await;
 }
 
+/// Neither broker of this suite gives a reason for a takeover, so a script plays one that does, as RabbitMQ does.
+#[tokio::test]
+async fn takeover_is_recognized_by_its_reason_code() {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    const CONNACK: [u8; 5] = [0x20, 3, 0, 0, 0];
+    for (reason_code, is_takeover) in [(0x8e, true), (0x8b, false)] {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let options = Options::new(format!("mqtt://{}", listener.local_addr().unwrap()), "same");
+        let ((mut client, _), mut broker) = tokio::join!(connect(options), async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            stream.read_u8().await.unwrap();
+            stream.write_all(&CONNACK).await.unwrap();
+            stream
+        });
+        broker.write_all(&[0xe0, 2, reason_code, 0]).await.unwrap();
+        let end = wait_for_end(&mut client).await;
+        assert_eq!(end.is_takeover(), is_takeover, "{end}");
+    }
+}
+
 #[tokio::test]
 async fn duplicate_client_id_disconnects_existing_client() {
     for_each_broker(async |broker| {
         let (mut first, _) = connect(Options::new(broker.url(), "same")).await;
         let (second, _) = connect(Options::new(broker.url(), "same")).await;
-        let end = wait_for_end(&mut first).await;
-        // Debian 12's mosquitto closes the connection without a reason code.
-        assert!(matches!(end, Error::Ended { .. }) && (end.is_takeover() || broker.name() == "mosquitto"), "{end}");
+        assert!(matches!(wait_for_end(&mut first).await, Error::Ended { .. }));
         assert!(!first.publisher.is_connected());
         assert!(matches!(first.publisher.publish(publication("x", "y")), Err(Error::Ended { .. })));
         second.publisher.publish_acknowledged(publication("x", "y")).await.unwrap();
