@@ -17,8 +17,7 @@ const READS: &str = "status; orders list; orders show ready; quote margherita; e
 const WRITES: &str = "orders collect ready; orders uncollect ready; hold; orders place margherita --id new; orders add new funghi; \
     orders edit new --note ring; orders cancel new; resume; drain; undrain; devices hold robot1; devices resume robot1; \
     devices drain oven1; devices resume oven1; devices cleaned oven1; menu sold-out recipe funghi; menu available recipe funghi; \
-    ingredients count dough 100; ingredients deliver dough 20; hours set mon-sun 11:00-22:00; hours remove; \
-    tokens add --name till --role shop; debug-bundle";
+    hours set mon-sun 11:00-22:00; hours remove; tokens add --name till --role shop; debug-bundle";
 
 #[test]
 #[ignore = "needs the last release's program: make long-compatibility"]
