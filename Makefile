@@ -55,7 +55,7 @@ fix: ## Fix formatting and lints where possible
 	$(CARGO) fmt
 
 build: deps ## Build the program
-	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and 400 crates. It takes about 15 minutes on two cores."
+	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and all libraries. It takes about 15 minutes on two cores."
 	$(CARGO) build
 
 docs: ## Build the documentation site in target/book
@@ -192,9 +192,9 @@ bench-system: deps ## Benchmark orders and failovers against etcd, NATS and Rabb
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
 	$(TARGET)/release/brigade-bench --trials $(or $(TRIALS),10) --svg $(TARGET)/plots
 
-bench-faults: deps ## Measure failovers after seven faults, beside etcd: TRIALS=200; needs root, etcd, nftables and strace
+bench-faults: deps ## Measure failovers after seven faults, beside etcd: TRIALS=200 ROWS=4,5; needs root, etcd, nftables and strace
 	$(CARGO) build --release --locked --package brigade --package brigade-bench
-	$(ISOLATED) $(TARGET)/release/brigade-bench faults --trials $(or $(TRIALS),200)
+	$(ISOLATED) $(TARGET)/release/brigade-bench faults --trials $(or $(TRIALS),200) $(if $(ROWS),--rows $(ROWS))
 
 bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms away; needs root
 	$(CARGO) build --release --locked --package brigade
