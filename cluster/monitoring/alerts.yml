@@ -128,13 +128,13 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: the node in charge has no connection to the broker {{ $labels.broker }}"
-          action: "Run systemctl status mosquitto on the broker's machine. In the meantime, devices use another broker"
+          action: "Run systemctl status brigade on the broker's machine, or systemctl status mosquitto if you installed by hand. In the meantime, devices use another broker"
       - alert: BrigadeCertificateEnds
         expr: brigade_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.instance }}: the certificate {{ $labels.path }} expires in {{ $value | humanizeDuration }}"
-          action: "Renew it with brigade certs issue. If it expires, clients or other replicas can't connect"
+          action: "Run brigade doctor on that node, because its renewal has failed. If you installed by hand, run brigade certs issue. If it expires, clients or other replicas can't connect"
       - alert: BrigadeBackupLate
         expr: time() - brigade_backup_last_success_timestamp_seconds > 2 * brigade_backup_interval_seconds
         for: 30m

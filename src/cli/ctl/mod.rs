@@ -99,7 +99,7 @@ pub struct Command {
 pub enum Action {
     /// Show the kitchen's status, capacity, load and which node is in charge.
     Status,
-    /// Stop accepting new orders, and finish the open ones.
+    /// Refuse new orders, except for later, and finish the open ones.
     Drain(drain::Drain),
     /// Accept orders again.
     Undrain,
