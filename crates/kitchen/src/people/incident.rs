@@ -245,6 +245,6 @@ pub struct Answer {
     /// Person who resolved the incident. Empty if it was closed automatically.
     pub actor: String,
     pub reason: String,
-    /// Kitchen time of the resolution.
+    /// Kitchen time at which the incident was closed.
     pub at: Millis,
 }
