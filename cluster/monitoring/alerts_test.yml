@@ -124,7 +124,7 @@ tests:
           - exp_labels: { severity: ticket, kitchen: k1, broker: "mqtt://one" }
             exp_annotations:
               summary: "Kitchen k1: the node in charge has no connection to the broker mqtt://one"
-              action: "Run systemctl status mosquitto on the broker's machine. In the meantime, devices use another broker"
+              action: "Run systemctl status brigade on the broker's machine, or systemctl status mosquitto if you installed by hand. In the meantime, devices use another broker"
 
   - name: BrigadePromisesBroken fires only if the share of late orders is high
     interval: 1m
@@ -160,7 +160,7 @@ tests:
           - exp_labels: { severity: ticket, instance: a, path: /c/node.pem }
             exp_annotations:
               summary: "a: the certificate /c/node.pem expires in 20d 0h 0m 0s"
-              action: "Renew it with brigade certs issue. If it expires, clients or other replicas can't connect"
+              action: "Run brigade doctor on that node, because its renewal has failed. If you installed by hand, run brigade certs issue. If it expires, clients or other replicas can't connect"
 
   - name: BrigadeBackupLate fires when the last backup is older than two intervals
     # Prometheus treats a series as missing five minutes after its last sample.
