@@ -192,8 +192,8 @@ fn is_tablet(device: &Device) -> bool {
 /// Computes the headline if the kitchen has any tablets. The heartbeat handler only copies the result. If that handler computed the
 /// headline's forecasts itself, it would delay the leases for other devices.
 fn refresh_headline(shared: &Shared, observer: &mut Observer) {
-    let status = shared.status.borrow().clone();
-    let replica = observer.observe(&shared.node, status.backend_problem, false);
+    let backend_problem = shared.status.borrow().backend_problem;
+    let replica = observer.observe(&shared.node, backend_problem, false);
     shared.replica_facts.lock().clone_from(&replica);
     if !shared.node.kitchen().devices().any(is_tablet) {
         return;

@@ -15,8 +15,8 @@ const OBSERVE_EVERY: Duration = Duration::from_millis(200);
 const SILENCE_MS: u64 = 1_000;
 
 pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
-    let status = api.sources().leader.borrow().clone();
-    api.0.observer.lock().observe(api.node(), status.backend_problem, is_cut_off)
+    let backend_problem = api.sources().leader.borrow().backend_problem;
+    api.0.observer.lock().observe(api.node(), backend_problem, is_cut_off)
 }
 
 /// Observes the replica until its API stops, so that the first request during an outage already gets the alarm.
