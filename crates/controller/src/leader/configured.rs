@@ -55,7 +55,7 @@ impl BackendConfig {
     /// Returns the worker's options for a connection that was made with a code.
     pub(crate) fn options_for(link: &BackendLink) -> backend_sync::Options {
         let options = Self::pull(link.urls.clone(), link.token.clone()).options();
-        // The certificate was checked when the connection was made. A dialer that trusts nobody is the safe fallback.
+        // `connect` has validated this CA. If it is unreadable anyway, the default dialer accepts no certificate.
         let dialer = link.ca.as_deref().map(|ca| Dialer::trusting_pem(ca).unwrap_or_default());
         backend_sync::Options { dialer: dialer.unwrap_or(options.dialer), ..options }
     }
