@@ -17,7 +17,7 @@ use crate::message::{Denial, Message, OrderReason};
 use crate::order::{Order, OrderStatus};
 use crate::placing::archived_order;
 use crate::rows::Archive;
-use crate::{Kitchen, PizzaId, menu, orders};
+use crate::{Kitchen, Pizza, PizzaId, menu, orders};
 
 /// Number of upcoming pizzas to announce for each before-oven robot.
 const AHEAD_PER_ROBOT: usize = 2;
@@ -175,7 +175,9 @@ fn announced_ahead(kitchen: &Kitchen) -> usize {
         .pizzas
         .queue()
         .iter()
-        .filter(|k| order_of(kitchen, k.2).is_some_and(Order::is_returnable) && menu::has_ingredients(kitchen, k.2))
+        .filter_map(|(_, _, id)| kitchen.pizzas.get(id))
+        .filter(|pizza| kitchen.orders.get(&pizza.order).is_some_and(Order::is_returnable))
+        .filter(|pizza| menu::has_ingredients(kitchen, pizza))
         .count();
     kitchen.pizzas.announced().len() + cleared
 }
@@ -195,6 +197,6 @@ pub(crate) fn lease_is_over(kitchen: &Kitchen) -> bool {
 
 /// Returns true if the assignment lease allows this pizza to be started. No lease is needed for a local order, or for an order that has
 /// already been started.
-pub(crate) fn lease_allows(kitchen: &Kitchen, pizza: PizzaId) -> bool {
-    !lease_is_over(kitchen) || !order_of(kitchen, pizza).is_some_and(Order::is_returnable)
+pub(crate) fn lease_allows(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+    !lease_is_over(kitchen) || !kitchen.orders.get(&pizza.order).is_some_and(Order::is_returnable)
 }

@@ -2,12 +2,14 @@
 
 use super::demand::amount_of;
 use super::stock;
-use crate::{DeviceId, Kitchen, Pizza, PizzaId, Place};
+use crate::{DeviceId, Kitchen, Pizza, Place};
 
 /// Returns false if none of the available robots has all the ingredients for the pizza. In that case, the pizza must not block the
 /// queue.
-pub(crate) fn has_ingredients(kitchen: &Kitchen, id: PizzaId) -> bool {
-    let Some(pizza) = kitchen.pizzas.get(&id).filter(|pizza| !pizza.uses.is_empty()) else { return true };
+pub(crate) fn has_ingredients(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+    if pizza.uses.is_empty() {
+        return true;
+    }
     let mut robots = stock::list_prep_devices(kitchen).filter(|device| kitchen.is_available(device)).peekable();
     robots.peek().is_none() || robots.any(|robot| can_supply(kitchen, pizza, &robot.id))
 }

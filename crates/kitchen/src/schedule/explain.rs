@@ -151,7 +151,7 @@ fn idle_before(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
         return why("no-ingredient", "it lacks an ingredient for the queued pizzas".to_owned(), None);
     }
     if waiting.is_empty() {
-        if kitchen.pizzas.queue().first().is_some_and(|key| lacks_oven(kitchen, key.2)) {
+        if first.is_some_and(|pizza| lacks_oven(kitchen, pizza)) {
             return why("no-oven", "no available oven can bake the queued pizzas".to_owned(), None);
         }
         return why("nothing-waits", "no pizzas are queued".to_owned(), None);
@@ -226,7 +226,7 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
         return why;
     }
     match pizza.state {
-        PizzaState::Queued | PizzaState::Prepped if lacks_oven(kitchen, id) => {
+        PizzaState::Queued | PizzaState::Prepped if lacks_oven(kitchen, pizza) => {
             let paths = devices::find_available_paths(kitchen).zip(kitchen.recipes.for_pizza(pizza));
             match paths.and_then(|(paths, recipe)| paths.find_gap(|oven| oven.suits(recipe))) {
                 Some(Gap::NoOven) | None => {
@@ -236,7 +236,7 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
             }
         }
         PizzaState::Queued => {
-            if !menu::has_ingredients(kitchen, id) {
+            if !menu::has_ingredients(kitchen, pizza) {
                 return why("no-ingredient", format!("{id} is waiting for an ingredient to be refilled"), None);
             }
             if let Some(why) = outlook::explain_planned_start(kitchen, pizza) {
@@ -280,8 +280,8 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
 }
 
 /// Returns true if the kitchen has ovens, but none that may bake the pizza.
-fn lacks_oven(kitchen: &Kitchen, id: PizzaId) -> bool {
-    kitchen.devices.values().any(|device| device.facts.can(Action::Bake)) && !prep::has_oven_for(kitchen, id)
+fn lacks_oven(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+    kitchen.devices.values().any(|device| device.facts.can(Action::Bake)) && !prep::has_oven_for(kitchen, pizza)
 }
 
 /// Explains why a pizza can't be started yet. Returns None unless its order is scheduled for later, or is waiting for a person or the
@@ -295,7 +295,7 @@ fn why_not_begun(kitchen: &Kitchen, pizza: &Pizza) -> Option<Explanation> {
     if order.is_scheduled {
         return Some(why("scheduled", format!("{id} belongs to a scheduled order, and will be started in time"), None));
     }
-    if !backend::lease_allows(kitchen, id) {
+    if !backend::lease_allows(kitchen, pizza) {
         let text =
             format!("{id} is waiting: the assignment lease has expired, so the backend may have reassigned the order");
         return Some(why("lease-over", text, None));

@@ -12,10 +12,13 @@ use crate::{Action, Device, Kitchen, backend, devices, menu, orders, work};
 /// Returns the queued pizzas that are allowed to start, most urgent first.
 pub(super) fn list_startable(kitchen: &Kitchen) -> impl Iterator<Item = &Pizza> {
     let ovens = list_usable_ovens(kitchen);
-    let may_begin = kitchen.pizzas.queue().iter().filter(move |(_, _, id)| {
-        backend::lease_allows(kitchen, *id) && is_bakeable(kitchen, &ovens, *id) && menu::has_ingredients(kitchen, *id)
-    });
-    may_begin.filter_map(|(_, _, id)| kitchen.pizzas.get(id))
+    // This runs for every log entry, so each pizza is looked up only once.
+    let queued = kitchen.pizzas.queue().iter().filter_map(|(_, _, id)| kitchen.pizzas.get(id));
+    queued.filter(move |pizza| {
+        backend::lease_allows(kitchen, pizza)
+            && is_bakeable(kitchen, &ovens, pizza)
+            && menu::has_ingredients(kitchen, pizza)
+    })
 }
 
 /// Returns the pizzas that can be started next: the most urgent one, and those that are allowed to overtake it.
@@ -27,8 +30,8 @@ pub(crate) fn prep_candidates(kitchen: &Kitchen) -> Vec<&Pizza> {
 }
 
 /// Returns true if at least one oven is allowed to bake this pizza. A pizza with no such oven is not started.
-pub(super) fn has_oven_for(kitchen: &Kitchen, id: PizzaId) -> bool {
-    is_bakeable(kitchen, &list_usable_ovens(kitchen), id)
+pub(super) fn has_oven_for(kitchen: &Kitchen, pizza: &Pizza) -> bool {
+    is_bakeable(kitchen, &list_usable_ovens(kitchen), pizza)
 }
 
 fn list_usable_ovens(kitchen: &Kitchen) -> Vec<&Device> {
@@ -43,8 +46,8 @@ fn list_usable_ovens(kitchen: &Kitchen) -> Vec<&Device> {
     }
 }
 
-fn is_bakeable(kitchen: &Kitchen, ovens: &[&Device], id: PizzaId) -> bool {
-    let recipe = kitchen.pizzas.get(&id).and_then(|p| kitchen.recipes.for_pizza(p));
+fn is_bakeable(kitchen: &Kitchen, ovens: &[&Device], pizza: &Pizza) -> bool {
+    let recipe = kitchen.recipes.for_pizza(pizza);
     !kitchen.rules().starts_only_bakeable_pizzas()
         || recipe.is_some_and(|recipe| ovens.iter().any(|oven| devices::may_bake(kitchen, oven, recipe)))
 }
