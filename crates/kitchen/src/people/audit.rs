@@ -299,63 +299,20 @@ fn items(items: &[crate::Item]) -> Option<Message> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rows::{InMemory, Row};
-
-    fn drain(kitchen: &mut Kitchen, asked: Option<AuditContext>) -> Vec<Row> {
-        let entry = Entry { at: 5, wall: 9, epoch: None, asked, command: Command::Drain { draining: true } };
-        kitchen.apply(7, &entry, &InMemory::new()).archive
-    }
+    use crate::rows::InMemory;
 
     #[test]
     fn oldest_audit_record_is_deleted_when_limit_is_exceeded() {
         let mut kitchen = Kitchen::default();
-        let ann = || Some(AuditContext { actor: "ann".into(), ..AuditContext::default() });
+        let entry = Entry { at: 5, wall: 9, epoch: None, asked: None, command: Command::Drain { draining: true } };
         for (audited, gone) in [(0, None), (RECORDS_MAX - 1, None), (RECORDS_MAX, Some(1)), (RECORDS_MAX + 5, Some(6))]
         {
             kitchen.audit.last = audited;
-            let rows = drain(&mut kitchen, ann());
+            record_request(&mut kitchen, &entry, &AuditContext::default(), &Ok(Reply::Done), &InMemory::new());
+            let rows = std::mem::take(&mut kitchen.scratch.archive);
             assert_eq!(number_of(&rows[0].key), Some(audited + 1));
             let deleted: Vec<_> = rows[1..].iter().map(|r| (number_of(&r.key), r.value.is_some())).collect();
             assert_eq!(deleted, gone.map(|gone| (Some(gone), false)).into_iter().collect::<Vec<_>>());
-        }
-    }
-
-    #[test]
-    fn entry_without_api_request_is_not_audited() {
-        let mut kitchen = Kitchen::default();
-        assert!(drain(&mut kitchen, None).is_empty() && kitchen.audit.last == 0);
-    }
-
-    #[test]
-    fn audit_record_contains_action_and_outcome() {
-        let mut kitchen = Kitchen::default();
-        let token = || "t1".parse().unwrap();
-        let note = |refused: Option<&str>| {
-            let act = Act::Join { node: 4, peer: "k4:7300".into() };
-            Command::NoteAct { act, refused: refused.map(str::to_owned) }
-        };
-        let hold = || Command::HoldZone { zone: String::new(), held: true, actor: "ann".into() };
-        let cases = [
-            (hold(), "hold_kitchen kitchen", AuditOutcome::Done, ""),
-            (hold(), "hold_kitchen kitchen", AuditOutcome::Unchanged, ""),
-            (
-                Command::RevokeToken { token: token(), even_last: false, actor: "ann".into() },
-                "revoke_token tokens/t1",
-                AuditOutcome::Refused,
-                "there is no token t1: see /v1/tokens",
-            ),
-            (note(None), "join_cluster cluster node 4 at k4:7300", AuditOutcome::Begun, ""),
-            (note(Some("too slow")), "join_cluster cluster node 4 at k4:7300", AuditOutcome::Refused, "too slow"),
-        ];
-        for (n, (command, named, outcome, refusal)) in (1..).zip(cases) {
-            let asked = Some(AuditContext { actor: "ann".into(), reason: "smoke".into(), ..AuditContext::default() });
-            let entry = Entry { at: 5, wall: 9, epoch: None, asked: asked.clone(), command };
-            let applied = kitchen.apply(n, &entry, &InMemory::new());
-            let row = applied.archive.iter().find(|row| number_of(&row.key) == Some(n)).expect("it was recorded");
-            let record = AuditRecord::read(row.value.as_ref().unwrap()).unwrap();
-            let what = [&*record.action, &record.object, &record.detail].join(" ");
-            assert_eq!((what.trim(), record.outcome, &*record.refusal), (named, outcome, refusal));
-            assert_eq!((record.index, record.wall, Some(record.asked)), (n, 9, asked));
         }
     }
 }

@@ -6,6 +6,7 @@
 mod access;
 mod answers;
 mod audit;
+mod audit_records;
 mod backend;
 mod chaos;
 mod cleaning;
