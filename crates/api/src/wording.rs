@@ -1,24 +1,7 @@
 //! Puts a parser's error into the user's terms, for JSON and TOML alike.
 
 use brigade_types::error_text;
-
-/// Returns a phrase for a type that serde expects, such as `u64`. Any other text is returned unchanged.
-pub fn name_type(expected: &str) -> &str {
-    match expected {
-        "u8" => "a whole number from 0 to 255",
-        "i8" => "a whole number from -128 to 127",
-        "u16" => "a whole number from 0 to 65535",
-        "u32" => "a whole number from 0 to 4294967295",
-        "u64" | "usize" => "a whole number, 0 or more",
-        "i16" | "i32" | "i64" => "a whole number",
-        "f32" | "f64" => "a number",
-        "a boolean" => "true or false",
-        "a string" | "path string" => "a text in double quotes",
-        "a sequence" => "a list in [ ]",
-        _ if expected == "a map" || expected.starts_with("struct ") => "named fields in { }",
-        _ => expected,
-    }
-}
+pub use brigade_types::error_text::{name_type, name_value};
 
 /// Rewrites a message of serde: it gets plain names for types, and a suggestion for an unknown name.
 pub fn reword_error(message: &str) -> String {
@@ -28,17 +11,6 @@ pub fn reword_error(message: &str) -> String {
     }
     let hint = suggest(found.split('`').nth(1).unwrap_or_default(), expected.split('`').skip(1).step_by(2));
     format!("{found:.100}{hint}, expected {expected:.1000}")
-}
-
-/// Returns a phrase for a value that serde has found, such as `sequence`.
-pub fn name_value(found: &str) -> String {
-    let number = ["integer ", "floating point ", "signed int ", "unsigned int ", "float "];
-    match (found, number.iter().find_map(|prefix| found.strip_prefix(prefix))) {
-        ("sequence", _) => "a list".to_owned(),
-        ("map", _) => "named fields".to_owned(),
-        (_, Some(number)) => format!("the number {}", number.trim_matches('`')),
-        (_, None) => found.to_owned(),
-    }
 }
 
 /// Returns a text such as ` (did you mean "bake_ms"?)`, or an empty one if no known name is similar.

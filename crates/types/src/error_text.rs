@@ -46,6 +46,35 @@ pub fn find_refused_value(complaint: &str) -> Option<&str> {
     complaint.strip_prefix("invalid type: ").or(complaint.strip_prefix("invalid value: "))
 }
 
+/// Returns a phrase for a type that serde expects, such as `u64`. Any other text is returned unchanged.
+pub fn name_type(expected: &str) -> &str {
+    match expected {
+        "u8" => "a whole number from 0 to 255",
+        "i8" => "a whole number from -128 to 127",
+        "u16" => "a whole number from 0 to 65535",
+        "u32" => "a whole number from 0 to 4294967295",
+        "u64" | "usize" => "a whole number, 0 or more",
+        "i16" | "i32" | "i64" => "a whole number",
+        "f32" | "f64" => "a number",
+        "a boolean" => "true or false",
+        "a string" | "path string" => "a text in double quotes",
+        "a sequence" => "a list in [ ]",
+        _ if expected == "a map" || expected.starts_with("struct ") => "named fields in { }",
+        _ => expected,
+    }
+}
+
+/// Returns a phrase for a value that serde has found, such as `sequence`.
+pub fn name_value(found: &str) -> String {
+    let number = ["integer ", "floating point ", "signed int ", "unsigned int ", "float "];
+    match (found, number.iter().find_map(|prefix| found.strip_prefix(prefix))) {
+        ("sequence", _) => "a list".to_owned(),
+        ("map", _) => "named fields".to_owned(),
+        (_, Some(number)) => format!("the number {}", number.trim_matches('`')),
+        (_, None) => found.to_owned(),
+    }
+}
+
 /// Returns true if the error of the TOML parser quotes a number from the file.
 pub fn quotes_integer(message: &str) -> bool {
     message.contains("integer `")
@@ -120,6 +149,18 @@ mod tests {
         assert_eq!(errors.each_ref().map(|error| is_wrong_type(error)), [true, true, false]);
         let values = errors.each_ref().map(|error| find_refused_value(split_expectation(error).unwrap().0));
         assert_eq!(values, [Some("null"), Some("floating point `2.0`"), Some("integer `256`")]);
+    }
+
+    #[test]
+    fn types_and_values_get_plain_names() {
+        let name = |json| {
+            let error = serde_json::from_value::<Oven>(json).unwrap_err().to_string();
+            let (complaint, expected) = split_expectation(&error).unwrap();
+            format!("{} / {}", name_value(find_refused_value(complaint).unwrap()), name_type(expected))
+        };
+        assert_eq!(name(serde_json::json!({ "slots": [] })), "a list / a whole number from 0 to 255");
+        assert_eq!(name(serde_json::json!({ "name": {} })), "named fields / a text in double quotes");
+        assert_eq!(name(serde_json::json!(1.5)), "the number 1.5 / named fields in { }");
     }
 
     #[test]
