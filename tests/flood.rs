@@ -166,7 +166,7 @@ async fn send_slowly(address: String, n: usize) {
 }
 
 #[test]
-fn bad_and_slow_clients_do_not_delay_orders() {
+fn orders_are_accepted_beside_bad_and_slow_clients() {
     let mut kitchen = Kitchen::open().with_devices();
     let (api, address) = (kitchen.api(), kitchen.node.api.clone());
     kitchen.block_on(place_orders(api.clone(), "before", 20, Arc::default()));
@@ -229,7 +229,7 @@ async fn follow(address: String, until: String, open: Arc<AtomicU64>) -> usize {
 }
 
 #[test]
-fn many_event_streams_do_not_delay_orders() {
+fn many_event_streams_use_little_cpu_and_memory() {
     const ORDERS: usize = 100;
     let mut kitchen = Kitchen::open();
     let (api, address) = (kitchen.api(), kitchen.node.api.clone());
