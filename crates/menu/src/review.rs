@@ -125,8 +125,10 @@ fn read_dish(id: &str, mut fields: Fields) -> Result<Recipe, Fault> {
     brigade_types::dish::clean_titles(&mut fields);
     let refuse = |field: &str, why: String| Fault { field: field.to_owned(), why };
     id.parse::<RecipeId>().map_err(|error| refuse("id", error.to_string()))?;
-    let recipe = read_recipe(id, &Value::Object(fields))
-        .map_err(|fault| refuse(&fault.field, brigade_api::wording::reword_error(&fault.why)))?;
+    let mut body = Value::Object(fields);
+    brigade_api::json::make_numbers_whole(&mut body);
+    let recipe =
+        read_recipe(id, &body).map_err(|fault| refuse(&fault.field, brigade_api::wording::reword_error(&fault.why)))?;
     if recipe.is_removed { Err(refuse("is_removed", "leave the dish out instead".to_owned())) } else { Ok(recipe) }
 }
 

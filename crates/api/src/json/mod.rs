@@ -5,6 +5,7 @@
 
 mod duplicates;
 mod lines;
+mod numbers;
 mod surrogates;
 
 use serde::de::{DeserializeOwned, Error as _};
@@ -15,6 +16,7 @@ use brigade_types::error_text;
 
 use crate::wording::reword_error;
 pub use lines::add_line;
+pub use numbers::make_numbers_whole;
 
 /// Maximum number of different fields that are mended. Each costs one more pass over the document.
 const MENDED_FIELDS_MAX: usize = 48;
@@ -69,10 +71,7 @@ fn mend_field(value: &mut Value, path: &[&Segment]) -> bool {
         (Value::Object(fields), [Segment::Map { key }]) if fields.get(key).is_some_and(Value::is_null) => {
             fields.remove(key).is_some()
         }
-        (Value::Number(number), []) => {
-            let whole = number.to_string().strip_suffix(".0").and_then(|digits| digits.parse::<i64>().ok());
-            whole.map(|whole| *number = whole.into()).is_some()
-        }
+        (Value::Number(number), []) => numbers::make_whole(number),
         (Value::Object(fields), [Segment::Map { key }, rest @ ..]) => {
             fields.get_mut(key).is_some_and(|inner| mend_field(inner, rest))
         }

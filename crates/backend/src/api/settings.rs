@@ -170,7 +170,7 @@ async fn replace(
     // A client may send back the response to its last request.
     let document: Document =
         brigade_web::extract::parse_edited_json(&headers, &bytes, |fields| fields.remove("warnings").is_some())?;
-    let expected = expected(&headers)?;
+    let (document, expected) = (document.with_whole_numbers(), expected(&headers)?);
     backend.check_document(kitchen, &document).await?;
     let present = backend.store().configuration(kitchen.map_or("", protocol::Id::as_str)).await?;
     let warnings = crate::configuration::list_warnings(&present.document, &document);

@@ -67,6 +67,12 @@ pub(crate) struct Layers {
 }
 
 impl Document {
+    /// Returns the document with `2.0` written as `2`. Kitchens read only the latter.
+    pub(crate) fn with_whole_numbers(mut self) -> Self {
+        self.recipes.values_mut().chain(self.settings.values_mut()).for_each(brigade_api::json::make_numbers_whole);
+        self
+    }
+
     /// Replaces the recipes and settings that `change` names.
     fn apply(&mut self, change: &Self) {
         self.recipes.extend(change.recipes.clone());

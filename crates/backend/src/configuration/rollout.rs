@@ -34,7 +34,8 @@ impl Rollout {
         Self {
             id,
             state: RolloutState::Scheduled,
-            change: Document { recipes: body.recipes, settings: body.settings, ..Document::default() },
+            change: Document { recipes: body.recipes, settings: body.settings, ..Document::default() }
+                .with_whole_numbers(),
             group: body.group,
             start_wall: body.start_at.map(|time| time.0),
             release_wall: body.release_at.map(|time| time.0),

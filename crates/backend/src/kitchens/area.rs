@@ -54,7 +54,10 @@ impl Area {
     }
 
     /// Reads and checks a new area.
-    pub fn check(source: Value) -> Result<Self, FieldError> {
+    pub fn check(mut source: Value) -> Result<Self, FieldError> {
+        if let Some(radius) = source.get_mut("radius_m") {
+            brigade_api::json::make_numbers_whole(radius);
+        }
         if source.to_string().len() > BYTES_MAX {
             return Err(refuse(format!("it is larger than {BYTES_MAX} bytes: simplify it")));
         }

@@ -103,6 +103,15 @@ both! {
         assert_eq!((receive(&mut pilot).await, api.get("/v1/rollouts").await), (None, json!({ "items": [] })));
     }
 
+    async fn whole_number_with_fraction_reaches_kitchens_without_it(site: Site) {
+        let (api, (mut line, _other)) = (&site.first, open_two(&site.first).await);
+        for (path, bake_ms) in [("/v1/configuration", 150_000), ("/v1/rollouts/r1", 160_000)] {
+            let calzone = merge(recipe(0), &json!({ "bake_ms": bake_ms as f64 }));
+            api.put(path, &json!({ "recipes": { "calzone": calzone }, "settings": { "remakes_max": 2.0 } })).await;
+            assert_eq!(receive_bake(&mut line).await, Some(bake_ms), "{path}");
+        }
+    }
+
     async fn kitchen_keeps_its_own_prices_and_never_gets_two_currencies(site: Site) {
         let (api, (mut prague, _other)) = (&site.first, open_two(&site.first).await);
         let priced = |bake_ms| merge(recipe(bake_ms), &json!({ "price": { "amount": 950, "currency": "EUR" } }));
