@@ -33,15 +33,7 @@ RULES = {
     "add_delivery": "the resulting level is limited",
     "register_kitchen": "urls are required in poll mode",
     "put_webhook": "a kitchen has at most 16 webhooks",
-    "retry_refused_import": "the kept body must have the platform's format",
-    "connect_backend": "the code must come from a backend",
-    "put_hours": "the keys must be weekdays and dates",
-    "edit_order": "the settings limit the number of pizzas in an order",
     "add_invitation": "only an admin can have a root token",
-    "add_token": "only an operator's token can have a group",
-    "change_kitchen": "an area is GeoJSON or a radius",
-    **dict.fromkeys(["put_menu", "preview_menu", "add_rollout", "preview_rollout", "put_configuration", "put_kitchen_configuration"],
-                    "the entries must be parts of recipes and settings"),
     "import_order": "the body must have the platform's format",
     "export_order": "the order must have been imported",
     "exchange": "the numbers of the outcomes start at `first` and have no gaps",
@@ -59,6 +51,25 @@ RULES = {
     "put_recipe": "the lengths of title and program are limited in bytes, not in characters",
 }
 
+# The lengths of a recipe's texts and parameters are limited in bytes, not in characters.
+RECIPE_RULES = "bytes"
+ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no kitchen is in the group"
+
+# Operations that may refuse a request that matches the schema only for these reasons, which involve several fields or the server's state.
+REASONS = {
+    "connect_backend": "the code is incomplete or mistyped",
+    "put_hours": "overlaps|is not a period|use a date",
+    "show_menu": "give both lat and lon",
+    "edit_order": "but must have 1 to|at most 30 days|in the past",
+    "retry_refused_import": "the platform's",
+    "release_rollout": ROLLOUT_RULES,
+    "add_token": "no kitchen is in the group",
+    "change_kitchen": "needs a place|it is not GeoJSON|it contains no polygon",
+    "put_configuration": f"{RECIPE_RULES}|only a single kitchen has its own prices",
+    "put_kitchen_configuration": f"{RECIPE_RULES}|would have prices in|needs its own surcharge",
+    "put_menu": f"{RECIPE_RULES}|{ROLLOUT_RULES}|only the main backend accepts group",
+    **dict.fromkeys(["add_rollout", "preview_rollout"], f"{RECIPE_RULES}|{ROLLOUT_RULES}"),
+}
 
 # Longer polls would take too much of the test's time, and exceed the response timeout.
 LONGEST_POLL_S = 3
@@ -75,18 +86,6 @@ def before_call(ctx, case, kwargs):
     valid = case.meta is not None and case.meta.generation.mode.is_positive
     if valid and name_of(case) in ORDERING and isinstance(case.body, dict) and len(case.body.get("items", [])) % 4 != 3:
         case.body = {**case.body, "items": ["margherita" for _ in case.body["items"]]}
-
-
-@schemathesis.hook
-def filter_case(ctx, case):
-    """Skips requests that may be invalid only because a field is null, which the APIs read as absent."""
-    return case.meta is None or case.meta.generation.mode.is_positive or not has_null_field(case.body)
-
-
-def has_null_field(value):
-    if isinstance(value, dict):
-        return any(inner is None or has_null_field(inner) for inner in value.values())
-    return isinstance(value, list) and any(map(has_null_field, value))
 
 
 def name_of(case):
@@ -120,10 +119,12 @@ def valid_requests_are_not_refused_for_format(ctx, response, case):
     word = type_of(response)
     if name == "follow_events" and b"limit is only allowed for polls" in response.content:
         return
-    if re.search(rb"unknown event|base is too long|must be before `to`|size is invalid|dpi is|page is|give both lat", response.content):
+    if re.search(rb"unknown event|base is too long|must be before `to`|size is invalid|dpi is|page is", response.content):
         return
     # The schemas do not express these rules, which apply to all IDs and texts.
     if re.search(r'"\.\.?" is no|are not valid IDs|control character|a note has|is listed twice|the quantity of', response.content.decode().replace('\\"', '"')):
+        return
+    if name in REASONS and re.search(REASONS[name], response.text):
         return
     assert response.status_code != 400 and word not in FORM, f"{word}: {response.content[:300]}"
     assert word != "invalid" or name in RULES, f"invalid: {response.content[:300]}"

@@ -42,7 +42,7 @@ def run(schemathesis, url, token, seconds, seed, *options):
 
 
 class Undo:
-    """Continuously undoes changes that would block further requests (drain, hold, menu and settings), and places orders to create events."""
+    """Continuously undoes changes that would block further requests (drain, hold, hours, menu, settings), and places orders to create events."""
 
     def __init__(self, api, token):
         self.api, self.token, self.stop = api, token, threading.Event()
@@ -56,6 +56,7 @@ class Undo:
     def __exit__(self, *_):
         self.stop.set()
         self.thread.join()
+        self.ask("/v1/kitchen/hours", None, "DELETE")
 
     def ask(self, path, body=None, method=None):
         return request(self.api + path, body, method, self.token)
@@ -70,6 +71,7 @@ class Undo:
                 for zone in kitchen["held_zones"]:
                     owners = [hold["owner"] for hold in kitchen["holds"] if hold["zone"] == zone]
                     self.ask("/v1/kitchen/resume", {"zone": zone, "override": owners, "reason": "a test"})
+                self.ask("/v1/kitchen/hours", None, "DELETE")
                 self.ask("/v1/kitchen/settings", self.settings, "PUT")
                 self.ask("/v1/recipes/margherita", {**self.recipe, "uses": {}}, "PUT")
                 self.ask("/v1/menu/available", {"kind": "recipe", "id": "margherita"})

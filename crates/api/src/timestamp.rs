@@ -15,10 +15,10 @@ use crate::{WrittenTime, rfc3339};
 #[expect(dead_code, reason = "only used in the OpenAPI description")]
 pub struct Moment(String);
 
-/// An RFC 3339 timestamp with `Z` or a UTC offset.
+/// An RFC 3339 timestamp with `Z` or a UTC offset. The year must be 1970 or later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(try_from = "String", into = "String")]
-#[schema(value_type = String, format = DateTime, examples("2027-03-14T19:00:00+01:00"))]
+#[schema(value_type = String, format = DateTime, pattern = "^(19[7-9][0-9]|[2-9][0-9]{3})-", examples("2027-03-14T19:00:00+01:00"))]
 pub struct Timestamp(pub u64);
 
 impl TryFrom<String> for Timestamp {

@@ -6,6 +6,8 @@
 mod changes;
 mod document;
 mod review;
+mod schemas;
+mod settings;
 mod sheet;
 mod values;
 mod warnings;
@@ -17,6 +19,8 @@ use brigade_kitchen::{Recipe, RecipeId};
 pub use changes::describe_prices;
 pub use document::{describe_menu, describe_recipe};
 pub use review::Review;
+pub use schemas::describe_entries;
+pub use settings::SettingsBody;
 pub use sheet::{export_menu, import_menu, is_workbook};
 pub use warnings::list_warnings;
 

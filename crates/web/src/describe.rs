@@ -65,6 +65,15 @@ impl Shape {
 
 /// Returns the API's description, with `conventions` applied.
 pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions<K>) -> Value {
+    complete_with(description, conventions, |_| ())
+}
+
+/// Like `complete`. `amend` adds schemas and constraints that can't be derived. They say themselves where `null` is allowed.
+pub fn complete_with<K: ProblemKind>(
+    description: &OpenApi,
+    conventions: &Conventions<K>,
+    amend: fn(&mut Value),
+) -> Value {
     let mut description = serde_json::to_value(description).expect("every OpenAPI description can be serialized");
     for (path, item) in description["paths"].as_object_mut().into_iter().flatten() {
         for (method, operation) in item.as_object_mut().into_iter().flatten() {
@@ -77,6 +86,8 @@ pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions
             add_headers(operation, &shape, conventions);
         }
     }
+    crate::nulls::allow_in_requests(&mut description);
+    amend(&mut description);
     correct_unsigned_integers(&mut description);
     distribute_shared_fields(&mut description["components"]["schemas"]);
     share_problem_responses(&mut description);

@@ -12,6 +12,7 @@ pub mod guest;
 mod host;
 pub mod invitation;
 pub mod menu;
+mod nulls;
 pub mod page;
 mod problem;
 mod proxy;
@@ -24,7 +25,7 @@ pub mod timestamp;
 pub mod webhook;
 
 pub use brigade_api::{FieldError, Items, Message, parse_rfc3339, rfc3339, wording};
-pub use describe::{Conventions, Header, Shape, complete, stream_message};
+pub use describe::{Conventions, Header, Shape, complete, complete_with, stream_message};
 pub use extract::{Fault, bearer, last_event_id, page_limit, parse_json};
 pub use host::is_allowed_host;
 pub use problem::{Document, ProblemKind, TYPE_PREFIX};

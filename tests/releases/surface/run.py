@@ -9,6 +9,7 @@ lacks it. A fact of the form `required X in Y` is a demand on users: it is a bre
 
 import gzip
 import json
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -20,6 +21,8 @@ ROOT = Path(__file__).resolve().parents[3]
 FROZEN = ROOT / "tests/golden/surface"
 SERVERS = ["kitchen", "backend"]
 SHOWN_MAX = 40
+# The releases described these entries as any JSON value, although they took only recipes, their parts and settings.
+CORRECTED = re.compile(r"request .*\.((recipes|dishes|sizes|options|settings)\.\*: accepts any|settings\.\*)")
 
 
 def read_sources(commit=None):
@@ -41,7 +44,7 @@ def read_release(folder):
 
 
 def find_breaks(old, new):
-    removed = {fact for fact in old - new if not fact.startswith("required ")}
+    removed = {fact for fact in old - new if not fact.startswith("required ") and not CORRECTED.fullmatch(fact)}
     demands = {fact for fact in new - old if fact.startswith("required ") and fact.split(" in ", 1)[1] in old}
     return removed | demands
 

@@ -1,5 +1,7 @@
 //! Opening hours as people write them, and their conversion to and from the form that kitchens store.
 
+mod schemas;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -23,10 +25,12 @@ const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
     "last_order_ms": 1_800_000,
 })))]
 pub struct HoursBody {
-    /// Up to six periods for each of `mon`, `tue`, `wed`, `thu`, `fri`, `sat` and `sun`. The kitchen does not open on a day that is omitted.
+    /// The periods of each weekday.
+    #[schema(schema_with = schemas::describe_week)]
     pub weekly: BTreeMap<String, Vec<String>>,
-    /// Up to 200 dates whose periods replace those of their weekday. An empty list means that the kitchen does not open on that date.
+    /// The periods of single dates, which replace those of their weekday.
     #[serde(default)]
+    #[schema(schema_with = schemas::describe_exceptions)]
     pub exceptions: BTreeMap<String, Vec<String>>,
     /// How long before each closing the last order is accepted, in milliseconds. Default: 0.
     #[serde(default)]

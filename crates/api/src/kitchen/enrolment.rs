@@ -220,6 +220,7 @@ pub struct PersonGrant {
 #[serde(deny_unknown_fields)]
 pub struct ConnectBody {
     /// The code from `brigade backend invite`.
+    #[schema(pattern = r"^\s*brigade-backend-")]
     pub code: String,
 }
 

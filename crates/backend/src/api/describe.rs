@@ -3,14 +3,14 @@
 use axum::body::Bytes;
 use serde_json::json;
 
-use brigade_web::{Conventions, Header, Shape, complete};
+use brigade_web::{Conventions, Header, Shape, complete_with};
 
 use super::problems::Kind;
 
 /// Returns the OpenAPI document as JSON.
 pub fn text(description: &utoipa::openapi::OpenApi) -> Bytes {
     let conventions = Conventions { problems, headers: headers(), parameters: |_| Vec::new() };
-    format!("{:#}\n", complete(description, &conventions)).into()
+    format!("{:#}\n", complete_with(description, &conventions, super::schemas::add_constraints)).into()
 }
 
 /// Returns the problem types implied by a route's parameters and body.

@@ -29,6 +29,7 @@ pub mod problems;
 mod refused_imports;
 mod requester;
 mod rollouts;
+mod schemas;
 mod settings;
 mod signatures;
 mod tokens;

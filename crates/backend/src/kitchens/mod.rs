@@ -1,6 +1,6 @@
 //! Each kitchen's name, place, delivery area and groups, as head office records them.
 
-mod area;
+pub(crate) mod area;
 pub(crate) mod overview;
 mod registering;
 

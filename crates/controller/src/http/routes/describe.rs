@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use utoipa::OpenApi;
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 
-use brigade_web::{Conventions, Header, Shape, complete};
+use brigade_web::{Conventions, Header, Shape, complete_with};
 
 use crate::http::paths;
 use crate::http::problems::Kind;
@@ -65,8 +65,7 @@ pub fn text(mut description: utoipa::openapi::OpenApi) -> Bytes {
     let components = description.components.get_or_insert_default();
     components.add_security_scheme("token", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer)));
     let conventions = Conventions { problems, headers: headers(), parameters };
-    let text = format!("{:#}\n", complete(&description, &conventions));
-    text.into()
+    format!("{:#}\n", complete_with(&description, &conventions, brigade_menu::describe_entries)).into()
 }
 
 /// Returns the generic error responses for a route. They depend on the route's properties, such as whether it needs a token or has a body.
@@ -109,7 +108,10 @@ fn parameters(shape: &Shape) -> Vec<Value> {
         return Vec::new();
     }
     let header = |name: &str, what: &str, max: usize| {
-        let schema = json!({ "type": "string", "maxLength": max });
+        // A preview is not audited, so it ignores these headers.
+        let is_ignored = shape.path.ends_with("previews");
+        let schema =
+            if is_ignored { json!({ "type": "string" }) } else { json!({ "type": "string", "maxLength": max }) };
         json!({ "name": name, "in": "header", "required": false, "description": what, "schema": schema })
     };
     let actor = "Name of the person making the request, for the audit log. `actor` in the body takes precedence. The audit log shows it after the token's name.";

@@ -1,11 +1,10 @@
-//! API representation of recipes and settings. To update a recipe or the settings, a client reads the whole object, modifies it and writes
-//! it back.
+//! API representation of recipes. To update a recipe, a client reads the whole object, modifies it and writes it back.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use utoipa::openapi::{ObjectBuilder, RefOr, Schema, Type};
+use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use brigade_api::menu::MenuFinding;
@@ -13,11 +12,9 @@ use brigade_kitchen::dish::{
     Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange,
 };
 use brigade_kitchen::ids::{AllergenId, IngredientId, OptionId};
-use brigade_kitchen::recipe::{Gates, NMinusOne, Settings};
-use brigade_kitchen::{DeviceId, Gate, Millis, Recipe, RecipeId};
-use brigade_protocol::Id;
-
-use super::words::NMinusOneWord;
+use brigade_kitchen::recipe::Gates;
+use brigade_kitchen::{Gate, Millis, Recipe, RecipeId};
+pub use brigade_menu::SettingsBody;
 
 brigade_api::define_recipe_view!();
 
@@ -120,156 +117,4 @@ impl From<GateBody> for Gate {
             GateBody::Required => Self::Required,
         }
     }
-}
-
-/// Returns the schema of the setting `shelves`, which maps device IDs to numbers of slots.
-fn shelves() -> Schema {
-    let slots = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(1)).maximum(Some(16));
-    let shelves = ObjectBuilder::new().property_names(Some(Id::schema())).additional_properties(Some(slots));
-    let what = "Number of slots on each shelf. After-oven robots can put pizzas on these shelves. At most 8 shelves.";
-    shelves.max_properties(Some(8)).description(Some(what)).into()
-}
-
-fn get_default_burn_price() -> u32 {
-    brigade_kitchen::recipe::BURN_PRICE
-}
-
-fn get_default_overdue_ms() -> Millis {
-    brigade_kitchen::recipe::OVERDUE_MS
-}
-
-fn get_default_preheat_ms() -> Millis {
-    brigade_kitchen::recipe::PREHEAT_MS
-}
-
-// Clients of earlier releases may reject unknown settings, so the newer settings appear only once they have been changed.
-fn is_default_overdue_ms(ms: &Millis) -> bool {
-    *ms == get_default_overdue_ms()
-}
-
-fn is_default_preheat_ms(ms: &Millis) -> bool {
-    *ms == get_default_preheat_ms()
-}
-
-fn is_zero(ms: &Millis) -> bool {
-    *ms == 0
-}
-
-macro_rules! settings {
-    ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
-        /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms` and the
-        /// cleaning times, which are optional.
-        #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-        #[serde(deny_unknown_fields)]
-        pub struct SettingsBody { $($(#[$about])* pub $name: $type,)* }
-
-        impl From<&Settings> for SettingsBody {
-            fn from(settings: &Settings) -> Self {
-                Self { $($name: settings.$name.clone(),)* }
-            }
-        }
-
-        impl From<SettingsBody> for Settings {
-            fn from(body: SettingsBody) -> Self {
-                Self { $($name: body.$name,)* }
-            }
-        }
-    };
-}
-
-settings! {
-    /// Whether new devices join the kitchen automatically. Otherwise an operator must adopt them.
-    adopt_at_once: bool,
-    /// Failure threshold. A device that fails this many times within `failure_window_ms` is quarantined and reported to the main backend.
-    #[schema(minimum = 1, maximum = 1_000)]
-    failures_max: u32,
-    /// Time window for `failures_max`, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    failure_window_ms: Millis,
-    /// Length of a device's first quarantine, in milliseconds. The length doubles with each further quarantine, up to 32 times the initial
-    /// value.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    quarantine_ms: Millis,
-    /// How long a kitchen that is out of order waits before it returns unstarted orders to the backend, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    return_after_ms: Millis,
-    /// Number of closed orders to keep: at least 100, or 0 to keep all. Non-zero values require rules version 2.
-    archive_orders_max: u32,
-    /// Number of food-safety records to keep: at least 100, or 0 to keep all. Non-zero values require rules version 2.
-    food_safety_records_max: u32,
-    /// Length of a start lease, in milliseconds. Without a valid lease, devices start no new tasks.
-    #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
-    lease_ms: Millis,
-    /// Grace period after a device's last start lease expires, in milliseconds. If an accepted task was waiting for a condition, the device
-    /// may still start it during this period.
-    #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
-    orphan_ms: Millis,
-    /// Maximum Raft election timeout used by the replicas, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 60_000)]
-    election_max_ms: Millis,
-    /// Time within which a device must start executing an instruction, in milliseconds. After that, the instruction expires.
-    #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
-    start_within_ms: Millis,
-    /// Grace period after a task's time limit, in milliseconds. A device is considered stuck if it has not reported the end of the task
-    /// when this period expires.
-    #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
-    stuck_grace_ms: Millis,
-    /// Maximum time that a pizza waits for a camera's inspection result, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 600_000)]
-    verdict_wait_ms: Millis,
-    /// How long staff have to find a missing pizza before it is remade, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 14_400_000)]
-    uncertain_ms: Millis,
-    /// How much spare capacity to reserve in case an after-oven robot fails. `off` reserves none. `shelf` reserves enough to take all
-    /// pizzas out of the ovens in time, putting them on a shelf if necessary. `strict` reserves enough to pack them as well. `priced`
-    /// weighs the cost of burnt pizzas (`burn_price`) against the output that is lost by reserving capacity, based on the observed failure
-    /// rate. `priced` requires rules version 6.
-    #[schema(value_type = NMinusOneWord)]
-    n_minus_one: NMinusOne,
-    /// Cost of one burnt pizza, measured in pizzas of lost output. The kitchen gives up at most this much output to avoid burning one
-    /// pizza. The `shelf` and `strict` policies always use the maximum value. Non-default values require rules version 6.
-    #[serde(default = "get_default_burn_price")]
-    #[schema(minimum = 1, maximum = 1_000)]
-    burn_price: u32,
-    /// Shelves where after-oven robots can put pizzas, with the number of slots on each (1 to 16). There can be at most 8 shelves.
-    #[schema(schema_with = shelves)]
-    shelves: BTreeMap<DeviceId, u8>,
-    /// Reordering window, in milliseconds. A pizza may overtake a more urgent one of the same priority if their due times differ by no more
-    /// than this.
-    #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
-    overtake_ms: Millis,
-    /// Default time from placing an order to its promised completion, in milliseconds.
-    #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
-    promise_ms: Millis,
-    /// Maximum acceptable lateness, in milliseconds. New orders are refused if they are expected to miss their promised
-    /// time by more than this.
-    #[schema(value_type = u64, minimum = 1, maximum = 2_592_000_000_u64)]
-    admit_late_ms: Millis,
-    /// Maximum number of pizzas in one order.
-    #[schema(minimum = 1, maximum = 1_000)]
-    pizzas_per_order_max: u32,
-    /// Maximum number of open pizzas in the kitchen.
-    #[schema(minimum = 1, maximum = 1_000_000)]
-    open_pizzas_max: u32,
-    /// Maximum number of times an item is remade before an operator must decide whether to continue.
-    #[schema(minimum = 1, maximum = 1_000)]
-    remakes_max: u16,
-    /// How late an order may be before staff must confirm that it is still wanted, in milliseconds. 0 never asks. Omitted while it has
-    /// its default of two hours. Other values require rules version 8.
-    #[serde(default = "get_default_overdue_ms", skip_serializing_if = "is_default_overdue_ms")]
-    #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
-    overdue_ms: Millis,
-    /// How long an oven may stay too cold before an incident is raised, in milliseconds. Omitted while it has its default of 45 minutes.
-    /// Other values require rules version 8.
-    #[serde(default = "get_default_preheat_ms", skip_serializing_if = "is_default_preheat_ms")]
-    #[schema(value_type = u64, minimum = 1, maximum = 86_400_000)]
-    preheat_ms: Millis,
-    /// Time in use after which a robot must be cleaned, in milliseconds. Omitted while it is 0, which never asks. Requires rules version 8.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
-    robot_cleaning_ms: Millis,
-    /// Like `robot_cleaning_ms`, for ovens.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    #[schema(value_type = u64, maximum = 2_592_000_000_u64)]
-    oven_cleaning_ms: Millis,
 }
