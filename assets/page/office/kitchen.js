@@ -15,6 +15,12 @@ const DATE = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeZone: "U
 const DAY_MS = 86_400_000;
 const FIRST_MONDAY_MS = 4 * DAY_MS;
 
+/**
+ * A request as the backend has stored it. A request may have null for an omitted field, but the backend does not keep that.
+ * @template T
+ * @typedef {T extends object ? { [K in keyof T]: Stored<Exclude<T[K], null>> } : T} Stored
+ */
+
 /** @param {string} id As it is in the address. */
 export async function load(id) {
   const name = encodeURIComponent(id);
@@ -23,7 +29,7 @@ export async function load(id) {
   /** @type {[{ items: EscalationView[] }, OrderPage, LogPage]} */
   const [escalations, orders, log] = await Promise.all([
     read(`/v1/escalations?kitchen=${name}&limit=20`), read(`/v1/orders?kitchen=${name}&limit=10`), read(`/v1/logs?kitchen=${name}&latest=true&limit=30`)]);
-  const report = /** @type {Partial<Report> | null} */ (kitchen.report);
+  const report = /** @type {Partial<Stored<Report>> | null} */ (kitchen.report);
   return { kitchen, report, escalations: escalations.items, orders: orders.items, log: log.items };
 }
 
@@ -62,7 +68,7 @@ export function draw({ kitchen, report, escalations, orders, log }) {
 }
 
 /**
- * @param {KitchenOverview} overview
+ * @param {Stored<KitchenOverview>} overview
  * @param {string} status
  */
 function drawLine({ questions = [], devices = [] }, status) {
