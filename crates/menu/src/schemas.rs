@@ -111,7 +111,7 @@ fn refer_to(name: &str) -> Value {
     json!({ "$ref": format!("#/components/schemas/{name}") })
 }
 
-/// Returns a type's schema without references. The schemas that it refers to allow `null` for optional fields, which an entry does not.
+/// Returns a type's schema with its references inlined. An entry can't refer to a request's schemas, because those allow more nulls.
 fn expand_schema<T: ToSchema>() -> Value {
     let mut named = Vec::new();
     T::schemas(&mut named);

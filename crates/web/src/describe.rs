@@ -68,7 +68,7 @@ pub fn complete<K: ProblemKind>(description: &OpenApi, conventions: &Conventions
     complete_with(description, conventions, |_| ())
 }
 
-/// Like `complete`. `amend` adds schemas and constraints that can't be derived. They say themselves where `null` is allowed.
+/// Like `complete`, but also calls `amend` to add schemas and constraints that can't be derived. Nothing that it adds is made nullable.
 pub fn complete_with<K: ProblemKind>(
     description: &OpenApi,
     conventions: &Conventions<K>,
