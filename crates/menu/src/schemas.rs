@@ -6,7 +6,7 @@ use utoipa::{PartialSchema, ToSchema};
 
 use brigade_api::kitchen::recipe::RecipeBody;
 use brigade_protocol::Id;
-use brigade_types::dish::{DishKind, Times};
+use brigade_types::dish::{AMOUNT_MAX, DishKind, Times};
 
 use crate::SettingsBody;
 use crate::document::Shared;
@@ -84,6 +84,11 @@ fn describe_recipe() -> Value {
     recipe["properties"]["id"] = json!({ "description": "Ignored." });
     recipe["properties"]["version"] = json!({ "description": "Ignored." });
     recipe["properties"]["kind"] = json!(DishKind::schema());
+    for owner in ["", "/properties/sizes/additionalProperties", "/properties/options/additionalProperties"] {
+        if let Some(amount) = recipe.pointer_mut(&format!("{owner}/properties/uses/additionalProperties")) {
+            *amount = json!({ "type": "integer", "format": "int64", "minimum": 1, "maximum": AMOUNT_MAX });
+        }
+    }
     let times: Map<_, _> = Times::NAMES.into_iter().map(|name| (name.to_owned(), json!({ "minimum": 1 }))).collect();
     let required: Vec<&str> = Times::NAMES.into_iter().chain(["oven_program"]).collect();
     recipe["if"] = json!({ "required": ["kind"], "properties": { "kind": { "const": "side" } } });
