@@ -118,6 +118,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "ESCALATED_QUESTIONS" => {
             after.feed().any(|outcome| matches!(outcome.news, News::Escalation { failures: 0, .. }))
         }
+        "REMOVED_ALLERGENS" => step.asks(|question| matches!(question, Question::AllergenRemoved(_))),
         "LATE_HAND_OUTS" => applied
             .archive
             .iter()

@@ -106,6 +106,8 @@ struct Scratch {
     events: Vec<Event>,
     archive: Vec<Row>,
     instructions: u32,
+    /// None unless the entry has replaced a recipe.
+    removed_allergens: Option<menu::Removals>,
 }
 
 /// The state machine. Change it only through `apply`.
@@ -167,6 +169,7 @@ impl Kitchen {
         if let Some(asked) = &entry.asked {
             people::record_request(self, entry, asked, &result, archive);
         }
+        menu::report_removed_allergens(self, entry, archive);
         let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));
         orders::apply_retention_limits(self, archive);
         schedule::settle(self);

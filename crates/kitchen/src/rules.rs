@@ -121,6 +121,8 @@ impl Rules {
     pub const ESCALATED_QUESTIONS: Self = Self(9);
     /// A hand-out after the holding limit takes a decision, and gets a food-safety record (`orders::late_hand_outs`).
     pub const LATE_HAND_OUTS: Self = Self(9);
+    /// Staff are told when a dish no longer declares an allergen (`menu::allergens`).
+    pub const REMOVED_ALLERGENS: Self = Self(9);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(9);
 }
@@ -312,6 +314,8 @@ predicates! {
     escalates_questions: Self::ESCALATED_QUESTIONS,
     /// A pizza past its holding limit is handed out only by a decision, which is recorded.
     records_late_hand_outs: Self::LATE_HAND_OUTS,
+    /// The removal of an allergen raises an incident, and gets an audit record.
+    reports_removed_allergens: Self::REMOVED_ALLERGENS,
     /// A bake without a temperature of its own records that of the oven's chamber.
     records_chamber_temperatures: Self(9),
 }

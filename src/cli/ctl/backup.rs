@@ -97,6 +97,8 @@ pub fn verify(session: &Session, what: &Verify, out: Out<'_>) -> Result<(), Fail
     session.print(out, &said, show)
 }
 
+const MENU_NOTE: &str = "The menu is that of the backup. Add any allergen that was declared since.\n";
+
 /// Restores a backup into an empty data directory.
 pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Failure> {
     let config = Config::load(&what.config).map_err(|error| Failure::Node(error.to_string()))?;
@@ -114,7 +116,7 @@ pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Fa
             ),
         };
         format!(
-            "{} now contains the kitchen's state as of {} (incarnation {}). Start node {} now.\n{rest}{}",
+            "{} now contains the kitchen's state as of {} (incarnation {}). Start node {} now.\n{rest}{MENU_NOTE}{}",
             config.data_dir.display(),
             format_wall(restored.copy.wall),
             restored.incarnation,

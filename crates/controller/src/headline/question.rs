@@ -1,11 +1,12 @@
 //! Turns an incident into a single instruction for kitchen staff. The text uses dish names instead of IDs, and avoids API terms.
 
 use brigade_kitchen::incident::{Question, Subject};
+use brigade_kitchen::menu::{Declaration, RemovedAllergen};
 use brigade_kitchen::{Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
 
 use super::reach::apply_clearance;
-use crate::names::find_number;
+use crate::names::{find_number, name_option};
 pub use crate::names::{name_order, name_recipe};
 
 pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
@@ -80,12 +81,29 @@ fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
         }
         .with("recipe", name_recipe(recipe, kitchen))
         .with("orders", join(orders.iter().map(name_open))),
+        Question::AllergenRemoved(removed) => describe_removal(removed, kitchen),
+        Question::MenuRestored { as_of_wall } => {
+            Message::new("question.menu_restored").with("date", format!("{:.10}", brigade_web::rfc3339(*as_of_wall)))
+        }
         Question::Refill(refill) => match &refill.device {
             Some(device) => Message::new("question.refill_hopper").with("device", device),
             None => Message::new("question.refill"),
         }
         .with("ingredient", name_ingredient(&refill.ingredient, kitchen)),
     }
+}
+
+fn describe_removal(removed: &RemovedAllergen, kitchen: &Kitchen) -> Message {
+    let name = |list: &Declaration| {
+        let dish = name_recipe(&list.recipe, kitchen);
+        let option = list.option.as_ref().map(|id| name_option(&list.recipe.clone().into(), id, kitchen));
+        option.map(|option| format!("{dish} + {option}")).unwrap_or(dish)
+    };
+    let more = if removed.more > 0 { format!(" (+{})", removed.more) } else { String::new() };
+    Message::new("question.allergen_removed")
+        .with("dishes", join(removed.from.iter().map(name)) + &more)
+        .with("allergen", &removed.allergen)
+        .with("actor", &removed.actor)
 }
 
 /// Returns the number of devices with a duplicate name. A copied configuration duplicates many at once, and naming only one would mislead.

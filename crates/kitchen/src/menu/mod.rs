@@ -5,6 +5,7 @@
 //! the backend, but never fails because of a shortage.
 
 mod admission;
+mod allergens;
 mod contents;
 mod demand;
 mod edits;
@@ -18,6 +19,7 @@ mod supply;
 
 // Entry points for other folders.
 pub(crate) use admission::{admit_items, check_available, count_pizzas_left, find_sold_out_cause};
+pub(crate) use allergens::{Removals, ask_about_restored_menu, report_removed_allergens};
 pub(crate) use contents::find_details;
 pub(crate) use edits::{Drafts, edit_menu};
 pub(crate) use outlook::forecast_stock;
@@ -34,6 +36,7 @@ use crate::message::{Denial, Detail};
 use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply, devices, orders, schedule};
 
 pub use admission::{SoldOutCause, Unavailable};
+pub use allergens::{Declaration, RemovedAllergen};
 pub use contents::Details;
 pub(crate) use demand::Demand;
 pub use edits::{Count, MenuEdit, MenuPart, PARTS_MAX};
@@ -201,6 +204,7 @@ pub(crate) fn check_recipe(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Den
 
 /// Returns the event for the change, or None if the recipe is unchanged.
 fn store_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Option<Event> {
+    allergens::note_removals(kitchen, recipe);
     let version = kitchen.recipes.put(recipe)?;
     kitchen.pizzas.recipes_changed();
     orders::update_contents(kitchen, &recipe.id);

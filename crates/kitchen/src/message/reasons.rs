@@ -145,4 +145,6 @@ pub(crate) enum Ending {
     NotDue,
     #[error("a robot was sent instead")]
     RobotSent,
+    #[error("the allergen is declared again")]
+    AllergenDeclared,
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::Role;
 use crate::command::{Act, Command, Directive};
-use crate::ids::Millis;
+use crate::ids::{AllergenId, Millis};
 use crate::message::{Denial, Detail, Message, OrderReason};
 use crate::rows::decode;
 use crate::{Archive, Decision, Entry, Kitchen, Reply, render_text};
@@ -116,6 +116,20 @@ pub(crate) fn record_request(
         let record = build_record(kitchen, entry, asked, result, description);
         kitchen.scratch.archive.extend(kitchen.audit.append(&record, kitchen.leadership.rules(), archive));
     }
+}
+
+/// Records who has removed an allergen, and from which dishes.
+pub(crate) fn record_removed_allergen(
+    kitchen: &mut Kitchen,
+    entry: &Entry,
+    asked: &AuditContext,
+    (allergen, dishes): (&AllergenId, String),
+    archive: &dyn Archive,
+) {
+    let asked = AuditContext { change: dishes, ..asked.clone() };
+    let description = ("remove_allergen", format!("menu/allergens/{allergen}"), None);
+    let record = build_record(kitchen, entry, &asked, &Ok(Reply::Done), description);
+    kitchen.scratch.archive.extend(kitchen.audit.append(&record, kitchen.leadership.rules(), archive));
 }
 
 /// Returns an audit log description for each order that the main backend cancels or revokes. Since rules version 4.

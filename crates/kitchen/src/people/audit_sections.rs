@@ -41,7 +41,7 @@ impl Section {
             _ if record.object.starts_with("orders/") => Self::Orders,
             "put_webhook" | "remove_webhook" | "put_hours" | "remove_hours" => Self::Administration,
             "add_invitation" | "revoke_invitation" | "use_invitation" | "unpair_device" => Self::Administration,
-            "connect_backend" | "disconnect_backend" | "put_menu" => Self::Administration,
+            "connect_backend" | "disconnect_backend" | "put_menu" | "remove_allergen" => Self::Administration,
             "transfer_leadership" => Self::Transfers,
             "add_token" | "revoke_token" | "put_recipe" | "remove_recipe" | "put_settings" | "join_cluster"
             | "leave_cluster" => Self::Administration,

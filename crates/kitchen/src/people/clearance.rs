@@ -36,6 +36,8 @@ impl Question {
             | Self::EmergencyStop { .. }
             | Self::RemoveFromCounter { .. }
             | Self::Refill(_)
+            | Self::AllergenRemoved(_)
+            | Self::MenuRestored { .. }
             | Self::ColdOven { .. }
             | Self::OrderOverdue { .. }
             | Self::NoOven(_)

@@ -37,6 +37,8 @@ impl Question {
             | Self::EmergencyStop { .. }
             | Self::RemoveFromCounter { .. }
             | Self::Refill(_)
+            | Self::AllergenRemoved(_)
+            | Self::MenuRestored { .. }
             | Self::PizzaFell { .. }
             | Self::ColdOven { .. } => &[RESOLVED],
         }

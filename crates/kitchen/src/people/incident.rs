@@ -77,6 +77,13 @@ pub enum Question {
     HoldingLimit { order: OrderId, pizzas: Vec<PizzaId> },
     /// A device is due for cleaning. Unless `is_drained` is true, it keeps working. Since rules version 8.
     Cleaning { device: DeviceId, is_drained: bool },
+    /// Dishes no longer declare an allergen. Since rules version 9.
+    AllergenRemoved(crate::menu::RemovedAllergen),
+    /// The menu comes from a backup, so it lacks any allergen that was added later. Since rules version 9.
+    MenuRestored {
+        /// Wall-clock time of the backup's last entry.
+        as_of_wall: u64,
+    },
 }
 
 /// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
@@ -153,6 +160,10 @@ impl Question {
                 format!("{said}. The slot is blocked. Check and empty it, then choose `lane_clear`")
             }
             Self::Refill(refill) => refill.describe(),
+            Self::AllergenRemoved(removed) => removed.describe(),
+            Self::MenuRestored { .. } => {
+                "The menu is from a backup. Add any allergen that was declared since, then choose `resolved`".to_owned()
+            }
             Self::ColdOven { device } => {
                 format!("Oven {device} stays too cold, and gets no pizzas. Check its heat, then choose `resolved`")
             }

@@ -99,6 +99,8 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         | Question::SlotDisputed { .. }
         | Question::PizzaFell { .. }
         | Question::Refill(_)
+        | Question::AllergenRemoved(_)
+        | Question::MenuRestored { .. }
         | Question::ColdOven { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)

@@ -13,7 +13,7 @@ mod reminders;
 mod zones;
 
 // Entry points for other folders.
-pub(crate) use audit::record_request;
+pub(crate) use audit::{record_removed_allergen, record_request};
 pub(crate) use clearance::find_clearance;
 pub(crate) use incidents::{
     ask_to_clear, close_cleared_lanes, close_incident, close_incidents_about, close_unanswered, decide_incident,
@@ -48,9 +48,12 @@ impl Incidents {
         self.rows.values().filter(|incident| incident.answer.is_none())
     }
 
-    /// Removes all incidents. Used when restoring from a backup.
+    /// Removes all incidents but the open ones about allergens, which still apply. Used when restoring from a backup.
     pub(crate) fn clear(&mut self) {
+        let is_kept = |incident: &&Incident| matches!(incident.question, Question::AllergenRemoved(_));
+        let kept: Vec<Incident> = self.open().filter(is_kept).cloned().collect();
         self.rows.clear();
+        kept.into_iter().for_each(|incident| self.insert(incident));
     }
 
     fn insert(&mut self, incident: Incident) {

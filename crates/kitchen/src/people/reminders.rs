@@ -43,6 +43,8 @@ impl Question {
             | Self::OrderOverdue { .. }
             | Self::NoOven(_)
             | Self::HoldingLimit { .. }
+            | Self::AllergenRemoved(_)
+            | Self::MenuRestored { .. }
             | Self::Refill(_) => false,
             Self::Cleaning { is_drained, .. } => *is_drained,
             Self::RemoveFromOven { .. }

@@ -20,6 +20,7 @@ impl Kitchen {
         enrolment::forget_machines(&mut self);
         orders::restart_orders(&mut self);
         menu::review_stock(&mut self);
+        menu::ask_about_restored_menu(&mut self);
         // Round-trip the state through its rows to rebuild all derived data.
         Self::from_rows(self.rows())
     }

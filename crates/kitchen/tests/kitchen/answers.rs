@@ -41,6 +41,7 @@ impl Line {
             Question::NoOven(_) => Decision::GiveUp,
             Question::HoldingLimit { .. } => Decision::HandOut,
             Question::Cleaning { .. } => Decision::Cleaned,
+            Question::AllergenRemoved(_) | Question::MenuRestored { .. } => Decision::Resolved,
             Question::RemoveFromCounter { pizza } => {
                 self.world.counter.retain(|p| p != pizza);
                 Decision::Resolved

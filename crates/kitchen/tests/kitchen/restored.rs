@@ -1,6 +1,6 @@
 //! Tests restoring a kitchen under a new incarnation number. Open orders must restart with new order numbers, and the invariants must hold.
 
-use brigade_kitchen::{Kitchen, OrderStatus, PizzaState, invariants};
+use brigade_kitchen::{Kitchen, OrderStatus, PizzaState, Question, invariants};
 
 use crate::line::Line;
 
@@ -19,7 +19,8 @@ fn restored_kitchen_restarts_open_orders_with_new_numbers() {
     let new = old.clone().restored(7, INDEX).expect("its rows can be read");
     assert_eq!(invariants::check(&new), Ok(()));
     assert_eq!((new.epoch().incarnation(), new.index()), (7, INDEX));
-    assert!(new.attempts().next().is_none() && new.incidents().next().is_none());
+    assert!(new.attempts().next().is_none());
+    assert!(new.incidents().all(|incident| matches!(incident.question, Question::MenuRestored { .. })));
     let ids = |k: &Kitchen| k.orders().map(|o| o.id.clone()).collect::<Vec<_>>();
     assert_eq!(ids(&new), ids(&old));
     let kept = [PizzaState::Queued, PizzaState::Packed];

@@ -212,6 +212,8 @@ impl Simulation {
             | Question::AnotherCluster { .. }
             | Question::PizzaFell { .. }
             | Question::ColdOven { .. }
+            | Question::AllergenRemoved(_)
+            | Question::MenuRestored { .. }
             | Question::RemoveFromCounter { .. } => Decision::Resolved,
         }
     }

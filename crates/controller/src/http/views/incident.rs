@@ -99,7 +99,10 @@ impl IncidentView {
                     self.device = Some(oven.to_string());
                 }
             }
-            Question::AnotherCluster { .. } => {}
+            Question::AllergenRemoved(removed) => {
+                self.recipe = removed.from.first().map(|list| list.recipe.to_string())
+            }
+            Question::AnotherCluster { .. } | Question::MenuRestored { .. } => {}
         }
     }
 }
@@ -126,6 +129,8 @@ fn kind(question: &Question) -> &'static str {
         Question::NoOven(_) => "no_oven",
         Question::HoldingLimit { .. } => "holding_limit",
         Question::Cleaning { .. } => "cleaning",
+        Question::AllergenRemoved(_) => "allergen_removed",
+        Question::MenuRestored { .. } => "menu_restored",
     }
 }
 

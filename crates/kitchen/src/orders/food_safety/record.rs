@@ -128,6 +128,8 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::AnotherCluster { .. }
         | Question::PizzaFell { .. }
         | Question::Refill(_)
+        | Question::AllergenRemoved(_)
+        | Question::MenuRestored { .. }
         | Question::ColdOven { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
@@ -263,6 +265,8 @@ fn incident(incident: &Incident) -> String {
         Question::NoOven(_) => "no-oven",
         Question::HoldingLimit { .. } => "holding-limit",
         Question::Cleaning { .. } => "cleaning",
+        Question::AllergenRemoved(_) => "allergen-removed",
+        Question::MenuRestored { .. } => "menu-restored",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

@@ -41,3 +41,12 @@ pub fn clean_devices(line: &mut Line) {
     line.send(json!({ "confirm_cleaning": { "device": "b1", "actor": "ann", "reason": "closing" } }));
     line.configure(|settings| (settings.robot_cleaning_ms, settings.oven_cleaning_ms) = (0, 0));
 }
+
+pub fn remove_allergens(line: &mut Line) {
+    if !line.supports(Rules::REMOVED_ALLERGENS) {
+        return;
+    }
+    for (own, topping) in [(&["peanuts"][..], &["soy"][..]), (&[], &[]), (&["peanuts"], &["soy"])] {
+        line.request(brigade_kitchen::Command::PutRecipe { recipe: crate::allergens::declare("satay", own, topping) });
+    }
+}

@@ -19,7 +19,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 27] = [
+const CHAPTERS: [fn(&mut Line); 28] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -40,6 +40,7 @@ const CHAPTERS: [fn(&mut Line); 27] = [
     orders::strand_order,
     counter::serve_whole_orders,
     counter::clean_devices,
+    counter::remove_allergens,
     absence::leave_kitchen_alone,
     devices::retire_and_adopt,
     devices::use_layout,
