@@ -52,7 +52,7 @@ pub fn describe_prices(dish: &Fields, document: &MenuDocument) -> String {
     [format_value("price", price, currency)].into_iter().chain(sizes).collect::<Vec<_>>().join(", ")
 }
 
-fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
+pub(crate) fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
     let currencies = [old, new].map(|recipe| recipe.price.as_ref().map_or("", |price| &price.currency));
     let [mut old, mut new] = [old, new].map(describe_recipe);
     let mut changes = Vec::new();
@@ -80,11 +80,34 @@ fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
     [compare_fields("", &old, &new, currencies), changes].concat()
 }
 
+/// Returns a size or a topping with all its values, such as `Tuna (1.50 EUR, allergens fish)`.
 fn describe_choice(id: &str, choice: &Fields, currency: &str) -> String {
-    let title = read_title(id, choice);
-    choice
-        .get("surcharge")
-        .map_or(title.to_owned(), |amount| format!("{title} ({})", format_value("surcharge", amount, currency)))
+    let is_usual = |name: &str, value: &Value| name == "uses_pct" && value == 100;
+    let mut values: Vec<_> = choice.iter().filter(|(name, value)| *name != "title" && !is_usual(name, value)).collect();
+    values.sort_by_key(|(name, _)| *name != "surcharge");
+    let values = values.into_iter().filter_map(|(name, value)| describe_field(name, value, currency));
+    match values.collect::<Vec<_>>().join("; ") {
+        values if values.is_empty() => read_title(id, choice).to_owned(),
+        values => format!("{} ({values})", read_title(id, choice)),
+    }
+}
+
+fn describe_field(name: &str, value: &Value, currency: &str) -> Option<String> {
+    let text = Some(format_value(name, value, currency)).filter(|text| !text.is_empty() && text != "{}")?;
+    Some(if name == "surcharge" { text } else { format!("{} {text}", name.trim_end_matches("_ms")) })
+}
+
+/// Returns what a dish has besides its name, kind, category, price and allergens: its own values, then each size and each topping.
+pub fn describe_details(dish: &Fields, document: &MenuDocument) -> Vec<(&'static str, String)> {
+    const SUMMARISED: [&str; 7] = ["title", "kind", "category", "price", "allergens", "sizes", "options"];
+    let dish = expand_dish(dish, document);
+    let currency = dish.get("price").and_then(|price| price["currency"].as_str()).unwrap_or_default();
+    let own = dish.iter().filter(|(name, _)| !SUMMARISED.contains(&name.as_str()));
+    let own: Vec<String> = own.filter_map(|(name, value)| describe_field(name, value, currency)).collect();
+    let list = |kind: Shared| kind.list_in(&dish).map(|(id, choice)| describe_choice(id, choice, currency));
+    let choices =
+        list(Shared::Sizes).map(|text| ("size", text)).chain(list(Shared::Options).map(|text| ("topping", text)));
+    (!own.is_empty()).then(|| ("recipe", own.join("; "))).into_iter().chain(choices).collect()
 }
 
 fn compare_fields(part: &str, old: &Fields, new: &Fields, currencies: [&str; 2]) -> Vec<Change> {
@@ -107,6 +130,11 @@ fn format_value(field: &str, value: &Value, currency: &str) -> String {
         ("price", _) => show_money(&value["amount"]),
         ("surcharge", _) => show_money(value),
         ("uses", _) => format_amounts(value),
+        ("gates", Value::Object(gates)) => gates
+            .iter()
+            .map(|(step, gate)| format!("{step}={}", gate.as_str().unwrap_or_default()))
+            .collect::<Vec<_>>()
+            .join(", "),
         ("uses_pct", _) => format!("{value} %"),
         ("bake_temp_c", _) => format!("{}–{} °C", value["min"], value["max"]),
         (_, Value::Number(ms)) if field.ends_with("_ms") => format_duration(ms.as_u64().unwrap_or(0)),

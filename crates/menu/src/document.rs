@@ -11,7 +11,7 @@ use brigade_kitchen::Recipe;
 use brigade_kitchen::recipe::{Gates, built_in_menu};
 use brigade_types::dish::{Times, complete_side};
 
-use crate::Menu;
+use crate::{DISHES_MAX, Menu, RECIPES_BYTES_MAX, collect_menu};
 
 /// The two kinds of choices that dishes share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -136,6 +136,33 @@ pub(crate) fn expand_dish(dish: &Fields, document: &MenuDocument) -> Fields {
         }
     }
     fields
+}
+
+/// Returns the recipes in a kitchen's own menu. They are not checked, because a recipe may be older than one of the checks.
+pub fn expand_menu(document: &MenuDocument) -> Result<Menu, String> {
+    if document.dishes.len() > DISHES_MAX || measure_recipes(document) > 2 * RECIPES_BYTES_MAX {
+        return Err("it is too large".to_owned());
+    }
+    let read = |(id, dish): (&String, &Fields)| {
+        let mut fields = expand_dish(dish, document);
+        fields.insert("id".to_owned(), json!(id));
+        complete_side(id, &mut fields);
+        let mut body = Value::Object(fields);
+        brigade_api::json::make_numbers_whole(&mut body);
+        serde_json::from_value::<Recipe>(body).map_err(|error| format!("{id:.60}: {:.200}", error.to_string()))
+    };
+    Ok(collect_menu(document.dishes.iter().map(read).collect::<Result<Vec<_>, _>>()?))
+}
+
+/// Returns a text that is equal for menus that differ only in their prices.
+pub fn encode_without_prices(menu: &Menu) -> String {
+    let strip = |recipe: &Recipe| {
+        let mut recipe = Recipe { price: None, ..recipe.clone() };
+        recipe.sizes.values_mut().for_each(|size| (size.surcharge, size.discount) = (None, None));
+        recipe.options.values_mut().for_each(|option| option.surcharge = None);
+        json!(recipe).to_string()
+    };
+    menu.values().map(strip).collect()
 }
 
 /// Returns the size of all expanded dishes in bytes, without expanding them.

@@ -5,6 +5,7 @@
 
 mod changes;
 mod document;
+mod losses;
 mod review;
 mod schemas;
 mod settings;
@@ -16,12 +17,13 @@ use std::collections::BTreeMap;
 
 use brigade_kitchen::{Recipe, RecipeId};
 
-pub use changes::describe_prices;
-pub use document::{describe_menu, describe_recipe};
+pub use changes::{describe_details, describe_prices};
+pub use document::{describe_menu, describe_recipe, encode_without_prices, expand_menu};
+pub use losses::Losses;
 pub use review::Review;
 pub use schemas::describe_entries;
 pub use settings::SettingsBody;
-pub use sheet::{export_menu, import_menu, is_workbook};
+pub use sheet::{export_menu, import_menu, import_sheet, is_workbook};
 pub use warnings::list_warnings;
 
 /// Maximum size of a spreadsheet or a menu document, in bytes.
@@ -38,11 +40,17 @@ pub fn collect_menu(recipes: impl IntoIterator<Item = Recipe>) -> Menu {
     recipes.into_iter().map(|recipe| (recipe.id.clone(), Recipe { version: 0, ..recipe })).collect()
 }
 
+/// Number of names that a brief list shows.
+const NAMES_MAX: usize = 5;
+
 /// Returns the first names, followed by the number of the others: `A, B, C, D, E (+27)`.
 fn list_briefly(names: &[impl AsRef<str>]) -> String {
-    const SHOWN_MAX: usize = 5;
-    let shown = names.iter().take(SHOWN_MAX).map(AsRef::as_ref).collect::<Vec<_>>().join(", ");
-    if names.len() > SHOWN_MAX { format!("{shown} (+{})", names.len() - SHOWN_MAX) } else { shown }
+    list_names(names, NAMES_MAX)
+}
+
+fn list_names(names: &[impl AsRef<str>], max: usize) -> String {
+    let shown = names.iter().take(max).map(AsRef::as_ref).collect::<Vec<_>>().join(", ");
+    if names.len() > max { format!("{shown} (+{})", names.len() - max) } else { shown }
 }
 
 fn name_recipe(recipe: &Recipe) -> &str {

@@ -6,9 +6,10 @@ use brigade_api::Message;
 use brigade_api::menu::MenuFinding;
 use brigade_kitchen::{Gate, Millis, Recipe, RecipeId};
 use brigade_types::dish::{Allergens, Times};
+use brigade_types::ids::OptionId;
 
 use crate::values::{ALLERGENS, find_allergen, find_similar, format_duration, format_money};
-use crate::{Menu, list_briefly, name_recipe};
+use crate::{Menu, NAMES_MAX, list_names, name_recipe};
 
 /// The usual range of each time, in the order of `Times::NAMES`. A Neapolitan pizza bakes for a minute, and a deep dish for half an hour.
 const USUAL_MS: [(Millis, Millis); 6] = [
@@ -19,13 +20,15 @@ const USUAL_MS: [(Millis, Millis); 6] = [
     (30_000, Millis::MAX),
     (1_000, 600_000),
 ];
+/// Number of dishes that a warning about allergens names. Head office's menu has no more.
+pub(crate) const ALLERGEN_DISHES_MAX: usize = 500;
 const HOLDING_MS_MIN: Millis = 60_000;
 /// A price that changes by this factor probably has a misplaced decimal point.
 const PRICE_FACTOR: u64 = 5;
 
 /// Returns the warnings for a recipe that is new, or replaces `old`.
 pub fn list_warnings(old: Option<&Recipe>, new: &Recipe) -> Vec<MenuFinding> {
-    let lost = old.map(|old| list_losses(old, new)).unwrap_or_default();
+    let lost = old.map_or_else(|| Vec::from_iter(check_declared(new)), |old| list_losses(old, new));
     group_by_message(list_oddities(new).into_iter().chain(lost).map(|message| (message, name_recipe(new))))
 }
 
@@ -37,7 +40,8 @@ pub(crate) fn compare_menus(present: &Menu, changed: &[Recipe], removed: &[Recip
     let mut messages = Vec::new();
     for new in changed {
         let old = present.get(&new.id);
-        let (known, lost) = old.map(|old| (list_oddities(old), list_losses(old, new))).unwrap_or_default();
+        let known = old.map(list_oddities).unwrap_or_default();
+        let lost = old.map_or_else(|| Vec::from_iter(check_declared(new)), |old| list_losses(old, new));
         let lacks_price = new.price.is_none() && !currencies.is_empty() && old.is_none_or(|old| old.price.is_some());
         let fresh = list_oddities(new).into_iter().filter(|message| !known.contains(message));
         let all = lost.into_iter().chain(fresh).chain(lacks_price.then(|| Message::new("warning.no_price")));
@@ -51,17 +55,32 @@ pub(crate) fn compare_menus(present: &Menu, changed: &[Recipe], removed: &[Recip
     findings
 }
 
-/// Gives each distinct message the names of its dishes. The keys sort the warnings about allergens first.
-fn group_by_message<'a>(messages: impl Iterator<Item = (Message, &'a str)>) -> Vec<MenuFinding> {
+/// Gives each distinct message the names of its dishes.
+pub(crate) fn group_by_message<'a>(messages: impl Iterator<Item = (Message, &'a str)>) -> Vec<MenuFinding> {
     let mut groups = BTreeMap::<_, Vec<&str>>::new();
     for (Message { key, values }, dish) in messages {
-        let dishes = groups.entry((key, values)).or_default();
+        let dishes = groups.entry((rank_warning(&key), key, values)).or_default();
         dishes.extend((dishes.last() != Some(&dish)).then_some(dish));
     }
-    groups
-        .into_iter()
-        .map(|((key, values), dishes)| Message { key, values }.with("dishes", list_briefly(&dishes)).into())
-        .collect()
+    let describe = |((_, key, values), dishes): ((_, String, _), Vec<&str>)| {
+        let dishes = list_names(&dishes, if is_about_allergens(&key) { ALLERGEN_DISHES_MAX } else { NAMES_MAX });
+        Message { key, values }.with("dishes", dishes).into()
+    };
+    groups.into_iter().map(describe).collect()
+}
+
+/// Orders warnings so that a limit on their number never drops a removed allergen.
+pub(crate) fn rank_warning(key: &str) -> (bool, bool) {
+    (!key.starts_with("warning.allergen_removed"), !is_about_allergens(key))
+}
+
+fn is_about_allergens(key: &str) -> bool {
+    key.starts_with("warning.allergen")
+}
+
+/// Nearly every pizza has gluten, so an empty list is more likely forgotten than true.
+fn check_declared(new: &Recipe) -> Option<Message> {
+    (new.kind.is_pizza() && new.allergens.is_empty()).then(|| Message::new("warning.allergens_missing"))
 }
 
 fn list_oddities(recipe: &Recipe) -> Vec<Message> {
@@ -101,14 +120,31 @@ fn check_time(field: &str, ms: Millis, (min, max): (Millis, Millis)) -> Option<M
 
 /// Returns a warning for each safeguard that `old` has and `new` lacks.
 fn list_losses(old: &Recipe, new: &Recipe) -> Vec<Message> {
+    let of_options = old.options.iter().map(|(id, option)| (id, &option.allergens));
+    let mut messages = [list_lost_allergens(&old.allergens, of_options, new), list_lost_limits(old, new)].concat();
+    messages.extend(check_price(old, new));
+    messages
+}
+
+/// Compares the allergens that a dish and its toppings had with those of `new`.
+pub(crate) fn list_lost_allergens<'a>(
+    of_dish: &Allergens,
+    of_options: impl Iterator<Item = (&'a OptionId, &'a Allergens)>,
+    new: &Recipe,
+) -> Vec<Message> {
     let list_lost = |key: &'static str, old: &Allergens, new: &Allergens| {
         old.difference(new).map(|tag| Message::new(key).with("allergen", tag)).collect::<Vec<_>>()
     };
-    let mut messages = list_lost("warning.allergen_removed", &old.allergens, &new.allergens);
-    for (before, after) in old.options.iter().filter_map(|(id, before)| Some((before, new.options.get(id)?))) {
-        let lost = list_lost("warning.allergen_removed_from_option", &before.allergens, &after.allergens);
+    let mut messages = list_lost("warning.allergen_removed", of_dish, &new.allergens);
+    for (before, after) in of_options.filter_map(|(id, before)| Some((before, new.options.get(id)?))) {
+        let lost = list_lost("warning.allergen_removed_from_option", before, &after.allergens);
         messages.extend(lost.into_iter().map(|message| message.with("option", &after.title)));
     }
+    messages
+}
+
+pub(crate) fn list_lost_limits(old: &Recipe, new: &Recipe) -> Vec<Message> {
+    let mut messages = Vec::new();
     let list_gates = |recipe: &Recipe| [recipe.gates.prep, recipe.gates.bake, recipe.gates.finish];
     let is_weaker =
         |pair: (Gate, Gate)| matches!(pair, (Gate::Required, Gate::Wanted | Gate::None) | (Gate::Wanted, Gate::None));
@@ -126,7 +162,6 @@ fn list_losses(old: &Recipe, new: &Recipe) -> Vec<Message> {
     if old.kind != new.kind {
         messages.push(Message::new(if new.kind.is_pizza() { "warning.now_pizza" } else { "warning.now_side" }));
     }
-    messages.extend(check_price(old, new));
     messages
 }
 

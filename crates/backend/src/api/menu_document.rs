@@ -7,9 +7,9 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use brigade_api::menu::{
-    MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuImportQuery, MenuPreview, SheetFile,
+    MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, MenuSheetQuery, SheetFile,
 };
-use brigade_menu::{FILE_BYTES_MAX, Review, describe_menu, export_menu, import_menu};
+use brigade_menu::{FILE_BYTES_MAX, Review, describe_menu, export_menu, import_sheet};
 use brigade_web::menu::{convert, offer_file};
 
 use super::extract::{Json, Operator, Query};
@@ -84,18 +84,18 @@ pub async fn preview(
     path = "/v1/menu/import-previews",
     operation_id = "preview_menu_import",
     tag = "operation",
-    params(MenuImportQuery),
+    params(MenuSheetQuery),
     request_body(content = inline(SheetFile), content_type = "application/octet-stream"),
     responses((status = 200, body = MenuPreview)),
 )]
 pub async fn preview_import(
     State(backend): State<Backend>,
     Operator(_): Operator,
-    Query(query): Query<MenuImportQuery>,
+    Query(query): Query<MenuSheetQuery>,
     request: Request,
 ) -> Result<JsonBody<MenuPreview>, Problem> {
     let (_, file) = brigade_web::extract::body(request, &()).await?;
-    Ok(JsonBody(backend.preview_menu(move |present| import_menu(present, &file, &query)).await?))
+    Ok(JsonBody(backend.preview_menu(move |present| import_sheet(present, &file, &query)).await?))
 }
 
 /// `GET /v1/menu/export`: returns the menu for all kitchens as a CSV or xlsx file.

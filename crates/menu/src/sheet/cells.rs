@@ -8,11 +8,13 @@ use brigade_kitchen::recipe::{HOLDING_MS_MAX, SPAN_MS_MAX};
 use brigade_types::dish::BAKE_C_MAX;
 use brigade_types::item::QUANTITY_MAX;
 
-use super::columns::{Form, Heading, Kind, Plain};
-use super::file::clean_cell;
+use super::columns::{Form, Kind, Plain};
+use super::grid::clean_cell;
+use super::headings::Heading;
+use super::marks::Mark;
 use crate::document::Shared;
-use crate::values::{NONE, format_amounts, format_duration, format_list, is_none, is_one_of};
-use crate::values::{parse_allergens, parse_amounts, parse_duration, parse_number};
+use crate::values::{NONE, format_amounts, format_duration, is_none, is_one_of};
+use crate::values::{parse_amounts, parse_duration, parse_number};
 
 impl Plain {
     /// Returns the name of the field that contains the value.
@@ -26,7 +28,7 @@ impl Plain {
             Kind::Choice(Shared::Sizes) => {
                 matches!(self.form, Form::Amounts | Form::Duration(_) | Form::Percent) && self.field != "holding_ms"
             }
-            Kind::Choice(Shared::Options) => matches!(self.form, Form::Allergens | Form::Amounts | Form::Portions),
+            Kind::Choice(Shared::Options) => matches!(self.form, Form::Amounts | Form::Portions),
         }
     }
 
@@ -36,7 +38,7 @@ impl Plain {
             Form::Duration(_) => kind == Kind::Pizza && self.field != "holding_ms",
             Form::Text | Form::Gate => kind == Kind::Pizza,
             Form::Percent | Form::Portions => true,
-            Form::Allergens | Form::Amounts | Form::Celsius | Form::Json => false,
+            Form::Amounts | Form::Celsius | Form::Json => false,
         }
     }
 
@@ -50,7 +52,6 @@ impl Plain {
             (_, Value::Null) => String::new(),
             // A side without a list is counted under its own ID.
             (Form::Amounts, _) if *value == json!({}) && entry.contains_key("kind") => NONE.to_owned(),
-            (Form::Allergens, _) => format_list(value),
             (Form::Amounts, _) => format_amounts(value),
             (Form::Duration(_), _) => format_duration(value.as_u64().unwrap_or(0)),
             (Form::Percent, _) => format!("{value} %"),
@@ -97,7 +98,6 @@ impl Plain {
                 .ok_or_else(|| refuse("import.bad_number").with("min", min).with("max", max))
         };
         match self.form {
-            Form::Allergens => Ok(parse_allergens(text).into()),
             Form::Amounts => parse_amounts(text).map(Value::from),
             Form::Duration(minutes_max) => {
                 let max = if self.field == "holding_ms" { HOLDING_MS_MAX } else { SPAN_MS_MAX };
@@ -111,7 +111,11 @@ impl Plain {
             }
             Form::Text => Ok(text.replace('\n', " ").into()),
             Form::Gate if is_none(text) => Ok("none".into()),
-            Form::Gate if is_marked(text) || is_one_of(text, "wanted|optional|erwunscht") => Ok("wanted".into()),
+            Form::Gate
+                if Mark::read(text).is_some_and(Mark::is_yes) || is_one_of(text, "wanted|optional|erwunscht") =>
+            {
+                Ok("wanted".into())
+            }
             Form::Gate if is_one_of(text, "required|pflicht|erforderlich") => Ok("required".into()),
             Form::Gate => Err(refuse("import.bad_gate")),
             Form::Celsius => read_whole(parse_number(text.trim_end_matches([' ', '°', 'C'])), 0, BAKE_C_MAX as u32),
@@ -125,9 +129,4 @@ impl Plain {
             Form::Json => text.parse().ok().filter(Value::is_object).ok_or_else(|| refuse("import.bad_json")),
         }
     }
-}
-
-/// Returns true for a tick in a column of ticks.
-pub(super) fn is_marked(text: &str) -> bool {
-    text.contains(['✓', '✔', '☑', '●', '•']) || is_one_of(text, "x|y|yes|true|1|j|ja|wahr")
 }

@@ -26,7 +26,11 @@ impl Import {
                 .into());
         }
         let mut entry = kind.of(&self.after).get(&id).cloned().unwrap_or_default();
+        if entry.is_empty() {
+            self.explain_kind(record, Kind::Choice(kind));
+        }
         self.apply_cells(record, Kind::Choice(kind), &mut entry);
+        self.apply_allergens(&[record], Kind::Choice(kind), &mut entry);
         self.apply_surcharge(record, kind, &mut entry);
         self.choices[kind as usize].add(&id, read_title(&id, &entry));
         self.listed[kind as usize].push(id.clone());
@@ -52,6 +56,7 @@ impl Import {
         };
         let mut entry = merge_choice(kind.of(&self.after).get(&id), &find_own(self.before.menu.dishes.get(&dish)));
         self.apply_cells(record, Kind::Choice(kind), &mut entry);
+        self.apply_allergens(&[record], Kind::Choice(kind), &mut entry);
         self.apply_surcharge(record, kind, &mut entry);
         let mut own = find_own(self.after.dishes.get(&dish));
         for (column, _, _) in record.list_cells().filter(|(.., text)| !text.is_empty()) {
@@ -59,7 +64,7 @@ impl Import {
                 Column::Plain(plain) if plain.applies_to(Kind::Choice(kind)) => plain.top_field(),
                 Column::Name if read_id(record)?.is_some() => "title",
                 Column::Price => "surcharge",
-                Column::Allergen(_) if kind == Shared::Options => "allergens",
+                Column::Allergens { .. } | Column::Mark(_) if kind == Shared::Options => "allergens",
                 _ => continue,
             };
             own.insert(field.to_owned(), entry.get(field).cloned().unwrap_or_default());
@@ -75,17 +80,15 @@ impl Import {
             .list_cells()
             .filter(|(column, _, text)| matches!(column, Column::PriceOf(_)) && !text.is_empty() && !is_none(text));
         // In a table with a column for each size, a topping may have one price, or the same price in all of them.
-        let (column, text) = match prices.next() {
+        let column = match prices.next() {
             Some((column, _, text)) => match prices.find(|(.., other)| *other != text) {
                 Some((other, ..)) => return self.note(record, other, Err(Message::new("import.one_price"))),
-                None => (column, text),
+                None => column,
             },
-            None => match record.find_cell(&Column::Price) {
-                Some(text) => (&Column::Price, text),
-                None => return,
-            },
+            None if record.find_cell(&Column::Price).is_some() => &Column::Price,
+            None => return,
         };
-        let result = self.read_money(record, text, &Fields::new()).and_then(|amount| {
+        let result = self.read_money(record, column, &Fields::new()).and_then(|amount| {
             entry.remove("surcharge");
             entry.extend(amount.map(|amount| ("surcharge".to_owned(), json!(amount))));
             if kind == Shared::Options && amount.is_some_and(i64::is_negative) {

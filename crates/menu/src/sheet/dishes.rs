@@ -1,19 +1,20 @@
 //! Imports the rows for pizzas and sides. A dish has one row, or one row for each of its sizes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use serde_json::{Value, json};
 
 use brigade_api::Message;
 use brigade_api::menu::Fields;
 
-use super::columns::{Column, Form, Kind};
-use super::file::clean_cell;
+use super::columns::{Column, Kind};
+use super::grid::clean_cell;
 use super::import::{Checked, Import, read_id};
 use super::records::Record;
 use crate::DISHES_MAX;
 use crate::document::Shared;
-use crate::values::{is_none, make_id, parse_allergens, read_title};
+use crate::values::{has_word, is_none, is_one_of, make_id, read_title};
 
 /// A size of a dish: its ID, its price, and the column that has the price.
 type SizePrice = (String, Option<i64>, Column);
@@ -42,6 +43,7 @@ impl Import {
         let mut dishes: Vec<(Option<String>, Vec<&Record>)> =
             groups.into_iter().take(DISHES_MAX + 1).map(|((id, ..), rows)| (id, rows)).collect();
         dishes.sort_by_key(|(_, rows)| rows[0].row);
+        self.attempt(|_| refuse_namesakes(&dishes));
         for looseness in 0..3 {
             for (id, rows) in dishes.iter_mut().filter(|(id, _)| id.is_none()) {
                 *id = self.list_matches(rows[0], looseness).into_iter().find(|id| claimed.insert(id.clone()));
@@ -65,10 +67,18 @@ impl Import {
         let (name, present) = (record.read_text(&Column::Name), &self.before.menu.dishes);
         let has_category =
             |id: &&String| present[*id].get("category").and_then(Value::as_str) == read_category(record).as_deref();
+        // The salad Caprese is not the pizza Caprese in a new category.
+        let guess = record.guess_kind().map(|(kind, _)| kind).filter(|_| record.read_text(&Column::Kind).is_empty());
+        let has_kind = |id: &String| {
+            let (dish, category) = (&present[id], present[id].get("category").and_then(Value::as_str));
+            let kind = if dish.contains_key("kind") { Kind::Side } else { Kind::Pizza };
+            guess.is_none_or(|guess| guess == kind || category.is_some_and(|own| Kind::guess(own) == Some(guess)))
+                || read_category(record).is_none()
+        };
         match looseness {
             0 => self.dishes.list_titled(&name).iter().filter(has_category).cloned().collect(),
-            1 => self.dishes.list_titled(&name).to_vec(),
-            _ => Some(make_id(&name)).filter(|id| present.contains_key(id)).into_iter().collect(),
+            1 => self.dishes.list_titled(&name).iter().filter(|id| has_kind(id)).cloned().collect(),
+            _ => Some(make_id(&name)).filter(|id| present.contains_key(id) && has_kind(id)).into_iter().collect(),
         }
     }
 
@@ -84,6 +94,10 @@ impl Import {
         let (kind, is_new) = (find_dish_kind(first, before.as_ref())?, before.is_none());
         let mut dish = self.start_dish(before, kind);
         self.apply_cells(first, kind, &mut dish);
+        self.apply_allergens(rows, kind, &mut dish);
+        if is_new {
+            self.explain_kind(first, kind);
+        }
         if is_new && kind == Kind::Pizza && find_bake(first).is_none_or(str::is_empty) {
             self.untimed.push(read_title(id, &dish).to_owned());
         }
@@ -121,7 +135,7 @@ impl Import {
         let is_table = |column: &Column| matches!(column, Column::PriceOf(_) | Column::Size);
         let lists_sizes = first.find_cell(&Column::Offers(Shared::Sizes)).is_none()
             && first.list_cells().any(|(column, ..)| is_table(column));
-        if !first.list_cells().any(|(column, ..)| matches!(column, Column::Price | Column::PriceOf(_))) {
+        if !first.list_cells().any(|(column, ..)| column.is_price()) {
             base = dish.get("price").and_then(|price| price["amount"].as_i64());
         }
         // A drink in a table of pizzas has its one price under any of their sizes.
@@ -160,18 +174,19 @@ impl Import {
     fn read_prices(&mut self, rows: &[&Record], dish: &Fields) -> Checked<(Option<i64>, Vec<SizePrice>)> {
         let (mut base, mut sizes) = (None, Vec::new());
         for row in rows {
-            let mut cells =
-                vec![(row.read_text(&Column::Size), Column::Price, row.find_cell(&Column::Price).unwrap_or_default())];
-            for (column, _, text) in row.list_cells().filter(|(.., text)| !text.is_empty() && !is_none(text)) {
+            let size =
+                if rows.len() == 1 && is_only_variation(row) { String::new() } else { row.read_text(&Column::Size) };
+            let mut cells = vec![(size, Column::Price)];
+            for (column, ..) in row.list_cells().filter(|(.., text)| !text.is_empty() && !is_none(text)) {
                 cells.extend(if let Column::PriceOf(size) = column {
-                    Some((size.clone(), column.clone(), text))
+                    Some((size.clone(), column.clone()))
                 } else {
                     None
                 });
             }
-            for (size, column, text) in cells {
+            for (size, column) in cells {
                 let blame = |message| row.blame(&column, message);
-                let amount = self.read_money(row, text, dish).map_err(blame)?;
+                let amount = self.read_money(row, &column, dish).map_err(blame)?;
                 if amount.is_some_and(i64::is_negative) {
                     return Err(blame(Message::new("import.negative_price")).into());
                 }
@@ -184,7 +199,7 @@ impl Import {
         Ok((base, sizes))
     }
 
-    /// Gives a size the times and amounts in which its row differs from the dish's first row. Its allergens count for the whole dish.
+    /// Gives a size the times and amounts in which its row differs from the dish's first row.
     fn apply_size_row(&mut self, first: &Record, row: &Record, dish: &mut Fields) -> Checked {
         let (kind, size) = (
             Kind::Choice(Shared::Sizes),
@@ -194,23 +209,40 @@ impl Import {
             row.list_cells().filter(|(column, _, text)| !text.is_empty() && first.find_cell(column) != Some(text))
         {
             let own = size.as_ref().and_then(|size| dish.get_mut("sizes")?.get_mut(size)?.as_object_mut());
-            let tags = match (column, own) {
+            match (column, own) {
                 (Column::Plain(plain), Some(own)) if plain.applies_to(kind) => {
                     plain.apply(own, kind, heading, text).map_err(|message| row.blame(column, message))?;
-                    continue;
                 }
-                (Column::Plain(plain), _) if plain.form == Form::Allergens && !is_none(text) => parse_allergens(text),
-                (Column::Allergen(tag), _) if super::cells::is_marked(text) => vec![(*tag).to_owned()],
                 (Column::Plain(_) | Column::Offers(_), _) if !is_none(text) => {
                     return Err(row.blame(column, Message::new("import.differs_by_size")).into());
                 }
-                _ => continue,
-            };
-            let list = dish.entry("allergens").or_insert(json!([]));
-            list.as_array_mut().expect("allergens are a list").extend(tags.into_iter().map(Value::from));
+                _ => {}
+            }
         }
         Ok(())
     }
+}
+
+/// Refuses a row without a category that repeats a dish of another table. It is probably from a separate table of allergens, and would
+/// become a second dish.
+fn refuse_namesakes(dishes: &[(Option<String>, Vec<&Record>)]) -> Checked {
+    let mut seen = BTreeMap::<String, &Record>::new();
+    for row in dishes.iter().filter(|(id, _)| id.is_none()).map(|(_, rows)| rows[0]) {
+        let name = row.read_text(&Column::Name);
+        let Some(other) = seen.insert(name.to_lowercase(), row) else { continue };
+        if [row, other].iter().any(|record| read_category(record).is_none()) && !Arc::ptr_eq(&row.table, &other.table) {
+            let message = Message::new("import.dish_twice").with("name", format!("{name:.100}")).with("row", other.row);
+            return Err(row.blame(&Column::Name, message).into());
+        }
+    }
+    Ok(())
+}
+
+/// Square calls the variation of an item that has only one "Regular".
+fn is_only_variation(record: &Record) -> bool {
+    record
+        .find_shown(&Column::Size)
+        .is_some_and(|(size, heading)| is_one_of(&size.text, "regular") && has_word(&heading.text, "variation"))
 }
 
 /// Returns a row's category, or None if the file does not say. A column `Type` may hold categories too.
@@ -233,7 +265,7 @@ fn find_bake(record: &Record) -> Option<&str> {
 fn find_dish_kind(record: &Record, before: Option<&Fields>) -> Checked<Kind> {
     let present = before.map(|dish| if dish.contains_key("kind") { Kind::Side } else { Kind::Pizza });
     let bakes = find_bake(record).map(|text| !text.is_empty() && !is_none(text) && text != "0");
-    let guessed = bakes.filter(|bakes| *bakes).map(|_| Kind::Pizza).or(record.guess_kind());
+    let guessed = bakes.filter(|bakes| *bakes).map(|_| Kind::Pizza).or_else(|| Some(record.guess_kind()?.0));
     match Kind::guess(&record.read_text(&Column::Kind)).or(present).or(guessed) {
         Some(Kind::Side) => Ok(Kind::Side),
         None if bakes == Some(false) => Err(record.blame(&Column::Kind, Message::new("import.no_kind")).into()),

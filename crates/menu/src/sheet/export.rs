@@ -7,11 +7,11 @@ use serde_json::Value;
 use brigade_api::menu::{Fields, MenuDocument, SheetFormat};
 
 use super::columns::{Kind, PLAIN};
-use super::file::clean_cell;
+use super::grid::clean_cell;
 use super::writing::{Cell, write_csv, write_workbook};
 use crate::Menu;
 use crate::document::{Shared, describe_menu, merge_choice};
-use crate::values::{NONE, Names, is_none, is_one_of, read_title, split_list};
+use crate::values::{NONE, Names, format_allergens, is_none, is_one_of, read_title, split_list};
 
 /// Maximum number of columns with the prices of a size. The prices of further sizes get rows of their own.
 const PRICE_COLUMNS_MAX: usize = 12;
@@ -64,10 +64,14 @@ fn read_text(entry: &Fields, field: &str) -> Cell {
     Cell::Text(clean_cell(entry.get(field).and_then(Value::as_str).unwrap_or_default()).replace('\n', " "))
 }
 
+fn read_allergens(entry: &Fields) -> Cell {
+    Cell::Text(entry.get("allergens").map(format_allergens).unwrap_or_default())
+}
+
 impl Export<'_> {
     fn list_rows(&self) -> Vec<Vec<Cell>> {
         let prices = self.priced.iter().map(|id| format!("Price: {}", self.names[0][id]));
-        let others = ["Sizes", "Toppings"]
+        let others = ["Sizes", "Toppings", "Allergens"]
             .into_iter()
             .chain(PLAIN.iter().map(|plain| plain.heading))
             .chain(["ID"])
@@ -109,9 +113,9 @@ impl Export<'_> {
         let list = |kind: Shared| {
             kind.list_in(dish).map(|(id, _)| self.names[kind as usize][id].as_str()).collect::<Vec<_>>().join(", ")
         };
-        row.extend(
-            Shared::ALL.map(list).into_iter().chain(PLAIN.iter().map(|plain| plain.format(dish))).map(Cell::Text),
-        );
+        row.extend(Shared::ALL.map(list).map(Cell::Text));
+        row.push(read_allergens(dish));
+        row.extend(PLAIN.iter().map(|plain| Cell::Text(plain.format(dish))));
         row.push(id.into());
         row
     }
@@ -131,6 +135,7 @@ impl Export<'_> {
         ]);
         row.push(dish.map_or("", |(id, _)| id).into());
         row.extend((0..self.priced.len() + 2).map(|_| "".into()));
+        row.push(if kind == Shared::Options { or_none("allergens", read_allergens(&filled)) } else { "".into() });
         let describe = |plain: &super::columns::Plain| {
             plain.applies_to(Kind::Choice(kind)).then(|| or_none(plain.field, Cell::Text(plain.format(&filled))))
         };

@@ -2,20 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
-
 use brigade_api::Message;
-use brigade_api::menu::{Fields, MenuDocument, MenuDocumentView, MenuFinding, MenuImportQuery};
-use brigade_types::dish::Price;
+use brigade_api::menu::{Fields, MenuDocument, MenuDocumentView, MenuFinding, MenuImportQuery, MenuSheetQuery};
 use brigade_types::ids::is_id;
 
-use super::cells::is_marked;
 use super::columns::{Column, Kind};
-use super::file::{clean_cell, read_sheets};
-use super::records::{Findings, Record, list_records};
+use super::file::read_sheets;
+use super::grid::clean_cell;
+use super::headings::Assignments;
+use super::prices::find_named_currency;
+use super::records::{Findings, Record};
+use super::rows::list_records;
+use super::table::Vocabulary;
 use crate::document::{Shared, describe_menu};
 use crate::review::FINDINGS_MAX;
-use crate::values::{Names, is_none, is_one_of, parse_money, take_currency};
+use crate::values::{Names, has_word, read_title};
+use crate::warnings::group_by_message;
 use crate::{DISHES_MAX, Menu, Review, list_briefly};
 
 /// An error in a row.
@@ -36,23 +38,35 @@ pub(super) struct Import {
     /// The new pizzas that the file gives no baking time.
     pub untimed: Vec<String>,
     /// The currency that the caller named.
-    asked_currency: Option<String>,
+    pub asked_currency: Option<String>,
     /// The currency of the menu, or else the first one in the file.
-    usual_currency: Option<String>,
+    pub usual_currency: Option<String>,
+    doubts: Vec<(Message, String)>,
     findings: Findings,
 }
 
 /// Reads a CSV or xlsx file that is to replace the menu `present`.
 pub fn import_menu(present: &Menu, bytes: &[u8], query: &MenuImportQuery) -> Review {
-    let (sheets, encoding) = match read_sheets(bytes) {
+    import_sheet(present, bytes, &query.clone().into())
+}
+
+/// Like `import_menu`, with the meanings that a person has given to columns.
+pub fn import_sheet(present: &Menu, bytes: &[u8], query: &MenuSheetQuery) -> Review {
+    let refuse = |error: MenuFinding| Review { errors: vec![error], ..Review::default() };
+    let assigned = match query.columns.as_deref().filter(|json| !json.is_empty()).map(Assignments::parse).transpose() {
+        Ok(assigned) => assigned.unwrap_or_default(),
+        Err(error) => return refuse(error.into()),
+    };
+    let (sheets, encoding) = match read_sheets(bytes, &assigned) {
         Ok(read) => read,
-        Err(error) => return Review { errors: vec![*error], ..Review::default() },
+        Err(error) => return refuse(*error),
     };
     let before = describe_menu(present, 0);
-    let known = [&before.menu.sizes, &before.menu.options, &before.menu.dishes].map(Names::of);
+    let [sizes, toppings, dishes] = [&before.menu.sizes, &before.menu.options, &before.menu.dishes].map(Names::of);
     let mut findings = Findings { warnings: Vec::from_iter(encoding), ..Findings::default() };
-    let records = list_records(sheets, &known, &mut findings);
-    let [sizes, toppings, dishes] = known;
+    let size_names = before.menu.sizes.iter().map(|(id, size)| read_title(id, size).to_lowercase()).collect();
+    let words = Vocabulary { assigned: &assigned, sizes: size_names, toppings: &toppings };
+    let records = list_records(&sheets, words, &mut findings);
     let mut import = Import {
         after: MenuDocument { dishes: BTreeMap::new(), ..before.menu.clone() },
         choices: [sizes, toppings],
@@ -60,6 +74,7 @@ pub fn import_menu(present: &Menu, bytes: &[u8], query: &MenuImportQuery) -> Rev
         dishes,
         rows: BTreeMap::new(),
         untimed: Vec::new(),
+        doubts: Vec::new(),
         asked_currency: query
             .currency
             .as_ref()
@@ -77,7 +92,7 @@ impl Import {
     fn read_records(&mut self, records: &[Record], keeps_others: bool) {
         let (mut shared, mut dishes, mut own) = (Vec::new(), Vec::new(), Vec::new());
         for record in records {
-            match self.find_choice_kind(record) {
+            match record.find_choice_kind() {
                 Some(kind) if record.read_text(&Column::ForDish).is_empty() => shared.push((record, kind)),
                 Some(kind) => own.push((record, kind)),
                 None => dishes.push(record),
@@ -116,17 +131,24 @@ impl Import {
         self.attempt(|_| result.map_err(|message| record.blame(column, message).into()));
     }
 
-    /// Returns whether a row is for a size or a topping. A dish on the menu stays a dish, unless its row says otherwise.
-    fn find_choice_kind(&self, record: &Record) -> Option<Shared> {
-        let is_dish = !self.dishes.list_titled(&record.read_text(&Column::Name)).is_empty()
-            && record.find_cell(&Column::Category).is_some();
-        let is_topping =
-            is_one_of(&record.read_text(&Column::Kind), "extra|extras").then_some(Kind::Choice(Shared::Options));
-        match Kind::guess(&record.read_text(&Column::Kind)).or(is_topping).or(record.guess_kind().filter(|_| !is_dish))
-        {
-            Some(Kind::Choice(kind)) => Some(kind),
-            Some(Kind::Pizza | Kind::Side) | None => None,
-        }
+    /// Records a guess or a likely mistake. Equal ones are reported once, with the names of their rows.
+    pub fn doubt(&mut self, message: Message, name: &str) {
+        self.doubts.push((message, format!("{name:.100}")));
+    }
+
+    /// Says why a new entry was taken for a side, a size or a topping, unless its row states its kind.
+    pub fn explain_kind(&mut self, record: &Record, kind: Kind) {
+        let (name, is_stated) =
+            (record.read_text(&Column::Name), Kind::guess(&record.read_text(&Column::Kind)).is_some());
+        let Some((_, reason)) = record.guess_kind().filter(|_| !is_stated) else { return };
+        let key = match kind {
+            Kind::Pizza => return,
+            Kind::Side if has_word(&name, "pizza|calzone") => "warning.guessed_side_named_pizza",
+            Kind::Side => "warning.guessed_side",
+            Kind::Choice(Shared::Sizes) => "warning.guessed_size",
+            Kind::Choice(Shared::Options) => "warning.guessed_topping",
+        };
+        self.doubt(Message::new(key).with("reason", format!("{reason:.60}")), &name);
     }
 
     fn into_review(mut self) -> Review {
@@ -142,28 +164,10 @@ impl Import {
                 Message::new("warning.default_times").with("dishes", list_briefly(&self.untimed)).with("time", time);
             self.findings.warnings.insert(0, message.into());
         }
-        let Findings { mut errors, warnings } = self.findings;
+        let Findings { mut errors, mut warnings } = self.findings;
+        warnings.extend(group_by_message(self.doubts.iter().map(|(message, name)| (message.clone(), name.as_str()))));
         errors.sort_by(|a, b| (&a.sheet, a.row).cmp(&(&b.sheet, b.row)));
         Review { document: self.after, rows: self.rows, errors, warnings, ..Review::default() }
-    }
-
-    /// Returns the currency of a row's prices. `entry` is the dish as it was.
-    pub fn find_currency(&self, record: &Record, entry: &Fields) -> Result<String, Message> {
-        let own = entry.get("price").and_then(|price| price["currency"].as_str()).map(str::to_owned);
-        let currency =
-            find_named_currency(record).or(self.asked_currency.clone()).or(own).or(self.usual_currency.clone());
-        let price = Price { amount: 0, currency: currency.ok_or_else(|| Message::new("import.no_currency"))? };
-        let refuse = || Message::new("import.bad_currency").with("text", format!("{:.40}", price.currency));
-        if price.is_valid() { Ok(price.currency.clone()) } else { Err(refuse()) }
-    }
-
-    /// Returns the amount in a cell, or None if it is empty.
-    pub fn read_money(&self, record: &Record, text: &str, entry: &Fields) -> Result<Option<i64>, Message> {
-        if text.is_empty() || is_none(text) {
-            return Ok(None);
-        }
-        // Only a dish's price needs a currency, so only a dish reports that there is none.
-        parse_money(text, &self.find_currency(record, entry).unwrap_or_default()).map(Some)
     }
 
     /// Writes the row's name, and each cell that stands for one field, into an entry.
@@ -183,39 +187,7 @@ impl Import {
                 self.note(record, column, plain.apply(entry, kind, heading, text));
             }
         }
-        for (column, _, text) in record.list_cells().filter(|_| kind != Kind::Choice(Shared::Sizes)) {
-            if let Column::Allergen(tag) = column {
-                self.note(record, column, apply_mark(entry, record, tag, text));
-            }
-        }
     }
-}
-
-/// Adds or removes an allergen that has its own column. An empty cell does not remove one that the row's list names.
-fn apply_mark(entry: &mut Fields, record: &Record, tag: &str, text: &str) -> Result<(), Message> {
-    let has_list =
-        record.list_cells().any(|(column, ..)| matches!(column, Column::Plain(plain) if plain.field == "allergens"));
-    let mut tags = entry.get("allergens").and_then(|tags| tags.as_array()).cloned().unwrap_or_default();
-    if is_marked(text) {
-        tags.push(tag.into());
-    } else if !(text.is_empty() || is_none(text) || is_one_of(text, "0|n|false|falsch")) {
-        return Err(Message::new("import.bad_mark").with("text", format!("{text:.40}")));
-    } else if !has_list {
-        tags.retain(|known| known != tag);
-    }
-    entry.insert("allergens".to_owned(), json!(tags));
-    Ok(())
-}
-
-/// Returns the currency that a row names: in its own column, beside a price, or in the heading of a price.
-fn find_named_currency(record: &Record) -> Option<String> {
-    let own = Some(record.read_text(&Column::Currency)).filter(|text| !text.is_empty());
-    let own = own.map(|text| take_currency(&text).1.map_or_else(|| text.to_ascii_uppercase(), str::to_owned));
-    let prices = || record.list_cells().filter(|(column, ..)| matches!(column, Column::Price | Column::PriceOf(_)));
-    let beside = prices()
-        .find_map(|(.., text)| take_currency(text).1)
-        .or_else(|| prices().find_map(|(_, heading, _)| heading.currency));
-    own.or(beside.map(str::to_owned))
 }
 
 /// Returns the ID in a row, or None if its cell is empty.

@@ -1,4 +1,4 @@
-//! Lists in one cell: of names, of allergens, and of ingredients with their amounts.
+//! Lists in one cell: of names, and of ingredients with their amounts.
 
 use serde_json::Value;
 
@@ -7,34 +7,7 @@ use brigade_api::menu::Fields;
 use brigade_types::dish::AMOUNT_MAX;
 use brigade_types::ids::is_id;
 
-use super::{fold, make_id, parse_number};
-
-/// The tags that the pages translate, each with its other spellings. They are the allergens of Regulation (EU) 1169/2011, Annex II.
-pub(crate) const ALLERGENS: [(&str, &str); 14] = [
-    ("celery", "sellerie"),
-    ("crustaceans", "crustacean|krebstiere"),
-    ("eggs", "egg|ei|eier"),
-    ("fish", "fisch"),
-    ("gluten", "cereals containing gluten|glutenhaltiges getreide"),
-    ("lupin", "lupins|lupine|lupinen"),
-    ("milk", "dairy|milch"),
-    ("molluscs", "mollusc|mollusks|weichtiere"),
-    ("mustard", "senf"),
-    ("nuts", "nut|tree nuts|nusse|schalenfruchte"),
-    ("peanuts", "peanut|erdnuss|erdnusse"),
-    ("sesame", "sesam"),
-    ("soy", "soya|soybeans|soja"),
-    ("sulphites", "sulphite|sulfites|sulfite|sulphur dioxide|schwefeldioxid"),
-];
-
-/// Returns the tag for one of an allergen's names.
-pub(crate) fn find_allergen(name: &str) -> Option<&'static str> {
-    let name = fold(name);
-    ALLERGENS
-        .into_iter()
-        .find(|(tag, others)| *tag == name || others.split('|').any(|other| other == name))
-        .map(|(tag, _)| tag)
-}
+use super::{make_id, parse_number};
 
 /// Splits a list at commas and semicolons, but not at the decimal comma in `0,5 l`.
 pub(crate) fn split_list(text: &str) -> Vec<&str> {
@@ -45,22 +18,6 @@ pub(crate) fn split_list(text: &str) -> Vec<&str> {
         text.match_indices([',', ';', '|', '\n']).map(|(at, _)| at).filter(|at| !is_decimal(*at)).chain([text.len()]);
     let parts = ends.scan(0, |start, end| Some(text[std::mem::replace(start, end + 1)..end].trim()));
     parts.filter(|part| !part.is_empty()).collect()
-}
-
-/// Returns the tags in a list of allergens. An unknown one is kept, and the review warns about it.
-pub(crate) fn parse_allergens(text: &str) -> Vec<String> {
-    let text = text.replace(" and ", ",").replace(" und ", ",");
-    let names = text.split([',', ';', '|', '\n', '/', '&', '+']).map(str::trim).filter(|name| !name.is_empty());
-    let read = |name: &str| match (find_allergen(name), name.split(' ').map(find_allergen).collect::<Option<Vec<_>>>())
-    {
-        (Some(tag), _) => vec![tag.to_owned()],
-        (None, Some(tags)) => tags.into_iter().map(str::to_owned).collect(),
-        (None, None) => vec![if is_id(name) { name.to_ascii_lowercase() } else { make_id(name) }],
-    };
-    let mut tags: Vec<String> = names.flat_map(read).collect();
-    tags.sort_unstable();
-    tags.dedup();
-    tags
 }
 
 pub(crate) fn format_list(tags: &Value) -> String {

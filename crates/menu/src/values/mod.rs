@@ -1,15 +1,18 @@
 //! Reads and writes the values of a menu as people write them in a spreadsheet.
 
+mod allergens;
 mod duration;
 mod lists;
 mod money;
 mod names;
 
-pub(crate) use duration::{find_unit_ms, format_duration, parse_duration};
-pub(crate) use lists::{
-    ALLERGENS, find_allergen, format_amounts, format_list, parse_allergens, parse_amounts, split_list,
+pub(crate) use allergens::{
+    ALLERGENS, Declared, declares_none, find_allergen, format_allergens, has_only_fillers, names_allergen,
+    names_traces, parse_allergens,
 };
-pub(crate) use money::{format_money, parse_money, take_currency};
+pub(crate) use duration::{find_unit_ms, format_duration, parse_duration};
+pub(crate) use lists::{format_amounts, format_list, parse_amounts, split_list};
+pub(crate) use money::{find_symbol, format_money, is_symbol_of, parse_money, take_currency};
 pub(crate) use names::{Names, find_similar, fold, has_word, is_one_of, make_id, read_title};
 
 /// The word that marks a cell as deliberately empty.

@@ -21,6 +21,8 @@ const SYMBOLS: [(&str, &str); 13] = [
     ("¥", ""),
     ("kr", ""),
 ];
+const SHARED_SYMBOLS: [(&str, &str); 3] =
+    [("$", "ARS AUD BRL CAD CLP COP HKD MXN NZD SGD TWD USD"), ("¥", "CNY JPY"), ("kr", "DKK ISK NOK SEK")];
 /// Other words of three capitals are not taken for a currency, because a heading may name a size such as `XXL`.
 const CODES: &str =
     "AED AUD BRL CAD CHF CNY CZK DKK EUR GBP HUF ILS INR JPY KRW KWD MXN NOK NZD PLN RON SAR SEK SGD TRY USD ZAR";
@@ -35,6 +37,18 @@ pub(crate) fn take_currency(text: &str) -> (String, Option<&'static str>) {
         (!is_in_word).then(|| (format!("{before}{after}"), Some(code).filter(|code| !code.is_empty())))
     };
     forms.find_map(cut).unwrap_or_else(|| (text.to_owned(), None))
+}
+
+/// Returns the code of the currency in a text, or else a symbol that several currencies share.
+pub(crate) fn find_symbol(text: &str) -> Option<&'static str> {
+    let (rest, code) = take_currency(text);
+    let shared = || SHARED_SYMBOLS.iter().map(|(symbol, _)| *symbol).find(|symbol| text.contains(symbol));
+    code.or_else(|| shared().filter(|_| rest != text))
+}
+
+/// Returns true if a result of `find_symbol` may stand for this currency.
+pub(crate) fn is_symbol_of(symbol: &str, currency: &str) -> bool {
+    symbol == currency || SHARED_SYMBOLS.iter().any(|(shared, codes)| *shared == symbol && codes.contains(currency))
 }
 
 /// Returns an amount in the currency's minor unit.

@@ -37,7 +37,7 @@ fn same_menu_in_other_forms_gives_same_recipes() {
                   Quattro Formaggi ;Pizzas;9,50 €;12,-;Gluten/Milch;180;neu\r\n;;;;;;\r\nKäse & Grün;Pizzas;8;11;Gluten;150;\r\nCola;Drinks;2,5;-;keine;;";
     let long = "Item\tSize\tPrice\tAllergens\tBake\nPizzas\nQuattro Formaggi\tSmall\t9.5\tmilk gluten\t3:00\n\tLarge\t12\n\
                 Käse & Grün\tSmall\t8\tgluten\t150 s\nKäse & Grün\tLarge\t11\tgluten\t150 s\nDrinks\nCola\t\t2.5\n";
-    let ticks = "Name,Category,Small,Large,Gluten,Milk,Bake (min)\nQuattro Formaggi,Pizzas,9.5,12,x,yes,3\nKäse & Grün,Pizzas,8,11,✓,,2.5\nCola,Drinks,2.5";
+    let ticks = "Name,Category,Small,Large,Gluten,Milk,Bake (min)\nQuattro Formaggi,Pizzas,9.5,12,✔,yes,3\nKäse & Grün,Pizzas,8,11,✓,,2.5\nCola,Drinks,2.5";
     let windows_1252: Vec<u8> = german.chars().map(|c| if c == '€' { 0x80 } else { c as u8 }).collect();
     let utf_16: Vec<u8> = format!("\u{feff}{long}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let pizzas = "Our menu\n\n;Pizza;Category;Small;Large;Allergens;Bake\n;Quattro Formaggi;Pizzas;9.5;12;gluten, milk;3\n;Käse & Grün;Pizzas;8;11;gluten;2.5";
@@ -122,6 +122,6 @@ fn file_that_could_be_misread_is_refused() {
 #[test]
 fn guesses_and_ignored_columns_are_reported() {
     let review = review(&Menu::new(), "Name,Price,Ingredients,Photo\nClassics\nRoma,8,\"tomato, basil\",roma.jpg");
-    let keys = ["default_times", "columns_ignored", "sections", "columns_ignored"];
+    let keys = ["allergens_missing", "default_times", "sections", "columns_ignored"];
     assert_eq!(list_keys(&review.warnings), keys.map(|key| format!("warning.{key}")));
 }

@@ -1,5 +1,8 @@
 //! Tests spreadsheets, previews and warnings through the crate's public functions.
 
+mod allergens;
+mod drawn;
+mod inputs;
 mod layouts;
 mod limits;
 mod reviews;
@@ -24,6 +27,14 @@ fn import(present: &Menu, file: impl AsRef<[u8]>) -> Menu {
 
 fn show(menu: &Menu, id: &str) -> Value {
     describe_recipe(menu.get(&id.parse().unwrap()).unwrap_or_else(|| panic!("{id} is not in {:?}", menu.keys()))).into()
+}
+
+/// Returns the allergens of each dish, such as `bianca: gluten milk`.
+fn list_allergens(menu: &Menu) -> Vec<String> {
+    let list = |recipe: &brigade_kitchen::Recipe| {
+        recipe.allergens.iter().fold(format!("{}:", recipe.id), |text, tag| format!("{text} {tag}"))
+    };
+    menu.values().map(list).collect()
 }
 
 fn read_menu(recipes: Value) -> Menu {

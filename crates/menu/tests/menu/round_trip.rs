@@ -53,7 +53,7 @@ fn with(base: Value, more: BoxedStrategy<Value>) -> BoxedStrategy<Value> {
 
 fn any_menu() -> impl Strategy<Value = Menu> {
     let uses = || one_of(json!([{}, { "Dough": 1, "cheese-2": 120 }, { "basil": 3 }]));
-    let allergens = || one_of(json!([[], ["gluten", "milk"], ["pork"]]));
+    let allergens = || one_of(json!([[], ["gluten", "milk"], ["pork"], ["wheat", "Mango"]]));
     let time = || one_of(json!([1, 8_000, 90_500, 150_000, 14_400_000]));
     let size = pick(vec![
         ("uses_pct", one_of(json!([5, 150]))),

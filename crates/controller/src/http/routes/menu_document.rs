@@ -8,11 +8,11 @@ use utoipa_axum::routes;
 
 use brigade_api::Message;
 use brigade_api::menu::{
-    MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuImportQuery, MenuPreview, SheetFile,
+    MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, MenuSheetQuery, SheetFile,
 };
 use brigade_kitchen::menu::{MenuEdit, MenuPart};
 use brigade_kitchen::{AuditContext, Command, Kitchen, Refusal, rows};
-use brigade_menu::{FILE_BYTES_MAX, Menu, Review, collect_menu, describe_menu, export_menu, import_menu};
+use brigade_menu::{FILE_BYTES_MAX, Menu, Review, collect_menu, describe_menu, export_menu, import_sheet};
 use brigade_web::menu::{convert, offer_file};
 
 use crate::http::answer::Answer;
@@ -120,17 +120,17 @@ pub async fn preview(
     path = "/v1/menu/import-previews",
     operation_id = "preview_menu_import",
     tag = "menu",
-    params(MenuImportQuery),
+    params(MenuSheetQuery),
     request_body(content = inline(SheetFile), content_type = "application/octet-stream"),
     responses((status = 200, body = MenuPreview)),
 )]
 pub async fn preview_import(
     State(api): State<Api>,
-    Query(query): Query<MenuImportQuery>,
+    Query(query): Query<MenuSheetQuery>,
     request: Request,
 ) -> Result<Answer<MenuPreview>, Problem> {
     let (_, file) = brigade_web::extract::body(request, &()).await?;
-    build_preview(&api, move |present| import_menu(present, &file, &query)).await
+    build_preview(&api, move |present| import_sheet(present, &file, &query)).await
 }
 
 /// `GET /v1/menu/export`: returns the menu as a CSV or xlsx file.

@@ -1,0 +1,100 @@
+//! Reads the ticks and crosses in a column for one allergen. A cross means "contains" on some forms and "free" on others, so the rest of
+//! the table must decide.
+
+use std::collections::BTreeSet;
+
+use brigade_api::Message;
+
+use crate::values::{Declared, parse_allergens};
+
+const TICKS: [char; 5] = ['✓', '✔', '☑', '✅', '√'];
+/// Selects the coloured form of a symbol.
+const EMOJI_SELECTOR: char = '\u{fe0f}';
+
+/// The content of a cell in a column of marks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Mark {
+    Tick,
+    Yes,
+    /// May contain.
+    Traces,
+    /// The letter x, or a sign that looks like it.
+    Letter,
+    Cross,
+    No,
+    /// A dash or a zero, with which people fill only some of the empty cells.
+    Dash,
+}
+
+/// How a table uses its marks.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Convention {
+    has_tick: bool,
+    has_yes: bool,
+    /// The columns that say no in words or with a cross. An empty cell in them is an open question.
+    denying: BTreeSet<usize>,
+}
+
+impl Mark {
+    pub fn read(text: &str) -> Option<Self> {
+        Some(match text.replace(EMOJI_SELECTOR, "").to_lowercase().as_str() {
+            tick if tick.chars().count() == 1 && tick.starts_with(TICKS) => Self::Tick,
+            "yes" | "y" | "true" | "1" | "ja" | "j" | "wahr" | "contains" | "enthält" | "enthalten" | "●" | "•"
+            | "■" => Self::Yes,
+            "may contain"
+            | "may"
+            | "mc"
+            | "trace"
+            | "traces"
+            | "spuren"
+            | "kann enthalten"
+            | "kann spuren enthalten"
+            | "(x)"
+            | "(✓)"
+            | "(✔)" => Self::Traces,
+            "x" | "×" | "☒" => Self::Letter,
+            "✗" | "✘" | "✕" | "✖" | "❌" | "❎" => Self::Cross,
+            "no" | "n" | "false" | "nein" | "falsch" | "☐" => Self::No,
+            "-" | "–" | "—" | "0" | "none" | "keine" | "kein" | "ohne" => Self::Dash,
+            _ => return None,
+        })
+    }
+
+    /// Returns true for a mark that says yes where nothing else is known.
+    pub fn is_yes(self) -> bool {
+        matches!(self, Self::Tick | Self::Yes | Self::Letter)
+    }
+}
+
+impl Convention {
+    pub fn note(&mut self, column: usize, text: &str) {
+        match Mark::read(text) {
+            Some(Mark::Tick) => self.has_tick = true,
+            Some(Mark::Yes) => self.has_yes = true,
+            Some(Mark::Cross | Mark::No) => drop(self.denying.insert(column)),
+            Some(Mark::Traces | Mark::Letter | Mark::Dash) | None => {}
+        }
+    }
+
+    pub fn expects_answer(&self, column: usize) -> bool {
+        self.denying.contains(&column)
+    }
+
+    /// Returns the allergens that a filled cell declares, or None if it says no. `heading` has the allergens of its column.
+    pub fn read(&self, heading: &Declared, text: &str) -> Result<Option<Declared>, Message> {
+        let refuse = |key| Message::new(key).with("text", format!("{text:.40}"));
+        match Mark::read(text) {
+            Some(Mark::Letter) if self.has_tick => Err(refuse("import.unclear_letter")),
+            Some(Mark::Cross) if !self.has_tick && !self.has_yes => Err(refuse("import.unclear_cross")),
+            Some(Mark::Tick | Mark::Yes | Mark::Letter) => Ok(Some(heading.clone())),
+            Some(Mark::Traces) => Ok(Some(Declared { has_traces: true, ..heading.clone() })),
+            Some(Mark::Cross | Mark::No | Mark::Dash) => Ok(None),
+            // A cell may name the cereal or the nut, as in "✓ wheat".
+            None => parse_allergens(&text.replace(TICKS, "").replace(EMOJI_SELECTOR, ""))
+                .ok()
+                .filter(|named| !named.tags.is_disjoint(&heading.tags))
+                .map(|named| Some(Declared { has_traces: named.has_traces || heading.has_traces, ..named }))
+                .ok_or_else(|| refuse("import.bad_mark")),
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! Reads the visible sheets of an xlsx workbook as they are shown.
+
+use std::collections::BTreeSet;
+use std::io::{self, Cursor, Read};
+
+use calamine::{DataRef, Reader, SheetType, SheetVisible, Style, Xlsx};
+
+use brigade_api::Message;
+use brigade_api::menu::MenuFinding;
+
+use super::grid::{Budget, Cell, Sheet, Shown, UNPACKED_BYTES_MAX, Unread, clean_cell};
+use super::package::Package;
+use crate::values::find_symbol;
+
+/// Maximum number of visible sheets. Many sheets could refer to the same large part.
+const SHEETS_MAX: usize = 50;
+
+type Workbook<'a> = Xlsx<Cursor<&'a [u8]>>;
+
+pub(super) fn refuse_workbook<E>(_: E) -> Box<MenuFinding> {
+    Box::new(Message::new("import.unreadable").into())
+}
+
+pub(super) fn read_workbook(bytes: &[u8]) -> Result<Vec<Sheet>, Box<MenuFinding>> {
+    check_unpacked_size(bytes)?;
+    let mut workbook = Xlsx::new(Cursor::new(bytes)).map_err(refuse_workbook)?;
+    let shown = workbook
+        .sheets_metadata()
+        .iter()
+        .filter(|sheet| sheet.visible == SheetVisible::Visible && sheet.typ == SheetType::WorkSheet);
+    let names: Vec<String> = shown.map(|sheet| sheet.name.clone()).collect();
+    let package = Package::open(bytes).filter(|_| names.len() <= SHEETS_MAX);
+    let (mut package, mut budget) = (package.ok_or_else(|| refuse_workbook(()))?, Budget::default());
+    names.iter().map(|name| read_sheet(&mut workbook, &mut package, name, &mut budget)).collect()
+}
+
+fn read_sheet(
+    workbook: &mut Workbook<'_>,
+    package: &mut Package<'_>,
+    name: &str,
+    budget: &mut Budget,
+) -> Result<Sheet, Box<MenuFinding>> {
+    let (hidden_rows, hidden_columns) = package.list_hidden(name).ok_or_else(|| refuse_workbook(()))?;
+    let mut sheet =
+        Sheet { name: Some(format!("{:.40}", clean_cell(name))), hidden_rows, hidden_columns, ..Sheet::default() };
+    let uncalculated = list_uncalculated(workbook, name, package.is_calculated_on_load).map_err(refuse_workbook)?;
+    let place = |(row, column): (u32, u32)| (row as usize + 1, column as usize);
+    {
+        let mut cells = workbook.worksheet_cells_reader(name).map_err(refuse_workbook)?;
+        let symbols: Vec<_> = cells.styles().iter().map(find_currency).collect();
+        while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(refuse_workbook)? {
+            let read = match uncalculated.contains(&cell.get_position()) {
+                true => Cell::of(Err(Unread::NoResult)),
+                false => read_cell(cell.get_value(), symbols.get(style).copied().flatten()),
+            };
+            sheet.add_cell(budget, place(cell.get_position()), read)?;
+        }
+    }
+    for range in workbook.merge_cells_by_sheet_name(name).map_err(refuse_workbook)? {
+        sheet.merge(budget, place(range.start), place(range.end))?;
+    }
+    Ok(sheet)
+}
+
+/// Returns the positions of the formulas that have no result. Programs that write workbooks without calculating them store nothing or 0,
+/// and ask for a calculation on loading.
+fn list_uncalculated(
+    workbook: &mut Workbook<'_>,
+    name: &str,
+    is_calculated_on_load: bool,
+) -> Result<BTreeSet<(u32, u32)>, calamine::XlsxError> {
+    let (mut cells, mut found) = (workbook.worksheet_cells_reader(name)?, BTreeSet::new());
+    while let Some(cell) = cells.next_cell_with_formula_metadata()? {
+        let is_placeholder = is_calculated_on_load && matches!(format_cell(&cell.value).as_str(), "" | "0");
+        found.extend((cell.formula.is_some() && (cell.value == DataRef::Empty || is_placeholder)).then_some(cell.pos));
+    }
+    Ok(found)
+}
+
+/// Returns the currency in a number format such as `[$CHF-807] #,##0.00`.
+fn find_currency(style: &Style) -> Option<&'static str> {
+    find_symbol(&style.number_format.as_ref()?.format_code.replace("[$", " ").replace('\\', ""))
+}
+
+fn read_cell(value: &DataRef<'_>, symbol: Option<&'static str>) -> Cell {
+    let text = format_cell(value);
+    match value {
+        DataRef::Error(_) => Cell::of(Err(Unread::Error(text))),
+        DataRef::Int(_) | DataRef::Float(_) => Cell::of(Ok(Shown { text, is_number: true, symbol })),
+        _ => Cell::of_text(&text),
+    }
+}
+
+/// Unpacks the archive once without keeping it, because the sizes that it declares may be false. This also checks its checksums.
+fn check_unpacked_size(bytes: &[u8]) -> Result<(), Box<MenuFinding>> {
+    let (mut archive, mut left) =
+        (zip::ZipArchive::new(Cursor::new(bytes)).map_err(refuse_workbook)?, UNPACKED_BYTES_MAX);
+    for index in 0..archive.len() {
+        let part = archive.by_index(index).map_err(refuse_workbook)?;
+        let size = io::copy(&mut part.take(left + 1), &mut io::sink()).map_err(refuse_workbook)?;
+        let too_large =
+            || MenuFinding::from(Message::new("import.unpacked_too_large").with("max", UNPACKED_BYTES_MAX >> 20));
+        left = left.checked_sub(size).ok_or_else(too_large)?;
+    }
+    Ok(())
+}
+
+fn format_cell(value: &DataRef<'_>) -> String {
+    match value {
+        DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => text.clone(),
+        DataRef::SharedString(text) => (*text).to_owned(),
+        DataRef::Int(number) => number.to_string(),
+        // The result of a formula is often off in its last binary digit.
+        DataRef::Float(number) => ((number * 1e6).round() / 1e6).to_string(),
+        DataRef::Bool(is_true) => if *is_true { "yes" } else { "no" }.to_owned(),
+        DataRef::DateTime(time) if time.is_duration() || time.as_f64() < 1.0 => {
+            let seconds = (time.as_f64() * 86_400.0).round() as u64;
+            format!("{}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
+        }
+        DataRef::DateTime(time) => {
+            let (year, month, day, ..) = time.to_ymd_hms_milli();
+            format!("{year}-{month:02}-{day:02}")
+        }
+        DataRef::Error(error) => error.to_string(),
+        DataRef::Empty => String::new(),
+    }
+}
