@@ -15,10 +15,14 @@ pub struct Confirm {
 impl Confirm {
     /// Returns an error if the user declines. `effect` completes the sentence "This will …". A script has no terminal, and is not asked.
     pub fn ask(&self, effect: &str) -> Result<(), Failure> {
-        if self.yes || !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        if !self.would_ask() {
             return Ok(());
         }
         prompt(&escape_controls(effect), io::stdin().lock(), io::stderr())
+    }
+
+    pub(super) fn would_ask(&self) -> bool {
+        !self.yes && io::stdin().is_terminal() && io::stderr().is_terminal()
     }
 }
 

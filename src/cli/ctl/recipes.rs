@@ -15,6 +15,7 @@ use super::json_file::JsonFile;
 use super::orders::escape;
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, span, text};
+use crate::kitchen::backend::configuration::read_recipe;
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Recipes {
@@ -32,6 +33,8 @@ pub enum Recipes {
         id: String,
         /// JSON file with the recipe, as printed by `--json recipes show`.
         file: PathBuf,
+        #[command(flatten)]
+        confirm: Confirm,
     },
     /// Take a recipe off the menu; accepted orders are still made.
     Remove {
@@ -69,11 +72,14 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
             let answer = session.client.send(Method::DELETE, &path(&id), serde_json::json!({})).await?;
             session.print(out, &answer, super::menu::describe)
         }
-        Recipes::Put { id, file } => {
+        Recipes::Put { id, file, confirm } => {
             let mut recipe = JsonFile::read(&file)?;
             // The file may be the output of `show`, so remove its `id` and `version` fields. The ID is sent in the URL path, and the
             // kitchen assigns the version.
             recipe.body.as_object_mut().map(|members| (members.remove("id"), members.remove("version")));
+            if confirm.would_ask() {
+                confirm_removals(session, &id, &recipe.body, &confirm).await?;
+            }
             let answer = recipe.put(session, &path(&id)).await?;
             if answer["version"] == 1 {
                 warn_of_twin(session, &id).await;
@@ -99,6 +105,25 @@ pub async fn settings(session: &Session, settings: Settings, out: Out<'_>) -> Re
 
 fn path(id: &str) -> String {
     format!("/v1/recipes/{}", escape(id))
+}
+
+/// Asks before a recipe loses an allergen. An invalid recipe is left to the kitchen, which names its error.
+async fn confirm_removals(session: &Session, id: &str, body: &Value, confirm: &Confirm) -> Result<(), Failure> {
+    let recipes = session.client.get("/v1/recipes").await?;
+    let read = |body: &Value| {
+        let mut body = body.clone();
+        body.as_object_mut().map(|fields| fields.remove("warnings"));
+        brigade_api::json::make_numbers_whole(&mut body);
+        read_recipe(id, &body).ok()
+    };
+    let old = super::raw_items(&recipes).iter().find(|recipe| recipe["id"] == id).and_then(read);
+    let mut warnings = read(body).map(|new| brigade_menu::list_warnings(old.as_ref(), &new)).unwrap_or_default();
+    warnings.retain(super::spreadsheet::removes_allergen);
+    if warnings.is_empty() {
+        return Ok(());
+    }
+    eprint!("{}", super::spreadsheet::list_warnings(&warnings));
+    confirm.ask("remove these allergens")
 }
 
 /// Warns if another recipe's ID differs only in its capitals, because the user has probably meant that one.

@@ -1,5 +1,6 @@
 //! `brigade ctl menu import` and `export`. The server reads and writes the file, so these work with a kitchen and with the main backend.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -30,6 +31,9 @@ pub struct Import {
     /// Currency of prices that name none, such as EUR. [default: the menu's]
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
+    /// Meaning of a column, such as Hinweise=Allergens or Vegan=ignore. Can be repeated.
+    #[arg(long = "column", value_name = "HEADING=MEANING", value_parser = parse_column)]
+    columns: Vec<(String, String)>,
     #[command(flatten)]
     confirm: Confirm,
 }
@@ -42,7 +46,10 @@ pub struct Export {
 
 pub async fn import(session: &Session, import: Import, out: Out<'_>) -> Result<(), Failure> {
     let currency = import.currency.as_deref().map(|code| format!("&currency={}", escape(code))).unwrap_or_default();
-    let path = format!("/v1/menu/import-previews?keep={}{currency}", import.keep);
+    // An earlier release refuses the parameter, so it is sent only if needed.
+    let assigned = Some(Value::from_iter(import.columns.clone())).filter(|_| !import.columns.is_empty());
+    let columns = assigned.map(|json| format!("&columns={}", escape(&json.to_string()))).unwrap_or_default();
+    let path = format!("/v1/menu/import-previews?keep={}{currency}{columns}", import.keep);
     let answer = session.client.upload(&path, read_file(&import.file)?).await?;
     let preview: MenuPreview = parse(&answer)?;
     session.print(out, &answer, describe)?;
@@ -55,13 +62,27 @@ pub async fn import(session: &Session, import: Import, out: Out<'_>) -> Result<(
         return Ok(());
     }
     out.flush()?;
-    import.confirm.ask("change the menu as shown")?;
+    let removes = preview.warnings.iter().any(removes_allergen);
+    import.confirm.ask(if removes {
+        "REMOVE ALLERGENS, and change the menu as shown"
+    } else {
+        "change the menu as shown"
+    })?;
     let body = json!({ "revision": preview.revision, "menu": preview.menu });
     session.client.send(Method::PUT, "/v1/menu/document", body).await?;
     if !session.json {
         writeln!(out, "The menu is saved.")?;
     }
     Ok(())
+}
+
+fn parse_column(text: &str) -> Result<(String, String), &'static str> {
+    let (heading, meaning) = text.rsplit_once('=').ok_or("write it like Hinweise=Allergens")?;
+    Ok((heading.to_owned(), meaning.trim().to_owned()))
+}
+
+pub(super) fn removes_allergen(warning: &MenuFinding) -> bool {
+    warning.message.key.starts_with("warning.allergen_removed")
 }
 
 /// Reads at most one byte more than the limit, so that a huge file is refused at once.
@@ -112,6 +133,7 @@ fn describe(preview: &MenuPreview) -> String {
     let parts = [
         (!preview.added.is_empty())
             .then(|| table(["NEW DISH", "ID", "KIND", "CATEGORY", "PRICES", "ALLERGENS"], added)),
+        list_details(preview),
         (!preview.changes.is_empty())
             .then(|| table(["CHANGED DISHES", "SIZE/TOPPING", "FIELD", "BEFORE", "AFTER"], changes)),
         (preview.more_changes > 0).then(|| format!("There are {} more changes.\n", preview.more_changes)),
@@ -122,6 +144,20 @@ fn describe(preview: &MenuPreview) -> String {
         Some(list_warnings(&preview.warnings)).filter(|warnings| !warnings.is_empty()),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join("\n")
+}
+
+/// Lists the times, sizes and toppings of the new dishes. One that several dishes share is listed once.
+fn list_details(preview: &MenuPreview) -> Option<String> {
+    let mut dishes = BTreeMap::<_, Vec<&String>>::new();
+    for (id, dish) in preview.added.iter().filter_map(|id| Some((id, preview.menu.dishes.get(id)?))) {
+        brigade_menu::describe_details(dish, &preview.menu)
+            .into_iter()
+            .for_each(|detail| dishes.entry(detail).or_default().push(id));
+    }
+    let row = |((part, values), ids): (&(&str, String), &Vec<&String>)| {
+        [text(part), text(values), if ids.len() == preview.added.len() { "all".to_owned() } else { text(ids) }]
+    };
+    (!dishes.is_empty()).then(|| table(["PART", "VALUES", "NEW DISHES"], dishes.iter().map(row)))
 }
 
 pub(super) fn list_warnings(warnings: &[MenuFinding]) -> String {
