@@ -116,27 +116,38 @@ async fn apply(backend: &Backend, arrival: &Arrival, entry: AuditEntry) -> Resul
             let (origin, due_wall) = (read_origin(platform, payload), read_due_time(platform, payload, mapping));
             let source =
                 Source { platform, mapping, owner: &arrival.owner, origin, due_wall, is_retry: sender.is_none() };
-            let imported = backend.import(&source, id.clone(), *body, entry.with_detail(key)).await?;
-            refused_imports::forget(backend, id, source.origin.revision.unwrap_or(u64::MAX)).await?;
+            let imported = backend.import(&source, id.clone(), *body, entry.clone().with_detail(key)).await?;
+            refused_imports::forget(backend, id.clone(), source.origin.revision.unwrap_or(u64::MAX)).await?;
             Ok(match imported {
                 Imported::Placed(row) => show_order(backend, StatusCode::CREATED, &row),
                 Imported::Known(row) => show_edited(backend, &row).into_response(),
                 Imported::Nothing => StatusCode::NO_CONTENT.into_response(),
+                Imported::Emptied => {
+                    cancel(backend, arrival, &id, entry.with_detail("the edit leaves no dish")).await?
+                }
             })
         }
         (Intent::Ignore, _) => Ok(StatusCode::NO_CONTENT.into_response()),
-        (Intent::Cancel, sender) => {
+        (Intent::Cancel, _) => {
             refused_imports::forget(backend, id.clone(), u64::MAX).await?;
-            let entry = entry.with_detail("cancellation");
-            let cancelled = match sender {
-                Some(sender) => backend.cancel_for(sender, &id, entry).await,
-                None => backend.cancel(&id, entry).await,
-            };
-            match cancelled {
-                Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
-                cancelled => Ok(show_order(backend, StatusCode::OK, &cancelled?)),
-            }
+            cancel(backend, arrival, &id, entry.with_detail("cancellation")).await
         }
+    }
+}
+
+async fn cancel(
+    backend: &Backend,
+    arrival: &Arrival,
+    id: &protocol::Id,
+    entry: AuditEntry,
+) -> Result<Response, Problem> {
+    let cancelled = match &arrival.sender {
+        Some(sender) => backend.cancel_for(sender, id, entry).await,
+        None => backend.cancel(id, entry).await,
+    };
+    match cancelled {
+        Err(CancelError::Unknown(_)) => Ok(StatusCode::NO_CONTENT.into_response()),
+        cancelled => Ok(show_order(backend, StatusCode::OK, &cancelled?)),
     }
 }
 

@@ -5,14 +5,16 @@ use serde_json::{Value, json};
 
 use brigade_types::item::NOTE_CHARS_MAX;
 
-use super::line::{Line, Modifier};
+use super::line::{Line, Modifier, refuse_group};
 use super::mapping::{ForeignOrder, clean_text};
-use super::{Group, Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time};
+use super::{Group, Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time, refuse};
 use crate::orders::order::State;
 
 /// The `productType` of a product. Modifiers and groups of modifiers have other types.
 const PRODUCT: u32 = 1;
 const MODIFIER_GROUP: u32 = 3;
+/// Maximum number of groups around a modifier. Each modifier keeps a copy of their names.
+const DEPTH_MAX: usize = 8;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -60,10 +62,7 @@ pub fn read_order(payload: &Value, mapping: &Mapping) -> Result<Import, ImportEr
             guest_name: customer.name,
             note: Some(order.note.into_iter().chain(customer.note).collect::<Vec<_>>().join(" ")),
             ready_wall: if order.delivery_is_asap == Some(true) { None } else { read_due_time(payload, mapping)? },
-            lines: read_part::<Vec<Product>>(&payload["items"], "items")?
-                .iter()
-                .flat_map(|item| list_lines(item, 1, "", mapping))
-                .collect(),
+            lines: list_all_lines(&read_part::<Vec<Product>>(&payload["items"], "items")?, 1, "", mapping)?,
         })?,
     };
     Ok(Import { key, intent })
@@ -77,41 +76,83 @@ pub fn read_due_time(order: &Value, mapping: &Mapping) -> Result<Option<u64>, Im
     }
 }
 
+fn list_all_lines(
+    products: &[Product],
+    factor: usize,
+    remark: &str,
+    mapping: &Mapping,
+) -> Result<Vec<Line>, ImportError> {
+    let lists = products.iter().map(|product| list_lines(product, factor, remark, mapping));
+    Ok(lists.collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
+}
+
 /// Returns the order lines for a product and its sub-products. Sub-products inherit the parent's quantity and remark.
-fn list_lines(product: &Product, factor: usize, remark: &str, mapping: &Mapping) -> Vec<Line> {
+fn list_lines(product: &Product, factor: usize, remark: &str, mapping: &Mapping) -> Result<Vec<Line>, ImportError> {
     let count = product.quantity.saturating_mul(factor);
     let note = format!("{remark} {}", product.remark.as_deref().unwrap_or_default());
     // A combo without sub-items is treated as an ordinary product, so it must map to a recipe or be listed in `ignore`.
     if product.is_combo && !product.sub_items.is_empty() {
-        let note = bound_remark(Some(&note));
-        return product.sub_items.iter().flat_map(|sub| list_lines(sub, count, &note, mapping)).collect();
+        return list_all_lines(&product.sub_items, count, &bound_remark(Some(&note)), mapping);
     }
     let mut lines =
         vec![Line { product: product.plu.clone(), count, size: None, modifiers: Vec::new(), note: Some(note) }];
-    add_sub_items(&mut lines, product, 1, true, mapping);
-    lines
+    add_sub_items(&mut lines, product, &Nesting { factor: 1, is_wanted: true, groups: Vec::new() }, mapping)?;
+    Ok(lines)
+}
+
+/// The values that a sub-item inherits from the items around it.
+struct Nesting {
+    factor: usize,
+    is_wanted: bool,
+    groups: Vec<String>,
 }
 
 /// Adds the sub-items of `parent` to `lines[0]` as modifiers. A sub-item that is listed in `recipes` is an upsold pizza, and gets its own
 /// order line instead. If a product is ignored, its modifiers are dropped too, so that a side dish's sauce does not end up on the pizza.
-fn add_sub_items(lines: &mut Vec<Line>, parent: &Product, factor: usize, is_wanted: bool, mapping: &Mapping) {
+fn add_sub_items(
+    lines: &mut Vec<Line>,
+    parent: &Product,
+    outer: &Nesting,
+    mapping: &Mapping,
+) -> Result<(), ImportError> {
     let remark = bound_remark(parent.remark.as_deref());
     for sub in &parent.sub_items {
         if mapping.recipes.contains_key(&sub.plu) {
-            let upsold = list_lines(sub, lines[0].count.saturating_mul(factor), &remark, mapping);
+            check_upsold(sub, &outer.groups, mapping)?;
+            let upsold = list_lines(sub, lines[0].count.saturating_mul(outer.factor), &remark, mapping)?;
             lines.extend(upsold);
             continue;
         }
-        let (quantity, is_ignored) = (sub.quantity.saturating_mul(factor), mapping.ignore.contains(&sub.plu));
-        let is_wanted = is_wanted && !(is_ignored && sub.product_type == Some(PRODUCT));
+        let (quantity, is_ignored) = (sub.quantity.saturating_mul(outer.factor), mapping.ignore.contains(&sub.plu));
+        let is_wanted = outer.is_wanted && !(is_ignored && sub.product_type == Some(PRODUCT));
         if is_wanted {
             if !is_group(sub, mapping) {
-                let group = name_group(parent, mapping);
-                lines[0].modifiers.push(Modifier { group, key: sub.plu.clone(), quantity: quantity as f64 });
+                let (groups, key, name) = (outer.groups.clone(), sub.plu.clone(), sub.name.clone());
+                lines[0].modifiers.push(Modifier { groups, key, name, quantity: quantity as f64 });
             }
             lines[0].note.get_or_insert_default().extend([" ", sub.remark.as_deref().unwrap_or_default()]);
         }
-        add_sub_items(lines, sub, quantity, is_wanted, mapping);
+        if !sub.sub_items.is_empty() {
+            let groups = outer.groups.iter().cloned().chain(name_group(sub, mapping)).collect();
+            if outer.groups.len() >= DEPTH_MAX {
+                return Err(refuse(format!(
+                    "option groups are nested more than {DEPTH_MAX} deep: place the order by hand"
+                )));
+            }
+            add_sub_items(lines, sub, &Nesting { factor: quantity, is_wanted, groups }, mapping)?;
+        }
+    }
+    Ok(())
+}
+
+/// A product may be offered under any name, such as "Fancy a drink?". A modifier is added only by a group that is known to add.
+fn check_upsold(sub: &Product, groups: &[String], mapping: &Mapping) -> Result<(), ImportError> {
+    if groups.iter().any(|name| mapping.find_group(name).is_some_and(Group::removes)) {
+        return Err(refuse(format!("\"{:.100}\" is a dish, but its group removes: place the order by hand", sub.plu)));
+    }
+    match mapping.combine_groups(groups.iter().map(String::as_str)) {
+        Err(unknown) if sub.product_type.is_some_and(|kind| kind != PRODUCT) => Err(refuse_group(unknown)),
+        Ok(_) | Err(_) => Ok(()),
     }
 }
 
@@ -128,15 +169,10 @@ fn is_group(product: &Product, mapping: &Mapping) -> bool {
         || (product.product_type == Some(MODIFIER_GROUP) && !is_choice)
 }
 
-/// Returns the key of a group. The modifiers of an ignored group are added, unless its name suggests otherwise.
-fn name_group(parent: &Product, mapping: &Mapping) -> Option<String> {
-    let name = format!(
-        "{:.200}",
-        parent.name.as_ref().filter(|_| !mapping.groups.contains_key(&parent.plu)).unwrap_or(&parent.plu)
-    );
-    let is_plain =
-        mapping.ignore.contains(&parent.plu) && !mapping.groups.contains_key(&name) && !Group::is_suspect(&name);
-    (is_group(parent, mapping) && !is_plain).then_some(name)
+/// Returns the key of a group, or None for a modifier. Listing a group in `ignore` does not say what it means.
+fn name_group(product: &Product, mapping: &Mapping) -> Option<String> {
+    let name = product.name.as_ref().filter(|_| !mapping.groups.contains_key(&product.plu)).unwrap_or(&product.plu);
+    is_group(product, mapping).then(|| format!("{name:.200}"))
 }
 
 pub fn write_status(id: &str, state: State, reason: &str) -> StatusUpdate {

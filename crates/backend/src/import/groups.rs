@@ -11,7 +11,12 @@ const LEFT: &str = "left links linke";
 const RIGHT: &str = "right rechts rechte";
 const HALF: &str = "half hälfte";
 const NEUTRAL: &str = "topping toppings ingredient ingredients option options size sizes crust base dough sauce sauces cheese meat \
-                       meats vegetables veggies pizza whole side choose select your a the to on ons zutaten belag beläge größe teig";
+                       meats vegetables veggies pizza whole side zutaten belag beläge größe teig";
+/// Words that mean nothing by themselves.
+const JOINING: &str = "choose select your a the to on ons";
+/// Words that mark a question which the guest answers in their own words.
+const ASKING: &str = "note notes comment comments instruction instructions request requests message name allergies notiz anmerkung \
+                      anmerkungen bemerkung hinweis hinweise kommentar nachricht wunsch wünsche allergien";
 
 /// The effect of choosing a value in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,10 +37,14 @@ impl Group {
     /// Returns the meaning of a group that the configuration does not list, if its name leaves no doubt.
     pub(super) fn infer(name: &str) -> Option<Self> {
         let words = split_words(name);
-        let is_known =
-            |word: &String| [REMOVING, ADDING, LEFT, RIGHT, HALF, NEUTRAL].iter().any(|list| contains(list, word));
+        let is_known = |word: &String| {
+            [REMOVING, ADDING, LEFT, RIGHT, HALF, NEUTRAL, JOINING].iter().any(|list| contains(list, word))
+        };
         let has = |list| words.iter().any(|word| contains(list, word));
-        if words.is_empty() || !words.iter().all(is_known) || (has(REMOVING) && has(ADDING)) {
+        if words.iter().all(|word| contains(JOINING, word))
+            || !words.iter().all(is_known)
+            || (has(REMOVING) && has(ADDING))
+        {
             return None;
         }
         let (add, remove) = match (has(LEFT), has(RIGHT), has(HALF) || has("side")) {
@@ -47,11 +56,17 @@ impl Group {
         Some(if has(REMOVING) { remove } else { add })
     }
 
-    /// Returns true if a name suggests that the group does more than add toppings to the whole pizza.
-    pub(super) fn is_suspect(name: &str) -> bool {
-        name.to_lowercase()
-            .split(|c: char| !c.is_alphanumeric())
-            .any(|word| [REMOVING, LEFT, RIGHT, HALF].iter().any(|list| contains(list, word)))
+    /// Returns the meaning of a group inside another one, such as "Vegetables" inside "Remove". Returns None if they contradict.
+    pub(super) fn within(self, outer: Self) -> Option<Self> {
+        let (add, remove) = match (self.find_half(), outer.find_half()) {
+            _ if outer == Self::Ignore || self == Self::Ignore => return Some(Self::Ignore),
+            _ if outer == Self::Note || self == Self::Note => return Some(Self::Note),
+            (Some(own), Some(other)) if own != other => return None,
+            (Some(Part::Left), _) | (_, Some(Part::Left)) => (Self::Left, Self::RemoveLeft),
+            (Some(Part::Right), _) | (_, Some(Part::Right)) => (Self::Right, Self::RemoveRight),
+            (None | Some(Part::Whole), None | Some(Part::Whole)) => (Self::Add, Self::Remove),
+        };
+        Some(if self.removes() || outer.removes() { remove } else { add })
     }
 
     pub(super) fn removes(self) -> bool {
@@ -65,6 +80,16 @@ impl Group {
             Self::Add | Self::Remove | Self::Note | Self::Ignore => None,
         }
     }
+}
+
+/// Returns true for a name such as "Special instructions".
+pub(super) fn is_question(name: &str) -> bool {
+    split_words(name).iter().any(|word| contains(ASKING, word))
+}
+
+/// Returns true if a modifier's own name, such as "No onions", asks for a removal.
+pub(super) fn names_removal(name: &str) -> bool {
+    split_words(name).iter().any(|word| contains(REMOVING, word))
 }
 
 /// A symbol such as a cross or a leading minus counts as an unknown word.

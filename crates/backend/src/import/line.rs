@@ -7,6 +7,7 @@ use serde_json::{Number, Value, json};
 use brigade_types::ids::is_id;
 use brigade_types::item::{Item, Part};
 
+use super::groups::names_removal;
 use super::mapping::clean_text;
 use super::{Group, ImportError, Mapping, refuse};
 
@@ -19,9 +20,11 @@ pub(super) struct Line {
 }
 
 pub(super) struct Modifier {
-    /// Name of the group in which the guest has chosen it.
-    pub group: Option<String>,
+    /// Names of the groups in which the guest has chosen it, outermost first.
+    pub groups: Vec<String>,
     pub key: String,
+    /// The name that the guest has seen, if `key` is a code.
+    pub name: Option<String>,
     /// Quantity per unit of the product.
     pub quantity: f64,
 }
@@ -40,6 +43,11 @@ impl Mapping {
                 (_, key) if self.sizes.contains_key(&key) => sizes.extend((modifier.quantity > 0.0).then_some(key)),
                 // A removal that was not chosen must not remove anything.
                 (group, _) if group.removes() && modifier.quantity == 0.0 => {}
+                (group, key) if !group.removes() && self.contradicts(modifier, &key) => {
+                    return Err(refuse(format!(
+                        "the name of \"{key:.100}\" suggests a removal: list it under `options` in the configuration"
+                    )));
+                }
                 (group, key) => self.add_portions(&mut portions, group, &key, modifier.quantity)?,
             }
         }
@@ -60,29 +68,46 @@ impl Mapping {
         self.options.contains_key(key) || self.sizes.contains_key(key) || self.ignore.contains(key)
     }
 
-    /// Returns the meaning of a modifier's group, and the key that names its option. For a note, the key is its text.
-    fn resolve_modifier(&self, Modifier { group, key, .. }: &Modifier) -> Result<(Group, String), ImportError> {
+    /// Returns the meaning of a group, if it is listed or its name leaves no doubt.
+    pub(super) fn find_group(&self, name: &str) -> Option<Group> {
+        self.groups.get(name.trim()).copied().or_else(|| Group::infer(name))
+    }
+
+    /// Returns the meaning of nested groups. The error is the first one that is unknown, or contradicts those around it.
+    pub(super) fn combine_groups<'a>(&self, mut names: impl Iterator<Item = &'a str>) -> Result<Group, &'a str> {
+        names.try_fold(Group::Add, |outer, name| self.find_group(name).and_then(|own| own.within(outer)).ok_or(name))
+    }
+
+    fn contradicts(&self, modifier: &Modifier, key: &str) -> bool {
+        !self.options.contains_key(key)
+            && modifier.name.as_deref().is_some_and(names_removal)
+            && !names_removal(&key.replace(['-', '_'], " "))
+    }
+
+    /// Returns the meaning of a modifier's groups, and the key that names its option. For a note, the key is its text.
+    fn resolve_modifier(&self, Modifier { groups, key, .. }: &Modifier) -> Result<(Group, String), ImportError> {
         let as_listed =
             |key: &str| Ok((if self.ignore.contains(key) { Group::Ignore } else { Group::Add }, key.to_owned()));
         // A name such as "Remove: Onions" contains its group.
         let inline = key.split_once(": ").filter(|_| !self.lists_modifier(key));
-        let Some((name, value)) = group.as_deref().map(|name| (name, key.as_str())).or(inline) else {
+        let Some((name, value)) = groups.last().map(|name| (name.as_str(), key.as_str())).or(inline) else {
             return as_listed(key);
         };
         let (name, both) = (name.trim(), format!("{}/{value}", name.trim()));
+        let outer = groups.iter().take(groups.len().saturating_sub(1)).map(String::as_str);
+        // A listed pair says what its own group means, but not what the groups around that one mean.
+        let own = (!self.lists_modifier(&both) || self.find_group(name).is_some()).then_some(name);
         let means_removal = self.options.get(value).is_some_and(|choice| !choice.is_added());
-        match self.groups.get(name).copied().or_else(|| Group::infer(name)) {
-            Some(group) if self.options.contains_key(&both) && !matches!(group, Group::Note | Group::Ignore) => {
+        match self.combine_groups(outer.chain(own)) {
+            Ok(group) if self.options.contains_key(&both) && !matches!(group, Group::Note | Group::Ignore) => {
                 Ok((group, both))
             }
-            _ if self.lists_modifier(&both) => as_listed(&both),
-            Some(Group::Note) => Ok((Group::Note, format!("{name}: {value}"))),
+            Ok(_) if self.lists_modifier(&both) => as_listed(&both),
+            Ok(Group::Note) => Ok((Group::Note, format!("{name}: {value}"))),
             _ if self.ignore.contains(value) => as_listed(value),
-            Some(group) => Ok((group, value.to_owned())),
-            None if means_removal || self.sizes.contains_key(value) => as_listed(value),
-            None => Err(refuse(format!(
-                "the option group \"{name:.100}\" is unknown: list it under `groups` in the configuration, as add, remove, left or right"
-            ))),
+            Ok(group) => Ok((group, value.to_owned())),
+            Err(_) if means_removal || self.sizes.contains_key(value) => as_listed(value),
+            Err(unknown) => Err(refuse_group(unknown)),
         }
     }
 
@@ -101,6 +126,13 @@ impl Mapping {
         *parts.entry(part).or_default() += portions;
         Ok(())
     }
+}
+
+pub(super) fn refuse_group(name: &str) -> ImportError {
+    refuse(format!(
+        "the option group \"{:.100}\" is unknown: list it under `groups` in the configuration, as add, remove, left, right or note",
+        name.trim()
+    ))
 }
 
 /// An option can't be on the whole pizza and on a half, so such a choice is spread over both halves. A removal from a half stands.

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::groups::is_question;
 use super::line::{self, Line};
 use super::mapping::ForeignOrder;
 use super::{Import, ImportError, Intent, Mapping, StatusUpdate, read_id, read_part, read_time, refuse};
@@ -165,18 +166,22 @@ fn convert_order(mut order: Order, payload: &Value, mapping: &Mapping) -> Result
 }
 
 fn convert_line(item: LineItem, mapping: &Mapping) -> Result<Line, ImportError> {
-    // If the shop asks the guest a free-text question, Square sends the answer as a modifier named "QUESTION: ANSWER".
+    // If the shop asks the guest a free-text question, Square sends the answer as a modifier named "QUESTION: ANSWER". Any
+    // other such name is a group and its value, because a note removes no topping.
     let is_answer = |m: &Modifier| {
         m.catalog_object_id.is_none()
-            && m.name.split_once(": ").is_some_and(|(question, _)| !mapping.groups.contains_key(question))
+            && m.name
+                .split_once(": ")
+                .is_some_and(|(question, _)| is_question(question) && mapping.find_group(question).is_none())
             && !mapping.lists_modifier(&m.name)
     };
     let (answers, modifiers): (Vec<_>, Vec<_>) = item.modifiers.into_iter().partition(is_answer);
     let notes: Vec<String> = item.note.into_iter().chain(answers.into_iter().map(|answer| answer.name)).collect();
     let convert = |m: Modifier| {
         parse_quantity(m.quantity.as_deref().unwrap_or("1")).map(|quantity| line::Modifier {
-            group: None,
+            groups: Vec::new(),
             key: m.name,
+            name: None,
             quantity,
         })
     };

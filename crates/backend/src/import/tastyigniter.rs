@@ -192,8 +192,13 @@ fn convert_line(menu: Menu) -> Result<Line, ImportError> {
 
 fn convert_option(group: &str, option: &MenuOption) -> Result<Modifier, ImportError> {
     let group = [group].into_iter().chain(option.order_option_category.as_deref()).find(|name| !name.is_empty());
-    let group = group.map(|name| format!("{name:.200}"));
-    Ok(Modifier { group, key: option.order_option_name.clone(), quantity: option.quantity.parse()?.into() })
+    let groups = group.map(|name| format!("{name:.200}")).into_iter().collect();
+    Ok(Modifier {
+        groups,
+        key: option.order_option_name.clone(),
+        name: None,
+        quantity: option.quantity.parse()?.into(),
+    })
 }
 
 pub fn write_status(id: &str, state: State, reason: &str, statuses: &Statuses) -> StatusUpdate {

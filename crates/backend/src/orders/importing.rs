@@ -38,6 +38,8 @@ pub(crate) enum Imported {
     Known(OrderRow),
     /// The order has only ignored products.
     Nothing,
+    /// An edit has left no dish in the order, so it must be cancelled.
+    Emptied,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -81,8 +83,10 @@ impl Backend {
         entry: AuditEntry,
     ) -> Result<Imported, ImportRefusal> {
         let known = self.store().order(&id).await?.filter(|row| row.client == source.owner);
-        if body.items.is_empty() && known.is_none() {
-            return Ok(Imported::Nothing);
+        if body.items.is_empty() {
+            let Some(row) = known else { return Ok(Imported::Nothing) };
+            let is_latest = self.note_revision(&row.id, source).await?;
+            return Ok(if is_latest { Imported::Emptied } else { Imported::Known(row) });
         }
         if let Some(fault) = body.fault() {
             return Err(ImportRefusal::Invalid(fault));

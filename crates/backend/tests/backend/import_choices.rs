@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::imports::{import_with, place_with, read_file};
 use super::support::{Site, both};
 
-fn describe_item(platform: Platform, payload: &Value, mapping: &Value) -> String {
+pub fn describe_item(platform: Platform, payload: &Value, mapping: &Value) -> String {
     match import_order(platform, payload, &serde_json::from_value(mapping.clone()).unwrap()).map(|import| import.intent)
     {
         Ok(Intent::Place(order)) => format!("{}{}", order.items[0].describe_extras(), order.items[0].note),
