@@ -124,7 +124,14 @@ fn convert_geometry(geometry: &Geometry) -> Result<Vec<Polygon>, FieldError> {
     match &geometry.value {
         GeometryValue::Polygon { coordinates } => Ok(vec![convert_polygon(coordinates)?]),
         GeometryValue::MultiPolygon { coordinates } => coordinates.iter().map(convert_polygon).collect(),
-        _ => Err(refuse(format!("it contains a {}: use only Polygon and MultiPolygon", geometry.value.type_name()))),
+        GeometryValue::GeometryCollection { geometries } => {
+            Ok(geometries.iter().map(convert_geometry).collect::<Result<Vec<_>, _>>()?.concat())
+        }
+        // A map that was drawn as KML often has a pin for the shop. A line could be the outline of a zone, so it is not skipped.
+        GeometryValue::Point { .. } | GeometryValue::MultiPoint { .. } => Ok(Vec::new()),
+        GeometryValue::LineString { .. } | GeometryValue::MultiLineString { .. } => {
+            Err(refuse(format!("it contains a {}: use only Polygon and MultiPolygon", geometry.value.type_name())))
+        }
     }
 }
 
