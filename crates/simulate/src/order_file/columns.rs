@@ -15,10 +15,12 @@ pub(super) enum Role {
     Quantity,
     Category,
     Status,
+    /// The time at which the whole order was cancelled, if it was.
+    Cancelled,
 }
 
 /// Each role, with its name in `--columns` and its usual headers after `fold_name`. Earlier headers take precedence.
-const ROLES: [(Role, &str, &str); 8] = [
+const ROLES: [(Role, &str, &str); 9] = [
     (
         Role::Order,
         "order",
@@ -41,6 +43,7 @@ const ROLES: [(Role, &str, &str); 8] = [
     (Role::Quantity, "quantity", "quantity qty lineitemquantity itemquantity quantitysold qtysold count menge anzahl"),
     (Role::Category, "category", "category pizzacategory itemcategory menugroup kategorie warengruppe type"),
     (Role::Status, "status", "void voided cancelled canceled orderstatus status eventtype"),
+    (Role::Cancelled, "cancelled", "cancelledat canceledat"),
 ];
 
 /// Headers that the user named, such as `time=Uhrzeit,dish=Artikel`. An empty header means that no column has the role.
@@ -59,7 +62,10 @@ impl Columns {
         let find_free = |name| find(name).filter(|column| !named.values().any(|taken| taken == column));
         let open = ROLES.iter().filter(|(role, ..)| !self.0.contains_key(role));
         let usual = open.filter_map(|(role, _, headers)| Some((*role, headers.split(' ').find_map(find_free)?)));
-        usual.chain(named.clone()).collect()
+        // Shopify repeats only the order's name on each of its rows.
+        let is_shopify = find("lineitemname").is_some() && !self.0.contains_key(&Role::Order);
+        let order = find_free("name").filter(|_| is_shopify).map(|column| (Role::Order, column));
+        usual.chain(order).chain(named.clone()).collect()
     }
 
     /// Returns the reason why `layout` is not enough to read orders.

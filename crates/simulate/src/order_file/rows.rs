@@ -15,6 +15,12 @@ use super::table::{Row, Table};
 /// Largest order that a kitchen can accept.
 const QUANTITY_MAX: i64 = 1_000;
 const CANCELLED: [&str; 7] = ["cancelled", "canceled", "void", "voided", "refund", "refunded", "storniert"];
+/// Headers of a status that applies to all rows of an order.
+const ORDER_STATUSES: [&str; 2] = ["financialstatus", "orderstatus"];
+/// One dish, in thousandths.
+const WHOLE: i64 = 1_000;
+/// The parts of a dish are rounded, so their sum may exceed a whole by this much: 6 × 0.17.
+const ROUNDING: i64 = 50;
 const TOTALS: [&str; 7] = ["total", "totals", "subtotal", "grandtotal", "sum", "summe", "gesamt"];
 
 /// One row: a number of equal pizzas.
@@ -38,6 +44,10 @@ struct Reader<'a> {
     matched: BTreeSet<String>,
     /// Order, date and time of the last row that had a time.
     last: Option<(String, String, Time)>,
+    /// The orders that were cancelled as a whole.
+    cancelled: BTreeSet<String>,
+    /// The sum of the parts so far, in thousandths, for each dish that was split between checks. The key is date, order, dish and size.
+    splits: BTreeMap<[String; 4], i64>,
     /// Lines that were left out, by reason.
     skipped: BTreeMap<&'static str, Vec<usize>>,
 }
@@ -50,8 +60,8 @@ pub fn read_sales(
 ) -> Result<Vec<Sale>, BadPlan> {
     let folded = ignored.iter().map(|name| fold_name(name)).collect();
     let sides = sides.iter().map(|name| fold_name(name)).collect();
-    let mut reader =
-        Reader { table, ignored: folded, sides, matched: BTreeSet::new(), last: None, skipped: BTreeMap::new() };
+    let (matched, cancelled, splits, skipped) = Default::default();
+    let mut reader = Reader { table, ignored: folded, sides, matched, last: None, cancelled, splits, skipped };
     let read = |row: Row| reader.read_row(&row).map_err(blame_line(row.line)).transpose();
     let sales = table.list_rows().filter_map(read).collect::<Result<_, _>>()?;
     if let Some(name) = ignored.iter().find(|name| !reader.matched.contains(&fold_name(name))) {
@@ -71,14 +81,15 @@ impl Reader<'_> {
         }
         let (table, (date, time)) = (self.table, self.read_stamp(row)?);
         let cell = |role| table.read_cell(row, role);
+        let is_order_cancelled = self.note_cancelled_order(row);
         if self.is_ignored([cell(Role::Dish), cell(Role::Category)]) {
             return self.skip(row, "because of --ignore");
         }
         if !self.sides.is_empty() && self.sides.contains(&fold_name(cell(Role::Dish))) {
             return self.skip(row, "with a side of the menu");
         }
-        let quantity = if table.has_column(Role::Quantity) { parse_quantity(cell(Role::Quantity))? } else { 1 };
-        if quantity <= 0 || self.is_cancelled(row) {
+        let share = if table.has_column(Role::Quantity) { parse_quantity(cell(Role::Quantity))? } else { WHOLE };
+        if share <= 0 || self.is_cancelled(row) || is_order_cancelled {
             return self.skip(row, "with a cancellation, a refund or a quantity of 0");
         }
         let (order, dish, size) =
@@ -86,7 +97,34 @@ impl Reader<'_> {
         if dish.is_empty() {
             return Err("the row has no dish: fill it in, or delete the row".to_owned());
         }
+        let quantity = match share % WHOLE {
+            0 => share / WHOLE,
+            _ => self.add_part([&date, &order, &dish, &size].map(String::clone), share),
+        };
+        if quantity == 0 {
+            return self.skip(row, "with a further part of a split dish");
+        }
         Ok(Some(Sale { line: row.line, order, date, time, dish, size, quantity: quantity as usize }))
+    }
+
+    /// Returns the number of dishes that a part begins. Toast lists a dish that two guests share as 0.5 on each check.
+    fn add_part(&mut self, dish: [String; 4], share: i64) -> i64 {
+        let count = |sum: i64| (sum - ROUNDING + WHOLE - 1).div_euclid(WHOLE).max(0);
+        let sum = self.splits.entry(dish).or_default();
+        let before = count(*sum);
+        *sum += share;
+        count(*sum) - before
+    }
+
+    /// Returns true if the row's whole order is cancelled. Shopify says so only in the order's first row.
+    fn note_cancelled_order(&mut self, row: &Row) -> bool {
+        let (order, heading) =
+            (self.table.read_cell(row, Role::Order), self.table.read_cell(&self.table.header, Role::Status));
+        let has_status = ORDER_STATUSES.contains(&fold_name(heading).as_str()) && self.is_cancelled(row);
+        let is_cancelled = has_status || self.table.read_cell(row, Role::Cancelled).contains(char::is_numeric);
+        let continues = self.cancelled.contains(order) && self.table.read_cell(row, Role::Status).is_empty();
+        self.cancelled.extend((is_cancelled && !order.is_empty()).then(|| order.to_owned()));
+        is_cancelled || continues
     }
 
     fn skip(&mut self, row: &Row, reason: &'static str) -> Result<Option<Sale>, String> {
@@ -151,15 +189,20 @@ impl Reader<'_> {
     }
 }
 
-/// Parses `2`, `2x`, `2.0` or `2,00`. Rejects three decimals, because `2.000` means 2000 in many countries.
+/// Parses `2`, `2x`, `2,00` or `0.5` as thousandths. Rejects three decimals after a whole, because `2.000` means 2000 in many countries.
 fn parse_quantity(text: &str) -> Result<i64, String> {
     let number = text.trim_matches(['x', 'X', '×', ' ']);
     let (whole, decimals) = number.split_once(['.', ',']).unwrap_or((number, ""));
-    match (whole.parse::<i64>(), decimals) {
-        (Ok(1..), "000") => {
-            Err(format!("the quantity {text:?} could be {whole} or {whole}000: write it without a separator"))
+    let thousandths = format!("{decimals:0<3.3}")
+        .parse::<i64>()
+        .ok()
+        .filter(|_| decimals.bytes().all(|digit| digit.is_ascii_digit()));
+    match (whole.parse::<i64>(), thousandths) {
+        (Ok(1..), Some(_)) if decimals.len() == 3 => {
+            Err(format!("the quantity {text:?} could be {whole} or {whole}{decimals}: write it without a separator"))
         }
-        (Ok(quantity @ ..=QUANTITY_MAX), _) if decimals.bytes().all(|digit| digit == b'0') => Ok(quantity),
-        _ => Err(format!("{text:?} is not a quantity: use a whole number of at most {QUANTITY_MAX}")),
+        (Ok(..=QUANTITY_MAX), Some(_)) if whole.starts_with('-') => Ok(-WHOLE),
+        (Ok(quantity @ ..=QUANTITY_MAX), Some(part)) => Ok(quantity * WHOLE + part),
+        _ => Err(format!("{text:?} is not a quantity: use a number of at most {QUANTITY_MAX}")),
     }
 }

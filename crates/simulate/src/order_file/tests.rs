@@ -74,7 +74,7 @@ fn ambiguous_or_broken_file_is_rejected_with_line_and_cause() {
         (table("2015-01-01,,a,1"), "line 3: the row has no time"),
         (table("2015-01-01,18:00,,1"), "line 3: the row has no dish"),
         (table("2015-01-01,18:00,a,1.000"), "could be 1 or 1000"),
-        (table("2015-01-01,18:00,a,0.5"), "is not a quantity"),
+        (table("2015-01-01,18:00,a,half"), "is not a quantity"),
         (table("2015-01-01,18:00,a,1,5"), "more cells than the header"),
         (table("2015-01-01,18:00,\"a,1\n2015-01-01,18:05,b,1"), "line 3: a quote is not closed"),
         (table(""), "the file has no orders"),
@@ -146,4 +146,17 @@ fn list_is_read_as_editors_save_it() {
     assert_eq!(list_times(&parse("1900s funghi 2s\n30000000 funghi")), [1_900, 30_000_000]);
     assert_eq!(parse("18 funghi\n21 funghi").describe(), "Read 2 orders with 2 pizzas within 3 seconds.");
     assert_note(&parse("20:00 funghi\n19:00 funghi"), "In line 2, the time goes back from 20:00 to 19:00");
+}
+
+#[test]
+fn split_dishes_are_added_up_and_cancelled_order_is_left_out_whole() {
+    let read =
+        |name| std::fs::read(format!("{}/../../tests/golden/inputs/{name}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    assert!(parse(read("orders-toast-split.csv")).describe().starts_with("Read 2 orders with 2 pizzas"));
+    assert!(parse(read("orders-shopify-cancelled.csv")).describe().starts_with("Read 2 orders with 5 pizzas"));
+    let by_status = Options { columns: "status=Financial Status,cancelled=".parse().unwrap(), ..Options::default() };
+    let file = parse_with(read("orders-shopify-cancelled.csv"), &by_status).unwrap();
+    assert!(file.describe().starts_with("Read 2 orders with 5 pizzas"));
+    let thirds = format!("order,time,dish,qty\n{}", "1,18:00,Funghi,0.333\n".repeat(6));
+    assert!(parse(thirds).describe().contains("with 2 pizzas"));
 }
