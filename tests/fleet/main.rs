@@ -9,6 +9,7 @@ mod changes;
 mod database;
 mod fleet;
 mod killed;
+mod menus;
 mod pickup;
 mod serverless;
 mod upgrade;

@@ -51,7 +51,7 @@ pub async fn exchange(
     Ok(JsonBody(answer))
 }
 
-fn refuse_others(caller: &Holder, kitchen: &protocol::Id) -> Result<(), Problem> {
+pub(super) fn refuse_others(caller: &Holder, kitchen: &protocol::Id) -> Result<(), Problem> {
     match caller.role {
         Role::Kitchen if caller.name == kitchen.as_str() => Ok(()),
         Role::Kitchen | Role::Client | Role::Operator => Err(forbidden(caller, &format!("kitchen {kitchen}"))),

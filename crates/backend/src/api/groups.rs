@@ -8,8 +8,14 @@ use super::problems::{Kind, Problem};
 use crate::access::Caller;
 
 /// Operations on the kitchen in the path, which must be in the group.
-const ON_ONE_KITCHEN: [&str; 5] =
-    ["show_kitchen", "change_kitchen", "retire_kitchen", "show_kitchen_configuration", "put_kitchen_configuration"];
+const ON_ONE_KITCHEN: [&str; 6] = [
+    "show_kitchen",
+    "show_kitchen_menu",
+    "change_kitchen",
+    "retire_kitchen",
+    "show_kitchen_configuration",
+    "put_kitchen_configuration",
+];
 
 /// Operations whose handlers keep to the group, or that reveal nothing about any kitchen.
 const FILTERED: [&str; 20] = [

@@ -17,6 +17,7 @@ mod guest;
 mod health;
 mod imports;
 mod items;
+mod kitchen_menus;
 mod kitchens;
 mod list;
 mod logs;
@@ -117,11 +118,13 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(kitchens::renew_token))
         .routes(routes!(kitchens::connect))
         .routes(routes!(exchange::exchange))
+        .routes(routes!(kitchen_menus::show, kitchen_menus::put))
         .routes(routes!(settings::show, settings::put))
         .routes(routes!(settings::show_for, settings::put_for))
         .routes(routes!(rollouts::preview))
         .routes(routes!(rollouts::list))
         .routes(routes!(rollouts::put, rollouts::show))
+        .routes(routes!(rollouts::preview_steps))
         .routes(routes!(rollouts::release))
         .routes(routes!(rollouts::roll_back))
         .routes(routes!(logs::list))

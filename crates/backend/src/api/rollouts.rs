@@ -3,8 +3,11 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json as JsonBody};
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use brigade_api::backend::rollout::{PreviewView, ReleaseBody, RolloutBody, RolloutView};
+use brigade_api::menu::MenuFinding;
 use brigade_protocol as protocol;
 use brigade_web::Items;
 
@@ -12,10 +15,27 @@ use super::extract::{Id, Json, MaybeJson, Operator};
 use super::problems::{Kind, Problem};
 use super::requester::Word;
 use crate::Backend;
+use crate::configuration::impact::{Change, list_losses};
 use crate::store::AuditEntry;
 
 /// Maximum number of rollouts returned. It exceeds the number that can be unfinished.
 const LIMIT: u32 = 30;
+
+/// A rollout after a step. `schemas` adds `warnings` to the description of `RolloutView`.
+#[derive(Serialize)]
+pub(crate) struct StepView {
+    #[serde(flatten)]
+    rollout: RolloutView,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<MenuFinding>,
+}
+
+/// The allergens, sizes, toppings and limits that kitchens would lose by each step.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct StepPreviews {
+    release: Vec<MenuFinding>,
+    rollback: Vec<MenuFinding>,
+}
 
 /// `POST /v1/rollout-previews`: checks a rollout and shows what it would change, without starting it.
 #[utoipa::path(
@@ -31,7 +51,7 @@ pub async fn preview(
     Operator(_): Operator,
     Json(body): Json<RolloutBody>,
 ) -> Result<JsonBody<PreviewView>, Problem> {
-    Ok(JsonBody(backend.preview_rollout(body).await?))
+    Ok(JsonBody(backend.check_rollout(body).await?.into()))
 }
 
 /// `GET /v1/rollouts`: lists the unfinished rollouts, and then the latest finished ones.
@@ -67,9 +87,11 @@ pub async fn put(
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     Json(body): Json<RolloutBody>,
-) -> Result<(StatusCode, JsonBody<RolloutView>), Problem> {
-    let (rollout, is_new) = backend.add_rollout(id, body, None, entry).await?;
-    Ok((if is_new { StatusCode::CREATED } else { StatusCode::OK }, JsonBody(backend.describe_rollout(rollout))))
+) -> Result<(StatusCode, JsonBody<StepView>), Problem> {
+    let (rollout, checked) = backend.add_rollout(id, body, None, entry).await?;
+    let status = if checked.is_some() { StatusCode::CREATED } else { StatusCode::OK };
+    let warnings = checked.map(|checked| [checked.losses, checked.mistakes].concat()).unwrap_or_default();
+    Ok((status, JsonBody(StepView { rollout: backend.describe_rollout(rollout), warnings })))
 }
 
 /// `GET /v1/rollouts/{id}`: shows a rollout, and how many kitchens run it.
@@ -107,8 +129,30 @@ pub async fn release(
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     MaybeJson(body): MaybeJson<ReleaseBody>,
-) -> Result<JsonBody<RolloutView>, Problem> {
-    Ok(JsonBody(backend.describe_rollout(backend.release_rollout(&id, body, entry).await?)))
+) -> Result<JsonBody<StepView>, Problem> {
+    let warnings = list_losses(&backend, Change::Release(&backend.find_rollout(&id).await?)).await?;
+    let rollout = backend.describe_rollout(backend.release_rollout(&id, body, entry).await?);
+    Ok(JsonBody(StepView { rollout, warnings }))
+}
+
+/// `GET /v1/rollouts/{id}/previews`: shows what the kitchens would lose by a release, and by a rollback.
+#[utoipa::path(
+    get,
+    path = "/v1/rollouts/{id}/previews",
+    operation_id = "preview_rollout_steps",
+    tag = "operation",
+    params(("id" = protocol::Id, Path, description = "Rollout ID.")),
+    responses((status = 200, body = StepPreviews)),
+    extensions(("x-problems" = json!([Kind::UnknownRollout]))),
+)]
+pub(crate) async fn preview_steps(
+    State(backend): State<Backend>,
+    Operator(_): Operator,
+    Id(id): Id<protocol::Id>,
+) -> Result<JsonBody<StepPreviews>, Problem> {
+    let rollout = backend.find_rollout(&id).await?;
+    let release = list_losses(&backend, Change::Release(&rollout)).await?;
+    Ok(JsonBody(StepPreviews { release, rollback: list_losses(&backend, Change::Rollback(&rollout)).await? }))
 }
 
 /// `POST /v1/rollouts/{id}/rollback`: returns every kitchen to the recipes and settings that it had before the rollout.
@@ -128,7 +172,8 @@ pub async fn roll_back(
     Extension(mut entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
     MaybeJson(said): MaybeJson<Word>,
-) -> Result<JsonBody<RolloutView>, Problem> {
+) -> Result<JsonBody<StepView>, Problem> {
     said.add_to(&mut entry)?;
-    Ok(JsonBody(backend.describe_rollout(backend.roll_back(&id, entry).await?)))
+    let warnings = list_losses(&backend, Change::Rollback(&backend.find_rollout(&id).await?)).await?;
+    Ok(JsonBody(StepView { rollout: backend.describe_rollout(backend.roll_back(&id, entry).await?), warnings }))
 }

@@ -13,6 +13,12 @@ pub(super) fn add_constraints(description: &mut Value) {
     rollout["if"] = has_entry("recipes");
     rollout["else"] = has_entry("settings");
 
+    schemas["RolloutView"]["properties"]["warnings"] = json!({
+        "description": "In the response to a start, a release or a rollback: likely mistakes, and what the kitchens lose.",
+        "type": "array",
+        "items": { "$ref": "#/components/schemas/MenuFinding" },
+    });
+
     let token = &mut schemas["NewTokenBody"];
     token["if"] = json!({ "required": ["group"], "properties": { "group": { "type": "string" } } });
     token["then"] = json!({ "properties": { "role": { "const": "operator" } } });
@@ -38,6 +44,6 @@ fn describe_circle() -> Value {
 }
 
 fn describe_geojson() -> Value {
-    let kinds = ["Polygon", "MultiPolygon", "Feature", "FeatureCollection"];
+    let kinds = ["Polygon", "MultiPolygon", "GeometryCollection", "Feature", "FeatureCollection"];
     json!({ "type": "object", "required": ["type"], "properties": { "type": { "type": "string", "enum": kinds } } })
 }

@@ -13,6 +13,7 @@ use utoipa::{PartialSchema, ToSchema};
 
 use crate::Backend;
 use crate::configuration::Document;
+use crate::configuration::impact::{Change, list_losses};
 use crate::store::{self, AuditEntry};
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
@@ -173,7 +174,8 @@ async fn replace(
     let (document, expected) = (document.with_whole_numbers(), expected(&headers)?);
     backend.check_document(kitchen, &document).await?;
     let present = backend.store().configuration(kitchen.map_or("", protocol::Id::as_str)).await?;
-    let warnings = crate::configuration::list_warnings(&present.document, &document);
+    let mut warnings = list_losses(backend, Change::Document(kitchen, &document)).await?;
+    warnings.extend(crate::configuration::list_warnings(&present.document, &document));
     let (name, copy, wall) = (kitchen.map(ToString::to_string).unwrap_or_default(), document.clone(), wall_ms());
     match backend
         .store()

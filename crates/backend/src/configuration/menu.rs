@@ -12,6 +12,7 @@ use brigade_protocol::Id;
 use brigade_web::FieldError;
 use brigade_web::menu::convert;
 
+use super::progress::Checked;
 use super::{ConfigurationError, Document};
 use crate::Backend;
 use crate::store::{AuditEntry, Error};
@@ -35,15 +36,12 @@ impl Backend {
         let (mut review, present) = convert(move || (read(&present), present)).await;
         if review.errors.is_empty() && !review.is_unchanged() {
             let quote = |reason: String| MenuFinding::from(Message::new("import.other").with("reason", reason));
-            match self.preview_rollout(describe_change(&review)).await {
-                // The review has the warnings about the recipes already, in a form that the page can translate.
-                Ok(preview) => review.warnings.extend(
-                    preview
-                        .warnings
-                        .into_iter()
-                        .filter(|text| text.starts_with(super::progress::ABOUT_KITCHENS))
-                        .map(quote),
-                ),
+            match self.check_rollout(describe_change(&review)).await {
+                // The review has the likely mistakes in the recipes already.
+                Ok(Checked { losses, about_kitchens, .. }) => {
+                    review.warnings.splice(0..0, losses);
+                    review.warnings.extend(about_kitchens.into_iter().map(quote));
+                }
                 Err(ConfigurationError::Invalid(error)) => review.errors.push(quote(error.to_string())),
                 Err(error) => return Err(error),
             }
@@ -68,13 +66,13 @@ impl Backend {
         }
         let id = format!("menu-{revision}-{}", self.now().wall).parse().expect("letters, digits and dashes form an ID");
         let change = RolloutBody { group: body.group, start_at: body.start_at, ..describe_change(&review) };
-        self.add_rollout(id, change, Some(revision), entry).await?;
-        Ok(review.warnings)
+        let (_, checked) = self.add_rollout(id, change, Some(revision), entry).await?;
+        Ok(checked.into_iter().flat_map(|checked| checked.losses).chain(review.warnings).collect())
     }
 }
 
 /// Returns None for a removed recipe, and for an invalid one that an earlier release has stored.
-fn read_entry((id, body): (&Id, &Value)) -> Option<Recipe> {
+pub(super) fn read_entry((id, body): (&Id, &Value)) -> Option<Recipe> {
     read_recipe(id.as_str(), body).ok()
 }
 

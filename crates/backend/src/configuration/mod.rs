@@ -3,9 +3,11 @@
 
 mod checking;
 mod difference;
+pub(crate) mod impact;
 mod menu;
 mod progress;
 pub(crate) mod rollout;
+pub(crate) mod served;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,14 +1,16 @@
 //! Tells operators what a rollout would change, and which kitchens run it.
 
 use brigade_api::backend::rollout::{
-    KitchenBehind, PreviewView, RolloutBody, RolloutProgress, RolloutState, RolloutView,
+    Difference, KitchenBehind, PreviewView, RolloutBody, RolloutProgress, RolloutState, RolloutView,
 };
 use brigade_api::fields::Extensible::Known;
+use brigade_api::menu::MenuFinding;
 use brigade_web::{FieldError, rfc3339};
 
 use super::ConfigurationError;
 use super::checking::{check_entries, check_size};
 use super::difference::list_differences;
+use super::impact::{Change, list_losses};
 use super::rollout::Rollout;
 use crate::Backend;
 use crate::exchange::directory::Listing;
@@ -16,14 +18,30 @@ use crate::kitchens::refuse_group;
 
 /// Maximum number of kitchens that are named as behind.
 const BEHIND_MAX: usize = 10;
-/// The first words of a warning that names kitchens.
-pub(super) const ABOUT_KITCHENS: &str = "These kitchens";
 /// A start this far in the past still counts as now, because a request takes time and clocks differ.
 const TOLERANCE_MS: u64 = 60_000;
 
+/// The effect of a rollout that has passed its checks.
+pub(crate) struct Checked {
+    pub differences: Vec<Difference>,
+    kitchens: usize,
+    /// The allergens, sizes, toppings and limits that kitchens would lose.
+    pub losses: Vec<MenuFinding>,
+    /// Likely mistakes in the recipes.
+    pub mistakes: Vec<MenuFinding>,
+    pub about_kitchens: Vec<String>,
+}
+
+impl From<Checked> for PreviewView {
+    fn from(Checked { differences, kitchens, losses, mistakes, about_kitchens }: Checked) -> Self {
+        let warnings = losses.into_iter().chain(mistakes).map(|warning| warning.text).chain(about_kitchens);
+        Self { differences, kitchens, warnings: warnings.collect() }
+    }
+}
+
 impl Backend {
     /// Checks a rollout, and describes its effect. Stores nothing.
-    pub(crate) async fn preview_rollout(&self, body: RolloutBody) -> Result<PreviewView, ConfigurationError> {
+    pub(crate) async fn check_rollout(&self, body: RolloutBody) -> Result<Checked, ConfigurationError> {
         let now = self.now();
         let rollout = Rollout::new("preview".parse().expect("the ID is valid"), body, String::new(), now.wall);
         check_schedule(&rollout, now.wall)?;
@@ -34,6 +52,7 @@ impl Backend {
         check_size(&new)?;
         let rules = check_entries(&rollout.change, &old)?;
         self.check_currencies(&old, &new, &documents)?;
+        let losses = list_losses(self, Change::Start(&rollout)).await?;
 
         let directory = self.directory();
         let all: Vec<Listing<'_>> = directory.list(self.options(), now).collect();
@@ -55,8 +74,14 @@ impl Backend {
             }),
         ];
         let differences = list_differences(&old, &rollout.change);
-        let mistakes = super::list_warnings(&old, &rollout.change).into_iter().map(|warning| warning.text);
-        Ok(PreviewView { differences, kitchens, warnings: mistakes.chain(warnings.into_iter().flatten()).collect() })
+        let mistakes = super::list_warnings(&old, &rollout.change);
+        Ok(Checked {
+            differences,
+            kitchens,
+            losses,
+            mistakes,
+            about_kitchens: warnings.into_iter().flatten().collect(),
+        })
     }
 
     pub(crate) fn describe_rollout(&self, rollout: Rollout) -> RolloutView {
@@ -131,5 +156,5 @@ fn warn(all: &[Listing<'_>], what: &str, applies: &dyn Fn(&Listing<'_>) -> bool)
     let found: Vec<&str> = all.iter().filter(|kitchen| applies(kitchen)).map(|kitchen| kitchen.id().as_str()).collect();
     let more = found.len().checked_sub(BEHIND_MAX).filter(|more| *more > 0).map(|more| format!(" and {more} more"));
     let names = found[..found.len().min(BEHIND_MAX)].join(", ");
-    (!found.is_empty()).then(|| format!("{ABOUT_KITCHENS} {what}: {names}{}.", more.unwrap_or_default()))
+    (!found.is_empty()).then(|| format!("These kitchens {what}: {names}{}.", more.unwrap_or_default()))
 }

@@ -5,6 +5,7 @@ use brigade_protocol::Id;
 use brigade_web::FieldError;
 
 use super::ConfigurationError;
+use super::progress::Checked;
 use super::rollout::Rollout;
 use crate::store::{self, AuditEntry, Connection, Error};
 use crate::{Backend, check_new_id};
@@ -25,26 +26,27 @@ enum Step {
 }
 
 impl Backend {
-    /// Adds a rollout, and starts it unless it is for later. Returns the rollout, and whether this call added it. With `base`, the
-    /// configuration for all kitchens must still have that version.
+    /// Adds a rollout, and starts it unless it is for later. Returns the rollout, and its effect if this call added it. With `base`,
+    /// the configuration for all kitchens must still have that version.
     pub(crate) async fn add_rollout(
         &self,
         id: Id,
         body: RolloutBody,
         base: Option<u64>,
         entry: AuditEntry,
-    ) -> Result<(Rollout, bool), ConfigurationError> {
+    ) -> Result<(Rollout, Option<Checked>), ConfigurationError> {
         let wall = self.now().wall;
         let mut new = Rollout::new(id, body.clone(), entry.actor.clone(), wall);
         if let Some(known) = self.store().read_with(&new.id, |c, id| Box::pin(store::rollout_in(c, id))).await? {
             let is_same = (&known.change, &known.group, known.start_wall) == (&new.change, &new.group, new.start_wall);
-            return if is_same { Ok((known, false)) } else { Err(ConfigurationError::Reused(new.id)) };
+            return if is_same { Ok((known, None)) } else { Err(ConfigurationError::Reused(new.id)) };
         }
         check_new_id(&new.id).map_err(|why| FieldError::new("id", why))?;
-        new.differences = self.preview_rollout(body).await?.differences;
+        let mut checked = self.check_rollout(body).await?;
+        new.differences = std::mem::take(&mut checked.differences);
         let added = self.store().write(move |c| Box::pin(add_in(c, new, base, entry, wall))).await??;
         self.refresh().await?;
-        Ok((added, true))
+        Ok((added, Some(checked)))
     }
 
     /// Sends a change from its group to all kitchens, now or at a set time.

@@ -13,6 +13,7 @@ use tokio::task::JoinHandle;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use brigade_api::menu::MenuDocumentView;
 use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
@@ -20,6 +21,7 @@ use brigade_protocol::{Id, Millis};
 use super::watch::Watch;
 use super::{ExchangeError, Waiting};
 use crate::Backend;
+use crate::configuration::{ConfigurationError, served};
 use crate::store::{self, Error, Mode, Registration};
 
 /// Interval at which claims are renewed.
@@ -40,6 +42,8 @@ enum PollError {
     Http(#[from] reqwest::Error),
     #[error(transparent)]
     Exchange(#[from] ExchangeError),
+    #[error(transparent)]
+    Menu(#[from] ConfigurationError),
 }
 
 impl PollError {
@@ -47,7 +51,7 @@ impl PollError {
     fn is_refusal(&self) -> bool {
         let status = match self {
             Self::Http(error) => error.status(),
-            Self::NoUrl | Self::Exchange(_) => None,
+            Self::NoUrl | Self::Exchange(_) | Self::Menu(_) => None,
         };
         matches!(status, Some(StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN))
     }
@@ -207,6 +211,7 @@ async fn turn(
     let connection = KitchenClient {
         client,
         url: format!("{}/v1/backend/exchange", url.trim_end_matches('/')),
+        menu_url: format!("{}/v1/menu/document", url.trim_end_matches('/')),
         registration: &registration,
     };
     let mut signal = backend.signals().subscribe_to_kitchen(kitchen);
@@ -225,6 +230,13 @@ async fn turn(
     };
     let answer = backend.exchange(kitchen, &request, Waiting::No).await?;
     connection.send_answer(&answer).await?;
+    let find_revision = |request: &ExchangeRequest| served::find_menu_revision(request.report.as_ref()?);
+    let is_news = |revision: &u64| last.as_ref().and_then(find_revision) != Some(*revision) || answer.recall.is_some();
+    if let Some(revision) = find_revision(&request).filter(is_news)
+        && let Err(error) = connection.copy_menu(backend, revision).await
+    {
+        tracing::warn!(%kitchen, %error, "Failed to fetch the menu of kitchen {kitchen}, so head office can't see its limits: {error}");
+    }
     *last = Some(request);
     Ok(())
 }
@@ -233,6 +245,7 @@ async fn turn(
 struct KitchenClient<'a> {
     client: &'a reqwest::Client,
     url: String,
+    menu_url: String,
     registration: &'a Registration,
 }
 
@@ -246,6 +259,17 @@ impl KitchenClient<'_> {
     async fn send_answer(&self, answer: &ExchangeAnswer) -> Result<(), reqwest::Error> {
         let request = self.client.put(&self.url).json(answer).timeout(RESPONSE_TIMEOUT);
         self.authorized(request).send().await?.error_for_status().map(drop)
+    }
+
+    /// Stores the kitchen's whole menu, unless the backend has this revision already.
+    async fn copy_menu(&self, backend: &Backend, revision: u64) -> Result<(), PollError> {
+        let (store, kitchen) = (backend.store(), &self.registration.id);
+        if store.menu_revision(kitchen).await.map_err(ConfigurationError::from)? == Some(revision) {
+            return Ok(());
+        }
+        let request = self.authorized(self.client.get(&self.menu_url).timeout(RESPONSE_TIMEOUT));
+        let view: MenuDocumentView = request.send().await?.error_for_status()?.json().await?;
+        Ok(served::keep_menu(store, kitchen.clone(), view.revision, view.menu).await?)
     }
 
     fn authorized(&self, request: reqwest::RequestBuilder) -> reqwest::RequestBuilder {

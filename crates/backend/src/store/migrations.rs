@@ -7,7 +7,7 @@ use super::Error;
 use super::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 7] = [
+const MIGRATIONS: [(&str, &str); 8] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
@@ -15,6 +15,7 @@ const MIGRATIONS: [(&str, &str); 7] = [
     ("areas, groups and rollouts", include_str!("chain.sql")),
     ("recovery, retention and scale", include_str!("scale.sql")),
     ("refused imports and webhook endpoints", include_str!("platforms.sql")),
+    ("the menus of kitchens", include_str!("menus.sql")),
 ];
 
 /// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.

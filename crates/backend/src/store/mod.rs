@@ -16,6 +16,7 @@ mod error;
 mod escalations;
 mod file;
 mod history;
+mod kitchen_menus;
 mod kitchens;
 mod ledger;
 mod logs;
@@ -75,6 +76,7 @@ pub(crate) use configurations::{
 };
 pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
 pub(crate) use history::knows_assignment;
+pub(crate) use kitchen_menus::{MenuStamp, put_kitchen_menu};
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
 pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
 pub(crate) use orders::{

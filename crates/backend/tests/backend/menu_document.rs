@@ -29,7 +29,7 @@ both! {
         calzone["options"] = json!({ "olives": {} });
         let menu = json!({ "options": { "olives": { "title": "Olives" } }, "dishes": { "calzone": calzone, "cola": { "kind": "side", "title": "Cola" } } });
         let (_, preview) = api.post("/v1/menu/previews", &menu).await;
-        assert_eq!(json!([preview["added"], preview["warnings"][0]["message"]["key"]]), json!([["calzone", "cola"], "warning.bake_short"]));
+        assert_eq!(json!([preview["added"], preview["warnings"][1]["message"]["key"]]), json!([["calzone", "cola"], "warning.bake_short"]));
         let (status, saved) = api.put("/v1/menu/document", &json!({ "revision": preview["revision"], "menu": menu })).await;
         assert_eq!(status, 200, "{saved}");
         let recipes = json!(line.turn(0).await.configuration.unwrap().recipes);

@@ -57,6 +57,8 @@ async fn routes_in_openapi_document_exist_and_require_token() {
     let operations = operations(&description);
     assert!(operations.len() >= 29, "{operations:?}");
     for (method, path, open) in operations {
+        // There are more routes than an address may fail to authenticate at once.
+        site.first.ahead_ms.fetch_add(10_000, std::sync::atomic::Ordering::Relaxed);
         let request = Dialer::plain()
             .http()
             .build()

@@ -50,6 +50,8 @@ const ALL: Who = Who::Roles(&Role::ALL);
 const READ_ORDERS: Who = Who::Roles(&[Role::Viewer, Role::Operator, Role::Shop]);
 /// Callers that may read the state of the kitchen.
 const READ_KITCHEN: Who = Who::Roles(&[Role::Viewer, Role::Operator]);
+/// Callers that may read the whole menu. In poll mode, the main backend fetches it for head office.
+const READ_MENU: Who = Who::Roles(&[Role::Viewer, Role::Operator, Role::Backend]);
 /// Callers that may operate the kitchen.
 const OPERATE: Who = Who::Roles(&[Role::Operator]);
 /// Callers that may place orders: on-site staff and shops.
@@ -137,7 +139,7 @@ pub const RULES: [Rule; 97] = [
     ("GET", "/v1/menu", READ_ORDERS),
     ("POST", "/v1/menu/sold-out", OPERATE),
     ("POST", "/v1/menu/available", OPERATE),
-    ("GET", "/v1/menu/document", READ_KITCHEN),
+    ("GET", "/v1/menu/document", READ_MENU),
     ("PUT", "/v1/menu/document", ADMIN_ONLY),
     ("POST", "/v1/menu/previews", ADMIN_ONLY),
     ("POST", "/v1/menu/import-previews", ADMIN_ONLY),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use reqwest::StatusCode;
 use reqwest::header::RETRY_AFTER;
 
+use brigade_api::menu::MenuDocumentBody;
 use brigade_kitchen::Millis;
 use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 
@@ -106,6 +107,18 @@ impl BackendClient {
             return Err(Error::Unreadable(what));
         }
         Ok(answer)
+    }
+
+    pub(super) async fn put_menu(&self, menu: &MenuDocumentBody) -> Result<(), Error> {
+        let url = format!("{}/v1/kitchens/{}/menu", self.url(), self.kitchen);
+        let sent = self.client.put(url).bearer_auth(&self.token).json(menu).timeout(RESPONSE_TIMEOUT);
+        let response = sent.send().await.map_err(|error| Error::Unreachable(innermost(&error)))?;
+        let status = response.status();
+        if status.is_success() {
+            return Ok(());
+        }
+        let detail = response.text().await.unwrap_or_default().chars().take(300).collect();
+        Err(Error::Refused { status, detail, retry_after: None })
     }
 }
 

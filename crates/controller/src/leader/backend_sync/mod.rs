@@ -13,6 +13,7 @@ mod configuration;
 pub(crate) mod contact;
 mod exchange;
 mod logs;
+mod menu;
 pub(crate) mod overview;
 mod quotes;
 pub(crate) mod recall;
@@ -73,7 +74,7 @@ const RETRY_MS_MAX: Millis = 5_000;
 /// Longest pause that the backend can ask for. A longer one would make the kitchen count as unreachable.
 const PAUSE_MAX: Duration = Duration::from_secs(15);
 
-/// Runs both loops until this future is dropped.
+/// Runs the loops until this future is dropped.
 pub(super) async fn run(shared: Arc<Shared>) {
     let Some(options) = shared.options.backend.clone().filter(|o| !o.urls.is_empty()) else {
         return std::future::pending().await;
@@ -86,6 +87,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
         tokio::select! {
             () = pull(&shared, &client, options.wait_ms) => {}
             () = push(&shared, &client) => {}
+            () = menu::send_menus(&shared, &client) => {}
             () = shared.links.presence.wait_for_claiming(false) => {}
         }
     }

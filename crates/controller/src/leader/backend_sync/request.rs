@@ -193,6 +193,7 @@ fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {
         ("pizzas_discarded", meta.discarded),
         ("incidents_raised", meta.incidents),
         ("outcomes_dropped", meta.backend.dropped),
+        ("menu_revision", kitchen.menu_revision()),
     ];
     counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect()
 }
