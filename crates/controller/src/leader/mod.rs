@@ -33,6 +33,7 @@ pub mod tenure;
 #[cfg(test)]
 mod tests;
 pub mod throttle;
+mod tickets;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -25,7 +25,7 @@ use super::promptness::is_quorum_overdue;
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
 use super::throttle::Throttle;
-use super::{dispatch as deciding, lease, room};
+use super::{dispatch as deciding, lease, room, tickets};
 
 /// Interval at which the dispatch and monitor tasks run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);
@@ -176,6 +176,8 @@ fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Hear
     let Some(mut answer) = answer else { return true };
     if is_tablet && answer.open.len() <= TABLET_TASKS_MAX {
         answer.headline.clone_from(&shared.headline.lock());
+        let part = tickets::choose_part(&shared.node.kitchen(), device, heartbeat.seq);
+        answer.headline.iter_mut().zip(part).for_each(|(headline, part)| headline["ticket"] = part);
     }
     let topic = Topic::Device(device.clone(), Leaf::Lease).name(&shared.options.kitchen);
     let publication = Publication::new(topic, encode(&answer), Qos::from(Lease::LEAF.qos()));

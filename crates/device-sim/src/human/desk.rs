@@ -8,6 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 use super::station::{Reason, holds_after, reasons};
+use super::tickets::Tickets;
 use brigade_device::session::OpenTask;
 use brigade_device::{DeviceEvent, End};
 use brigade_protocol::{Action, Attempt, Id, Millis, TaskStart, TaskState, Verdict};
@@ -118,6 +119,7 @@ pub struct Desk {
     pub hands: Option<Id>,
     /// Result of the last task, as shown on the tablet.
     pub last: Option<Message>,
+    pub(super) tickets: Tickets,
     begins: Vec<Attempt>,
     events: Vec<DeviceEvent>,
     expired: u32,

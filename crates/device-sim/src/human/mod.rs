@@ -8,6 +8,7 @@ mod desk;
 mod page;
 mod person;
 mod station;
+mod tickets;
 mod view;
 mod world;
 

@@ -111,6 +111,9 @@ impl Device for Person {
             desk.show_task(open.into_iter().next());
             (desk.light, desk.is_held) = (light, session.is_held());
             desk.headline = session.headline().filter(|_| light == Light::Kitchen).cloned();
+            if let Some(headline) = &mut desk.headline {
+                desk.tickets.take_part(headline);
+            }
         });
     }
 }

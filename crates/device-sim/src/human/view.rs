@@ -1,10 +1,12 @@
 //! JSON view model for the tablet page. Times are relative to now, so clock skew on the tablet is harmless.
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::desk::{Desk, Light, Presence};
 use super::station::{Reason, Station, reasons};
-use brigade_protocol::{Action, Millis, TaskStart, TaskState};
+use brigade_protocol::item::Choice;
+use brigade_protocol::{Action, Millis, Params, TaskStart, TaskState};
 use brigade_web::Message;
 
 /// The device's identity and station.
@@ -51,6 +53,10 @@ struct TaskView {
     extras: String,
     /// The guest's notes for the pizza and for the order.
     notes: Vec<String>,
+    /// The pizza in the form that `page/ticket.js` draws.
+    ticket: Value,
+    /// False until the kitchen's ticket has arrived. `ticket` then has only IDs, no allergens, and the start of a long note.
+    is_ticket_whole: bool,
     from: Option<Message>,
     to: Option<Message>,
     state: TaskState,
@@ -69,7 +75,8 @@ impl View {
     pub fn of(change: u64, desk: Desk, identity: Identity, now: Millis) -> Self {
         let task = desk.activity.task().map(|task| {
             let (order, ends) = (&task.order, task.ends_at.map(|at| at.saturating_sub(now)));
-            TaskView::of(order, task.state, ends, desk.activity.is_stopping())
+            let ticket = desk.tickets.find(order.pizza.as_str()).cloned();
+            TaskView::of(order, ticket, task.state, ends, desk.activity.is_stopping())
         });
         Self {
             change,
@@ -87,7 +94,7 @@ impl View {
 }
 
 impl TaskView {
-    fn of(order: &TaskStart, state: TaskState, ends_in_ms: Option<Millis>, stops: bool) -> Self {
+    fn of(order: &TaskStart, ticket: Option<Value>, state: TaskState, ends_in_ms: Option<Millis>, stops: bool) -> Self {
         let action = order.act.known();
         let (from, to) = endpoints(order, action);
         Self {
@@ -98,6 +105,8 @@ impl TaskView {
             recipe: order.params.recipe.as_ref().map(ToString::to_string),
             extras: brigade_protocol::item::describe_extras(order.params.size.as_ref(), &order.params.options),
             notes: order.params.note.iter().chain(&order.params.order_note).cloned().collect(),
+            is_ticket_whole: ticket.is_some(),
+            ticket: ticket.unwrap_or_else(|| describe_instruction(&order.params)),
             from,
             to,
             state,
@@ -107,6 +116,14 @@ impl TaskView {
             reasons: action.map_or(&[], reasons),
         }
     }
+}
+
+/// Returns as much of a ticket as an instruction has. A kitchen before release 0.4.0 sends no more.
+fn describe_instruction(params: &Params) -> Value {
+    let describe = |choice: &Choice| json!({ "title": choice.id, "quantity": choice.quantity, "part": choice.part });
+    let choices: Vec<Value> = params.options.iter().map(describe).collect();
+    let dish = |recipe| json!({ "title": recipe, "size": params.size, "choices": choices, "note": params.note });
+    json!({ "dishes": params.recipe.iter().map(dish).collect::<Vec<_>>(), "note": params.order_note })
 }
 
 /// Returns the pizza's source and destination. For an inspection, returns the station and the stage to inspect.
