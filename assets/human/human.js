@@ -4,8 +4,9 @@
 //
 // The page makes no decisions; it only shows the server's latest response. An answer is valid only for the attempt that was on the screen.
 
-import { drawHeadline } from "./page/dom.js";
-import { capital, describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
+import { drawHeadline, patch } from "./page/dom.js";
+import { describeProblem, sayHeadline, t as text, translate } from "./page/text.js";
+import { drawTicket } from "./page/ticket.js";
 
 const at = id => document.getElementById(id);
 const KEY = `brigade-tablet-token${location.pathname.slice(0, -1)}`, STALE_MS = 5_000, DRAW_MS = 200;
@@ -119,8 +120,8 @@ function draw() {
   document.body.dataset.state = state;
   at("who").textContent = `${desk.device} · ${translate("desk.station", desk.station)}`;
   set("what", what); set("note", note);
-  set("pizza", capital(t?.recipe?.replaceAll("-", " ") ?? ""));
-  set("extras", t?.extras ?? ""); set("wishes", t?.notes.length ? text("desk.guest", { notes: t.notes.map(quoteNote).join(" ") }) : "");
+  patch(at("pizza"), t ? [drawTicket({ ...t.ticket, number: t.ticket.number?.replace(/^\d+$/, "#$&") })] : []);
+  set("partial", t && !t.is_ticket_whole ? text("ticket.partial") : "");
   set("from", say(t?.from)); set("to", say(t?.to));
   at("way").classList.toggle("none", !t || !(t.from || t.to));
   set("last", say(desk.last));
@@ -204,9 +205,3 @@ addEventListener("pointerdown", stayAwake);
 document.addEventListener("visibilitychange", () => { if (!document.hidden) stayAwake(); });
 globalThis.brigade = { get desk() { return desk; } };
 follow();
-
-/** An instruction has room for only the start of a long note, and the rest may mention an allergy. */
-function quoteNote(note) {
-  const isCut = note.endsWith("…") && new Blob([JSON.stringify(note)]).size > 490;
-  return isCut ? `“${note}” ${text("desk.note_cut")}` : `“${note}”`;
-}

@@ -70,16 +70,13 @@ export async function aboutDevice(d) {
 const describeExtras = item => [item.size, ...item.options.map((option, n) => describeChoice(item.optionNames[n] ?? option.id, option))].filter(Boolean).join(", ");
 
 /** Returns the size, options and note of one of `listItems`. */
-export const describeWishes = item => [describeExtras(item), item.note && `“${item.note}”`].filter(Boolean).join(" · ");
+const describeWishes = item => [describeExtras(item), item.note && `“${item.note}”`].filter(Boolean).join(" · ");
 
 /** Returns each distinct text once, with its number: "2 × Cola". */
-export const countTexts = texts => [...new Set(texts)].map(text => `${texts.filter(other => other === text).length} × ${text}`);
-
-/** Returns the sides that staff must add to an order. */
-export const listSides = o => countTexts(listItems(o).filter(item => item.side).map(item => [item.title, describeExtras(item)].filter(Boolean).join(" ")));
+const countTexts = texts => [...new Set(texts)].map(text => `${texts.filter(other => other === text).length} × ${text}`);
 
 /** Returns a line for each pizza, one for each kind of side, and one for the order's note. A guest's text always comes last. */
-export function listWishes(o) {
+function listWishes(o) {
   const describe = item => [item.title, item.allergens.length && t("menu.contains", { allergens: listAllergens(item.allergens) }), describeWishes(item)].filter(Boolean).join(" · ");
   const items = listItems(o), sides = countTexts(items.filter(item => item.side).map(describe));
   return [...items.filter(item => !item.side).map(describe), ...sides, o.note && `“${o.note}”`].filter(Boolean);

@@ -1,11 +1,12 @@
 // Open orders with the time at which they will be ready, orders for later, and recently closed orders.
 
 import { may } from "./access.js";
-import { addPizza, cancelOrder, changePizza, describeWishes, remake, removeSide } from "./actions.js";
+import { addPizza, cancelOrder, changePizza, remake, removeSide } from "./actions.js";
 import { h } from "./dom.js";
 import { isLate, isStopped } from "./headline.js";
-import { left, listItems, store } from "./store.js";
+import { left, listItems, store, toDish } from "./store.js";
 import { t, translate } from "./text.js";
+import { drawNote, drawWishes } from "./ticket.js";
 import { formatTime, minutes, nameOrder, table, tone } from "./words.js";
 
 /** Returns the open orders, oldest first. Their order does not change, so that buttons stay in place. */
@@ -24,7 +25,7 @@ function order(o) {
       may(`/v1/orders/${o.id}/cancellation`) && h("button.quiet", { onclick: () => cancelOrder(o) }, t("orders.cancel"))),
     h("ul.chips", {}, listItems(o).map((item, n) => (o.pizzas[n] ? chip(o.pizzas[n], item, o) : sideChip(item, n, o))),
       may(`/v1/orders/${o.id}/items`, "PUT") && h("li.chip", { key: "add" }, h("button.edit", { onclick: () => addPizza(o) }, t("orders.add")))),
-    o.note && h("p.wish", {}, `“${o.note}”`),
+    o.note && drawNote("ticket.order_note", o.note),
     remade.length > 0 && h("small.warn", {}, t("orders.remade", { reasons: [...new Set(remade)].join(", ") })));
 }
 
@@ -37,13 +38,16 @@ function describeTime(o) {
   return o.ready_at_p50 > o.promised_at ? ["warn", t("orders.will_be_late", { time })] : ["", t("orders.ready_at", { time })];
 }
 
+/** Returns what the guest has asked for. The dish's allergens are on its ticket once the order is ready. */
+const drawOwnWishes = item => [item.size && ` · ${item.size}`, h("span.ticket-dish.wishes", {}, drawWishes({ ...toDish(item), allergens: [] }))].filter(Boolean);
+
 /** Returns the element for a pizza. If the pizza has been started and the role permits it, its name is a button that reports it as bad. */
 const chip = (p, item, o) => h("li.chip", { key: p.id, "data-tone": tone(p.state), "data-id": p.id },
   p.state !== "QUEUED" && may(`/v1/pizzas/${p.id}/remake`) ? h("button.name", { onclick: () => remake(p, o), title: t("action.remake") }, item.title) : h("b", {}, item.title),
-  p.state !== "QUEUED" && ` ${translate("pizza", p.state)}`, describeWishes(item) && h("i.wish", {}, ` · ${describeWishes(item)}`),
+  p.state !== "QUEUED" && ` ${translate("pizza", p.state)}`, drawOwnWishes(item),
   may(`/v1/pizzas/${p.id}/cancellation`) && h("button.edit", { onclick: () => changePizza(p, o), title: t("orders.change") }, "…"));
 
-const sideChip = (item, at, o) => h("li.chip.side", { key: at }, item.title, describeWishes(item) && h("i.wish", {}, ` · ${describeWishes(item)}`),
+const sideChip = (item, at, o) => h("li.chip.side", { key: at }, item.title, drawOwnWishes(item),
   o.items.length > 1 && may(`/v1/orders/${o.id}/items`, "PUT") && h("button.edit", { onclick: () => removeSide(o, at), title: t("orders.remove_dish", { dish: item.title }) }, "…"));
 
 export function later() {

@@ -167,6 +167,10 @@ export const listItems = o => (o?.items ?? []).map((item, n) => {
   return { title: fields.recipe, allergens: [], options: [], ...fields, ...line, optionNames };
 });
 
+/** Returns one of `listItems` in the form that `ticket.js` draws. */
+export const toDish = ({ title, side, size, options, optionNames, allergens, note }) =>
+  ({ title, side, size, choices: options.map(({ id, quantity, part }, n) => ({ title: optionNames[n] ?? id, quantity, part })), allergens, note });
+
 /** Returns all known pizzas by ID: the pizzas in open orders, and those that were read separately. */
 export const idPizzas = () => new Map([...store.pizzas, ...(store.open ?? []).flatMap(o => o.pizzas.map(p => [p.id, p]))]);
 

@@ -1,7 +1,7 @@
 // Everything that needs a person: the ovens to empty by hand, the kitchen's questions, and the orders that are ready to be handed out.
 
 import { may } from "./access.js";
-import { countTexts, decide, handOut, holdAll, listSides, listWishes, rejectReady, undoHandOut } from "./actions.js";
+import { decide, handOut, holdAll, rejectReady, undoHandOut } from "./actions.js";
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
 import { findPrecaution, isLost, isOld, needsHands } from "./headline.js";
@@ -9,9 +9,10 @@ import { labelButton } from "./labels.js";
 import { lazy } from "./lazy.js";
 import { describeSlot, isInUse, readLane } from "./line.js";
 import { aboutArticle } from "./menu.js";
-import { ahead, canUndo, idPizzas, left, listItems, store } from "./store.js";
+import { ahead, canUndo, idPizzas, left, listItems, store, toDish } from "./store.js";
 import { sayMessage, t, translate } from "./text.js";
-import { clock, formatTime, listAllergens, nameOrder } from "./words.js";
+import { countLines, drawTicket } from "./ticket.js";
+import { clock, formatTime, nameOrder } from "./words.js";
 
 const drawPhoto = lazy(async () => (await import("./photos.js")).drawPhoto);
 
@@ -64,24 +65,25 @@ export const questions = () => listQuestions().map(i => h("article.card.question
     i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, translate("decision", d))),
     h("small.soft", {}, i.decides_itself_in_ms === undefined ? t("todo.since", { time: formatTime(i.raised_at) }) : t("todo.automatic", { time: clock(left(i.decides_itself_in_ms, "incidents")) })))));
 
-/** Returns what the ticket that a holding question replaces would have said: the sides to add, and the allergens. */
+export const toTicket = o => ({ number: nameOrder(o), dishes: listItems(o).map(toDish), note: o.note });
+
+/** Returns the ticket that a holding question replaces. */
 function describeHeldOrder(i) {
   const o = i.kind === "holding_limit" && store.handout?.find(ready => ready.id === i.order);
-  return o && h("small.wish", { key: "order" }, [nameOrder(o), listSides(o).length > 0 && t("todo.add_sides", { sides: listSides(o).join(", ") }), ...summarize(o)].filter(Boolean).join(" · "));
+  return o && h("div", { key: "order" }, drawTicket(toTicket(o)));
 }
 
-export const tickets = () => listTickets().map(o => h("article.card.ticket", { key: o.id, "data-tone": "good", class: listSides(o).length > 2 && "long" },
-  h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o), title: listWishes(o).join("\n") },
-    h("b.one-line", {}, nameOrder(o)), listSides(o).length > 0 ? h("small.sides", {}, t("todo.add_sides", { sides: listSides(o).join(", ") })) : h("small.good", {}, t("todo.hand_out")),
-    summarize(o).map(line => h("small.one-line.brief", {}, line)), [o.reference, ...listWishes(o)].filter(Boolean).map(line => h("small.wish", {}, line))),
+/** Returns the number of columns that a ticket fills. It grows wider before it grows higher, so that the page below it stays in place. */
+function countColumns(ticket) {
+  const lines = countLines(ticket, 28);
+  return lines <= 5 ? 1 : lines <= 14 ? 2 : 4;
+}
+
+export const tickets = () => listTickets().map(o => h("article.card.ticket", { key: o.id, "data-tone": "good", style: { "--span": countColumns(toTicket(o)) } },
+  h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o) },
+    drawTicket(toTicket(o)), o.reference && h("small.reference", {}, o.reference), h("small.good", {}, t("todo.hand_out"))),
   h("div.row", {}, h("small.soft.one-line", {}, t("todo.since", { time: formatTime(o.ended_at) })), o.pizzas.length > 0 && labelButton(o),
     o.pizzas.length > 0 && may(`/v1/pizzas/${o.pizzas[0].id}/remake`) && h("button.quiet.reject", { onclick: () => rejectReady(o), title: t("todo.reject"), "aria-label": t("todo.reject") }, "…"))));
-
-/** Returns two lines for the full page, where a ticket has no room for each pizza: the allergens of the whole order, and its dishes. */
-function summarize(o) {
-  const items = listItems(o), allergens = listAllergens(items.flatMap(item => item.allergens));
-  return [allergens && t("menu.contains", { allergens }), countTexts(items.filter(item => !item.side).map(item => item.title)).join(", ")].filter(Boolean);
-}
 
 export const undoable = () => (store.collected ?? []).filter(o => canUndo(o) && may(`/v1/orders/${o.id}/collection/undo`))
   .map(o => h("button.quiet", { key: o.id, onclick: () => undoHandOut(o) }, t("todo.undo", { order: nameOrder(o) })));

@@ -4,18 +4,33 @@ import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
 import { left, store } from "./store.js";
 import { formatHour, t } from "./text.js";
-import { findHoldingQuestion, listSteps } from "./todo.js";
+import { countLines, drawTicket } from "./ticket.js";
+import { findHoldingQuestion, listSteps, toTicket } from "./todo.js";
 import { nameBriefly } from "./words.js";
 
 const TILES_MAX = 20, READY_MAX = 4;
 /** Number of text lines that fit into the orders column on a screen with 1280 x 800 pixels. */
 const LINES = 7;
+/** The room for tickets on such a screen: lines and characters per line, beside the picture and in its place. */
+const BESIDE = { lines: 22, width: 30 }, INSTEAD = { lines: 26, width: 95 };
 
 /** While staff must empty the ovens by hand, their steps replace the picture. */
 export function wall(drawPicture) {
   if (!store.devices) return [];
-  return [needsHands() ? steps() : h("div.picture", { key: "picture", id: "wall-picture" }, drawPicture("wall-picture")),
-    h("section.wall-orders", { key: "orders", "aria-label": t("orders.title") }, ready(), !isLost() && next())];
+  const ready = needsHands() ? [] : (store.handout ?? []).slice(0, READY_MAX).map(toTicket), isLong = ready.length > 0 && countLines(ready[0], BESIDE.width) > BESIDE.lines;
+  return [needsHands() ? steps() : !isLong && h("div.picture", { key: "picture", id: "wall-picture" }, drawPicture("wall-picture")),
+    ready.length > 0 && tickets(ready, isLong),
+    h("section.wall-orders", { key: "orders", "aria-label": t("orders.title") }, numbers(), !isLost() && next())];
+}
+
+/** Shows the tickets that fit, oldest first. The first one is always shown whole: if it is long, it takes the picture's place. */
+function tickets(all, isLong) {
+  const room = isLong ? INSTEAD : BESIDE, heights = all.map(ticket => countLines(ticket, room.width) + 1);
+  const shown = all.filter((_, n) => n === 0 || heights.slice(0, n + 1).reduce((sum, height) => sum + height) <= room.lines), more = store.handout.length - shown.length;
+  // The area of a text grows with the square of its size.
+  const scale = Math.min(1, Math.max(0.6, Math.sqrt(room.lines / heights[0]) * 0.9));
+  return h("section.wall-tickets", { key: "tickets", "aria-label": t("wall.ready"), class: isLong && "long", style: { "--scale": scale } },
+    shown.map(ticket => h("article.card", { "data-tone": "good" }, drawTicket(ticket))), more > 0 && h("p.soft", {}, t("page.more", { count: more })));
 }
 
 function steps() {
@@ -27,7 +42,7 @@ function steps() {
 const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name),
   h("div", { class: level }, h("b.tile-count", {}, time), h("span.tile-what", {}, text)));
 
-function ready() {
+function numbers() {
   const all = store.handout ?? [];
   return h("div", { key: "ready" }, h("h2", {}, t("wall.ready"), all.length > READY_MAX && ` · ${t("wall.first", { count: READY_MAX, of: all.length })}`),
     all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(readyOrder)) : h("p.wall-word.soft", {}, "–"));

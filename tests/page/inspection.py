@@ -32,7 +32,7 @@ RUN_AXE = """async () => {
 }"""
 
 
-def inspect(page, name, sizes=(TABLET, PHONE, WALL), schemes=("dark", "light")):
+def inspect(page, name, sizes=(TABLET, PHONE, WALL), schemes=("dark", "light"), is_whole=False):
     """Takes a screenshot in each size and colour scheme, and fails with a list of all findings."""
     findings, original = find_missing_values(page), page.viewport_size
     page.evaluate(Path(os.environ["AXE_CORE"]).read_text(encoding="utf-8"))
@@ -43,7 +43,7 @@ def inspect(page, name, sizes=(TABLET, PHONE, WALL), schemes=("dark", "light")):
             page.emulate_media(color_scheme=scheme)
             wait_for_redraw(page)
             wait_for(page, IS_CURRENT)
-            shoot(page, f"{name}-{width}-{scheme}")
+            shoot(page, f"{name}-{width}-{scheme}", is_whole)
             # The layout does not change above a tablet's width.
             found = find_overflow(page) + (run_axe(page) if width <= TABLET[0] else [])
             findings += [f"{width} px, {scheme}: {finding}" for finding in found]

@@ -84,9 +84,9 @@ def confirm_dialog(page, choice=None, reason="a test", actor="ann"):
     submit_dialog(page)
 
 
-def shoot(page, name):
+def shoot(page, name, is_whole=False):
     path = Path(os.environ["SCREENSHOTS"], f"{name}.png")
-    page.screenshot(path=path)
+    page.screenshot(path=path, full_page=is_whole)
     return path
 
 

@@ -1,7 +1,9 @@
 """The views of head office. Two kitchens are real, and up to 998 others send copies of their report."""
 
+import contextlib
 import json
 import re
+import urllib.error
 
 import pytest
 from inspection import inspect
@@ -136,7 +138,7 @@ def test_rollback_restores_recipe_that_backend_never_knew(chain, office):
     chain.call("PATCH", "/v1/kitchens/kitchen1", {"groups": ["pilot"]})
     own, new = read_price("kitchen1"), {"amount": 1234, "currency": "EUR"}
     times = {"prep_ms": 2000, "transfer_ms": 400, "bake_ms": 0, "window_ms": 3000, "stale_ms": 45000, "finish_ms": 1500}
-    recipe = {"title": "Funghi", "oven_program": "funghi-320", "price": new, **times}
+    recipe = {"title": "Funghi", "allergens": ["gluten", "milk"], "oven_program": "funghi-320", "price": new, **times}
     show(office, "changes")
     office.select_option("select[name=group]", "pilot")
     for bake_ms, selector, outcome in [(0, "[role=alert]", "recipes.funghi.bake_ms"), (8000, ".preview", "1234")]:
@@ -145,12 +147,62 @@ def test_rollback_restores_recipe_that_backend_never_knew(chain, office):
         expect(office.locator(selector)).to_contain_text(outcome)
     shoot(office, "office-preview")
     office.click("button[name=start]")
+    expect(office.locator(".rollouts .card")).to_have_count(0)
+    office.check("[name=confirm]")
+    office.click("button[name=start]")
     wait_for_price("kitchen1", new)
     assert read_price("kitchen2") == own
     expect(office.locator(".rollouts .card")).to_contain_text("Running: 1")
     inspect(office, "office-changes")
     office.click("button[name=release]")
+    expect(office.locator(".doubts")).to_contain_text("Funghi (kitchen2)")
+    office.click("button[name=anyway]")
     wait_for_price("kitchen2", new)
     office.click("button[name=rollback]")
+    office.click("button[name=anyway]")
     for kitchen in ["kitchen1", "kitchen2"]:
         wait_for_price(kitchen, own)
+
+
+def wait_for_menus(chain):
+    def have_arrived():
+        with contextlib.suppress(urllib.error.HTTPError):
+            return all(chain.call("GET", f"/v1/kitchens/{kitchen}/menu") for kitchen in ["kitchen1", "kitchen2"])
+
+    wait_until("the kitchens have sent their menus", have_arrived)
+
+
+def test_price_changes_without_loss_and_removed_allergen_reaches_staff(chain, office):
+    def read(kitchen):
+        return chain.call("GET", f"/v1/kitchens/{kitchen}")["report"]
+
+    def review():
+        office.click("button[name=check]")
+        expect(office.locator(".menu-preview .main")).to_be_visible()
+        return office.locator(".menu-preview")
+
+    def save():
+        for box in office.locator(".menu-preview [name=confirm]").all():
+            box.check()
+        office.click(".menu-preview .main")
+        expect(office.locator(".notice")).to_have_text("The menu is saved.")
+
+    before = read("kitchen1")["menu"]["funghi"]
+    wait_for_menus(chain)
+    show(office, "menu")
+    office.click(".from-kitchen button")
+    expect(office.locator(".notice")).to_contain_text("taken from kitchen1")
+    inspect(office, "office-from-kitchen")
+    office.click(".entries [data-id=funghi]")
+    office.fill("form.entry [name=price]", "12.90")
+    expect(review()).not_to_contain_text("no longer")
+    save()
+    price = {"amount": 1290, "currency": "EUR"}
+    wait_until("the price has changed", lambda: read("kitchen2")["menu"]["funghi"].get("price") == price)
+    assert read("kitchen2")["menu"]["funghi"] == before | {"price": price}
+
+    office.uncheck("form.entry [value=milk]")
+    expect(review()).to_contain_text("Funghi (kitchen1, kitchen2): the allergen milk is no longer declared")
+    inspect(office, "office-loss")
+    save()
+    wait_until("staff are asked", lambda: "removed the allergen milk" in json.dumps(read("kitchen1")["overview"]))

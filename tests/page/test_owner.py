@@ -119,3 +119,15 @@ def test_order_from_long_menu_is_taken_and_handed_out(kitchen, page):
     card.locator(".handout").click()
     expect(card).to_have_count(0)
     assert kitchen.get(f"/v1/orders/{order['id']}")["status"] == "COLLECTED"
+
+
+def test_unclear_column_is_assigned_in_preview(kitchen, visit, tmp_path):
+    page, file = visit(kitchen, "menu"), tmp_path / "karte.csv"
+    file.write_text("Name;Kategorie;Preis;Hinweise\nRoma;Pizzen;8,50;Gluten, Milch\nThunfisch;Extras;1,50;Fisch\n")
+    page.set_input_files(".editor [type=file]", file)
+    expect(page.locator(".findings.bad")).to_contain_text("may be about allergens")
+    page.get_by_label("Hinweise").select_option("Allergens")
+    expect(page.locator(".menu-preview")).to_contain_text(re.compile("Toppings: Thunfisch.*fish"))
+    inspect(page, "import-assigned")
+    save_preview(page)
+    assert kitchen.get("/v1/recipes/roma")["allergens"] == ["gluten", "milk"]

@@ -4,12 +4,13 @@
 
 import { describeProblem, t } from "../text.js";
 import { fold } from "../words.js";
-import { isSame, mergeMenus } from "./merge.js";
+import { isSame, mergeMenus, takeDishes } from "./merge.js";
 
 /**
  * @typedef {Record<string, any>} Fields A dish, a size or a topping, as in the API.
  * @typedef {{ dishes: Record<string, Fields>, sizes: Record<string, Fields>, options: Record<string, Fields> }} Menu
  * @typedef {{ request: (path: string, options?: any) => Promise<Response>, changed: () => void }} Host
+ * @typedef {{ file: File, keep: boolean, currency: string, columns: Map<string, string> }} Upload `columns` has the meanings of headings.
  */
 
 const LIMIT_MS = 30_000;
@@ -26,7 +27,7 @@ export class Draft {
   isBusy = false;
   /** @type {MenuPreview | null} */
   preview = null;
-  /** @type {{ file: File, keep: boolean, currency: string } | null} The spreadsheet that the preview shows. */
+  /** @type {Upload | null} The spreadsheet that the preview shows. */
   upload = null;
   /** @type {string[]} The entries that another person has changed in another way. */
   conflicts = [];
@@ -109,9 +110,20 @@ export class Draft {
     Object.assign(this, { preview: null, upload: null, conflicts: [] });
   });
 
+  /**
+   * Adds the dishes that a kitchen serves, and that the draft lacks. Only head office can do this.
+   * @param {string} kitchen
+   */
+  takeFrom = kitchen => this.run(async () => {
+    /** @type {MenuDocumentView} */
+    const served = await this.ask(`/v1/kitchens/${encodeURIComponent(kitchen)}/menu`), count = takeDishes(this.menu, /** @type {Menu} */ (served.menu));
+    if (count > 0) this.redraw();
+    Object.assign(this, { currency: this.base?.currency ?? served.currency ?? this.currency, news: t(count > 0 ? "editor.taken" : "editor.none_taken", { count, kitchen }) });
+  });
+
   check = () => this.run(() => this.readPreview());
 
-  /** @param {NonNullable<Draft["upload"]>} upload */
+  /** @param {Upload} upload */
   checkFile = upload => this.run(() => this.readPreview(upload));
 
   /**
@@ -120,7 +132,7 @@ export class Draft {
    * @returns {Promise<void>}
    */
   async readPreview(upload = null) {
-    const query = upload && new URLSearchParams({ keep: String(upload.keep), currency: upload.currency });
+    const query = upload && new URLSearchParams({ keep: String(upload.keep), currency: upload.currency, columns: JSON.stringify(Object.fromEntries([...upload.columns].filter(([, meaning]) => meaning))) });
     /** @type {MenuPreview} */
     const preview = await (upload ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file }) : this.ask("/v1/menu/previews", { body: this.menu }));
     if (upload || !this.base || preview.revision === this.base.revision) return void Object.assign(this, { preview, upload });

@@ -58,3 +58,25 @@ function mergeValues(base, mine, theirs, path, conflicts) {
   conflicts.push(path);
   return mine;
 }
+
+/**
+ * Copies the dishes that `menu` lacks from another menu, and returns their number. Each keeps the values of its sizes and toppings, even if
+ * `menu` defines them in another way.
+ * @param {Menu} menu
+ * @param {Menu} other
+ */
+export function takeDishes(menu, other) {
+  const taken = Object.entries(structuredClone(other.dishes)).filter(([id]) => !Object.hasOwn(menu.dishes, id));
+  for (const [dishId, dish] of taken) {
+    for (const list of /** @type {const} */ (["sizes", "options"])) {
+      for (const [id, own] of Object.entries(dish[list] ?? {})) {
+        if (!Object.hasOwn(menu[list], id)) menu[list][id] = structuredClone(other[list][id]);
+        const shared = menu[list][id], whole = { ...other[list][id], .../** @type {object} */ (own) }, names = Object.keys({ ...shared, ...whole });
+        const valueOf = (/** @type {string} */ name) => /** @type {Record<string, unknown>} */ (whole)[name] ?? null;
+        dish[list][id] = Object.fromEntries(names.filter(name => !isSame(shared[name] ?? null, valueOf(name))).map(name => [name, valueOf(name)]));
+      }
+    }
+    menu.dishes[dishId] = dish;
+  }
+  return taken.length;
+}

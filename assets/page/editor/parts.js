@@ -8,7 +8,7 @@ import { capital, t, translate } from "../text.js";
 import { compareNames, countMinorDigits } from "../words.js";
 
 /** The allergens of Regulation (EU) 1169/2011. */
-const ALLERGENS = ["gluten", "milk", "eggs", "fish", "crustaceans", "molluscs", "nuts", "peanuts", "soy", "sesame", "celery", "mustard", "lupin", "sulphites"];
+export const ALLERGENS = ["gluten", "milk", "eggs", "fish", "crustaceans", "molluscs", "nuts", "peanuts", "soy", "sesame", "celery", "mustard", "lupin", "sulphites"];
 /** The times of a pizza, each with the unit in which it is edited. */
 export const TIMES = /** @type {const} */ ({ bake_ms: "min", prep_ms: "min", finish_ms: "min", transfer_ms: "s", window_ms: "min", stale_ms: "min" });
 

@@ -1,12 +1,15 @@
 // Shows what saving would change, and asks for confirmation if something looks wrong.
 
-/** @import { MenuDifference, MenuFinding, MenuPreview } from "kitchen-api" */
-/** @import { Draft, Fields, Menu } from "./draft.js" */
+/** @import { MenuDifference, MenuPreview } from "kitchen-api" */
+/** @import { Draft, Menu, Upload } from "./draft.js" */
 
 import { h } from "../dom.js";
 import { field, selectInput, textInput, tick } from "../fields.js";
 import { t, translate } from "../text.js";
-import { formatPrice, listAllergens, table } from "../words.js";
+import { listAllergens, table } from "../words.js";
+import { drawDishes, listDetails } from "./additions.js";
+import { drawColumns } from "./columns.js";
+import { describeFinding } from "./findings.js";
 
 /** Number of new dishes, and of removed ones, that are listed. */
 const LISTED_MAX = 200;
@@ -23,6 +26,7 @@ export function drawPreview(draft, preview, groups) {
   const { errors, warnings, added, removed, changes, more_changes } = preview, canSave = errors.length === 0 && added.length + removed.length + changes.length > 0;
   const doubts = [...draft.conflicts.length > 0 && !draft.upload ? [t("editor.conflicts", { names: draft.conflicts.join(", ") })] : [], ...warnings.map(describeFinding)];
   const section = (/** @type {string} */ key, /** @type {number} */ count, /** @type {() => unknown} */ draw) => count > 0 && h("section", { key }, h("h3", {}, t(key, { count })), draw());
+  const menu = /** @type {Menu} */ (preview.menu), details = listDetails(menu, added);
   const more = (/** @type {number} */ count) => count > 0 && h("p.soft", {}, t("page.more", { count }));
   const save = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
@@ -32,11 +36,12 @@ export function drawPreview(draft, preview, groups) {
   return h("form.panel.menu-preview", { key: `preview ${keys.get(preview)}`, onsubmit: save },
     h("h2", {}, draft.upload ? t("editor.preview_file", { name: draft.upload.file.name }) : t("editor.preview")), draft.upload && drawFileOptions(draft, draft.upload, preview),
     section("editor.errors", errors.length, () => h("ul.findings.bad", { role: "list" }, errors.map(error => h("li", {}, describeFinding(error))))),
+    draft.upload && drawColumns(draft, draft.upload, preview),
     section("editor.warnings", doubts.length, () => h("ul.findings.doubts", {}, doubts.map(text => h("li", {}, text)))),
     section("editor.changes", changes.length, () => [scroll(table(["editor.dishes", "column.field", "column.before", "column.after"], changes.map(drawChange))), more(more_changes)]),
     section("editor.removed", removed.length, () => [h("p", {}, removed.slice(0, LISTED_MAX).join(", ")), more(removed.length - LISTED_MAX)]),
-    section("editor.added", added.length, () => [scroll(table(["field.title", "field.kind", "field.category", "field.price", "field.allergens"],
-      added.slice(0, LISTED_MAX).map(id => drawAdded(/** @type {Menu} */ (preview.menu), id)))), more(added.length - LISTED_MAX)]),
+    section("editor.added", added.length, () => [scroll(drawDishes(menu, added.slice(0, LISTED_MAX))), more(added.length - LISTED_MAX)]),
+    section("editor.details", details.length, () => [scroll(table(["column.field", "column.after", "editor.dishes"], details.slice(0, LISTED_MAX))), more(details.length - LISTED_MAX)]),
     errors.length === 0 && !canSave && h("p", { key: "same" }, t("rollout.no_difference")),
     h("div.actions", { key: "actions" }, canSave && doubts.length > 0 && tick(t("editor.confirm"), false, () => {}, { name: "confirm", required: true }),
       canSave && groups.length > 0 && selectInput("", [["", t("rollout.no_group")], ...groups.map(group => [group, t("editor.try_in", { group })])], () => {}, { name: "group", "aria-label": t("rollout.group") }),
@@ -49,7 +54,7 @@ const scroll = content => h("div.scroll", { tabindex: 0 }, content);
 
 /**
  * @param {Draft} draft
- * @param {NonNullable<Draft["upload"]>} upload
+ * @param {Upload} upload
  * @param {MenuPreview} preview
  */
 function drawFileOptions(draft, upload, preview) {
@@ -58,27 +63,8 @@ function drawFileOptions(draft, upload, preview) {
     asksCurrency && field(t("editor.currency"), textInput(upload.currency, currency => currency.length === 3 && draft.checkFile({ ...upload, currency }), { name: "currency", maxlength: 3, size: 4, placeholder: "EUR" })));
 }
 
-/** @param {MenuFinding} finding */
-function describeFinding({ message: { key, values }, sheet, row, column }) {
-  const place = [sheet && t("editor.sheet", { sheet }), row && t("editor.row", { row }), column && t("editor.column", { column })].filter(Boolean).join(", ");
-  const names = { ...values.field && { field: translate("field", values.field) }, ...key.includes("removed") && values.allergen && { allergen: translate("allergen", values.allergen) } };
-  return [place, t(key, { ...values, ...names })].filter(Boolean).join(": ");
-}
-
 /** @param {MenuDifference} change */
 function drawChange({ dishes, part, field, before, after }) {
   const show = (/** @type {string} */ value) => (!value ? "–" : field === "allergens" ? listAllergens(value.split(", ")) : field.startsWith("gates.") ? translate("gate", value) : field === "kind" ? translate("kind", value) : value);
   return h("tr", {}, h("td", {}, dishes), h("td", {}, [part, translate("field", field)].filter(Boolean).join(": ")), h("td.soft", {}, show(before)), h("td", {}, h("b", {}, show(after))));
-}
-
-/**
- * @param {Menu} menu
- * @param {string} id
- */
-function drawAdded(menu, id) {
-  const { title, kind = "pizza", category, price, allergens = [], sizes = {} } = menu.dishes[id];
-  /** @type {Fields[]} */
-  const sized = Object.entries(sizes).map(([id, own]) => ({ ...menu.sizes[id], ...own })).sort((a, b) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
-  const prices = price && [!sized.some(size => !size.surcharge) && formatPrice(price.amount, price.currency), ...sized.map(size => `${size.title} ${formatPrice(price.amount + (size.surcharge ?? 0), price.currency)}`)];
-  return h("tr", { key: id }, [title, t(`kind.${kind}`), category, prices?.filter(Boolean).join(" · "), listAllergens(allergens)].map(text => h("td", {}, text)));
 }

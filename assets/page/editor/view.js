@@ -12,6 +12,8 @@ import { Draft } from "./draft.js";
 import { sortEntries } from "./parts.js";
 import { drawPreview } from "./preview.js";
 
+/** @typedef {{ id: string, name: string }} Kitchen */
+
 /** Number of entries in the list. The search finds the others. */
 const LISTED_MAX = 200;
 /** After a longer pause between two drawings, the editor has been opened again, and reads the menu afresh. */
@@ -19,13 +21,13 @@ const REOPENED_MS = 5_000;
 const LISTS = /** @type {const} */ (["dishes", "options", "sizes"]);
 
 /**
- * Returns a function that draws the editor. Head office passes it the groups in which a change can be tried.
+ * Returns a function that draws the editor. Head office passes it the groups in which a change can be tried, and some of its kitchens.
  * @param {Host} host
  */
 export function createEditor(host) {
   const editor = new Editor(host);
   addEventListener("beforeunload", event => editor.draft.isEdited && event.preventDefault());
-  return (/** @type {string[]} */ groups = []) => editor.draw(groups);
+  return (/** @type {string[]} */ groups = [], /** @type {Kitchen[]} */ kitchens = []) => editor.draw(groups, kitchens);
 }
 
 class Editor {
@@ -42,14 +44,17 @@ class Editor {
     this.draft = new Draft(host);
   }
 
-  /** @param {string[]} groups */
-  draw(groups) {
+  /**
+   * @param {string[]} groups
+   * @param {Kitchen[]} kitchens
+   */
+  draw(groups, kitchens) {
     const { draft } = this, isReopened = performance.now() - this.drawnAt > REOPENED_MS;
     this.drawnAt = performance.now();
     if (isReopened && !draft.isEdited && !draft.preview) queueMicrotask(draft.load);
     return [h("div.editor", { "aria-busy": String(draft.isBusy) },
       h("p.notice", { role: "status", class: draft.fault ? "bad" : "good" }, draft.fault || draft.news || (draft.isBusy && h("span.soft", {}, t("page.loading")))),
-      draft.preview ? drawPreview(draft, draft.preview, groups) : draft.base ? this.drawEditor() : draft.fault && h("button", { onclick: draft.load }, t("page.reload")))];
+      draft.preview ? drawPreview(draft, draft.preview, groups) : draft.base ? [kitchens.length > 0 && this.drawKitchenChoice(kitchens), this.drawEditor()] : draft.fault && h("button", { onclick: draft.load }, t("page.reload")))];
   }
 
   /**
@@ -79,11 +84,25 @@ class Editor {
         h("button.main", { name: "check", onclick: () => isFormValid() && draft.check() }, t("editor.check")), h("button", { onclick: draft.load }, t("editor.discard"))));
   }
 
+  /**
+   * The field suggests some kitchens, and takes the ID of any.
+   * @param {Kitchen[]} kitchens
+   */
+  drawKitchenChoice(kitchens) {
+    const take = (/** @type {SubmitEvent} */ event) => {
+      event.preventDefault();
+      if (isFormValid()) this.draft.takeFrom(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("kitchen")).trim());
+    };
+    return h("form.row.from-kitchen", { key: "kitchen", onsubmit: take, inert: this.draft.isBusy },
+      field(t("editor.from_kitchen"), textInput(kitchens[0].id, () => {}, { name: "kitchen", list: "kitchen-ids", required: true })),
+      h("datalist", { id: "kitchen-ids" }, kitchens.map(({ id, name }) => h("option", { key: id, value: id }, name))), h("button", { type: "submit" }, t("editor.take_menu")));
+  }
+
   drawFileTools() {
     const { draft } = this, hasPrices = Object.values(draft.menu.dishes).some(dish => dish.price);
     const take = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
       const [file] = target.files ?? [];
-      if (file) draft.checkFile({ file, keep: false, currency: "" }).then(() => { target.value = ""; });
+      if (file) draft.checkFile({ file, keep: false, currency: "", columns: new Map() }).then(() => { target.value = ""; });
     };
     const setCurrency = (/** @type {string} */ code) => { if (/^[a-z]{3}$/i.test(code)) draft.currency = code.toUpperCase(); draft.host.changed(); };
     return h("div.row.end", {}, !hasPrices && field(t("editor.currency"), textInput(draft.currency, setCurrency, { name: "currency", maxlength: 3, size: 4 })),

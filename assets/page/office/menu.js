@@ -7,16 +7,16 @@ import { t } from "../text.js";
 import { request } from "../token.js";
 import { page, read } from "./api.js";
 
-/** @type {((groups: string[]) => unknown[]) | null} */
+/** @type {((groups: string[], kitchens: OverviewPage["items"]) => unknown[]) | null} */
 let editor = null;
 
 export async function load() {
   const host = { request: (/** @type {string} */ path, /** @type {any} */ options) => request(`.${path}`, options), changed: () => page.redraw() };
   editor ??= (await import("../editor/view.js")).createEditor(host);
   /** @type {OverviewPage} */
-  const { groups } = await read("/v1/overview?limit=1");
-  return { groups };
+  const { groups, items } = await read("/v1/overview?limit=20&sort=name");
+  return { groups, kitchens: items };
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
-export const draw = ({ groups }) => [h("p.soft", {}, t("editor.for_all"), " ", h("a", { href: "#changes" }, t("view.changes"))), editor?.(groups)];
+export const draw = ({ groups, kitchens }) => [h("p.soft", {}, t("editor.for_all"), " ", h("a", { href: "#changes" }, t("view.changes"))), editor?.(groups, kitchens)];

@@ -1,8 +1,9 @@
 // Changes of recipes and settings: their difference, their way from a group to all kitchens, and who runs which version.
 
-/** @import { Difference, KitchenSummary, PreviewView, RolloutView } from "backend-api" */
+/** @import { Difference, KitchenSummary, PreviewView, RolloutView, StepPreviews } from "backend-api" */
 
 import { h } from "../dom.js";
+import { describeFinding } from "../editor/findings.js";
 import { t, translate } from "../text.js";
 import { formatTime, table } from "../words.js";
 import { page, read, readForm, send } from "./api.js";
@@ -18,6 +19,8 @@ const search = new KitchenSearch();
 const draft = { started: 0, fault: "", checked: null };
 /** Why the last step of a rollout failed. */
 let refusal = { id: "", fault: "" };
+/** The step that waits for a confirmation, because kitchens would lose something by it. */
+let doubt = { id: "", step: "", warnings: /** @type {string[]} */ ([]) };
 
 export async function load() {
   /** @type {{ items: RolloutView[] }} */
@@ -51,6 +54,7 @@ function drawForm(groups) {
     h("div.pairs", {}, time("start_at"), time("release_at")),
     fault && h("p.bad", { role: "alert" }, fault),
     checked && h("div.preview", { key: "preview" }, drawDifferences(checked.preview.differences), checked.preview.warnings.map(warning => h("p.warn", {}, warning))),
+    checked && checked.preview.warnings.length > 0 && h("label.row", { key: `confirm ${checked.id}` }, h("input", { type: "checkbox", name: "confirm", required: true, oninput: (/** @type {Event} */ event) => event.stopPropagation() }), t("editor.confirm")),
     checked ? h("button.main", { key: "start", type: "button", name: "start", onclick: start }, t("rollout.start", { count: checked.preview.kitchens }))
       : h("button", { key: "check", type: "submit" }, t("rollout.check")));
 }
@@ -72,8 +76,9 @@ async function check(event) {
   return update({ fault, checked: preview ? { id, body, preview } : null });
 }
 
-async function start() {
-  if (!draft.checked) return;
+/** @param {{ target: HTMLButtonElement }} click */
+async function start({ target }) {
+  if (!draft.checked || !target.form?.reportValidity()) return;
   const { fault } = await send("PUT", `/v1/rollouts/${draft.checked.id}`, draft.checked.body);
   update(fault ? { fault } : { fault, checked: null, started: draft.started + 1 });
 }
@@ -90,7 +95,7 @@ function drawDifferences(differences) {
 function drawRollout(rollout) {
   const { id, state, group, version, progress, held, differences } = rollout;
   const nextAt = state === "scheduled" ? rollout.start_at : state === "trial" && rollout.release_at;
-  const button = (/** @type {string} */ step, /** @type {boolean} */ disabled) => h("button", { key: step, name: step, disabled, onclick: () => takeStep(id, step) }, t(`rollout.${step}`));
+  const button = (/** @type {keyof StepPreviews} */ step, /** @type {boolean} */ disabled) => h("button", { key: step, name: step, disabled, onclick: () => checkStep(id, step) }, t(`rollout.${step}`));
   return h("article.card", { key: id, "data-tone": TONES[state] },
     h("div.row", {}, h("b", {}, t(`rollout.${state}`, { group })), h("span.soft.end", { title: id }, `${rollout.added_by} · ${formatTime(rollout.changed_at)}`)),
     version > 0 && h("p", {}, t("rollout.progress", { version, ...progress })),
@@ -98,7 +103,24 @@ function drawRollout(rollout) {
     progress.behind.filter(kitchen => kitchen.rejection).map(kitchen => h("p.bad", {}, linkKitchen(kitchen.id, kitchen.name), `: ${kitchen.rejection}`)),
     h("details", { key: "details" }, h("summary", {}, t("rollout.differences", { count: differences.length })), drawDifferences(differences)),
     refusal.id === id && refusal.fault && h("p.bad", { role: "alert" }, refusal.fault),
-    state !== "rolled_back" && h("div.row", { key: "steps" }, state === "trial" && button("release", Boolean(held)), button("rollback", false)));
+    doubt.id === id && h("div.doubts", { key: "doubt", role: "alert" }, doubt.warnings.map(warning => h("p.warn", {}, warning)),
+      h("p.row", {}, h("button.main", { name: "anyway", onclick: () => takeStep(id, doubt.step) }, `${t("rollout.anyway")}: ${t(`rollout.${doubt.step}`)}`),
+        h("button", { onclick: () => { doubt = { ...doubt, id: "" }; page.redraw(); } }, t("editor.back")))),
+    state !== "rolled_back" && doubt.id !== id && h("div.row", { key: "steps" }, state === "trial" && button("release", Boolean(held)), button("rollback", false)));
+}
+
+/**
+ * Takes a step at once only if no kitchen loses anything by it.
+ * @param {string} id
+ * @param {keyof StepPreviews} step
+ */
+async function checkStep(id, step) {
+  /** @type {StepPreviews | null} */
+  const previews = await read(`/v1/rollouts/${id}/previews`).catch(() => null);
+  if (previews?.[step].length === 0) return takeStep(id, step);
+  if (previews) doubt = { id, step, warnings: previews[step].map(describeFinding) };
+  refusal = { id, fault: previews ? "" : t("dialog.no_response") };
+  return page.redraw();
 }
 
 /**
@@ -106,6 +128,7 @@ function drawRollout(rollout) {
  * @param {string} step
  */
 async function takeStep(id, step) {
+  doubt = { ...doubt, id: "" };
   refusal = { id, fault: (await send("POST", `/v1/rollouts/${id}/${step}`, {})).fault };
   page.redraw();
 }

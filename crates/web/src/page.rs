@@ -42,8 +42,11 @@ pub const DESIGN: &[File] = assets![
     "manifest.webmanifest",
     "page/dom.js",
     "page/text.js",
+    "page/ticket.js",
+    "page/words.js",
     "text/en.json",
-    "text/de.json"
+    "text/de.json",
+    "ticket.css",
 ];
 
 /// Files for the counter, the menu editor and the guest's page. Kitchens and the main backend serve the same files.
@@ -55,9 +58,12 @@ pub const ORDERING: &[File] = assets![
     "page/counter/dishes.js",
     "page/counter/form.js",
     "page/counter/line.js",
+    "page/editor/additions.js",
     "page/editor/choice.js",
+    "page/editor/columns.js",
     "page/editor/dish.js",
     "page/editor/draft.js",
+    "page/editor/findings.js",
     "page/editor/merge.js",
     "page/editor/parts.js",
     "page/editor/preview.js",
@@ -65,7 +71,6 @@ pub const ORDERING: &[File] = assets![
     "page/fields.js",
     "page/guest.js",
     "page/token.js",
-    "page/words.js",
 ];
 
 /// Returns a page's Content Security Policy. `sources` lists the other origins that the page may connect to. Each origin must be preceded
