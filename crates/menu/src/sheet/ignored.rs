@@ -71,6 +71,11 @@ fn has_only_codes(cells: &[&str]) -> bool {
         && lists().any(|codes| codes.len() > 2 || codes.iter().any(|code| is_letter(code)))
 }
 
+/// Returns true for a title or a footnote such as "All dishes may contain nuts".
+pub(super) fn states_allergens(text: &str) -> bool {
+    has_word(text, STATING_WORDS) && names_allergen(text)
+}
+
 /// Returns true for a title such as "Free from". A longer text is a legend, which explains both marks.
 pub(super) fn reverses_marks(title: &str) -> bool {
     has_word(title, NEGATING_WORDS)

@@ -9,7 +9,7 @@ use brigade_api::menu::MenuFinding;
 use super::columns::Column;
 use super::grid::{Row, Sheet, list_texts};
 use super::headings::{Assignments, find_header};
-use super::ignored::may_list_allergens;
+use super::ignored::{may_list_allergens, states_allergens};
 use super::records::{Findings, Record};
 use super::table::{Table, Vocabulary};
 use crate::document::Shared;
@@ -104,10 +104,12 @@ impl<'a> SheetReader<'a> {
     }
 
     fn read_rows(mut self, findings: &mut Findings) -> Vec<Record> {
+        self.sheet.rows.range(..self.header).for_each(|(row, cells)| self.check_remark(*row, cells, findings));
         for (row, cells) in self.sheet.rows.range(self.header..) {
             if *row == self.header || self.table.is_followed_by(cells, self.words.assigned) {
                 self.read_headings(*row, cells, findings);
             } else if let Some(section) = self.find_section(cells) {
+                self.check_remark(*row, cells, findings);
                 self.sections.push(section);
             } else if findings.errors.len() < FINDINGS_MAX {
                 self.titles.clear();
@@ -121,6 +123,15 @@ impl<'a> SheetReader<'a> {
                 .extend((!names.is_empty()).then(|| MenuFinding { sheet: self.sheet.name.clone(), ..message.into() }));
         }
         self.records
+    }
+
+    /// Refuses a title or a footnote that states allergens, because they would reach no dish.
+    fn check_remark(&self, row: usize, cells: &Row, findings: &mut Findings) {
+        let is_shown = !self.sheet.hidden_rows.contains(&row);
+        if let Some(text) = list_texts(cells).find(|text| is_shown && states_allergens(text)) {
+            let message = Message::new("import.allergen_remark").with("text", format!("{text:.100}"));
+            findings.errors.push(MenuFinding { sheet: self.sheet.name.clone(), row: Some(row), ..message.into() });
+        }
     }
 
     fn read_headings(&mut self, row: usize, cells: &'a Row, findings: &mut Findings) {
@@ -143,7 +154,7 @@ impl<'a> SheetReader<'a> {
             [Column::Name, Column::Size, Column::Id].iter().any(|column| self.table.find_column(column) == Some(at))
         };
         if (record.is_blank() && !unread.iter().any(|(at, _)| is_identity(*at))) || record.is_total() {
-            return;
+            return self.check_remark(row, cells, findings);
         }
         record.continue_dish(self.records.last());
         let is_extra = |at: &usize| {

@@ -132,6 +132,14 @@ fn german_heading_and_semicolons_survive_commas_in_list() {
 }
 
 #[test]
+fn title_or_footnote_that_states_allergens_is_error() {
+    for file in ["Alle Pizzen enthalten Gluten\nName,Price\nRoma,8", "Name,Price\nRoma,8\nAll dishes may contain nuts"]
+    {
+        assert_eq!(refuse(file), "allergen_remark", "{file}");
+    }
+}
+
+#[test]
 fn narrower_column_removes_no_allergen() {
     let present = import(&Menu::new(), "Name,Allergens\nRoma,\"gluten, milk, nuts\"");
     assert_eq!(
