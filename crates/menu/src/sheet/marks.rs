@@ -72,7 +72,8 @@ impl Convention {
             Some(Mark::Tick) => self.has_tick = true,
             Some(Mark::Yes) => self.has_yes = true,
             Some(Mark::Cross | Mark::No) => drop(self.denying.insert(column)),
-            Some(Mark::Traces | Mark::Letter | Mark::Dash) | None => {}
+            Some(Mark::Traces | Mark::Letter | Mark::Dash) => {}
+            None => self.has_tick |= text.starts_with(TICKS),
         }
     }
 
