@@ -9,7 +9,7 @@ import { isSame, mergeMenus, takeDishes } from "./merge.js";
 /**
  * @typedef {Record<string, any>} Fields A dish, a size or a topping, as in the API.
  * @typedef {{ dishes: Record<string, Fields>, sizes: Record<string, Fields>, options: Record<string, Fields> }} Menu
- * @typedef {{ request: (path: string, options?: any) => Promise<Response>, changed: () => void }} Host
+ * @typedef {{ request: (path: string, options?: any) => Promise<Response>, changed: () => void, locateMenu?: (kitchen: string) => string }} Host
  * @typedef {{ file: File, keep: boolean, currency: string, columns: Map<string, string> }} Upload `columns` has the meanings of headings.
  */
 
@@ -115,8 +115,9 @@ export class Draft {
    * @param {string} kitchen
    */
   takeFrom = kitchen => this.run(async () => {
+    if (!this.host.locateMenu) return;
     /** @type {MenuDocumentView} */
-    const served = await this.ask(`/v1/kitchens/${encodeURIComponent(kitchen)}/menu`), count = takeDishes(this.menu, /** @type {Menu} */ (served.menu));
+    const served = await this.ask(this.host.locateMenu(kitchen)), count = takeDishes(this.menu, /** @type {Menu} */ (served.menu));
     if (count > 0) this.redraw();
     Object.assign(this, { currency: this.base?.currency ?? served.currency ?? this.currency, news: t(count > 0 ? "editor.taken" : "editor.none_taken", { count, kitchen }) });
   });

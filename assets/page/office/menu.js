@@ -11,7 +11,8 @@ import { page, read } from "./api.js";
 let editor = null;
 
 export async function load() {
-  const host = { request: (/** @type {string} */ path, /** @type {any} */ options) => request(`.${path}`, options), changed: () => page.redraw() };
+  const host = { request: (/** @type {string} */ path, /** @type {any} */ options) => request(`.${path}`, options), changed: () => page.redraw(),
+    locateMenu: (/** @type {string} */ kitchen) => `/v1/kitchens/${encodeURIComponent(kitchen)}/menu` };
   editor ??= (await import("../editor/view.js")).createEditor(host);
   /** @type {OverviewPage} */
   const { groups, items } = await read("/v1/overview?limit=20&sort=name");
