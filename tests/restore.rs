@@ -65,7 +65,8 @@ fn restored_kitchen_controls_devices_and_finishes_orders() {
     kitchen.wait_until_ready("open");
     kitchen.order("new");
     kitchen.wait_until_ready("new");
-    assert_eq!(kitchen.get("/v1/incidents?open=true").body["items"].as_array().map(Vec::len), Some(0));
+    let open = kitchen.get("/v1/incidents?open=true").body;
+    assert_eq!((open["items"].as_array().map(Vec::len), &open["items"][0]["kind"]), (Some(1), &"menu_restored".into()));
     kitchen.assert_well();
 }
 

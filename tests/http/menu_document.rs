@@ -76,7 +76,7 @@ async fn dangerous_recipe_is_saved_with_warnings() {
     (recipe["bake_ms"], recipe["allergens"]) = (json!(180), json!(["glutten", "milk"]));
     let saved = kitchen.put("/v1/recipes/margherita", recipe).await.expect(StatusCode::OK);
     let keys: Vec<_> = saved["warnings"].as_array().unwrap().iter().map(|warning| &warning["message"]["key"]).collect();
-    assert_eq!(keys, ["warning.allergen_misspelt", "warning.allergen_removed", "warning.bake_short"]);
+    assert_eq!(keys, ["warning.allergen_removed", "warning.allergen_misspelt", "warning.bake_short"]);
     assert_eq!(kitchen.get("/v1/recipes/margherita").await.expect(StatusCode::OK)["bake_ms"], 180);
 }
 

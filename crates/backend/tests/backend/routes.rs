@@ -54,11 +54,13 @@ async fn routes_in_openapi_document_exist_and_require_token() {
     let description = plain().get(format!("{}/openapi.json", site.first.url)).send().await.unwrap();
     let description: Value = description.json().await.unwrap();
     assert_eq!(description["openapi"].as_str().map(|v| &v[..3]), Some("3.1"));
-    let operations = operations(&description);
+    let mut operations = operations(&description);
     assert!(operations.len() >= 29, "{operations:?}");
+    // The open routes come first, because `/readyz` fails after a jump of the clock.
+    operations.sort_by_key(|(_, _, open)| !open);
     for (method, path, open) in operations {
         // There are more routes than an address may fail to authenticate at once.
-        site.first.ahead_ms.fetch_add(10_000, std::sync::atomic::Ordering::Relaxed);
+        site.first.ahead_ms.fetch_add(if open { 0 } else { 10_000 }, std::sync::atomic::Ordering::Relaxed);
         let request = Dialer::plain()
             .http()
             .build()
@@ -98,8 +100,10 @@ async fn client_and_kitchen_tokens_can_access_only_their_own_routes() {
     let site = Site::open(Kind::Sqlite).await.unwrap();
     let line = site.first.register("k1").await;
     let body = serde_json::to_value(line.kitchen.request()).unwrap();
+    let menu = serde_json::json!({ "revision": 1, "menu": { "dishes": {} } });
     for (method, path, _) in operations(&description().document).into_iter().filter(|(_, _, open)| !open) {
-        let body = path.ends_with("/exchange").then_some(&body);
+        let is_menu = method == Method::PUT && path == "/v1/kitchens/x1/menu";
+        let body = path.ends_with("/exchange").then_some(&body).or(is_menu.then_some(&menu));
         assert_eq!(site.first.call(&line.token, method.clone(), &path, body).await.0, 403, "{method} {path}");
         let is_for_clients =
             ["/v1/orders", "/v1/imports", "/v1/exports", "/v1/quotes"].iter().any(|start| path.starts_with(start))

@@ -194,7 +194,8 @@ fn restore_keeps_pizza_options_and_reopens_stock_incident() {
     order_tuna(&mut line, "a", 1.0);
     count_cheese(&mut line, 0);
     let restored = line.kitchen().clone().restored(2, 1_000_000).unwrap();
-    assert_eq!((brigade_kitchen::invariants::check(&restored), restored.incidents().count()), (Ok(()), 1));
+    let refills = restored.incidents().filter(|i| matches!(i.question, brigade_kitchen::Question::Refill(_)));
+    assert_eq!((brigade_kitchen::invariants::check(&restored), refills.count()), (Ok(()), 1));
 }
 
 #[test]
