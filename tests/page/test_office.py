@@ -195,11 +195,13 @@ def test_price_changes_without_loss_and_removed_allergen_reaches_staff(chain, of
     inspect(office, "office-from-kitchen")
     office.click(".entries [data-id=funghi]")
     office.fill("form.entry [name=price]", "12.90")
+    office.check("form.entry [value=milk]")
     expect(review()).not_to_contain_text("no longer")
     save()
     price = {"amount": 1290, "currency": "EUR"}
     wait_until("the price has changed", lambda: read("kitchen2")["menu"]["funghi"].get("price") == price)
-    assert read("kitchen2")["menu"]["funghi"] == before | {"price": price}
+    assert read("kitchen2")["menu"]["funghi"] == before | {"price": price, "allergens": ["milk"]}
+    wait_until("the other kitchen has it too", lambda: read("kitchen1")["menu"]["funghi"]["allergens"])
 
     office.uncheck("form.entry [value=milk]")
     expect(review()).to_contain_text("Funghi (kitchen1, kitchen2): the allergen milk is no longer declared")
