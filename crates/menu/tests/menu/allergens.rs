@@ -90,7 +90,7 @@ fn mark_with_two_meanings_is_error() {
         ("Roma,yes,no\nBari,yes,", "open_mark"),
         ("Roma,x,?", "bad_mark"),
         ("Roma,x,n/a", "bad_mark"),
-        ("Roma,x,✓ free", "bad_mark"),
+        ("Roma,✓,✓ free", "bad_mark"),
     ] {
         assert_eq!(refuse(format!("Name,Gluten,Milk\n{rows}")), key, "{rows}");
     }
