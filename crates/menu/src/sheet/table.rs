@@ -27,7 +27,7 @@ pub(super) struct Table {
     hidden: BTreeSet<usize>,
 }
 
-/// What the file and the menu call their columns, sizes and toppings.
+/// The names that the file and the menu have for columns, sizes and toppings.
 pub(super) struct Vocabulary<'a> {
     pub assigned: &'a Assignments,
     /// The names of sizes, in lower case.
