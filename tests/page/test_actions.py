@@ -65,8 +65,9 @@ def test_hand_out_card_shows_allergens_and_note_as_text(kitchen, visit):
     options = [{"id": "anchovies", "part": "left"}]
     item = {"recipe": "funghi", "size": "large", "options": options, "note": "<img src=x>"}
     kitchen.put("/v1/orders/wishes", {"items": [item], "note": "ring twice", "priority": 100})
-    expected = "allergens: fish, gluten, milk · Large, Anchovies (left half) · “<img src=x>”"
-    expect(visit(kitchen, "tablet").locator("#ready")).to_contain_text(expected)
+    lines = ["1 × Funghi, Large", "Anchovies (left half)", "Note: <img src=x>", "Allergens: fish, gluten, milk"]
+    ticket = visit(kitchen, "tablet").locator("#ready .ticket", has_text="ring twice")
+    expect(ticket.locator(".ticket-dish > *")).to_have_text(lines)
 
 
 @pytest.mark.parametrize(
