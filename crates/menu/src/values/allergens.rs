@@ -118,7 +118,7 @@ fn split_terms(text: &str) -> Vec<Result<Term, String>> {
     terms
 }
 
-/// Returns true if a text says that there are no allergens. "n/a" and "?" don't, because they may mean that nobody knows.
+/// Returns true if a text says that there are no allergens. "n/a" and "?" don't, because they can mean "unknown".
 pub(crate) fn declares_none(text: &str) -> bool {
     matches!(text, "-" | "–" | "—") || (is_one_of(text, NONE) && find_symbol(text).is_none())
 }
