@@ -79,12 +79,15 @@ pub(super) async fn pizza_left_in_oven_is_overdue(bench: &mut Bench) -> Result<(
         return skip("this oven is a conveyor");
     }
     let mut task = bench.task(SHORT_MS);
-    task.params.window_ms = Some(MAX_MS);
+    task.params.window_ms = Some(LONG_MS);
+    let sent_at = clock::boottime_ms();
     bench.run_task(&task).await?;
     bench.wait_for_end(&task.attempt).await?;
     bench.fresh_state().await?;
-    expect(!is_overdue(&bench.seen), || ("no OVERDUE within the window".to_owned(), "OVERDUE".to_owned()))?;
-    let limit_ms = MAX_MS + bench.limit_ms();
+    // On a busy machine, the window can be over before its state has been read. OVERDUE is then right.
+    let is_early = is_overdue(&bench.seen) && clock::boottime_ms() < sent_at + LONG_MS;
+    expect(!is_early, || ("no OVERDUE within the window".to_owned(), "OVERDUE".to_owned()))?;
+    let limit_ms = LONG_MS + bench.limit_ms();
     bench.wait_for("the error OVERDUE with level CRITICAL", limit_ms, |seen| is_overdue(seen).then_some(())).await?;
     bench.perform_manual_step(|hands| &mut hands.clear, "clear").await?;
     bench.wait_for("no OVERDUE once the slot is empty", limit_ms, |seen| (!is_overdue(seen)).then_some(())).await
