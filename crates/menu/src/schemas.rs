@@ -22,6 +22,8 @@ pub fn describe_entries(description: &mut Value) {
     schemas["MenuToSave"] = describe_menu_to_save(draft.clone());
     schemas["MenuDraft"] = draft;
     schemas["MenuDish"] = describe_dish();
+    let surcharge = &mut schemas["RecipeSize"]["properties"]["surcharge"];
+    (surcharge["minimum"], surcharge["maximum"]) = ((-i64::from(u32::MAX)).into(), u32::MAX.into());
     schemas["MenuDocumentBody"]["properties"]["menu"] = refer_to("MenuToSave");
 
     if schemas.get("RolloutBody").is_some() {
