@@ -29,7 +29,7 @@ def test_page_can_be_installed(kitchen, browser_type, tmp_path):
 
 
 def test_each_download_counts_packed_pizzas(kitchen, visit):
-    wait_until("a pizza is packed", lambda: kitchen.get("/v1/statistics")["pizzas_packed"])
+    wait_until("a packed pizza", lambda: any(row["packed"] for row in kitchen.get("/v1/production?by=day")["items"]))
     page = visit(kitchen)
     expect(page.locator("#history button")).to_have_count(3)
     for button in page.locator("#history button").all():
