@@ -14,6 +14,7 @@ use super::support::{Line, Site, both, wait_for};
 
 /// Registers two kitchens and places an order. The first kitchen is faster and gets the order.
 async fn two_kitchens(site: &Site) -> (Line, Line) {
+    site.first.stop_clock();
     let mut one = site.first.register("k1").await;
     let mut two = site.first.register("k2").await;
     two.kitchen.report.quotes.values_mut().for_each(|quote| quote.p95_ms += 600_000);

@@ -94,6 +94,7 @@ both! {
     }
 
     async fn unreachable_polled_kitchen_keeps_order_until_lease_expires(site: Site) {
+        site.first.stop_clock();
         let (leader, url) = start("k1").await;
         leader.works.store(false, Relaxed);
         register(&site.first, "k1", &url).await;

@@ -1,8 +1,8 @@
 //! Test helpers that start a backend on a free port with its own database, and send requests to it.
 
 use std::future::Future;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use brigade_backend::store::{AuditEntry, Holder, Role};
@@ -72,6 +72,7 @@ pub struct Instance {
     pub client: String,
     /// How far the instance's monotonic clock is ahead of the system's monotonic clock, in milliseconds.
     pub ahead_ms: Arc<AtomicU64>,
+    stopped_at: Arc<OnceLock<[u64; 2]>>,
     stop: CancellationToken,
     http: reqwest::Client,
 }
@@ -117,8 +118,13 @@ impl Site {
 
     /// Starts another backend instance that shares the same database.
     pub async fn another(&self) -> Instance {
-        Instance::start(self.options.clone()).await
+        Instance::start_with_clock(self.options.clone(), self.first.stopped_at.clone()).await
     }
+}
+
+/// Returns the monotonic time and the wall-clock time.
+fn read_clocks() -> [u64; 2] {
+    [brigade_net::clock::boottime_ms(), brigade_net::clock::wall_ms()]
 }
 
 impl Instance {
@@ -135,12 +141,26 @@ impl Instance {
         self.backend.store().kitchen(&kitchen.parse().unwrap()).await.unwrap().unwrap().beat
     }
 
-    pub async fn start(mut options: Options) -> Self {
+    pub async fn start(options: Options) -> Self {
+        Self::start_with_clock(options, Arc::default()).await
+    }
+
+    /// From now on, only `ahead_ms` moves a clock of this site's instances. A test can then stop just short of a limit.
+    pub fn stop_clock(&self) {
+        self.stopped_at.get_or_init(read_clocks);
+    }
+
+    async fn start_with_clock(mut options: Options, stopped_at: Arc<OnceLock<[u64; 2]>>) -> Self {
         let root = options.operator_token.get_or_insert_with(|| "r".repeat(40)).clone();
         let (stop, ahead_ms) = (CancellationToken::new(), Arc::new(AtomicU64::new(0)));
-        let ahead = ahead_ms.clone();
-        let clock = move || brigade_net::clock::boottime_ms() + ahead.load(Ordering::Relaxed);
-        let backend = Backend::open_with(options, Arc::new(clock), stop.clone()).await.unwrap();
+        let (ahead, stopped) = (ahead_ms.clone(), stopped_at.clone());
+        let read = move || stopped.get().copied().unwrap_or_else(read_clocks);
+        let wall_clock = Arc::new({
+            let read = read.clone();
+            move || read()[1]
+        });
+        let clock = Arc::new(move || read()[0] + ahead.load(Ordering::Relaxed));
+        let backend = Backend::open_with_clocks(options, clock, wall_clock, stop.clone()).await.unwrap();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(serve(listener, backend.router(), Limits::default(), stop.clone()));
@@ -157,6 +177,7 @@ impl Instance {
             root,
             client,
             ahead_ms,
+            stopped_at,
             stop,
             http: Dialer::plain().http().build().expect("the client can be built"),
         }
