@@ -27,7 +27,7 @@ async fn poll(kitchen: &Kitchen, node: u64, path: &str, holds: impl Fn(&Value) -
 async fn replica_without_majority_reports_alarm_in_headline_readiness_and_metrics() {
     let mut kitchen = Kitchen::open(2).await;
     kitchen.stop(2).await;
-    let readiness = poll(&kitchen, 1, "/readyz", |body| body["headline"].to_string().contains("by hand")).await;
+    let readiness = poll(&kitchen, 1, "/readyz", |body| body["headline"].to_string().contains("Nobody")).await;
     assert_eq!(readiness["ready"], false);
     let text =
         "Nobody controls the kitchen. Stop the robots with their own buttons. Check the ovens, and empty them by hand.";
