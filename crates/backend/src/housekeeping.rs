@@ -10,6 +10,7 @@ use brigade_types::hours::DAY_MS;
 
 use crate::Backend;
 use crate::access::HOUR_MS;
+use crate::clock_doubt::ClockDoubt;
 use crate::feed::CHANGES_KEEP_MS;
 use crate::health::Priority;
 use crate::kitchens::overview::DAYS_MAX;
@@ -28,8 +29,10 @@ type Batch = for<'c> fn(&'c mut Connection, u64) -> BoxFuture<'c, Result<bool, E
 impl Backend {
     /// Runs until the future is dropped.
     pub(crate) async fn keep_house(self) {
+        let mut clock = ClockDoubt::new(self.store().last_contact_wall().await.unwrap_or(0));
         loop {
-            let has_more = self.prune().await.unwrap_or_else(|error| {
+            let pruned = if clock.is_suspect(self.now()) { Ok(false) } else { self.prune().await };
+            let has_more = pruned.unwrap_or_else(|error| {
                 tracing::warn!(%error, "Failed to delete old data: {}", error.explain());
                 false
             });

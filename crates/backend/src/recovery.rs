@@ -39,7 +39,7 @@ impl Backend {
     /// Holds starts for a moment if the database has been unattended. Called when an instance begins to serve.
     pub(crate) async fn wait_for_kitchens(&self) -> Result<(), Error> {
         let (contact_wall, wall) = (self.store().last_contact_wall().await?, self.now().wall);
-        if contact_wall == 0 || wall < contact_wall + UNATTENDED_MS {
+        if contact_wall == 0 || wall.abs_diff(contact_wall) < UNATTENDED_MS {
             return Ok(());
         }
         self.store().write(move |c| Box::pin(store::hold_starts(c, RECONNECT_MS, wall))).await

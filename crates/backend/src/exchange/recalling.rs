@@ -107,7 +107,7 @@ async fn adopt_all(connection: &mut Connection, intake: &mut Intake, orders: &[R
     }
     let state = store::state_in(connection).await?;
     // A receipt proves that the backend made the assignment. Without one, the kitchen is believed only after a known loss.
-    let mut is_believed = state.recovered_wall > 0 && intake.wall.saturating_sub(state.recovered_wall) < RECOVERY_MS;
+    let mut is_believed = state.recovered_wall > 0 && intake.wall.abs_diff(state.recovered_wall) < RECOVERY_MS;
     for order in orders {
         let origin = crate::orders::receipt::open(&state.receipt_key, &intake.kitchen, order);
         let adoption = adopt(connection, &intake.kitchen, order, origin, is_believed, intake.wall).await?;

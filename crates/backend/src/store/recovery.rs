@@ -7,6 +7,8 @@ use super::{AuditEntry, Error, Store, add_audit, add_own_escalation, flag, int, 
 
 /// Longest time for which starts are held after a loss, in milliseconds.
 const HOLD_MS: u64 = 20_000;
+/// A time that is further in the future was written with a wrong clock. A hold from then is over, or it would last for years.
+const SKEW_MS_MAX: u64 = 600_000;
 /// Configuration versions that a recovery skips, because kitchens may have received them already. A kitchen accepts a step of 10,000.
 const VERSIONS_SKIPPED: u64 = 1_000;
 
@@ -46,8 +48,9 @@ pub(crate) async fn begin_recovery(
     unless_since_wall: Option<u64>,
     wall: u64,
 ) -> Result<(), Error> {
-    let sql = "UPDATE backend_state SET recovered_wall = $1 WHERE recovered_wall < $2";
-    let query = sqlx::query(sql).bind(int(wall)).bind(unless_since_wall.map_or(i64::MAX, int));
+    let sql = "UPDATE backend_state SET recovered_wall = $1 WHERE recovered_wall < $2 OR recovered_wall > $3";
+    let query =
+        sqlx::query(sql).bind(int(wall)).bind(unless_since_wall.map_or(i64::MAX, int)).bind(int(wall + SKEW_MS_MAX));
     if query.execute(&mut *connection).await?.rows_affected() == 0 {
         return Ok(());
     }
@@ -85,8 +88,14 @@ async fn skip_delivery_numbers(connection: &mut AnyConnection, wall: u64) -> Res
 
 /// Lets no order start until every kitchen has made contact, but for at most `span_ms`.
 pub(crate) async fn hold_starts(connection: &mut AnyConnection, span_ms: u64, wall: u64) -> Result<(), Error> {
-    let sql = "UPDATE backend_state SET hold_wall = $1, hold_end_wall = CASE WHEN hold_end_wall < $2 THEN $2 ELSE hold_end_wall END";
-    sqlx::query(sql).bind(int(wall)).bind(int(wall + span_ms)).execute(&mut *connection).await?;
+    let sql = "UPDATE backend_state SET hold_wall = $1, \
+               hold_end_wall = CASE WHEN hold_end_wall < $2 OR hold_wall > $3 THEN $2 ELSE hold_end_wall END";
+    sqlx::query(sql)
+        .bind(int(wall))
+        .bind(int(wall + span_ms))
+        .bind(int(wall + SKEW_MS_MAX))
+        .execute(&mut *connection)
+        .await?;
     add_change(connection, RECOVERY, "", wall).await
 }
 
@@ -97,11 +106,12 @@ pub(crate) async fn is_on_hold(
     wall: u64,
 ) -> Result<bool, Error> {
     let sql = "SELECT CAST(CASE WHEN $1 > 0 AND NOT EXISTS (SELECT 1 FROM changes WHERE seq = $1 AND wall = $2) THEN 1 \
-               WHEN hold_end_wall <= $3 THEN 0 \
+               WHEN hold_end_wall <= $3 OR hold_wall > $4 THEN 0 \
                WHEN EXISTS (SELECT 1 FROM kitchens WHERE retired = 0 AND contact_wall > 0 AND (contact_wall < s.hold_wall OR recall_before > 0)) \
                THEN 1 ELSE 0 END AS BIGINT) AS held FROM backend_state s";
     let anchor = anchor.unwrap_or_default();
-    let query = sqlx::query(sql).bind(int(anchor.seq)).bind(int(anchor.wall)).bind(int(wall));
+    let query =
+        sqlx::query(sql).bind(int(anchor.seq)).bind(int(anchor.wall)).bind(int(wall)).bind(int(wall + SKEW_MS_MAX));
     flag(&query.fetch_one(connection).await?, "held")
 }
 
