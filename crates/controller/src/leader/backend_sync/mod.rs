@@ -71,6 +71,9 @@ impl std::fmt::Debug for Options {
 const RETRY_MS_MIN: Millis = 100;
 const RETRY_MS_MAX: Millis = 5_000;
 
+/// Time without a majority after which the leader stops calling the backend, in milliseconds.
+const ISOLATED_MS: Millis = 5_000;
+
 /// Longest pause that the backend can ask for. A longer one would make the kitchen count as unreachable.
 const PAUSE_MAX: Duration = Duration::from_secs(15);
 
@@ -97,6 +100,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
 async fn pull(shared: &Arc<Shared>, client: &BackendClient, wait_ms: Millis) {
     let mut pause = Pause::default();
     loop {
+        wait_for_majority(shared).await;
         let request = request::build(shared, RequestContent::Held);
         let answer = client.exchange(&request, wait_ms).await;
         let ended = update_backend_status(shared, client, &answer);
@@ -122,6 +126,7 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient) {
     let mut applied = shared.node.applied_watch();
     let (mut pause, mut logs, mut reports) = (Pause::default(), Logs::default(), Reports::default());
     loop {
+        wait_for_majority(shared).await;
         applied.borrow_and_update();
         let mut request = request::build(shared, RequestContent::Outcomes);
         let recall = recall::find_pending(&shared.status.borrow());
@@ -148,6 +153,13 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient) {
                 pause.wait(error.retry_after()).await;
             }
         }
+    }
+}
+
+/// A leader that has lost its majority can't cook. It stays silent, so that the backend raises its alarm, and moves the waiting orders.
+async fn wait_for_majority(shared: &Shared) {
+    while shared.node.quorum_age_ms().is_none_or(|age_ms| age_ms > ISOLATED_MS) {
+        sleep(Duration::from_millis(RETRY_MS_MIN)).await;
     }
 }
 
