@@ -28,7 +28,8 @@ const LIBRARIES: &[(&str, &[&str])] = &[
     ("plotters", &["tools/bench"]),
     ("smoltcp", &["tools/machines"]),
     ("ratatui", &["."]),
-    ("if-addrs", &["."]),
+    ("if-addrs", &["crates/net"]),
+    ("mdns-sd", &["crates/net"]),
     (
         "flate2",
         &[".", "crates/api", "crates/backend", "crates/kitchen", "crates/web", "tools/bench", "tools/simulation"],

@@ -1,6 +1,12 @@
 //! Utilities shared by all processes: clocks, secrets, signal handling, durable files and TLS.
 
+#[cfg(feature = "server")]
+pub mod address;
+#[cfg(feature = "server")]
+pub mod backup_copies;
 pub mod clock;
+#[cfg(feature = "server")]
+pub mod discovery;
 pub mod exit;
 pub mod files;
 pub mod input;

@@ -6,12 +6,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rustls::ServerConfig;
-use rustls::server::WebPkiClientVerifier;
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 
+use super::client_verifier::ClientVerifier;
 use super::peer_checks::PeerChecks;
-use super::{Error, Identity, Stream, provider, roots};
+use super::{Error, Identity, Stream, provider};
 
 /// ALPN protocol of the API.
 const HTTP: &[&[u8]] = &[b"http/1.1"];
@@ -47,9 +47,7 @@ impl Acceptor {
 
     /// Creates an acceptor for connections between replicas. It rejects clients without a certificate from the CA in `authority`.
     pub(super) fn for_peers(authority: &Path, identity: Arc<Identity>, checks: Arc<PeerChecks>) -> Result<Self, Error> {
-        let verifier = WebPkiClientVerifier::builder_with_provider(roots(authority)?, provider()).build();
-        let form = |why: String| Error::Form { path: authority.to_owned(), what: "CA certificate", why };
-        let verifier = verifier.map_err(|why| form(why.to_string()))?;
+        let verifier = Arc::new(ClientVerifier::load(authority)?);
         let builder = ServerConfig::builder_with_provider(provider());
         let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring supports TLS 1.3");
         let mut config = builder.with_client_cert_verifier(verifier).with_cert_resolver(identity);

@@ -8,8 +8,8 @@ use std::path::Path;
 
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, PublicKeyData, RevocationReason, RevokedCertParams, SerialNumber,
-    SubjectPublicKeyInfo,
+    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, NameConstraints, PublicKeyData, RevocationReason, RevokedCertParams,
+    SerialNumber, SubjectPublicKeyInfo,
 };
 use rustls::pki_types::CertificateDer;
 use time::{Duration, OffsetDateTime};
@@ -18,13 +18,14 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 use crate::files;
 
 use super::Error;
+use super::constraints::permit_hosts;
+use super::renewal::Existing;
+use super::validity::{NEW_BACK_DAYS, PERIOD_DAYS, Validity};
 
-/// Validity period of a CA certificate, in days.
+/// Validity period of a revocation list, in days.
 pub const AUTHORITY_DAYS: i64 = 3_650;
-/// Validity period of leaf certificates, in days. This is the longest period that is accepted by all browsers.
-pub const CERTIFICATE_DAYS: i64 = 825;
-/// How far to backdate new certificates, so that machines whose clocks are behind accept them immediately.
-const BACKDATED_BY: Duration = Duration::hours(1);
+/// Days until a new certificate expires.
+pub const CERTIFICATE_DAYS: i64 = PERIOD_DAYS - NEW_BACK_DAYS;
 
 /// A certificate authority.
 pub struct Authority {
@@ -41,7 +42,12 @@ pub struct Issued {
 impl Authority {
     /// Loads the CA from `certificate` and `key`. If the certificate does not exist, creates a new CA called `name`.
     pub fn open(certificate: &Path, key: &Path, name: &str) -> Result<Self, Error> {
-        if certificate.exists() { Self::load(certificate, key) } else { Self::create(certificate, key, name) }
+        if certificate.exists() { Self::load(certificate, key) } else { Self::create(certificate, key, name, None) }
+    }
+
+    /// Creates a CA that browsers trust only for local names, private addresses and `hosts`.
+    pub fn create_constrained(certificate: &Path, key: &Path, name: &str, hosts: &[String]) -> Result<Self, Error> {
+        Self::create(certificate, key, name, permit_hosts(hosts))
     }
 
     /// Loads an existing CA.
@@ -57,13 +63,14 @@ impl Authority {
         Ok(Self { certificate: certificate_text, issuer })
     }
 
-    fn create(certificate: &Path, key: &Path, name: &str) -> Result<Self, Error> {
+    fn create(certificate: &Path, key: &Path, name: &str, constraints: Option<NameConstraints>) -> Result<Self, Error> {
         let pair = KeyPair::generate().map_err(make)?;
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, name);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        valid_for(&mut params, AUTHORITY_DAYS);
+        params.name_constraints = constraints;
+        Validity { from: params.not_before, until: params.not_after } = Validity::unlimited();
         let text = params.self_signed(&pair).map_err(make)?.pem();
         write_secret(key, &pair.serialize_pem())?;
         write(certificate, &text)?;
@@ -88,25 +95,51 @@ impl Authority {
     /// Like `issue`, but returns the certificate and its key instead of writing them.
     pub fn issue_pem(&self, owner: &str, names: &[String], days: i64) -> Result<Issued, Error> {
         let pair = KeyPair::generate().map_err(make)?;
-        Ok(Issued { certificate: self.sign(owner, names, &pair, days)?, key: pair.serialize_pem() })
+        Ok(Issued {
+            certificate: self.sign(owner, names, &pair, Validity::starting_now(days))?,
+            key: pair.serialize_pem(),
+        })
     }
 
     /// Returns a new certificate for the same owner, names and key. Fails unless this CA has signed the old one, which may have expired.
     pub fn renew(&self, old: &str) -> Result<String, Error> {
-        let parse = |text: &str| super::parse_certificates(text.as_bytes(), Path::new("the certificate"));
-        let (old, own) = (parse(old)?.remove(0), parse(&self.certificate)?.remove(0));
-        let decode =
-            |der| X509Certificate::from_der(der).map(|(_, found)| found).map_err(|e| Error::Make(e.to_string()));
-        let (parsed, own) = (decode(&old)?, decode(&own)?);
-        if parsed.is_ca() || parsed.verify_signature(Some(own.public_key())).is_err() {
-            return Err(Error::Make("the old certificate was not issued by this CA".to_owned()));
-        }
-        let (summary, key) = (Summary::of(&old).map_err(Error::Make)?, parsed.public_key().raw);
-        let key = SubjectPublicKeyInfo::from_der(key).map_err(make)?;
-        self.sign(summary.subject.trim_start_matches("CN="), &summary.names, &key, CERTIFICATE_DAYS)
+        let old = Existing::parse(old)?;
+        self.check_issued(&old)?;
+        self.sign_again(&old, &old.summary.names, Validity::renewed_now())
     }
 
-    fn sign(&self, owner: &str, names: &[String], key: &impl PublicKeyData, days: i64) -> Result<String, Error> {
+    /// Takes over a certificate from the CA that this one replaces. Owner, names and key stay the same.
+    pub fn adopt(&self, old: &Existing) -> Result<String, Error> {
+        self.sign_again(old, &old.summary.names, Validity::renewed_now())
+    }
+
+    /// Fails unless this CA's key has signed the certificate. Its dates are not checked.
+    pub fn check_issued(&self, old: &Existing) -> Result<(), Error> {
+        let own = Existing::parse(&self.certificate)?;
+        let (old, own) = (old.decode()?, own.decode()?);
+        let is_issued = !old.is_ca() && old.verify_signature(Some(own.public_key())).is_ok();
+        is_issued.then_some(()).ok_or_else(|| Error::Make("the old certificate was not issued by this CA".to_owned()))
+    }
+
+    /// Returns false if the key file belongs to another CA, so that nobody would accept what it signs.
+    pub fn has_matching_key(&self) -> bool {
+        let own = Existing::parse(&self.certificate);
+        let key = self.issuer.key().subject_public_key_info();
+        own.is_ok_and(|own| own.decode().is_ok_and(|own| own.public_key().raw == key))
+    }
+
+    pub(super) fn sign_again(&self, old: &Existing, names: &[String], validity: Validity) -> Result<String, Error> {
+        let key = SubjectPublicKeyInfo::from_der(old.decode()?.public_key().raw).map_err(make)?;
+        self.sign(old.summary.subject.trim_start_matches("CN="), names, &key, validity)
+    }
+
+    fn sign(
+        &self,
+        owner: &str,
+        names: &[String],
+        key: &impl PublicKeyData,
+        validity: Validity,
+    ) -> Result<String, Error> {
         let mut params = CertificateParams::new(names).map_err(make)?;
         params.distinguished_name.push(DnType::CommonName, owner);
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
@@ -114,7 +147,7 @@ impl Authority {
         params.use_authority_key_identifier_extension = true;
         // The default is derived from the key, but browsers refuse two certificates with the same serial number.
         params.serial_number = Some(SerialNumber::from_slice(&(rand::random::<u128>() >> 2 | 1 << 126).to_be_bytes()));
-        valid_for(&mut params, days);
+        (params.not_before, params.not_after) = (validity.from, validity.until);
         Ok(params.signed_by(key, &self.issuer).map_err(make)?.pem())
     }
 
@@ -138,12 +171,6 @@ impl Authority {
         };
         list.signed_by(&self.issuer).and_then(|signed| signed.pem()).map_err(make)
     }
-}
-
-fn valid_for(params: &mut CertificateParams, days: i64) {
-    let now = OffsetDateTime::now_utc();
-    params.not_before = now - BACKDATED_BY;
-    params.not_after = now + Duration::days(days);
 }
 
 fn make(why: rcgen::Error) -> Error {

@@ -23,6 +23,8 @@ const BINDING_LABEL: &[u8] = b"EXPORTER-Channel-Binding";
 #[derive(Clone)]
 pub struct ClusterSecret {
     key: Hmac<Sha256>,
+    /// Further secrets that peers may use while the secret is being rotated.
+    accepted: Vec<Hmac<Sha256>>,
     /// True if peers without this secret are accepted. Used while the secret is being introduced or rotated.
     pub(super) is_optional: bool,
 }
@@ -35,6 +37,9 @@ impl fmt::Debug for ClusterSecret {
 }
 
 impl ClusterSecret {
+    /// Extension of the file beside the secret that lists further accepted secrets, one on each line.
+    pub const ACCEPTED: &str = "accepted";
+
     pub fn load(path: &Path, is_optional: bool) -> Result<Self, Error> {
         // A secret that is not one line of ASCII, such as random bytes, is used as it is.
         let line = crate::input::read_secret(path).ok().filter(|line| line.is_ascii());
@@ -42,7 +47,11 @@ impl ClusterSecret {
         if text.trim_ascii().len() < SECRET_BYTES_MIN {
             return Err(Error::WeakSecret { path: path.to_owned() });
         }
-        Ok(Self { key: Hmac::new_from_slice(text.trim_ascii()).expect("HMAC accepts keys of any length"), is_optional })
+        let prepare =
+            |secret: &[u8]| Hmac::new_from_slice(secret.trim_ascii()).expect("HMAC accepts keys of any length");
+        let accepted = std::fs::read_to_string(path.with_added_extension(Self::ACCEPTED)).unwrap_or_default();
+        let accepted = accepted.lines().filter(|line| line.trim().len() >= SECRET_BYTES_MIN);
+        Ok(Self { key: prepare(&text), accepted: accepted.map(|line| prepare(line.as_bytes())).collect(), is_optional })
     }
 
     /// Sends this side's proof. Returns true if the peer's proof is correct.
@@ -56,11 +65,11 @@ impl ClusterSecret {
             }
         };
         let binding: [u8; 32] = binding.map_err(io::Error::other)?;
-        let prove = |role: &str| self.key.clone().chain_update(role).chain_update(binding);
-        stream.write_all(&prove(own_role).finalize().into_bytes()).await?;
+        let prove = |key: &Hmac<Sha256>, role: &str| key.clone().chain_update(role).chain_update(binding);
+        stream.write_all(&prove(&self.key, own_role).finalize().into_bytes()).await?;
         stream.flush().await?;
         let mut proof = [0; 32];
         stream.read_exact(&mut proof).await?;
-        Ok(prove(peer_role).verify_slice(&proof).is_ok())
+        Ok([&self.key].into_iter().chain(&self.accepted).any(|key| prove(key, peer_role).verify_slice(&proof).is_ok()))
     }
 }

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use rustls::{ClientConfig, RootCertStore};
 
-use super::{CA, Error, parse_roots, provider, roots};
+use super::trust::ServerVerifier;
+use super::{CA, Error, parse_roots, provider};
 #[cfg(feature = "server")]
 use super::{Identity, Stream, peer_checks::PeerChecks};
 
@@ -44,26 +45,29 @@ impl Dialer {
     /// Creates a dialer for plain HTTP and MQTT. It trusts no CA, so TLS connections fail.
     pub fn plain() -> Self {
         static WITHOUT_ROOTS: OnceLock<Arc<ClientConfig>> = OnceLock::new();
-        let config = WITHOUT_ROOTS.get_or_init(|| client(Arc::new(RootCertStore::empty())));
+        let config = WITHOUT_ROOTS.get_or_init(|| client(ServerVerifier::new(&RootCertStore::empty())));
         Self::new(config.clone(), "http")
     }
 
-    /// Creates a dialer that trusts the CAs in the file `authority`.
+    /// Creates a dialer that trusts the CAs in the file `authority`. Changes to the file apply to new connections.
     pub fn trusting(authority: &Path) -> Result<Self, Error> {
-        Ok(Self::new(client(roots(authority)?), "https"))
+        Ok(Self::new(client(ServerVerifier::following(authority)?), "https"))
     }
 
     /// Creates a dialer that trusts the CAs in a text in PEM format.
     pub fn trusting_pem(authority: &str) -> Result<Self, Error> {
-        Ok(Self::new(client(parse_roots(authority.as_bytes(), Path::new(CA))?), "https"))
+        Ok(Self::new(client(ServerVerifier::new(&*parse_roots(authority.as_bytes(), Path::new(CA))?)), "https"))
     }
 
     /// Creates a dialer that trusts the CAs in the system's trust store.
     pub fn public() -> Self {
         let mut roots = RootCertStore::empty();
-        // If the system has no trust store, no CA is trusted, so TLS connections will fail with an error.
         roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        Self::new(client(Arc::new(roots)), "https")
+        #[cfg(feature = "server")]
+        if roots.is_empty() {
+            tracing::warn!("This system trusts no public CA, so HTTPS connections will fail: install ca-certificates");
+        }
+        Self::new(client(ServerVerifier::new(&roots)), "https")
     }
 
     /// Creates a dialer that trusts the CAs in `authority`, falling back to the system's trust store if it is None.
@@ -84,7 +88,8 @@ impl Dialer {
     pub fn between_peers(authority: &Path, identity: Arc<Identity>) -> Result<Self, Error> {
         let builder = ClientConfig::builder_with_provider(provider());
         let builder = builder.with_protocol_versions(&[&rustls::version::TLS13]).expect("ring supports TLS 1.3");
-        let config = builder.with_root_certificates(roots(authority)?).with_client_cert_resolver(identity);
+        let verifier = Arc::new(ServerVerifier::following(authority)?);
+        let config = builder.dangerous().with_custom_certificate_verifier(verifier).with_client_cert_resolver(identity);
         Ok(Self::new(Arc::new(config), "https"))
     }
 
@@ -134,8 +139,8 @@ impl Dialer {
     }
 }
 
-fn client(roots: Arc<RootCertStore>) -> Arc<ClientConfig> {
+fn client(verifier: ServerVerifier) -> Arc<ClientConfig> {
     let builder = ClientConfig::builder_with_provider(provider());
     let builder = builder.with_safe_default_protocol_versions().expect("ring supports TLS 1.2 and 1.3");
-    Arc::new(builder.with_root_certificates(roots).with_no_client_auth())
+    Arc::new(builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier)).with_no_client_auth())
 }

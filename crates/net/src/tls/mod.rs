@@ -3,7 +3,7 @@
 //! A kitchen has two certificate authorities (CAs). One (`ca.pem`) signs the certificates that nodes present to people, devices and the
 //! backend. The other (`peers-ca.pem`) signs only certificates for connections between replicas, so any certificate that it has signed
 //! identifies a replica. `brigade certs` creates the CAs and the certificates (see `authority`). Renewed certificates are loaded without a
-//! restart (see `identity`). After replacing a CA, restart the nodes one by one.
+//! restart (see `identity`). `trust` decides which certificates are accepted.
 //!
 //! After the handshake, replicas also check the revocation list and the cluster secret (see `peer_checks`).
 
@@ -12,7 +12,15 @@ mod acceptor;
 #[cfg(feature = "server")]
 pub mod authority;
 #[cfg(feature = "server")]
+pub mod bundle;
+#[cfg(feature = "server")]
+mod client_verifier;
+#[cfg(feature = "server")]
 mod cluster_secret;
+#[cfg(feature = "server")]
+mod constraints;
+#[cfg(all(test, feature = "server"))]
+mod date_tests;
 mod dialer;
 #[cfg(feature = "server")]
 mod identity;
@@ -32,6 +40,9 @@ mod revocation;
 mod stream;
 #[cfg(all(test, feature = "server"))]
 mod tests;
+mod trust;
+#[cfg(feature = "server")]
+pub mod validity;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -101,6 +112,13 @@ pub enum Error {
     /// A file can't be written.
     #[error("{} can't be written: {source}", path.display())]
     Write { path: PathBuf, source: std::io::Error },
+}
+
+/// Returns true if a connection has failed because one side did not accept the other's certificate or protocol.
+pub fn is_refusal(error: &std::io::Error) -> bool {
+    error
+        .get_ref()
+        .is_some_and(|cause| cause.is::<rustls::Error>() || error.kind() == std::io::ErrorKind::PermissionDenied)
 }
 
 /// Returns the cryptography provider (`ring`) that all connections use.

@@ -32,6 +32,12 @@ impl PeerClocks {
         self.readings.retain(|node, _| is_member(node));
     }
 
+    /// Returns the number of members whose clocks show about this time.
+    pub(super) fn count_near(&self, own_ms: u64, boot_ms: u64, tolerance_ms: u64) -> usize {
+        let peers = self.readings.values().map(|(wall_ms, at)| wall_ms.saturating_add(boot_ms.saturating_sub(*at)));
+        peers.filter(|peer_ms| peer_ms.abs_diff(own_ms) <= tolerance_ms).count()
+    }
+
     /// Returns the median of all clocks. An even number of clocks has two medians; the one closer to `expected_ms` wins, which is the
     /// time that follows from the last log entry.
     pub fn agree(&self, own_ms: u64, boot_ms: u64, expected_ms: impl FnOnce() -> u64) -> u64 {

@@ -108,6 +108,12 @@ impl RaftNode {
         self.contacts().clock.lock().warning.clone()
     }
 
+    /// Returns true if the clocks of a majority, including this one, are known to be within a day of this one.
+    pub fn is_date_confirmed(&self) -> bool {
+        let near = self.contacts().peer_clocks.lock().count_near(wall_ms(), boottime_ms(), 86_400_000);
+        2 * (near + 1) > self.peers().len()
+    }
+
     /// Returns the wall-clock time on which the replicas agree, in milliseconds since 1970.
     pub fn agreed_wall_ms(&self) -> u64 {
         let (wall_ms, now) = (wall_ms(), self.now());
