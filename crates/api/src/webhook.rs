@@ -13,9 +13,10 @@ declare! {
         /// URL that receives the POST requests. Internal addresses are allowed only if they are listed in the `webhooks.allow` setting.
         #[schema(max_length = 1_000, example = "https://shop.example/brigade")]
         pub url: String,
-        /// Report only orders that were placed using an API token with this name. Default: all orders.
+        /// Report only orders that were placed using an API token with this name. Default: all orders. With `#alerts` or
+        /// `#heartbeat`, the webhook gets these messages instead of orders.
         #[serde(default)]
-        #[schema(max_length = 48, pattern = r"^[\w.@-]{1,48}$")]
+        #[schema(max_length = 48, pattern = r"^([\w.@-]{1,48}|#alerts|#heartbeat)$")]
         pub shop: Option<String>,
         /// Replace the secret of an existing webhook. For 24 hours, messages are signed with both secrets.
         #[serde(default)]

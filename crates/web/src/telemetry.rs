@@ -78,7 +78,7 @@ const UPKEEP: Duration = Duration::from_secs(5);
 
 /// Names and descriptions of the recorded metrics. A name ending in `_total` is a counter, and one ending in `_duration_seconds` is a
 /// histogram. All other metrics are gauges.
-const RECORDED: [(&str, &str); 16] = [
+const RECORDED: [(&str, &str); 17] = [
     ("brigade_backend_exchanges_total", "Exchanges with kitchens."),
     ("brigade_backend_http_request_duration_seconds", "Duration of requests to the backend, by kind and route."),
     ("brigade_backend_http_requests_total", "Requests to the backend, by kind, route and status."),
@@ -90,6 +90,7 @@ const RECORDED: [(&str, &str); 16] = [
     ("brigade_backend_recoveries_total", "Times that the database was found to have lost changes."),
     ("brigade_backend_requests_shed_total", "Requests refused because of overload, by kind."),
     ("brigade_backup_interval_seconds", "Configured interval between this replica's backups."),
+    ("brigade_backup_last_copy_timestamp_seconds", "Time of the newest copied backup, in seconds since 1970."),
     ("brigade_backup_last_success_timestamp_seconds", "Time of the last successful backup, in seconds since 1970."),
     ("brigade_certificate_expiry_timestamp_seconds", "Time when the certificate expires, in seconds since 1970."),
     ("brigade_http_request_duration_seconds", "Duration of requests to this replica, by kind and route."),

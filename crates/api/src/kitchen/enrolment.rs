@@ -182,11 +182,22 @@ pub struct DevicesGrant {
 pub struct PairingView {
     /// False if the device was removed, or if the password is not its own.
     pub paired: bool,
+    /// The certificates of the CAs that the device must trust from now on (PEM). Only a paired device gets them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ca: Option<String>,
+    /// The public keys whose instructions the device must obey from now on.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub controller_keys: Vec<String>,
 }
 
 impl PairingView {
     pub fn new(paired: bool) -> Self {
-        Self { paired }
+        Self { paired, ca: None, controller_keys: Vec::new() }
+    }
+
+    /// Adds the kitchen's current CAs and public keys.
+    pub fn with_keys(self, ca: Option<String>, controller_keys: Vec<String>) -> Self {
+        Self { ca, controller_keys, ..self }
     }
 }
 

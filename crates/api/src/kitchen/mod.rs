@@ -23,4 +23,5 @@ pub mod recipe;
 pub mod status;
 pub mod stock;
 pub mod token;
+pub mod upkeep;
 pub mod words;

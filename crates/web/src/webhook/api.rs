@@ -8,6 +8,7 @@ use crate::access::token::check_name;
 use crate::{Fault, page_limit, rfc3339};
 use brigade_types::webhook::{Delivery, DeliveryState, Endpoint, Secret, Webhook};
 
+use super::alerts::{ALERTS, HEARTBEAT};
 use super::message::{WebhookMessage, format_secret, identify_message};
 
 pub use brigade_api::webhook::RedeliveryBody;
@@ -17,14 +18,16 @@ brigade_api::define_webhook_body!();
 impl WebhookBody {
     /// Builds the webhook with a newly generated secret. `url` is the result of `Options::check_target`.
     pub fn build_webhook(&self, id: &str, url: &Url) -> Result<Webhook, String> {
-        self.shop.as_deref().map(check_name).transpose().map_err(|why| format!("shop: {why}"))?;
+        let shop = self.shop.as_deref().filter(|shop| ![ALERTS, HEARTBEAT].contains(shop));
+        shop.map(check_name).transpose().map_err(|why| format!("shop: {why}"))?;
         self.headers.as_ref().map(super::headers::convert_headers).transpose()?;
         Ok(Webhook { id: id.to_owned(), url: url.to_string(), shop: self.shop.clone(), secret: Secret(rand::random()) })
     }
 
     /// Describes the request for the audit log. The URL's path and query are omitted, because they may contain a secret.
     pub fn describe_change(&self, url: &Url) -> String {
-        let orders = self.shop.as_ref().map_or("all orders".to_owned(), |shop| format!("orders of {shop}"));
+        let describe = |shop: &str| shop.strip_prefix('#').map_or_else(|| format!("orders of {shop}"), str::to_owned);
+        let orders = self.shop.as_deref().map_or("all orders".to_owned(), describe);
         format!(
             "{}, {orders}{}",
             url.origin().ascii_serialization(),

@@ -4,7 +4,9 @@
 //! caused it. The sender never connects to an internal address unless that address is in `Options::allow`. The `api` module defines the JSON
 //! types that are common to the kitchen's API and the backend's API.
 
+pub mod alerts;
 pub mod api;
+mod damper;
 mod dispatch;
 mod headers;
 mod message;
@@ -12,6 +14,7 @@ mod sender;
 mod targets;
 
 pub use brigade_types::webhook::Secret;
+pub use damper::Damper;
 pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
 pub use message::sign_message;
 pub use sender::Sender;

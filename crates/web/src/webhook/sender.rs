@@ -10,7 +10,7 @@ use reqwest::{Client, Response, StatusCode, redirect};
 use brigade_net::clock::wall_ms;
 use brigade_net::tls::{self, Dialer};
 use brigade_types::text::escape_controls;
-use brigade_types::webhook::{Endpoint, Retry, SendResult};
+use brigade_types::webhook::{Endpoint, Retry, SendResult, Webhook};
 
 use super::headers::{convert_headers, read_retry_after};
 use super::message::{WebhookMessage, identify_message, sign_message};
@@ -66,14 +66,24 @@ impl Sender {
         Job { webhook, delivery }: &Job,
         endpoint: &Endpoint,
     ) -> Result<Response, Box<dyn Error + Send + Sync>> {
+        let body = serde_json::to_string(&WebhookMessage::of(delivery))?;
+        self.post_body(webhook, endpoint, &identify_message(delivery), body).await
+    }
+
+    pub(super) async fn post_body(
+        &self,
+        webhook: &Webhook,
+        endpoint: &Endpoint,
+        id: &str,
+        body: String,
+    ) -> Result<Response, Box<dyn Error + Send + Sync>> {
         // Check the URL again, because the address check in the client's DNS resolver does not run for literal IP addresses. The
         // configuration may also have changed since the webhook was registered.
         let url = self.options.parse_target(&webhook.url)?;
-        let (id, timestamp_s) = (identify_message(delivery), wall_ms() / 1_000);
-        let body = serde_json::to_string(&WebhookMessage::of(delivery))?;
+        let timestamp_s = wall_ms() / 1_000;
         let old = endpoint.old_secret.iter().filter(|(_, until)| wall_ms() < *until).map(|(secret, _)| secret);
         let secrets = [&webhook.secret].into_iter().chain(old);
-        let signatures: Vec<_> = secrets.map(|secret| sign_message(secret, &id, timestamp_s, &body)).collect();
+        let signatures: Vec<_> = secrets.map(|secret| sign_message(secret, id, timestamp_s, &body)).collect();
         let request = self
             .client
             .get_or_init(|| self.build_client())
@@ -94,7 +104,7 @@ impl Sender {
 }
 
 /// Returns the innermost cause, such as "Connection refused".
-fn describe_cause(error: &dyn Error) -> String {
+pub(super) fn describe_cause(error: &dyn Error) -> String {
     error
         .source()
         .map_or_else(|| escape_controls(&error.to_string()).chars().take(RESULT_CHARS_MAX).collect(), describe_cause)
