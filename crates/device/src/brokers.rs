@@ -26,18 +26,20 @@ pub(crate) struct Brokers {
     announced: Vec<String>,
     /// Brokers that were announced earlier, but no longer are. Their machines have probably been replaced.
     withdrawn: BTreeSet<String>,
+    /// A suggested broker that is in use instead of `current`, and the number of suggestions that have been tried.
+    detour: (Option<String>, usize),
     failures: u32,
     connected_at: Option<Millis>,
 }
 
 impl Brokers {
     pub fn new(urls: Vec<String>) -> Self {
-        let (announced, withdrawn) = Default::default();
-        Self { urls, current: 0, announced, withdrawn, failures: FAILURES_MAX, connected_at: None }
+        let (announced, withdrawn, detour) = Default::default();
+        Self { urls, current: 0, announced, withdrawn, detour, failures: FAILURES_MAX, connected_at: None }
     }
 
     pub fn current(&self) -> String {
-        self.urls.get(self.current).cloned().unwrap_or_default()
+        self.detour.0.as_ref().or(self.urls.get(self.current)).cloned().unwrap_or_default()
     }
 
     pub fn has_alternative(&self) -> bool {
@@ -58,8 +60,19 @@ impl Brokers {
         self.failures = if has_worked { 1 } else { (self.failures + 1).min(FAILURES_MAX) };
         let mut others = (1..=self.urls.len()).map(|step| (self.current + step) % self.urls.len());
         let is_worth_trying = |n: &usize| self.failures == FAILURES_MAX || !self.withdrawn.contains(&self.urls[*n]);
-        self.current = others.find(is_worth_trying).unwrap_or(self.current);
+        self.current = others.find(is_worth_trying).filter(|_| self.detour.0.is_none()).unwrap_or(self.current);
         (BACK_OFF_MS.0 << self.failures).min(BACK_OFF_MS.1)
+    }
+
+    /// Call this after `switch`. Returns true if the known brokers keep failing. Every second attempt then goes to a suggested one, so
+    /// that wrong suggestions can't keep the device from a known broker that returns.
+    pub fn try_suggestions(&mut self, suggested: &[String]) -> bool {
+        let unknown: Vec<&String> = suggested.iter().filter(|url| !self.urls.contains(url)).collect();
+        let is_lost = self.failures == FAILURES_MAX;
+        if self.detour.0.take().is_none() && is_lost && !unknown.is_empty() {
+            self.detour = (Some(unknown[self.detour.1 % unknown.len()].clone()), self.detour.1 + 1);
+        }
+        is_lost
     }
 
     /// Adds the brokers that the controller has announced. Returns false if the announcement is not new.
@@ -94,6 +107,14 @@ mod tests {
         assert_eq!([5_000, 5_100, 5_300, 5_700, 6_500].map(|now| brokers.switch(now)), [100, 200, 400, 800, 1_000]);
         brokers.note_connection(7_000);
         assert_eq!(brokers.switch(7_010), 1_000, "a broker that closes the connection at once is not retried quickly");
+    }
+
+    #[test]
+    fn suggestions_alternate_with_all_known_brokers_once_these_fail() {
+        let mut brokers = Brokers::new(urls("ab"));
+        brokers.note_connection(0);
+        let mut switch = || (brokers.switch(9_000), brokers.try_suggestions(&urls("xay")), brokers.current()).2;
+        assert_eq!((0..10).map(|_| switch()).collect::<String>(), "babaxbyaxb");
     }
 
     #[test]

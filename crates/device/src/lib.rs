@@ -6,6 +6,7 @@
 //! See `examples/camera.rs` and `examples/oven.rs` for complete firmware examples.
 
 mod brokers;
+mod directory;
 mod firmware;
 pub mod runtime;
 pub mod session;
@@ -13,6 +14,7 @@ mod silence;
 mod verifier;
 
 pub use brigade_protocol as protocol;
+pub use directory::Directory;
 pub use firmware::{Device, DeviceEvent, End, Status};
 pub use session::{Notice, Output, Session};
 pub use verifier::Verifier;

@@ -4,12 +4,15 @@
 //! This module makes no decisions about tasks. Each device runs in its own Tokio task. Dropping the Tokio task has the same effect as a
 //! power failure.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use super::brokers::Brokers;
+use super::directory::Directory;
 use super::firmware::Device;
 use super::session::{Output, Session};
 use super::silence::{Remedy, Silence};
@@ -108,6 +111,8 @@ pub struct Runtime<D> {
     topics: Vec<String>,
     verifier: Option<Verifier>,
     next_warning_at: Millis,
+    directory: Arc<Directory>,
+    new_keys: watch::Receiver<Vec<PublicKey>>,
 }
 
 enum Link {
@@ -128,7 +133,12 @@ impl<D: Device> Runtime<D> {
         let (link, topics) = (Link::Down { retry_at: now }, device_filters(&options.kitchen, &options.device));
         let brokers = Brokers::new(options.brokers.clone());
         let (dialled_at, silence, next_warning_at) = (now, None, 0);
+        let directory = Directory::of(&options.kitchen);
+        let mut new_keys = directory.controller_keys.subscribe();
+        new_keys.mark_changed();
         Self {
+            directory,
+            new_keys,
             device,
             session,
             options,
@@ -146,6 +156,7 @@ impl<D: Device> Runtime<D> {
     /// Runs until `stop` is cancelled, then publishes the offline message and closes the connection. Returns the device.
     pub async fn run(mut self, stop: CancellationToken) -> D {
         loop {
+            self.adopt_new_keys();
             self.check_broker();
             self.connect_when_due();
             self.step();
@@ -158,6 +169,17 @@ impl<D: Device> Runtime<D> {
         }
         self.publish_goodbye().await;
         self.device
+    }
+
+    fn adopt_new_keys(&mut self) {
+        let Some(verifier) = self.verifier.as_mut().filter(|_| self.new_keys.has_changed().unwrap_or(false)) else {
+            return;
+        };
+        let keys = self.new_keys.borrow_and_update().clone();
+        if !keys.is_empty() {
+            verifier.replace_keys(keys.clone());
+            self.session.set_controller_keys(keys);
+        }
     }
 
     fn connect_when_due(&mut self) {
@@ -311,12 +333,18 @@ impl<D: Device> Runtime<D> {
         self.session.disconnected();
         self.silence = None;
         self.link = Link::Down { retry_at: now + draw_random() % (self.brokers.switch(now) + 1) };
+        let mut suggested = self.directory.brokers.borrow().clone();
+        suggested.retain(|url| uses_tls(url) || !self.requires_tls);
+        if self.brokers.try_suggestions(&suggested) {
+            self.directory.request_search();
+        }
     }
 
     fn update_brokers(&mut self, mut announced: Vec<String>) {
         announced.retain(|url| uses_tls(url) || !self.requires_tls);
         if self.brokers.learn(&announced) {
             self.device.on_brokers(&announced);
+            self.directory.announced.send_replace(announced);
         }
     }
 

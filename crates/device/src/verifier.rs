@@ -23,6 +23,11 @@ impl Verifier {
         Self { keys, latest: BTreeMap::new() }
     }
 
+    /// Trusts these keys instead. Messages that have been seen stay replays.
+    pub(crate) fn replace_keys(&mut self, keys: Vec<PublicKey>) {
+        self.keys = keys;
+    }
+
     /// Verifies a message. Pass `Session::fence` as `fence`. The caller must check that the device subscribed to `topic`, because a broker
     /// can deliver messages on any topic.
     pub fn check_message(&mut self, fence: Epoch, topic: &str, leaf: Leaf, payload: &[u8]) -> Result<(), Rejection> {

@@ -110,6 +110,11 @@ impl Session {
         self.conn(ConnState::Offline)
     }
 
+    /// Changes the keys in the device's facts. They are published with the next connection.
+    pub(crate) fn set_controller_keys(&mut self, keys: Vec<brigade_protocol::signature::PublicKey>) {
+        self.facts.controller_keys = keys;
+    }
+
     /// Handles a new connection: publishes the connection status, the facts and the state, and requests a lease (rule 1). Call this method
     /// after subscribing.
     pub fn connected(&mut self, now: Millis) -> Vec<Output> {
