@@ -1,13 +1,16 @@
 //! `brigade robot`: connects a robot, an oven or a camera to a kitchen. The programs `brigade` and `brigade-robot` both run this command.
 
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context, Result, bail, ensure};
-use clap::ValueEnum;
+use clap::{Args as _, FromArgMatches, ValueEnum};
 use serde_json::json;
 
 use crate::pairing::{self, Pairing, RemovalWatch};
+use crate::removal::Removed;
+use crate::service::{self, Start};
 use crate::{Cell, Machine, discover_kitchen, run_cell, send_last_stop};
 use brigade_net::exit::{exit_code, format_error};
 use brigade_net::shutdown;
@@ -16,20 +19,32 @@ use brigade_web::invitation::{self, Code};
 use brigade_web::telemetry;
 
 const DEMO: &str = "demo";
+/// Exit code of `--start` once the kitchen has removed the devices. The service is then not restarted.
+const REMOVED: u8 = 70;
 
 #[derive(clap::Args)]
 pub struct Args {
     /// Kind of machine
-    #[arg(long, required_unless_present_any = ["file", "last_stop"])]
+    #[arg(long, required_unless_present_any = ["file", "last_stop", "start", "reconnect"])]
     kind: Option<Kind>,
     /// Device ID [default: the value of --kind]
     #[arg(long, conflicts_with = "file")]
     name: Option<DeviceId>,
     /// Pair with a kitchen, using the code from `brigade ctl invite device`
     ///
-    /// Keep this option at every start: the code selects the stored keys, even after it has expired.
+    /// Run by root on a machine with systemd, this installs a service that starts at each boot. Otherwise, start again with --start, or
+    /// repeat the command: the code selects the stored keys, even after it has expired.
     #[arg(long, value_name = "CODE", conflicts_with_all = ["broker", "kitchen", "simulated"])]
     join: Option<String>,
+    /// Run in the foreground after pairing, and install no service
+    #[arg(long, requires = "join")]
+    foreground: bool,
+    /// Start a paired device with the options that it was paired with
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["kind", "name", "join", "file", "form", "stop", "status", "lanes", "broker", "kitchen", "simulated"])]
+    start: Option<DeviceId>,
+    /// Tell the paired devices a node's new address, where multicast is blocked
+    #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with_all = ["kind", "join", "file", "start"])]
+    reconnect: Vec<IpAddr>,
     /// File from `brigade ctl devices enrol`, or a multi-device cell file
     #[arg(long, alias = "line")]
     file: Option<PathBuf>,
@@ -98,8 +113,17 @@ pub async fn run(args: Args) -> ExitCode {
     if args.last_stop {
         return exit_code(send_last_stop().await.map_err(anyhow::Error::from));
     }
-    match args.build_cell() {
-        Ok(cell) => exit_code(args.connect_cell(cell).await),
+    if !args.reconnect.is_empty() {
+        return exit_code(args.store_hints());
+    }
+    match args.recall_options().and_then(|args| Ok((args.build_cell()?, args))) {
+        Ok((cell, args)) => match args.connect_cell(cell).await {
+            Err(error) if args.start.is_some() && error.is::<Removed>() => {
+                eprintln!("brigade: {error}");
+                ExitCode::from(REMOVED)
+            }
+            result => exit_code(result),
+        },
         Err(error) => {
             eprintln!("brigade: {}", format_error(&error));
             ExitCode::from(2)
@@ -110,12 +134,21 @@ pub async fn run(args: Args) -> ExitCode {
 impl Args {
     async fn connect_cell(&self, mut cell: Cell) -> Result<()> {
         telemetry::start(&telemetry::Options::default());
-        let (stop, state_dir) = (shutdown::on_signals()?, self.find_state_dir()?);
+        let (stop, is_service) = (shutdown::on_signals()?, self.wants_service(&cell));
+        let state_dir = if is_service { service::SYSTEM_STATE.into() } else { self.find_state_dir()? };
         let mut watch = None;
         if let Some(code) = self.parse_code()? {
             let joining = stop.run_until_cancelled(Pairing::join_and_watch(&code, &mut cell.line, &state_dir));
             let Some(joined) = joining.await.transpose()? else { return Ok(()) };
             watch = Some(joined);
+            let name = cell.line.devices.first().context("the file has no device")?.id.as_str();
+            if self.start.is_none() {
+                let saved = Start::of_this_process().and_then(|start| start.save(name, &state_dir));
+                saved.with_context(|| format!("can't store the options in {}", state_dir.display()))?;
+            }
+            if is_service {
+                return service::install(name);
+            }
         } else if self.kitchen.is_none() && self.file.is_none() {
             let Some(found) = stop.run_until_cancelled(discover_kitchen(&cell.line.brokers)).await else {
                 return Ok(());
@@ -124,6 +157,33 @@ impl Args {
         }
         cell.is_simulated = self.simulated || (is_open(&cell) && cell.line.kitchen.as_str() == DEMO);
         RemovalWatch::guard(watch, &stop, async { Ok(run_cell(&cell, &state_dir, &stop).await?) }).await
+    }
+
+    /// With `--start`, returns the stored options, and changes to their directory.
+    fn recall_options(self) -> Result<Self> {
+        let Some(name) = &self.start else { return Ok(self) };
+        let (Start { words, dir }, state_dir) = Start::load(name.as_str(), self.state_dir.as_deref())?;
+        std::env::set_current_dir(&dir)
+            .with_context(|| format!("can't enter {}, where {name} was paired", dir.display()))?;
+        let matches =
+            Self::augment_args(clap::Command::new("robot").no_binary_name(true)).try_get_matches_from(words)?;
+        Ok(Self { start: self.start, state_dir: Some(state_dir), ..Self::from_arg_matches(&matches)? })
+    }
+
+    /// A machine that was paired in the foreground stays there, because a script may start it at each boot.
+    fn wants_service(&self, cell: &Cell) -> bool {
+        let Ok(Some(code)) = self.parse_code() else { return false };
+        let mut devices: Vec<String> = cell.line.devices.iter().map(|device| device.id.to_string()).collect();
+        devices.sort();
+        let is_paired =
+            pairing::find_state_dir().is_some_and(|dir| pairing::locate_pairing(&code, &devices, &dir).exists());
+        !is_paired && !self.foreground && self.state_dir.is_none() && service::is_available()
+    }
+
+    fn store_hints(&self) -> Result<()> {
+        ensure!(service::store_hints(&self.reconnect, self.state_dir.as_deref())?, "this machine has no paired device");
+        println!("This machine's devices will try the new address within a minute.");
+        Ok(())
     }
 
     fn parse_code(&self) -> Result<Option<Code>> {

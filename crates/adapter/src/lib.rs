@@ -23,6 +23,8 @@ pub mod pairing;
 mod panel;
 mod reading;
 mod removal;
+mod search;
+pub mod service;
 mod worker;
 mod world;
 

@@ -21,6 +21,14 @@ const PATIENCE: Duration = Duration::from_secs(20);
 /// Name of the file in a device's state directory that lists the brokers that the kitchen last announced.
 pub(crate) const BROKERS_FILE: &str = "brokers";
 
+/// Name of the directory with a machine's pairings. No kitchen's name contains `@`, so this can't be the directory of a kitchen.
+pub const PAIRINGS: &str = "@pairings";
+
+/// Returns the file in which the pairing of these devices is stored. `devices` must be sorted.
+pub(crate) fn locate_pairing(code: &Code, devices: &[String], state_dir: &Path) -> PathBuf {
+    state_dir.join(PAIRINGS).join(format!("{}.json", &secret::digest(&format!("{} {devices:?}", code.secret))[..16]))
+}
+
 /// Returns the directory in which this user's programs keep their state.
 pub fn find_state_dir() -> Option<PathBuf> {
     let base = std::env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|dir| dir.is_absolute());
@@ -39,10 +47,8 @@ impl Pairing {
     pub async fn establish(code: &Code, devices: &[DeviceId], state_dir: &Path) -> Result<Self> {
         let mut devices: Vec<String> = devices.iter().map(ToString::to_string).collect();
         devices.sort();
-        // No kitchen's name contains `@`, so this can't be the directory of a kitchen.
-        let dir = state_dir.join("@pairings");
-        let name = &secret::digest(&format!("{} {devices:?}", code.secret))[..16];
-        let (path, ca) = (dir.join(format!("{name}.json")), dir.join(format!("{name}.pem")));
+        let (dir, path) = (state_dir.join(PAIRINGS), locate_pairing(code, &devices, state_dir));
+        let ca = path.with_extension("pem");
         let unusable = || format!("can't use {}. Choose another directory with --state-dir", dir.display());
         if !path.try_exists().with_context(unusable)? {
             let key = read_machine_key(&dir).with_context(unusable)?;
@@ -58,6 +64,22 @@ impl Pairing {
         let mut grant: DevicesGrant = serde_json::from_slice(&fs::read(&path)?).with_context(damaged)?;
         grant.brokers = recall_brokers(&grant, state_dir).unwrap_or(grant.brokers);
         Ok(Self { grant, ca })
+    }
+
+    /// Returns the stored pairings, except those whose devices have all been paired again since.
+    pub fn list_current(state_dir: &Path) -> Vec<Self> {
+        let read = |entry: fs::DirEntry| {
+            let mut grant: DevicesGrant = serde_json::from_slice(&fs::read(entry.path()).ok()?).ok()?;
+            grant.brokers = recall_brokers(&grant, state_dir).unwrap_or(grant.brokers);
+            Some((entry.metadata().ok()?.modified().ok()?, Self { grant, ca: entry.path().with_extension("pem") }))
+        };
+        let mut all: Vec<_> =
+            fs::read_dir(state_dir.join(PAIRINGS)).into_iter().flatten().flatten().filter_map(read).collect();
+        all.sort_by_key(|(written, _)| std::cmp::Reverse(*written));
+        let mut seen = std::collections::BTreeSet::new();
+        let is_current =
+            |pairing: &Self| pairing.grant.passwords.keys().filter(|id| seen.insert((*id).clone())).count() > 0;
+        all.into_iter().map(|(_, pairing)| pairing).filter(is_current).collect()
     }
 
     /// Pairs the devices of a line, and gives the line its kitchen, brokers and keys.
