@@ -7,6 +7,7 @@ import { isLeaderless, isLost, isOld, isStopped } from "./headline.js";
 import { isMember, link } from "./link.js";
 import { left, since, store } from "./store.js";
 import { t } from "./text.js";
+import { upkeep } from "./upkeep.js";
 import { formatTime, table } from "./words.js";
 
 /** A replica is shown as behind if it lacks more log entries than this. */
@@ -23,6 +24,7 @@ export function cluster() {
     brokers(),
     !isMember() && h("p.warn", {}, t("cluster.no_member", { addresses: c.members.map(m => m.api).filter(Boolean).join(", ") })),
     ...backend(),
+    ...upkeep(store.backups),
     h("h3", {}, t("cluster.events")), h("ul", {}, listEvents().map(([at, text]) => h("li", {}, h("span.soft", {}, formatTime(at)), ` ${text}`))),
   ].filter(Boolean);
 }

@@ -4,6 +4,7 @@
 // because its origin is the address of a member (crates/controller/src/http/middleware/origin.rs).
 
 import { access, enter } from "./access.js";
+import { isNamed } from "./named.js";
 import { moveTo, recallMembers, rememberMembers } from "./session.js";
 import { headers, keptToken, request } from "./token.js";
 
@@ -19,7 +20,7 @@ const READ_MS = 5_000;
 const SILENCE_MS = 15_000;
 
 let known = recallMembers();
-let others = known.includes(location.origin) ? known : [];
+let others = known.includes(location.origin) || isNamed(known) ? known : [];
 /** The addresses to which the page has restricted itself. */
 let permitted = null;
 let stream = null;
@@ -32,7 +33,8 @@ export function learn(members, demoUrl = "") {
   if (!keptToken()) return;
   rememberMembers(known);
   // A screen runs for months, so it must be able to reach the replicas that join later.
-  if (permitted?.includes(location.origin) && known.some(at => !permitted.includes(at))) moveTo(link.at);
+  if (isNamed(known) && known.some(at => !permitted.includes(at))) location.reload();
+  else if (permitted?.includes(location.origin) && known.some(at => !permitted.includes(at))) moveTo(link.at);
 }
 
 /** Lets the page connect only to the members until it is reloaded. The server's policy is public, so it does not name them. */
@@ -47,7 +49,7 @@ function restrictConnections(allowed) {
 export const listReplicas = () => [...new Set([link.at, ...others])];
 
 /** Returns false if the address of the page is not the address of a member. The other replicas then reject the page's requests. */
-export const isMember = () => known.length === 0 || known.includes(location.origin);
+export const isMember = () => known.length === 0 || known.includes(location.origin) || isNamed(known);
 
 /** Sends a request. Throws an Error with a human-readable message, and with the problem document as `problem` if there is one. */
 export async function ask(path, { at = link.at, ...options } = {}) {
@@ -94,7 +96,7 @@ export async function isReady(at) {
 /** Chooses a replica: the current one if it is ready, otherwise another ready one, otherwise any that responds, even if its data is old. */
 async function choose() {
   let answering = null;
-  for (const at of [link.at, ...others.filter(o => o !== link.at)]) {
+  for (const at of new Set([link.at, ...others, home])) {
     const ready = await isReady(at);
     if (ready) return { at, how: "" };
     if (ready === false) answering ??= at;
@@ -125,7 +127,7 @@ export const leave = () => stream?.abort();
 export async function follow({ startIndex, handleEntry }) {
   for (;;) {
     const { at, how } = await choose();
-    if (!at && keptToken()) await leaveFormerMember();
+    if (!at && keptToken() && !isNamed(known)) await leaveFormerMember();
     if (at) {
       if (at !== link.at) link.moves += 1;
       link.at = at;

@@ -30,6 +30,7 @@ const READS = [
   { name: "settings", path: `/v1/kitchen/settings?${STALE}`, gap: 1_000, idle: 30_000, wakes: /$^/ },
   { name: "menu", path: `/v1/menu?${STALE}`, gap: 1_000, idle: 10_000, wakes: /recipe|menu|order|incident/, whole: true, grows: true },
   { name: "ingredients", path: `/v1/ingredients?${STALE}`, gap: 1_000, idle: 5_000, wakes: /recipe|menu|order|incident/ },
+  { name: "backups", path: "/v1/cluster/backups", gap: 10_000, idle: 30_000, wakes: /$^/ },
   { name: "cluster", read: readCluster, gap: 300, idle: 2_000, wakes: /charge/ },
   { name: "strays", read: findStrays, gap: 500, idle: 1_500, wakes: /$^/ },
 ].map(read => ({ ...read, asked: -Infinity, waits: true, runs: false, tookMs: 0 }));

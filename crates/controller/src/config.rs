@@ -272,7 +272,7 @@ impl Config {
     pub fn read(path: &Path) -> Result<Self, Error> {
         let text =
             brigade_net::input::read_text(path).map_err(|source| Error::File { path: path.to_owned(), source })?;
-        Self::parse(path, &text)
+        Self::parse(path, &text).map(Self::follow_machine)
     }
 
     /// Parses the text of a configuration file and applies the environment variables. `path` is used only in error

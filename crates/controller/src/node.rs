@@ -5,6 +5,7 @@
 
 pub mod backups;
 mod chronicle;
+mod copies;
 mod enrolled;
 mod supervisor;
 pub mod syslog;
@@ -25,8 +26,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
 
 use crate::config::{BackendConfig, Config, Mode};
-use crate::enrolment::renewal;
 use crate::enrolment::roster::Roster;
+use crate::enrolment::{neighbours, renewal};
 use crate::http;
 use crate::leader::backend_sync::contact;
 use crate::leader::{self, HeartbeatRecorder};
@@ -61,6 +62,7 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
         .chain(crate::config::environment::list_near_misses())
         .for_each(|note| warn!("{note}"));
     let _own = claim(&config.data_dir)?;
+    renewal::update_names(&config).await;
     let Opened { tls, broker, peers, api, chronicle, node } = open(&config).await?;
     let (peers_dialer, dialer) = dialers(tls.as_ref());
     let (acceptor, peers_acceptor) = tls.as_ref().map(|tls| (tls.acceptor.clone(), tls.peers_acceptor.clone())).unzip();
@@ -73,6 +75,7 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
         supervisor.spawn_observer(chronicle.follow(status.subscribe()));
     }
     let routes = route_peers(node.clone(), recorder.clone(), status.subscribe(), &config);
+    let routes = routes.merge(enrolled::route_peers(&node, &config, status.subscribe(), stop));
     supervisor.spawn(|stop| serve_peers(peers, node.clone(), routes, peers_acceptor, stop));
     if let Some(tls) = tls {
         supervisor.spawn(|stop| tls.revocations.follow(stop));
@@ -83,7 +86,7 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     }
     let (handovers, requests) = mpsc::channel(4);
     let roster = Roster { node: node.clone(), config: config.clone(), handovers: handovers.clone() };
-    enrolled::spawn_duties(&mut supervisor, roster, reload_broker, &peers_dialer, stop);
+    enrolled::spawn_duties(&mut supervisor, roster, reload_broker, (&peers_dialer, &status), stop);
     let sources = |stop| http::Sources {
         node: node.clone(),
         handovers,
@@ -104,6 +107,10 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     }
     supervisor.spawn(|stop| webhooks::run(node.clone(), webhook_sender, stop));
     spawn_optional_services(&mut supervisor, &config, &node);
+    if let (Some(own), Some(backup)) = (config.find_copies(), &config.backup) {
+        supervisor.spawn_observer(own.clone().run(backup.copy_command.clone()));
+        supervisor.spawn_observer(copies::follow(node.clone(), own, peers_dialer.clone(), status.clone()));
+    }
     let options =
         leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
     let leading = tokio::spawn(leader::run(Arc::new(options), node, recorder, status, requests, stop.clone()));
@@ -141,6 +148,8 @@ struct Opened {
 
 async fn open(config: &Config) -> Result<Opened> {
     let (peer_address, api_address) = config.listen_addresses()?;
+    check_address(config)?;
+    neighbours::refuse_copy(config).await?;
     let tls = config.tls.as_ref().map(|tls| tls.load()).transpose()?;
     let broker = config.broker_options(tls.as_ref().map(|tls| tls.public.clone()));
     let broker = broker.map(|options| start_broker(options, "embedded_broker")).transpose()?;
@@ -156,6 +165,14 @@ async fn open(config: &Config) -> Result<Opened> {
         warn!("UNSAFE: other users of this machine can read data_dir. Run `chmod 700 {}`", config.data_dir.display());
     }
     Ok(Opened { tls, broker, peers, api, chronicle, node })
+}
+
+/// Fails if the machine has lost this node's address, and no other one could be chosen.
+pub fn check_address(config: &Config) -> Result<()> {
+    let (Some(old), Some(options)) = (config.find_movable_address(), &config.enrolment) else { return Ok(()) };
+    let advice = "connect it, or choose an address with `brigade reconnect --address ADDRESS`";
+    let current = brigade_net::address::find_current(old, &options.dir);
+    current.map(drop).map_err(|why| anyhow!("the node's address {old} is gone, and {why}: {advice}"))
 }
 
 /// Returns two sets of TLS settings: one for connections between replicas, and one for all other connections.
@@ -234,8 +251,10 @@ fn route_peers(
 ) -> Router {
     let report = get(move || std::future::ready(Json(recorder.report().with_node_state(&node))));
     let backend_problem = get(move || std::future::ready(Json(status.borrow().backend_problem)));
-    let renewal = config.enrolment.as_ref().map(|options| renewal::route(options.dir.clone())).unwrap_or_default();
-    Router::new().route("/witness", report).route(contact::PATH, backend_problem).merge(renewal)
+    Router::new()
+        .route("/witness", report)
+        .route(contact::PATH, backend_problem)
+        .merge(copies::route(config.find_copies()))
 }
 
 async fn serve_peers(

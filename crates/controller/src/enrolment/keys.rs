@@ -9,6 +9,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 
 use brigade_kitchen::NodeId;
+use brigade_net::discovery::Group;
 use brigade_net::secret;
 use brigade_net::tls::authority::{Authority, CERTIFICATE_DAYS};
 use brigade_net::tls::{CA, CA_KEY, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA, PEERS_CA_KEY};
@@ -72,7 +73,14 @@ pub struct Recipient<'a> {
 
 /// Creates the files that a new kitchen's nodes will share.
 pub fn create_common(dir: &Path, kitchen: &str) -> Result<()> {
-    Authority::open(&dir.join(CA), &dir.join(CA_KEY), &format!("Brigade kitchen {kitchen}"))?;
+    create_common_for(dir, kitchen, &[])
+}
+
+/// Like `create_common`. Browsers will also trust the CA for these hosts, even if they are not local.
+pub fn create_common_for(dir: &Path, kitchen: &str, hosts: &[String]) -> Result<()> {
+    // The number tells a new CA from the one that it replaces, in a browser's list and in a file with both.
+    let kitchen = format!("{:.36} {:04x}", kitchen, rand::random::<u16>());
+    Authority::create_constrained(&dir.join(CA), &dir.join(CA_KEY), &format!("Brigade kitchen {kitchen}"), hosts)?;
     Authority::open(&dir.join(PEERS_CA), &dir.join(PEERS_CA_KEY), &format!("Brigade replicas of {kitchen}"))?;
     for name in [CLUSTER_SECRET, SIGNING_KEY] {
         brigade_net::tls::authority::write_secret(&dir.join(name), &secret::draw(""))?;
@@ -87,12 +95,17 @@ pub fn issue_files(dir: &Path, recipient: Recipient<'_>) -> Result<BTreeMap<Stri
         let path = dir.join(name);
         files.insert(*name, std::fs::read_to_string(&path).with_context(|| format!("{}", path.display()))?);
     }
+    anyhow::ensure!(
+        !super::rotation::is_unfinished(dir),
+        "the keys are being replaced: complete `brigade rotate-keys` first"
+    );
     let owner = format!("node {} of {}", recipient.node, recipient.kitchen);
     let mut names = Vec::from(recipient.addresses.map(find_host));
     names.dedup();
     let peer = Authority::load(&dir.join(PEERS_CA), &dir.join(PEERS_CA_KEY))?;
     let peer = peer.issue_pem(&owner, &names, CERTIFICATE_DAYS)?;
     names.extend(["localhost", "127.0.0.1"].map(str::to_owned));
+    names.extend((!recipient.is_witness).then(|| Group::of_kitchen(recipient.kitchen).host_name()));
     let public = Authority::load(&dir.join(CA), &dir.join(CA_KEY))?.issue_pem(&owner, &names, CERTIFICATE_DAYS)?;
     files.extend([(PEER, peer.certificate), (PEER_KEY, peer.key), (NODE, public.certificate), (NODE_KEY, public.key)]);
     files.insert(TOKEN, recipient.secrets.token);

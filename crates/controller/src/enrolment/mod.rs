@@ -3,11 +3,14 @@
 //!
 //! `node.rs` starts these tasks. The routes in `http::routes::enrolment` admit newcomers.
 
+pub(crate) mod backend_search;
 pub mod keys;
 pub(crate) mod logins;
 pub(crate) mod member_list;
+pub(crate) mod neighbours;
 pub(crate) mod renewal;
 pub(crate) mod roster;
+pub mod rotation;
 pub mod timers;
 
 pub use crate::config::enrolment::Options;

@@ -362,6 +362,7 @@ impl Facts {
         let invisible = [
             self.backend_problem.map(describe_backend_problem),
             when(self.replica.is_member_missing, "headline.replica"),
+            self.replica.cloned_nodes.first().map(|node| Message::new("headline.cloned").with("node", node)),
             self.describe_missing_spare(),
             count("headline.old_rules", outdated.len()).map(|m| m.with("nodes", join(outdated))),
         ];

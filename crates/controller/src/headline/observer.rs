@@ -44,6 +44,7 @@ pub struct ReplicaFacts {
     /// Members that keep the kitchen on older rules than this node supports.
     pub outdated_members: Vec<NodeId>,
     pub backend_problem: Option<BackendProblem>,
+    pub cloned_nodes: Vec<NodeId>,
 }
 
 impl Observer {
@@ -71,6 +72,7 @@ impl Observer {
             is_leader_slow: node.is_leader_slow(),
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
             backend_problem,
+            cloned_nodes: Vec::new(),
         }
     }
 

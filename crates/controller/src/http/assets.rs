@@ -22,6 +22,7 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/link.js",
     "page/main.js",
     "page/menu.js",
+    "page/named.js",
     "page/orders.js",
     "page/people.js",
     "page/picture/layout.js",
@@ -36,6 +37,7 @@ const KITCHEN: &[File] = brigade_web::assets![
     "page/setup/view.js",
     "page/store.js",
     "page/todo.js",
+    "page/upkeep.js",
     "page/wall.js",
     "picture.css",
 ];

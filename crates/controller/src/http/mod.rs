@@ -45,6 +45,9 @@ impl Api {
         config: Option<Arc<Config>>,
     ) -> Router {
         let api = Self::start(sources, status, config);
+        if api.0.config.is_some() {
+            tokio::spawn(routes::alerts::follow(api.clone()));
+        }
         routes::build_router().layer(from_fn_with_state(api.clone(), middleware::edge::edge)).with_state(api)
     }
 }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use brigade_kitchen::Kitchen;
-use brigade_kitchen::enrolment::BackendLink;
+use brigade_kitchen::enrolment::{BackendLink, Member};
+use brigade_net::address::{parse_movable, replace_host};
 use brigade_replica::RaftNode;
 
 use super::Options;
@@ -18,10 +18,11 @@ pub(super) struct Endpoints {
 }
 
 impl Endpoints {
-    pub fn of(kitchen: &Kitchen) -> Self {
-        let members = kitchen.enrolment().members().filter(|member| !member.is_pending);
-        let brokers = members.filter_map(|member| member.new.broker.clone()).collect();
-        Self { brokers, backend: kitchen.enrolment().backend().cloned() }
+    pub fn of(node: &RaftNode) -> Self {
+        Self {
+            brokers: list_brokers(node),
+            backend: node.with_kitchen(|kitchen| kitchen.enrolment().backend().cloned()),
+        }
     }
 
     /// Adds these endpoints to the configured options. A configured backend takes precedence.
@@ -37,8 +38,22 @@ impl Endpoints {
     }
 
     pub async fn wait_for_change(self, node: &RaftNode) {
-        while node.with_kitchen(Self::of) == self {
+        while Self::of(node) == self {
             tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }
+}
+
+/// Returns the URLs of the brokers that run on the kitchen's nodes. A broker has the address at which its node is now.
+pub(crate) fn list_brokers(node: &RaftNode) -> Vec<String> {
+    let mut peers = node.peers();
+    peers.extend(node.options().peers.get_key_value(&node.node_id()).map(|(id, own)| (*id, own.clone())));
+    let locate = |member: &Member| {
+        let (url, now) = (member.new.broker.as_ref()?, peers.get(&member.node).and_then(|at| parse_movable(&at.peer)));
+        let is_beside = parse_movable(url).map(|at| at.ip()) == parse_movable(&member.new.peer).map(|at| at.ip());
+        Some(now.filter(|_| is_beside).map_or_else(|| url.clone(), |now| replace_host(url, now.ip())))
+    };
+    node.with_kitchen(|kitchen| {
+        kitchen.enrolment().members().filter(|member| !member.is_pending).filter_map(locate).collect()
+    })
 }

@@ -217,7 +217,7 @@ pub struct Connections {
 impl Connections {
     /// Connects to every broker, and reconnects whenever a connection is lost.
     pub fn open(options: &Arc<Options>, node: &RaftNode) -> Self {
-        let endpoints = node.with_kitchen(Endpoints::of);
+        let endpoints = Endpoints::of(node);
         let options = Arc::new(endpoints.extend(options));
         let links = Arc::new(Links::new(options.clone()));
         let (sender, inbox) = mpsc::channel(INBOX);

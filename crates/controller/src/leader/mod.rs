@@ -12,7 +12,7 @@ mod copies;
 pub mod deadlines;
 mod deaf_devices;
 pub mod dispatch;
-mod endpoints;
+pub(crate) mod endpoints;
 pub mod heartbeats;
 mod initial_setup;
 pub mod intake;

@@ -1,6 +1,8 @@
 //! Status of a node, including whether it is in charge of the devices. Used only for the API, metrics and logs.
 
-use brigade_kitchen::{Epoch, NodeId};
+use std::collections::BTreeMap;
+
+use brigade_kitchen::{DeviceId, Epoch, NodeId};
 use brigade_protocol::recall::Recall;
 
 pub use brigade_api::kitchen::status::BackendProblem;
@@ -29,6 +31,12 @@ pub struct Status {
     pub payloads_refused: u64,
     /// Replicas whose disks are nearly full. Only known while this node is in charge.
     pub storage_low: Vec<NodeId>,
+    /// When the newest backup that any node has copied to another place was written, in milliseconds since 1970.
+    pub copied_wall: Option<u64>,
+    /// Nodes that run on two machines at once.
+    pub cloned_nodes: Vec<NodeId>,
+    /// The public keys that each paired device has last reported to this node, joined by commas.
+    pub device_keys: BTreeMap<DeviceId, String>,
 }
 
 /// Status of this node's connection to one broker.

@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn invalid_backup_options_are_rejected() {
-        let options = Options { dir: PathBuf::new(), every_h: 0, keep: 0 };
-        assert_eq!(options.faults().len(), 3);
+        let options = Options { dir: PathBuf::new(), every_h: 0, keep: 0, copy_command: Some(" ".to_owned()) };
+        assert_eq!(options.faults().len(), 4);
     }
 }

@@ -82,7 +82,7 @@ pub const OPEN: [Rule; 9] = [
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 97] = [
+pub const RULES: [Rule; 100] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -161,6 +161,8 @@ pub const RULES: [Rule; 97] = [
     ("POST", "/v1/backend/connection", Who::Root),
     ("DELETE", "/v1/backend/connection", Who::Root),
     ("GET", "/v1/cluster", READ_KITCHEN),
+    ("GET", "/v1/cluster/backups", READ_KITCHEN),
+    ("GET", "/v1/cluster/targets", READ_KITCHEN),
     ("POST", "/v1/cluster/transfer", ADMIN_ONLY),
     ("POST", "/v1/cluster/join", Who::Root),
     ("POST", "/v1/cluster/leave", Who::Root),
@@ -180,6 +182,7 @@ pub const RULES: [Rule; 97] = [
     ("DELETE", "/v1/webhooks/{id}", ADMIN_ONLY),
     ("GET", "/v1/webhooks/{id}/deliveries", ADMIN_ONLY),
     ("POST", "/v1/webhooks/{id}/redelivery", ADMIN_ONLY),
+    ("POST", "/v1/alerts/test", ADMIN_ONLY),
 ];
 
 /// Returns the callers that may use a route. HEAD is treated as GET.

@@ -14,6 +14,8 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 
 use super::guard::guard;
+use brigade_net::discovery::Group;
+
 use crate::http::access;
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
@@ -74,7 +76,11 @@ fn classify_origin(api: &Api, origin: &HeaderValue, headers: &HeaderMap) -> Page
     if is_listed || own.is_some_and(|own| own.eq_ignore_ascii_case(host)) {
         return Page::Own;
     }
-    let mut members = addresses(api).into_iter();
+    let name = Group::of_kitchen(&api.sources().cluster.kitchen).host_name();
+    let is_enrolled = api.0.config.as_ref().is_some_and(|config| config.enrolment.is_some());
+    let by_name =
+        |address: &str| address.rsplit_once(':').filter(|_| is_enrolled).map(|(_, port)| format!("{name}:{port}"));
+    let mut members = addresses(api).into_iter().flat_map(|address| [by_name(&address), Some(address)]).flatten();
     if members.any(|address| address.eq_ignore_ascii_case(host)) { Page::OfMember } else { Page::Foreign }
 }
 

@@ -79,7 +79,10 @@ fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {
     let backend = backend.map(|problem| describe_backend_problem(problem).to_english());
     let warnings = [space.is_low().then_some(low), in_maintenance, api.node().clock_warning(), backend];
     let outdated = replica.outdated_members.iter().map(|member| describe_outdated_member(api, *member));
-    warnings.into_iter().flatten().chain(outdated).collect()
+    let cloned = replica.cloned_nodes.iter().map(|node| {
+        format!("node {node} runs on two machines: run `brigade reset` on the copy, and let it join with a new code")
+    });
+    warnings.into_iter().flatten().chain(outdated).chain(cloned).collect()
 }
 
 fn describe_outdated_member(api: &Api, member: u64) -> String {

@@ -1,6 +1,7 @@
 //! The table of routes, and their handlers.
 
 mod address;
+pub(super) mod alerts;
 mod audit;
 mod backend;
 mod backup;
@@ -37,6 +38,7 @@ mod pizzas;
 mod quotes;
 mod recipes;
 mod tokens;
+mod upkeep;
 mod webhooks;
 
 use axum::Router;
@@ -147,7 +149,10 @@ fn operator_routes() -> OpenApiRouter<Api> {
         .routes(routes!(webhooks::put, webhooks::remove))
         .routes(routes!(webhooks::list_deliveries))
         .routes(routes!(webhooks::redeliver))
+        .routes(routes!(alerts::test))
         .routes(routes!(cluster::show))
+        .routes(routes!(upkeep::show_backups))
+        .routes(routes!(upkeep::list_targets))
         .routes(routes!(cluster::transfer))
         .routes(routes!(cluster::join))
         .routes(routes!(cluster::leave))

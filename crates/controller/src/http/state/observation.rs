@@ -16,7 +16,8 @@ const SILENCE_MS: u64 = 1_000;
 
 pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
     let backend_problem = api.sources().leader.borrow().backend_problem;
-    api.0.observer.lock().observe(api.node(), backend_problem, is_cut_off)
+    let cloned_nodes = api.sources().leader.borrow().cloned_nodes.clone();
+    ReplicaFacts { cloned_nodes, ..api.0.observer.lock().observe(api.node(), backend_problem, is_cut_off) }
 }
 
 /// Observes the replica until its API stops, so that the first request during an outage already gets the alarm.

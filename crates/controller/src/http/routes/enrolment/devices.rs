@@ -14,6 +14,7 @@ use brigade_protocol::{HEARTBEAT_MS, Id as IdText};
 use super::{conceal, derive_claim};
 use crate::enrolment::keys::derive_secret;
 use crate::enrolment::logins::{SPREAD_TIME, hash_password};
+use crate::enrolment::rotation::list_controller_keys;
 use crate::http::access::Invited;
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Id, Json};
@@ -23,6 +24,8 @@ use crate::http::state::Api;
 
 /// Maximum number of devices in one request. It limits the size of the log entry.
 const DEVICES_MAX: usize = 64;
+/// Maximum length of the list of keys that is remembered for a device.
+const KEYS_LENGTH_MAX: usize = 1_024;
 
 /// `POST /v1/enrolment/devices`: pairs the devices of one machine, and returns their broker passwords.
 ///
@@ -42,7 +45,7 @@ pub async fn pair(
     Json(DevicesRequest { key, devices }): Json<DevicesRequest>,
 ) -> Result<Response, Problem> {
     let (config, _) = api.find_keys()?;
-    let signing_key = config.read_signing_key().map_err(Problem::storage)?;
+    let controller_keys = list_controller_keys(config).map_err(Problem::storage)?;
     let passwords = derive_passwords(&key, &devices)?;
     let hashes = passwords.iter().map(|(device, password)| (device.clone(), hash_password(password))).collect();
     let newcomer = Newcomer::Devices { machine: derive_claim(&key, "machine")?, passwords: hashes };
@@ -55,7 +58,7 @@ pub async fn pair(
     let grant = DevicesGrant {
         kitchen: config.kitchen.to_string(),
         brokers,
-        controller_keys: signing_key.iter().map(|key| key.public_key().to_string()).collect(),
+        controller_keys,
         // Three unanswered heartbeats then take longer than an election, which needs no change of broker.
         hb_ms: config.raft.election_max_ms.min(HEARTBEAT_MS),
         passwords: passwords.into_iter().map(|(device, password)| (device.to_string(), password)).collect(),
@@ -76,14 +79,18 @@ fn derive_passwords(key: &str, devices: &[String]) -> Result<BTreeMap<DeviceId, 
 
 /// `GET /v1/devices/{id}/pairing`: tells a device whether it is still paired.
 ///
-/// Send the device's broker password as the bearer token. With any other password, the answer is false.
+/// Send the device's broker password as the bearer token. With any other password, the answer is false. A paired device
+/// also learns the kitchen's current keys, so it must ask every few seconds to follow `brigade rotate-keys`.
 #[utoipa::path(
     get,
     path = "/v1/devices/{id}/pairing",
     operation_id = "show_pairing",
     tag = "devices",
     security(()),
-    params(("id" = IdText, Path, description = "Device ID.")),
+    params(
+        ("id" = IdText, Path, description = "Device ID."),
+        ("Brigade-Keys" = Option<String>, Header, description = "The `controller_keys` that the device has stored, joined by commas."),
+    ),
     responses((status = 200, body = PairingView)),
 )]
 pub async fn show_pairing(
@@ -96,7 +103,18 @@ pub async fn show_pairing(
     let paired = api.read(Consistency::Linearizable, |kitchen, _| {
         kitchen.enrolment().pairings().any(|(id, pairing)| *id == device && Some(&pairing.password) == hash.as_ref())
     });
-    Ok(conceal(paired.await?.map(PairingView::new)))
+    Ok(conceal(
+        paired.await?.map(|paired| if paired { tell_keys(&api, device, &headers) } else { PairingView::new(false) }),
+    ))
+}
+
+/// Records which keys a paired device has, and returns those that it needs.
+fn tell_keys(api: &Api, device: DeviceId, headers: &HeaderMap) -> PairingView {
+    let stored = headers.get("brigade-keys").and_then(|keys| keys.to_str().ok()).unwrap_or_default();
+    let stored: String = stored.chars().take(KEYS_LENGTH_MAX).collect();
+    api.0.status.send_if_modified(|status| status.device_keys.insert(device, stored.clone()) != Some(stored));
+    let keys = api.find_keys().ok().and_then(|(config, _)| list_controller_keys(config).ok());
+    keys.map_or(PairingView::new(true), |keys| PairingView::new(true).with_keys(api.read_authority(), keys))
 }
 
 /// `DELETE /v1/devices/{id}/pairing`: ends a paired device's access to all embedded brokers, and retires it.

@@ -79,10 +79,7 @@ impl Api {
 
     /// Returns the URLs of the brokers that run on the kitchen's nodes.
     fn list_brokers(&self) -> Vec<String> {
-        self.node().with_kitchen(|kitchen| {
-            let members = kitchen.enrolment().members().filter(|member| !member.is_pending);
-            members.filter_map(|member| member.new.broker.clone()).collect()
-        })
+        crate::leader::endpoints::list_brokers(self.node())
     }
 }
 
