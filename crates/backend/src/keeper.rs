@@ -49,6 +49,7 @@ impl Backend {
             () = self.clone().share_bulletins() => {}
             () = self.clone().keep_house() => {}
             () = webhooks => {}
+            () = crate::alerts::follow(self.clone()) => {}
             () = Poller::new(self.clone(), &dialer).run() => {}
         }
     }

@@ -16,7 +16,9 @@
 //! The backend talks to kitchens only through `protocol::exchange`. It uses the `kitchen` crate only to check recipes and settings.
 
 mod access;
+mod alerts;
 pub mod api;
+mod clock_doubt;
 pub mod configuration;
 mod exchange;
 mod feed;

@@ -124,11 +124,21 @@ pub struct BackupOptions {
     pub every_h: u64,
     /// Number of backups to keep.
     pub keep: u64,
+    /// Shell command that copies the new backup in `$BACKUP_FILE` to another place.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub copy_command: Option<String>,
 }
 
 impl Default for BackupOptions {
     fn default() -> Self {
-        Self { dir: None, every_h: 24, keep: 14 }
+        Self { dir: None, every_h: 24, keep: 14, copy_command: None }
+    }
+}
+
+impl BackupOptions {
+    /// Returns the scheduled backups and their copies.
+    pub fn find_copies(&self) -> Option<brigade_net::backup_copies::Copies> {
+        Some(brigade_net::backup_copies::Copies::new(self.dir.clone()?, "backend-", "Z.db"))
     }
 }
 

@@ -137,6 +137,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(webhooks::put, webhooks::remove))
         .routes(routes!(webhooks::list_deliveries))
         .routes(routes!(webhooks::redeliver))
+        .routes(routes!(webhooks::test_alerts))
         .routes(routes!(audit::list))
         .routes(routes!(health::tick))
         .routes(routes!(health::livez))

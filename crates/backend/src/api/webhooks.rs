@@ -8,6 +8,7 @@ use axum::{Extension, Json as JsonBody};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_types::webhook::{Secret, Webhook};
+use brigade_web::webhook::alerts::{Alert, HEARTBEAT, describe_failures};
 use brigade_web::webhook::api::{
     DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
 };
@@ -65,6 +66,12 @@ pub async fn put(
         ));
     }
     check_new_id(&id)?;
+    if body.shop.as_deref() == Some(HEARTBEAT) {
+        return Err(Problem::new(
+            Kind::WebhookTarget,
+            "only a kitchen sends heartbeats: let a monitor call /readyz instead",
+        ));
+    }
     let url =
         backend.options().webhooks.check_target(&body.url).await.map_err(|e| Problem::new(Kind::WebhookTarget, e))?;
     let webhook = body.build_webhook(id.as_str(), &url).map_err(|why| Problem::new(Kind::Invalid, why))?;
@@ -97,6 +104,30 @@ pub async fn remove(
     let view = read_webhook(&backend, &id, None).await?;
     backend.store().write(move |c| Box::pin(store::remove_webhook(c, id.to_string(), entry))).await?;
     Ok(view)
+}
+
+/// `POST /v1/alerts/test`: sends a test message to each webhook for alerts, and returns these webhooks.
+///
+/// The request fails if there is no such webhook, or if a receiver does not take the message.
+#[utoipa::path(
+    post,
+    path = "/v1/alerts/test",
+    operation_id = "test_alerts",
+    tag = "webhooks",
+    responses((status = 200, body = Webhooks)),
+    extensions(("x-problems" = json!([Kind::UnknownWebhook, Kind::WebhookTarget]))),
+)]
+pub async fn test_alerts(State(backend): State<Backend>, Operator(_): Operator) -> Result<JsonBody<Webhooks>, Problem> {
+    let receivers = crate::alerts::list_receivers(backend.store()).await?;
+    if receivers.is_empty() {
+        let detail = "no webhook receives alerts: add one with `brigade ctl webhooks put ID URL --alerts`";
+        return Err(Problem::new(Kind::UnknownWebhook, detail));
+    }
+    let failed = Alert::test("head office").send(&backend.0.webhook_sender, receivers.clone()).await;
+    describe_failures(&failed).map_or(Ok(()), |why| Err(Problem::new(Kind::WebhookTarget, why)))?;
+    let items =
+        receivers.iter().map(|(webhook, endpoint)| WebhookView::of(webhook, [0; 3], None).with_endpoint(endpoint));
+    Ok(JsonBody(Webhooks { items: items.collect() }))
 }
 
 /// `GET /v1/webhooks/{id}/deliveries`: returns the delivery log.
