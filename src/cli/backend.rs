@@ -1,6 +1,7 @@
 //! `brigade backend`: runs one instance of the main backend until SIGTERM. Subcommands manage its tokens, kitchens and backups.
 
 mod database;
+pub(super) mod identity;
 pub(super) mod invitation;
 
 use std::net::SocketAddr;
@@ -149,7 +150,7 @@ pub async fn run(args: Args) -> ExitCode {
         return ExitCode::SUCCESS;
     }
     let result = match args.command {
-        None => serve_until_stopped(options).await,
+        None => return serve(options, args.config.as_deref()).await,
         Some(Command::Init(init)) => return setup::backend::run(init).await,
         Some(Command::Invite { kitchen, expires_in }) => invitation::issue_code(options, kitchen.as_ref(), expires_in)
             .await
@@ -202,9 +203,19 @@ pub fn raise_open_files() {
     }
 }
 
-pub(super) async fn serve_until_stopped(options: Options) -> Result<()> {
+/// Runs the backend. If its machine gets another address, a backend with a configuration file restarts itself.
+pub(super) async fn serve(options: Options, config: Option<&Path>) -> ExitCode {
+    match (serve_until_stopped(options).await, config) {
+        (Err(error), Some(config)) if error.is::<identity::Moved>() => super::controller::restart("backend", config),
+        (result, _) => super::exit_code(result),
+    }
+}
+
+async fn serve_until_stopped(options: Options) -> Result<()> {
     raise_open_files();
     telemetry::start(&options.log);
+    let (configured, options) = (options.listen.ip(), identity::follow_machine(options));
+    identity::update_certificate(&options, &mut Default::default()).await;
     if options.has_weak_token() {
         tracing::warn!("operator_token could be guessed: use at least {TOKEN_LENGTH_MIN} random characters");
     }
@@ -217,7 +228,11 @@ pub(super) async fn serve_until_stopped(options: Options) -> Result<()> {
     let dialer = Dialer::trusting_or_public(options.ca.as_deref())?;
     let acceptor = acceptor(&options, &stop)?;
     let authority = invitation::route_authority(&options)?;
-    tokio::spawn(invitation::renew_certificate(options.tls_authority.clone(), options.tls_cert.clone()));
+    let (moving, ending) = (identity::run_until_moved(options.clone(), configured), stop.clone());
+    let moved = tokio::spawn(async move { ending.run_until_cancelled(moving).await.inspect(|_| ending.cancel()) });
+    tokio::spawn(futures::future::OptionFuture::from(
+        options.backup.find_copies().map(|copies| copies.run(options.backup.copy_command.clone())),
+    ));
     let backend = Backend::open(options, stop.clone()).await?;
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     let connections_max = files.saturating_sub(FILES_RESERVED).max(files / 2).min(CONNECTIONS_MAX) as usize;
@@ -226,7 +241,7 @@ pub(super) async fn serve_until_stopped(options: Options) -> Result<()> {
     println!("listens at {}://{address}", if acceptor.is_some() { "https" } else { "http" });
     serve_with(listener, backend.router().merge(authority), limits, acceptor, stop).await?;
     background.await?;
-    Ok(())
+    moved.await?.map_or(Ok(()), |moved| Err(moved.into()))
 }
 
 /// Returns a TLS acceptor if a certificate is configured. The certificate is reloaded when it changes.

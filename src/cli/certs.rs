@@ -17,6 +17,7 @@ use brigade_controller::enrolment::keys::find_host as host;
 use crate::config::{Config, NodeConfig};
 use crate::protocol::Id;
 use crate::tls::authority::{Authority, Summary, write, write_secret};
+use crate::tls::renewal::Existing;
 use crate::tls::{CA, CA_KEY, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA, PEERS_CA_KEY};
 
 /// Certificates that expire within this many days are renewed.
@@ -75,6 +76,11 @@ pub fn run(args: Args) -> Result<()> {
 impl Issue {
     fn run(&self) -> Result<()> {
         let config = Config::read(&self.config)?;
+        anyhow::ensure!(
+            config.enrolment.is_none() || self.out.join(CA_KEY).exists(),
+            "this kitchen was made by `brigade init`, and renews its certificates itself, so no second CA was created. Run `brigade \
+             doctor` to check them, or `brigade rotate-keys` to replace its CAs"
+        );
         std::fs::create_dir_all(&self.out).with_context(|| format!("can't create directory {}", self.out.display()))?;
         let public = self.authority(CA, CA_KEY, &format!("Brigade kitchen {}", config.kitchen))?;
         let peers = self.authority(PEERS_CA, PEERS_CA_KEY, &format!("Brigade replicas of {}", config.kitchen))?;
@@ -155,7 +161,8 @@ impl Issue {
         certificate: &Path,
         key: &Path,
     ) -> Result<()> {
-        let existing = Summary::read(certificate).ok().filter(|_| key.exists());
+        let existing = Existing::read(certificate).ok().filter(|old| key.exists() && old.validity.has_begun());
+        let existing = existing.map(|old| old.summary);
         let is_valid = |summary: &Summary| {
             summary.days_left() >= RENEW_DAYS && names.iter().all(|name| summary.names.contains(name))
         };

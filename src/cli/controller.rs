@@ -31,6 +31,10 @@ pub async fn run(args: Args) -> ExitCode {
 
 /// Runs the node that a file configures.
 pub(super) async fn serve(path: &Path) -> ExitCode {
+    let keys = Config::read(path).ok().and_then(|config| Some(config.enrolment?.dir));
+    if let Some(Err(error)) = keys.as_deref().map(brigade_controller::enrolment::rotation::complete_pending) {
+        return super::exit_code(Err(anyhow::Error::from(error).context("can't install the new keys")));
+    }
     let config = match Config::load(path) {
         Ok(config) => config,
         Err(error) => {
@@ -47,7 +51,7 @@ pub(super) async fn serve(path: &Path) -> ExitCode {
     };
     match node::run(config, stop).await {
         Ok(()) => ExitCode::SUCCESS,
-        Err(error) if error.is::<node::Restart>() => restart(path),
+        Err(error) if error.is::<node::Restart>() => restart("controller", path),
         Err(error) => {
             eprintln!("brigade: {}", super::format_error(&error));
             ExitCode::from(node::exit_code(&error))
@@ -55,12 +59,12 @@ pub(super) async fn serve(path: &Path) -> ExitCode {
     }
 }
 
-/// Replaces this process with a new controller. It runs the same program, even if an upgrade has replaced the file since.
-fn restart(path: &Path) -> ExitCode {
+/// Replaces this process with a new server. It runs the same program, even if an upgrade has replaced the file since.
+pub(super) fn restart(server: &str, path: &Path) -> ExitCode {
     let running = Some(PathBuf::from("/proc/self/exe")).filter(|program| program.exists());
     let program = running.or_else(|| std::env::current_exe().ok()).unwrap_or_else(|| "brigade".into());
-    let error = Command::new(program).arg0("brigade").args(["controller", "--config"]).arg(path).exec();
-    eprintln!("brigade: this node can't restart itself with its new timers ({error}): start it again");
+    let error = Command::new(program).arg0("brigade").args([server, "--config"]).arg(path).exec();
+    eprintln!("brigade: the server can't restart itself ({error}): start it again");
     ExitCode::FAILURE
 }
 

@@ -47,8 +47,14 @@ enum Command {
     Init(setup::init::Args),
     /// Add this machine to a kitchen, or replace a dead node with it
     Join(setup::join::Args),
-    /// Check this node, and say how to fix each problem
+    /// Check this machine, and say how to fix each problem
     Doctor(doctor::Args),
+    /// Tell this machine the kitchen's new addresses, where multicast is blocked
+    Reconnect(setup::reconnect::Args),
+    /// Replace the kitchen's CAs and keys while it cooks
+    RotateKeys(setup::rotate::Args),
+    /// Stop this node, and set its files aside
+    Reset(setup::reset::Args),
     /// Run one controller replica of a kitchen
     Controller(controller::Args),
     /// Run an instance of the main backend, which assigns orders to kitchens
@@ -103,6 +109,9 @@ pub fn main() -> ExitCode {
             Command::Init(args) => setup::init::run(args).await,
             Command::Join(args) => setup::join::run(args).await,
             Command::Doctor(args) => doctor::run(args).await,
+            Command::Reconnect(args) => exit_code(setup::reconnect::run(&args)),
+            Command::RotateKeys(args) => exit_code(setup::rotate::run(args).await),
+            Command::Reset(args) => exit_code(setup::reset::run(&args)),
             Command::Controller(args) => controller::run(args).await,
             Command::Backend(args) => backend::run(args).await,
             Command::Robot(args) => robot::run(args).await,

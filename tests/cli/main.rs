@@ -14,7 +14,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 140] = [
+const COMMANDS: [&str; 144] = [
     "",
     "controller",
     "backend",
@@ -123,6 +123,7 @@ const COMMANDS: [&str; 140] = [
     "ctl webhooks list",
     "ctl webhooks put",
     "ctl webhooks remove",
+    "ctl webhooks test",
     "ctl webhooks deliveries",
     "ctl webhooks redeliver",
     "ctl imports",
@@ -137,6 +138,9 @@ const COMMANDS: [&str; 140] = [
     "ctl top",
     "init",
     "join",
+    "reconnect",
+    "rotate-keys",
+    "reset",
     "doctor",
     "backend init",
     "backend invite",

@@ -215,7 +215,7 @@ fn renewed_certificate_is_used_without_restart() {
     assert_eq!(with_ca.code(), 0, "{}", with_ca.stderr);
     let expiries = run(brigade(&["ctl", "--api", &api, "--ca", &ca, "--token-file", &token, "certs"])).stdout;
     assert!(
-        expiries.matches("  824 ").count() + expiries.matches("  825 ").count() >= 6,
+        expiries.matches("  817 ").count() + expiries.matches("  818 ").count() >= 6,
         "there must be two certificates for each replica: {expiries}"
     );
     let without_ca = run(brigade(&["ctl", "--api", &api, "status"]));

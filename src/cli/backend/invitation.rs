@@ -9,10 +9,8 @@ use axum::routing::get;
 
 use crate::backend::Options;
 use crate::protocol::Id;
-use crate::tls::authority::Authority;
+use crate::tls::CA;
 use crate::tls::pinning::{CA_PATH, compute_fingerprint};
-use crate::tls::renewal::{CHECK_INTERVAL, renew_if_due};
-use crate::tls::{CA, CA_KEY};
 use crate::web::invitation::{Code, Kind, Secret};
 
 pub async fn issue_code(options: Options, kitchen: Option<&Id>, life_ms: u64) -> Result<Code> {
@@ -20,6 +18,7 @@ pub async fn issue_code(options: Options, kitchen: Option<&Id>, life_ms: u64) ->
         !options.urls.is_empty(),
         "a code must say where kitchens reach the backend: add urls = [\"https://HOST:PORT\"] to its configuration"
     );
+    let options = super::identity::follow_machine(options);
     let fingerprint = read_authority(&options)?.as_deref().map(compute_fingerprint);
     let urls = options.urls.iter().map(|url| url.trim_end_matches('/').to_owned()).collect();
     let code = Code { kind: Kind::Backend, secret: Secret::draw(), fingerprint, urls };
@@ -31,19 +30,6 @@ pub async fn issue_code(options: Options, kitchen: Option<&Id>, life_ms: u64) ->
 pub fn route_authority(options: &Options) -> Result<Router> {
     let serve = |pem: String| get(async move || ([(header::CONTENT_TYPE, "application/x-x509-ca-cert")], pem));
     Ok(read_authority(options)?.map(|pem| Router::new().route(CA_PATH, serve(pem))).unwrap_or_default())
-}
-
-/// Renews the backend's certificate for as long as it runs, if the backend has its CA's key.
-pub async fn renew_certificate(authority: Option<PathBuf>, certificate: Option<PathBuf>) {
-    let (Some(dir), Some(certificate)) = (authority.filter(|dir| dir.join(CA_KEY).exists()), certificate) else {
-        return;
-    };
-    loop {
-        let dir = &dir;
-        renew_if_due(&certificate, |old| async move { Authority::load(&dir.join(CA), &dir.join(CA_KEY))?.renew(&old) })
-            .await;
-        tokio::time::sleep(CHECK_INTERVAL).await;
-    }
 }
 
 fn read_authority(options: &Options) -> Result<Option<String>> {

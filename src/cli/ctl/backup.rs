@@ -23,7 +23,7 @@ pub struct Backup {
     /// Output file. [default: KITCHEN-TIME.backup in the current directory]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Back up a stopped replica from this data directory.
+    /// Back up a stopped replica from this data directory, or from its parent.
     ///
     /// The backup includes the replica's entire log. The directory is not modified.
     #[arg(long, value_name = "DIR")]
@@ -146,6 +146,9 @@ fn warn_of_tokens(tokens: &[Token]) -> String {
 }
 
 fn back_up_directory(dir: &Path, to: &Path, end: Option<u64>) -> Result<Vec<String>, Failure> {
+    // `init` and `join` keep the data in a subdirectory.
+    let nested = dir.join("data");
+    let dir = if nested.join("identity.json").exists() { &nested } else { dir };
     if !dir.join("identity.json").exists() {
         return Err(Failure::Node(format!(
             "{} is not a replica's data directory: identity.json is missing",

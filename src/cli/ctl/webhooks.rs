@@ -16,6 +16,7 @@ use super::orders::escape;
 use super::table::table;
 use super::{Failure, Out, Session, span, text};
 use crate::kitchen::webhooks::Headers;
+use crate::web::webhook::alerts::{ALERTS, HEARTBEAT};
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Webhooks {
@@ -31,6 +32,12 @@ pub enum Webhooks {
         /// Only send messages about orders placed with the named token.
         #[arg(long, value_name = "NAME")]
         shop: Option<String>,
+        /// Send alerts about the kitchen's health, instead of orders.
+        #[arg(long, conflicts_with_all = ["shop", "heartbeat"])]
+        alerts: bool,
+        /// Send a message every minute, instead of orders.
+        #[arg(long, conflicts_with = "shop")]
+        heartbeat: bool,
         /// Replace the secret, and print the new one.
         #[arg(long)]
         rotate_secret: bool,
@@ -45,6 +52,8 @@ pub enum Webhooks {
         #[command(flatten)]
         confirm: Confirm,
     },
+    /// Send a test message to each webhook for alerts.
+    Test,
     /// Show the delivery log, newest first.
     Deliveries(Deliveries),
     /// Resend messages.
@@ -77,7 +86,8 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
         Webhooks::List => {
             session.print(out, &client.get("/v1/webhooks").await?, |all: &WebhookList| format_webhooks(&all.items))
         }
-        Webhooks::Put { id, url, shop, rotate_secret, headers_file } => {
+        Webhooks::Put { id, url, shop, alerts, heartbeat, rotate_secret, headers_file } => {
+            let shop = shop.or(alerts.then_some(ALERTS).or(heartbeat.then_some(HEARTBEAT)).map(str::to_owned));
             let headers =
                 headers_file.map(|path| read_headers(&path).map_err(|why| Failure::File { path, why })).transpose()?;
             let body = json!(WebhookBody { url, shop, rotate_secret, headers });
@@ -87,6 +97,11 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
             confirm.ask(&format!("remove webhook {id} and its pending messages"))?;
             let answer = client.send(Method::DELETE, &path(&id), json!({})).await?;
             session.print(out, &answer, |_: &Value| format!("Removed webhook {id}\n"))
+        }
+        Webhooks::Test => {
+            let say = |webhook: &WebhookView| format!("Webhook {} has taken a test message\n", webhook.id);
+            let answer = client.send(Method::POST, "/v1/alerts/test", json!({})).await?;
+            session.print(out, &answer, |tested: &WebhookList| tested.items.iter().map(say).collect())
         }
         Webhooks::Deliveries(Deliveries { id, state, order, before }) => {
             let filters = [("state", state), ("order", order), ("before", before.map(|n| n.to_string()))];

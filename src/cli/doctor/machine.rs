@@ -10,12 +10,8 @@ use brigade_controller::enrolment::timers::{choose_timers, measure_sync_ms};
 use super::Finding;
 use crate::config::Config;
 use crate::files;
-use crate::tls::authority::Summary;
-use crate::tls::pinning::format_fingerprint;
-use crate::tls::{CA, CA_KEY, NODE, NODE_KEY, PEER, PEER_KEY, PEERS_CA, PEERS_CA_KEY};
-
-/// A certificate that expires within this many days is reported.
-const DAYS_MIN: i64 = 60;
+use crate::tls::validity::is_clock_plausible;
+use crate::tls::{CA_KEY, NODE_KEY, PEER_KEY, PEERS_CA_KEY};
 
 pub fn check_machine(path: &Path) -> Vec<Finding> {
     let fix = format!("correct {}, and let the service's user read it and the files that it names", path.display());
@@ -32,13 +28,8 @@ pub fn check_machine(path: &Path) -> Vec<Finding> {
         "permissions",
         "secrets are private, and directories are writable",
     ));
-    findings.extend(check_certificates(&config));
-    let authority = config.tls.as_ref().and_then(|tls| brigade_net::input::read_text(tls.dir.join(CA)).ok());
-    findings.extend(
-        authority.map(|pem| Finding::ok("certificates", format!("CA fingerprint {}", format_fingerprint(&pem)))),
-    );
+    findings.extend(config.tls.iter().flat_map(|tls| super::keys::check_keys(&tls.dir)));
     findings.extend(check_disk(&config));
-    findings.push(check_time_service());
     findings
 }
 
@@ -86,18 +77,6 @@ fn find_existing(dir: &Path) -> &Path {
     dir.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."))
 }
 
-fn check_certificates(config: &Config) -> Option<Finding> {
-    let paths = [NODE, PEER, CA, PEERS_CA].map(|name| Some(config.tls.as_ref()?.dir.join(name)));
-    let read = paths.into_iter().flatten().filter_map(|path| Some((Summary::read(&path).ok()?.days_left(), path)));
-    let (days, path) = read.min()?;
-    let fix = "renew it, as docs/operate/tls.md describes. If the node renews its own certificates, see its log";
-    Some(match days {
-        ..0 => Finding::fault("certificates", format!("{} has expired", path.display()), fix),
-        0..DAYS_MIN => Finding::warning("certificates", format!("{} expires in {days} days", path.display()), fix),
-        DAYS_MIN.. => Finding::ok("certificates", format!("valid for {days} more days")),
-    })
-}
-
 fn check_disk(config: &Config) -> Vec<Finding> {
     let dir = find_existing(&config.data_dir);
     let space = statvfs(dir).ok().map(|disk| match (disk.f_bavail * disk.f_frsize) >> 20 {
@@ -133,7 +112,11 @@ pub fn judge_speed(
     Finding::warning(topic, format!("{text}, which can cause needless elections"), fix)
 }
 
-fn check_time_service() -> Finding {
+pub fn check_clock() -> Finding {
+    if !is_clock_plausible() {
+        let text = format!("it shows {}, so records get wrong times", jiff::Timestamp::now().strftime("%Y-%m-%d"));
+        return Finding::fault("clock", text, "timedatectl set-ntp true, and replace the clock's battery");
+    }
     let asked = Command::new("timedatectl").args(["show", "--property=NTPSynchronized", "--value"]).output();
     match asked.as_ref().map(|output| output.stdout.trim_ascii()) {
         Ok(b"yes") => Finding::ok("clock", "synchronized with NTP"),

@@ -1,11 +1,19 @@
-//! `brigade doctor`: checks a node, whether it runs or not, and says how to fix each problem. It changes nothing.
+//! `brigade doctor`: checks the node, the backend and the devices on a machine, whether they run or not, and says how to fix each problem.
+//! It changes nothing.
 
+mod backend;
+mod backups;
+mod devices;
+mod keys;
 mod machine;
 mod network;
+mod unit;
 mod user;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+
+use brigade_adapter::service::list_state_dirs;
 
 use super::setup::home::{Home, Server};
 use crate::config::Config;
@@ -68,14 +76,42 @@ impl Finding {
 
 /// Prints the findings. The exit code is 1 if any of them is a fault.
 pub async fn run(args: Args) -> ExitCode {
-    let Some(path) = args.config.or_else(|| Some(Home::find(Server::Node, args.dir.as_deref())?.config)) else {
-        eprintln!("brigade: this machine has no node: run `brigade init` or `brigade join`, or specify --config");
+    let find = |server| Home::find(server, args.dir.as_deref()).filter(|_| args.config.is_none());
+    let (node, backend) = (args.config.clone().or(find(Server::Node).map(|home| home.config)), find(Server::Backend));
+    let state_dirs = if args.config.is_none() && args.dir.is_none() { list_state_dirs(None) } else { Vec::new() };
+    if node.is_none() && backend.is_none() && state_dirs.is_empty() {
+        eprintln!(
+            "brigade: this machine has no node, backend or paired device: run `brigade init` or `brigade join`, or specify --config"
+        );
         return ExitCode::from(2);
-    };
-    let mut findings = user::run_as_service(&path, args.user, || machine::check_machine(&path));
-    if let Ok(config) = Config::read(&path) {
-        findings.extend(network::check_network(&config).await);
+    }
+    let mut findings = vec![machine::check_clock()];
+    if let Some(path) = node {
+        findings.extend(check_node(&path, args.user).await);
+    }
+    if let Some(home) = backend {
+        findings.extend(backend::check_backend(&home).await);
+    }
+    if !state_dirs.is_empty() {
+        findings.extend(devices::check_devices(&state_dirs).await);
     }
     findings.iter().for_each(Finding::print);
     if findings.iter().any(|finding| finding.level == Level::Fault) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+}
+
+async fn check_node(path: &Path, user: Option<String>) -> Vec<Finding> {
+    let mut findings = user::run_as_service(path, user, || machine::check_machine(path));
+    let config = Config::read(path).ok();
+    if path == Home::of_system(Server::Node).config {
+        let written = config
+            .iter()
+            .flat_map(|config| [Some(&*config.data_dir), config.backup.as_ref().map(|backup| &*backup.dir)]);
+        findings.extend(unit::check_unit(Server::Node.service(), &written.flatten().collect::<Vec<_>>()));
+    }
+    if let Some(config) = config {
+        let every_h = config.backup.as_ref().map_or(0, |backup| backup.every_h);
+        findings.extend(backups::check_backups(config.find_copies(), every_h, network::ask_copy_age_ms(&config).await));
+        findings.extend(network::check_network(&config).await);
+    }
+    findings
 }

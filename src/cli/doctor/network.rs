@@ -1,7 +1,7 @@
 //! Checks a node's ports, and its connections to the other nodes, the brokers and the backend.
 
 use std::io::ErrorKind;
-use std::net::TcpListener;
+use std::net::{SocketAddr, TcpListener};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -11,6 +11,7 @@ use tokio::time::timeout;
 
 use brigade_api::kitchen::cluster::{ClusterView, ReadyView};
 use brigade_api::kitchen::enrolment::ConnectionView;
+use brigade_api::kitchen::upkeep::BackupsView;
 use brigade_controller::enrolment::keys::find_host;
 use brigade_controller::enrolment::timers::measure_round_trip_ms;
 
@@ -34,8 +35,39 @@ struct Survey {
     backends: Vec<String>,
 }
 
+/// The result of connecting to a server's port.
+pub enum Probe {
+    /// The response to `/readyz`.
+    Answers(reqwest::Response),
+    /// A server runs, but the TLS handshake has failed for this reason.
+    Untrusted(String),
+    Silent,
+}
+
+pub async fn probe_server(at: SocketAddr, dialer: &Dialer) -> Probe {
+    let own = if at.ip().is_unspecified() { format!("127.0.0.1:{}", at.port()) } else { at.to_string() };
+    match (get_readiness(dialer, &own).await, shake_hands(&own, dialer).await) {
+        (Some(response), _) => Probe::Answers(response),
+        (None, Err(error)) if tls::is_refusal(&error) => Probe::Untrusted(error.to_string()),
+        (None, _) => Probe::Silent,
+    }
+}
+
+pub async fn ask_copy_age_ms(config: &Config) -> Option<u64> {
+    let node = LocalNode::of(config)?;
+    node.get::<BackupsView>(&format!("{}/v1/cluster/backups", node.urls[0])).await.ok()?.copy_age_ms
+}
+
 pub async fn check_network(config: &Config) -> Vec<Finding> {
-    let tls = config.tls.as_ref().and_then(|tls| tls.load().ok());
+    if crate::raft::is_removed(&config.data_dir) {
+        let fix = "run `brigade reset`, and `brigade join` with a code from `brigade ctl invite node`";
+        return vec![Finding::fault("node", "it has been removed from the kitchen", fix)];
+    }
+    if let Err(error) = crate::node::check_address(config) {
+        return vec![Finding::fault("address", error.to_string(), "see docs/operate/networks.md")];
+    }
+    // Without its keys, this node would find fault with everyone else. The configuration's findings name the file.
+    let Ok(tls) = config.tls.as_ref().map(|tls| tls.load()).transpose() else { return Vec::new() };
     let (dialer, peers) = tls.map(|tls::Node { dialer, peers, .. }| (dialer, peers)).unwrap_or_default();
     let mut findings = check_ports(config, &dialer).await;
     let survey = survey_kitchen(config).await;
@@ -55,7 +87,7 @@ async fn survey_kitchen(config: &Config) -> Survey {
         backends: config.backend.iter().flat_map(|backend| backend.urls.clone()).collect(),
     };
     if let Some(node) = LocalNode::of(config)
-        && let Ok(cluster) = node.get::<ClusterView>(&format!("{}/v1/cluster", node.urls[0])).await
+        && let Some(cluster) = ask_any_member(&node).await
     {
         survey.others =
             cluster.members.iter().map(|m| (m.node, m.peer.clone(), m.api.clone().unwrap_or_default())).collect();
@@ -74,11 +106,28 @@ async fn survey_kitchen(config: &Config) -> Survey {
     survey
 }
 
+/// A stopped node's configuration may list members that have long been replaced.
+async fn ask_any_member(node: &LocalNode) -> Option<ClusterView> {
+    join_all(node.urls.iter().map(async |url| node.get(&format!("{url}/v1/cluster")).await.ok()))
+        .await
+        .into_iter()
+        .flatten()
+        .next()
+}
+
 /// A running node must answer on its port, and the ports of a stopped one must be free.
 async fn check_ports(config: &Config, dialer: &Dialer) -> Vec<Finding> {
     let Ok((peer, api)) = config.listen_addresses() else { return Vec::new() };
-    let own = if api.ip().is_unspecified() { format!("127.0.0.1:{}", api.port()) } else { api.to_string() };
-    if let Some(ready) = read_readiness(dialer, &own).await {
+    let ready = match probe_server(api, dialer).await {
+        Probe::Answers(response) => response.json::<ReadyView>().await.ok(),
+        Probe::Untrusted(why) => {
+            let fix =
+                "if it is this node, see the findings about its keys, and restart it. Otherwise, stop that program";
+            return vec![Finding::fault("certificates", format!("a server runs at {api}, but TLS fails: {why}"), fix)];
+        }
+        Probe::Silent => None,
+    };
+    if let Some(ready) = ready {
         let fix = "see the findings below, and docs/operate/runbook.md";
         let reasons = ready.reasons.into_iter().map(|reason| Finding::fault("node", reason, fix));
         let warnings = ready.warnings.into_iter().map(|warning| Finding::warning("node", warning, fix));
@@ -104,14 +153,19 @@ async fn get_readiness(dialer: &Dialer, address: &str) -> Option<reqwest::Respon
     dialer.http().timeout(TIMEOUT).build().ok()?.get(format!("{}/readyz", dialer.url(address))).send().await.ok()
 }
 
-async fn read_readiness(dialer: &Dialer, address: &str) -> Option<ReadyView> {
-    get_readiness(dialer, address).await?.json().await.ok()
-}
-
 async fn check_peer(config: &Config, (id, peer, api): &Other, peers: &Dialer, dialer: &Dialer) -> Vec<Finding> {
-    let reached = async { anyhow::Ok((measure_round_trip_ms(peer).await?, shake_hands(peer, peers).await?).0) };
+    let reached =
+        async { Ok::<_, std::io::Error>((measure_round_trip_ms(peer).await?, shake_hands(peer, peers).await?).0) };
     let link = match reached.await {
         Ok(ms) => judge_speed(config, "peers", format!("node {id} answers at {peer} in {ms} ms"), (ms, 0)),
+        Err(error) if tls::is_refusal(&error) => {
+            let fix = "run `brigade doctor` on that node. If one of the two has missed a restore or new keys, reset it, and let it join again";
+            return vec![Finding::fault(
+                "peers",
+                format!("a server runs at {peer}, where node {id} should be, but TLS fails: {error}"),
+                fix,
+            )];
+        }
         Err(error) => {
             let fix = "start that node, and open its ports in the firewall. If it is dead, replace it: docs/operate/replicas.md";
             return vec![Finding::fault("peers", format!("node {id} can't be reached at {peer}: {error}"), fix)];
@@ -140,12 +194,12 @@ async fn measure_skew_s(dialer: &Dialer, api: &str) -> Option<i64> {
 }
 
 /// Connects and verifies the server, but does not log in: a broker would then disconnect the running node.
-async fn shake_hands(address: &str, dialer: &Dialer) -> std::io::Result<()> {
+pub async fn shake_hands(address: &str, dialer: &Dialer) -> std::io::Result<()> {
     let connect = async { dialer.secure_stream(TcpStream::connect(address).await?, &find_host(address)).await };
     timeout(TIMEOUT, connect).await?.map(drop)
 }
 
-fn find_address(url: &str, default_port: u16) -> String {
+pub fn find_address(url: &str, default_port: u16) -> String {
     let parsed = reqwest::Url::parse(url).ok();
     let address = parsed
         .and_then(|url| Some(format!("{}:{}", url.host_str()?, url.port_or_known_default().unwrap_or(default_port))));

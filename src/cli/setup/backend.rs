@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
+use brigade_net::discovery::Group;
+
 use super::Placement;
 use super::home::{Home, Server};
 use super::launch::launch;
 use super::local_node::retry;
-use super::machine::Host;
+use super::machine::{Host, check_ports, check_same_address};
 use super::node_files::{quote, write_configuration};
 use super::progress::Progress;
 use crate::backend::Options;
-use crate::cli::backend::{invitation, serve_until_stopped};
+use crate::cli::backend::{identity, invitation, serve};
 use crate::cli::{backend_file, exit_code};
 use crate::files;
 use crate::tls::authority::Authority;
@@ -40,20 +42,24 @@ pub async fn run(args: Args) -> ExitCode {
     };
     let home = progress.home.clone();
     let finish = async {
+        let options = identity::follow_machine(options.clone());
         wait_until_ready(&options, &home).await?;
         if !progress.record.is_complete {
             print_invitation(&options, &home).await?;
         }
         progress.complete()
     };
-    launch(&home, args.placement.foreground, async { exit_code(serve_until_stopped(options.clone()).await) }, finish)
-        .await
+    launch(&home, args.placement.foreground, serve(options.clone(), Some(&home.config)), finish).await
 }
 
 impl Args {
     fn prepare(&self) -> Result<Progress> {
         let progress = Progress::begin(Home::choose(Server::Backend, self.placement.dir.as_deref())?, "backend", "")?;
-        match if progress.home.is_configured() { Ok(()) } else { self.write_files(&progress) } {
+        let prepared = match progress.home.is_configured() {
+            true => check_same_address(&progress.home, self.placement.address.as_deref()),
+            false => self.write_files(&progress),
+        };
+        match prepared {
             Ok(()) => Ok(progress),
             Err(error) => {
                 progress.abandon();
@@ -65,12 +71,13 @@ impl Args {
     fn write_files(&self, progress: &Progress) -> Result<()> {
         let (home, keys) = (&progress.home, progress.home.keys());
         let host = Host::find(self.placement.address.as_deref(), None)?;
+        check_ports(home, &[self.port])?;
         let port = host.reserve(self.port, "--port")?;
         progress.start_over()?;
         files::create_private_directory(&home.data())?;
-        let authority =
-            Authority::open(&keys.join(CA), &keys.join(CA_KEY), &format!("Brigade backend at {}", host.name))?;
-        let names = [&*host.name, "localhost", "127.0.0.1"].map(str::to_owned);
+        let names = [&*host.name, "localhost", "127.0.0.1", &Group::of_backend().host_name()].map(str::to_owned);
+        let title = format!("Brigade backend at {}", host.name);
+        let authority = Authority::create_constrained(&keys.join(CA), &keys.join(CA_KEY), &title, &names[..1])?;
         authority.issue("backend", &names, &keys.join(NODE), &keys.join(NODE_KEY))?;
         // These characters have a meaning in a database URL.
         let database = home.data().join("brigade.db").to_string_lossy().replace('%', "%25").replace('?', "%3F");

@@ -11,12 +11,14 @@ use serde_json::{Value, json};
 use brigade_api::kitchen::enrolment::{InvitedView, NodeGrant};
 use brigade_controller::enrolment::keys::{self, NodeSecrets, Recipient};
 use brigade_controller::enrolment::timers::{SYNC_MS_MAX, choose_timers, measure_sync_ms};
+use brigade_net::address::parse_movable;
+use brigade_net::discovery::Group;
 
 use super::Placement;
 use super::home::{Home, Server};
 use super::launch::launch;
 use super::local_node::{LocalNode, read_response, retry};
-use super::machine::Host;
+use super::machine::{Host, check_same_address};
 use super::node_files::{PortArgs, Ports, compose_configuration, write_configuration, write_keys};
 use super::progress::{Progress, describe_occupied};
 use crate::cli::{controller, exit_code};
@@ -74,7 +76,7 @@ impl Args {
             true if progress.record.is_complete && (self.restore.is_some() || is_running()) => {
                 Err(describe_occupied(&progress.home))
             }
-            true => Ok(()),
+            true => check_same_address(&progress.home, self.placement.address.as_deref()),
             false => self.write_files(&progress),
         };
         match prepared {
@@ -88,8 +90,9 @@ impl Args {
 
     fn write_files(&self, progress: &Progress) -> Result<()> {
         let (home, host) = (&progress.home, Host::find(self.placement.address.as_deref(), None)?);
-        let ports = self.ports.reserve(&host, false)?;
+        let ports = self.ports.reserve(home, &host, false)?;
         progress.start_over()?;
+        files::create_private_directory(&home.data())?;
         let mut grant = self.found_kitchen(progress, &ports)?;
         write_keys(home, &grant)?;
         files::replace(&home.keys().join(keys::FOUNDER), "", files::PRIVATE)?;
@@ -109,7 +112,7 @@ impl Args {
         ensure!(sync_ms <= SYNC_MS_MAX, "this disk needs {sync_ms} ms for a sync: use one within {SYNC_MS_MAX} ms");
         let timers = choose_timers(0, sync_ms);
         println!("A disk sync takes {sync_ms} ms, so a silent leader is replaced after {} ms.", timers.election_max_ms);
-        keys::create_common(&dir, kitchen)?;
+        keys::create_common_for(&dir, kitchen, &[keys::find_host(&ports.api.address)])?;
         let (addresses, secrets) =
             ([&*ports.peer.address, &ports.api.address], NodeSecrets::derive(&progress.record.key));
         Ok(NodeGrant {
@@ -143,16 +146,26 @@ async fn print_invitations(kitchen: &Id, home: &Home) -> Result<()> {
     let join = invite(&node, json!({ "kind": "node", "uses": 2, "life_ms": LIFE_MS })).await?;
     let admin = json!({ "kind": "person", "name": "admin", "role": "admin", "root": true, "life_ms": LIFE_MS });
     let (link, authority) = (invite(&node, admin).await?, std::fs::read_to_string(&node.ca)?);
-    let fingerprint = format_fingerprint(&authority);
+    let (fingerprint, by_name) = (format_fingerprint(&authority), describe_named_link(kitchen, &link));
     println!(
         "\nKitchen {kitchen} is open, with {}.\n\n\
          Until three nodes have joined, a failure stops it. Within 24 hours, run this on two more machines:\n\n    brigade join {join}\n\n\
-         Sign in as its admin. The link works once:\n\n    {link}\n\n\
+         Sign in as its admin. The link works once:\n\n    {link}\n\n{by_name}\
          The browser does not know the kitchen's CA yet. Its SHA-256 fingerprint is\n{fingerprint}\n\n\
          To pair a robot, an oven or a camera, run `brigade ctl invite device`.",
         home.config.display()
     );
     Ok(())
+}
+
+/// A screen that is opened by this name keeps its sign-in when the addresses change.
+fn describe_named_link(kitchen: &Id, link: &str) -> String {
+    let Some(at) = link.split_once("/#").and_then(|(base, _)| parse_movable(base)) else { return String::new() };
+    let name = Group::of_kitchen(kitchen.as_str()).host_name();
+    format!(
+        "On a screen that stays in the kitchen, write {name} instead of {}. That name survives a new router.\n\n",
+        at.ip()
+    )
 }
 
 async fn invite(node: &LocalNode, body: Value) -> Result<String> {

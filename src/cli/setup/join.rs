@@ -14,7 +14,7 @@ use super::Placement;
 use super::home::{Home, Server};
 use super::launch::launch;
 use super::local_node::{LocalNode, retry};
-use super::machine::Host;
+use super::machine::{Host, check_same_address};
 use super::node_files::{PortArgs, compose_configuration, write_configuration, write_keys};
 use super::progress::Progress;
 use crate::cli::{controller, exit_code};
@@ -62,7 +62,7 @@ impl Args {
         let owner = format!("CA {}", crate::secret::digest(&format!("{:?}", code.fingerprint)));
         let mut progress = Progress::begin(home, &owner, &code.secret.to_string())?;
         if progress.home.is_configured() {
-            return Ok(progress);
+            return check_same_address(&progress.home, self.placement.address.as_deref()).map(|()| progress);
         }
         match self.write_files(&code, &mut progress).await {
             Ok(()) => Ok(progress),
@@ -78,7 +78,7 @@ impl Args {
     async fn write_files(&self, code: &Code, progress: &mut Progress) -> Result<()> {
         let server = code.find_server().await?;
         let host = Host::find(self.placement.address.as_deref(), server.url().split_once("://").map(|(_, at)| at))?;
-        let ports = self.ports.reserve(&host, self.witness)?;
+        let ports = self.ports.reserve(&progress.home, &host, self.witness)?;
         progress.start_over()?;
         let request = NodeRequest {
             key: progress.record.key.clone(),

@@ -29,7 +29,7 @@ pub async fn launch(
     serve.await
 }
 
-fn is_service(home: &Home, is_foreground: bool) -> bool {
+pub(super) fn is_service(home: &Home, is_foreground: bool) -> bool {
     home.is_system && !is_foreground && Path::new("/run/systemd/system").exists()
 }
 
@@ -47,7 +47,7 @@ fn start_service(home: &Home) -> Result<()> {
     Ok(())
 }
 
-fn run(command: &mut Command) -> Result<()> {
+pub(super) fn run(command: &mut Command) -> Result<()> {
     let status = command.status().with_context(|| format!("can't run {command:?}"))?;
     ensure!(status.success(), "{command:?} failed");
     Ok(())

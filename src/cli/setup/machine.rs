@@ -1,12 +1,13 @@
 //! Finds this machine's address, and reserves its ports.
 
 use std::io::ErrorKind;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 
-use anyhow::{Context, Result, anyhow, bail, ensure};
+use anyhow::{Result, anyhow, ensure};
 
-/// An address that is reserved for documentation, so only the default route leads there.
-const ELSEWHERE: &str = "192.0.2.1:9";
+use brigade_net::address::{detect_address, find_source, is_own};
+
+use super::home::Home;
 
 /// The name under which other machines know this one.
 pub struct Host {
@@ -19,7 +20,9 @@ impl Host {
     /// Uses the given name, or else the address from which this machine reaches `neighbour` (`host:port`), or else its only address.
     pub fn find(given: Option<&str>, neighbour: Option<&str>) -> Result<Self> {
         let Some(name) = given.map(|name| name.trim().trim_matches(['[', ']'])) else {
-            let listen = neighbour.and_then(find_source).map_or_else(find_own_address, Ok)?;
+            let listen = neighbour.and_then(find_source).map_or_else(detect_address, Ok);
+            let listen =
+                listen.map_err(|why| anyhow!("{why}: specify --address, or try Brigade with --address 127.0.0.1"))?;
             return Ok(Self { name: listen.to_string(), listen });
         };
         let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || ".-".contains(c));
@@ -28,7 +31,7 @@ impl Host {
             ip.map_or(is_name, |ip| !ip.is_unspecified()),
             "--address is {name:?}: give the IP address or host name at which others reach this machine, without a port"
         );
-        let own = ip.filter(|ip| UdpSocket::bind((*ip, 0)).is_ok());
+        let own = ip.filter(|ip| is_own(*ip));
         Ok(Self { name: name.to_owned(), listen: own.unwrap_or(Ipv4Addr::UNSPECIFIED.into()) })
     }
 
@@ -55,23 +58,20 @@ pub struct Port {
     _socket: TcpListener,
 }
 
-/// Returns the address from which this machine would send to `target`. Nothing is sent.
-fn find_source(target: &str) -> Option<IpAddr> {
-    let target = target.to_socket_addrs().ok()?.next()?;
-    let socket = UdpSocket::bind(if target.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" }).ok()?;
-    socket.connect(target).and_then(|()| socket.local_addr()).ok().map(|own| own.ip())
+/// Root can open any port, but the service can't.
+pub fn check_ports(home: &Home, ports: &[u16]) -> Result<()> {
+    let low = ports.iter().find(|port| home.is_system && (1..1024).contains(*port));
+    low.map_or(Ok(()), |port| Err(anyhow!("the service may not open port {port}: choose one above 1023")))
 }
 
-fn find_own_address() -> Result<IpAddr> {
-    let interfaces = if_addrs::get_if_addrs().context("can't list the network interfaces: specify --address")?;
-    let usable = interfaces.iter().filter(|one| one.ip().is_ipv4() && !one.is_loopback() && !one.is_link_local());
-    let addresses: Vec<String> = usable.map(|one| one.ip().to_string()).collect();
-    match (addresses.as_slice(), find_source(ELSEWHERE)) {
-        ([only], _) => Ok(only.parse()?),
-        (_, Some(routed)) => Ok(routed),
-        ([], None) => bail!("this machine has no network address: connect it, or try Brigade with --address 127.0.0.1"),
-        (several, None) => {
-            bail!("this machine has several addresses: choose one of {} with --address", several.join(", "))
-        }
-    }
+/// A repeated command only starts the server, so it must not seem to accept another address.
+pub fn check_same_address(home: &Home, given: Option<&str>) -> Result<()> {
+    let Some(given) = given.map(|name| name.trim().trim_matches(['[', ']'])) else { return Ok(()) };
+    let text = std::fs::read_to_string(&home.config).unwrap_or_default();
+    let is_configured = text.contains(&format!("{given}:")) || text.contains(&format!("{given}]:"));
+    ensure!(
+        is_configured,
+        "this machine is already set up: omit --address, or change it with `brigade reconnect --address`"
+    );
+    Ok(())
 }

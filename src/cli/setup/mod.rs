@@ -12,6 +12,9 @@ pub mod local_node;
 mod machine;
 mod node_files;
 mod progress;
+pub mod reconnect;
+pub mod reset;
+pub mod rotate;
 
 use std::path::PathBuf;
 

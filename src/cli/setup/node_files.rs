@@ -9,7 +9,7 @@ use brigade_api::kitchen::enrolment::{GrantedPeer, NodeGrant};
 use brigade_controller::enrolment::keys;
 
 use super::home::Home;
-use super::machine::{Host, Port};
+use super::machine::{Host, Port, check_ports};
 use crate::config::Config;
 use crate::files;
 
@@ -34,7 +34,8 @@ pub struct Ports {
 }
 
 impl PortArgs {
-    pub fn reserve(&self, host: &Host, is_witness: bool) -> Result<Ports> {
+    pub fn reserve(&self, home: &Home, host: &Host, is_witness: bool) -> Result<Ports> {
+        check_ports(home, &[self.peer_port, self.api_port, self.mqtt_port])?;
         let (peer, api) = (host.reserve(self.peer_port, "--peer-port")?, host.reserve(self.api_port, "--api-port")?);
         let broker = (!is_witness).then(|| host.reserve(self.mqtt_port, "--mqtt-port")).transpose()?;
         Ok(Ports { peer, api, broker })
@@ -134,7 +135,7 @@ fn write_sections(text: &mut String, home: &Home, grant: &NodeGrant, has_menu: b
     }
     writeln!(
         text,
-        "\n# One backup a day. Another disk would be a better place.\n[backup]\ndir = {}",
+        "\n# One backup a day. Add a copy_command, as docs/operate/backups.md describes.\n[backup]\ndir = {}",
         quote(home.dir.join("backups"))
     )?;
     let [heartbeat_ms, election_min_ms, election_max_ms] = grant.timers_ms;

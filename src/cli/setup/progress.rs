@@ -47,7 +47,7 @@ impl Progress {
             bail!("{shown} already holds a running server: use it as it is, or choose another directory with --dir");
         }
         let (owner, code) = (owner.to_owned(), secret::digest(code));
-        let record = match Self::read_record(&home).with_context(unusable)? {
+        let record = match Self::read_record(&home)? {
             Some(known) if known.owner == owner && (known.code == code || !known.is_complete) => known,
             // An attempt that wrote no configuration has left nothing of value.
             Some(known) if !known.is_complete && !home.is_configured() => Record::new(owner, code),
@@ -65,10 +65,18 @@ impl Progress {
     }
 
     fn read_record(home: &Home) -> Result<Option<Record>> {
-        match fs::read(locate_record(home)) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            read => Ok(Some(serde_json::from_slice(&read?)?)),
-        }
+        let path = locate_record(home);
+        let bytes = match fs::read(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            read => read.with_context(|| format!("can't read {}: run this command as root", path.display()))?,
+        };
+        let damaged = || {
+            format!(
+                "{} is damaged: start the server with its configuration file, or run `brigade reset`",
+                path.display()
+            )
+        };
+        serde_json::from_slice(&bytes).map(Some).with_context(damaged)
     }
 
     pub fn save(&self) -> Result<()> {
@@ -117,8 +125,11 @@ pub fn describe_occupied(home: &Home) -> anyhow::Error {
         super::home::Server::Backend => "a backend",
     };
     let (dir, config) = (home.dir.display(), home.config.display());
+    let remedy = match home.server {
+        super::home::Server::Node => "run `brigade reset`, which sets its files aside".to_owned(),
+        super::home::Server::Backend => format!("stop the server, and move {dir} and {config} away"),
+    };
     anyhow::anyhow!(
-        "{dir} already holds {what}, and nothing was changed. Choose another directory with --dir. To start again, stop the server, and move \
-         {dir} and {config} away"
+        "{dir} already holds {what}, and nothing was changed. Choose another directory with --dir. To start again, {remedy}"
     )
 }

@@ -7,8 +7,8 @@ pub const REDACTED: &str = "(redacted)";
 /// Prefix of an API token. At least `TOKEN_DIGITS` hexadecimal digits follow.
 const TOKEN_PREFIX: &str = "brigade_";
 const TOKEN_DIGITS: usize = 64;
-/// A value is treated as secret if its key contains one of these words.
-const SECRET_NAMES: [&str; 5] = ["password", "token", "secret", "key", "authorization"];
+/// A value is treated as secret if its key contains one of these words. A command may have a password among its arguments.
+const SECRET_NAMES: [&str; 6] = ["password", "token", "secret", "key", "authorization", "command"];
 
 /// Returns the configuration with secrets redacted. Comments are removed, because they may also contain secrets. Fails if the text is not
 /// valid TOML.

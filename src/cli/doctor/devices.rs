@@ -1,0 +1,57 @@
+//! Checks a machine with paired devices: whether each kitchen that it was paired with can be reached and verified.
+
+use std::path::Path;
+
+use futures::future::join_all;
+
+use brigade_adapter::pairing::{PAIRINGS, Pairing};
+use brigade_adapter::service::list_units;
+use brigade_net::address::{parse_movable, replace_host};
+use brigade_net::discovery::Group;
+
+use super::network::{find_address, shake_hands};
+use super::{Finding, unit};
+use crate::tls::{self, Dialer};
+
+pub async fn check_devices(state_dirs: &[std::path::PathBuf]) -> Vec<Finding> {
+    let mut findings: Vec<Finding> = list_units().iter().flat_map(|name| unit::check_unit(name, &[])).collect();
+    for dir in state_dirs {
+        for pairing in Pairing::list_current(dir) {
+            findings.push(check_pairing(&pairing, dir).await);
+        }
+    }
+    findings
+}
+
+async fn check_pairing(Pairing { grant, ca }: &Pairing, state_dir: &Path) -> Finding {
+    let (names, kitchen) = (grant.passwords.keys().cloned().collect::<Vec<_>>().join(", "), &grant.kitchen);
+    let pair_again = "pair again with a new code from `brigade ctl invite device`";
+    let dialer = match Dialer::trusting(ca) {
+        Ok(dialer) => dialer,
+        Err(error) => return Finding::fault("devices", format!("{names}: {error}"), pair_again),
+    };
+    let mut urls = grant.brokers.clone();
+    if let Some(movable) = urls.iter().find(|url| parse_movable(url).is_some()).cloned() {
+        let hosts = Group::of_kitchen(kitchen).find_hosts(&state_dir.join(PAIRINGS)).await;
+        urls.extend(hosts.into_iter().map(|host| replace_host(&movable, host)));
+    }
+    let results =
+        join_all(urls.iter().map(async |url| (url, shake_hands(&find_address(url, 8883), &dialer).await))).await;
+    if let Some((url, _)) = results.iter().find(|(_, result)| result.is_ok()) {
+        return Finding::ok("devices", format!("{names} can reach kitchen {kitchen} at {url}"));
+    }
+    match results
+        .iter()
+        .find_map(|(url, result)| Some((url, result.as_ref().err().filter(|error| tls::is_refusal(error))?)))
+    {
+        Some((url, error)) => {
+            let fix = format!("if the kitchen was restored or has new keys, {pair_again}");
+            Finding::fault("devices", format!("{names} can't trust {url}: {error}"), fix)
+        }
+        None => {
+            let fix =
+                "check the network and the nodes. If their addresses have changed, run `brigade reconnect ADDRESS`";
+            Finding::fault("devices", format!("{names} can reach no node of kitchen {kitchen}"), fix)
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! `brigade reset`: stops this machine's node, and sets its files aside. It deletes nothing, and never mixes the files of two nodes.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+
+use super::home::{Home, Server};
+use super::launch::{is_service, run as run_program};
+use crate::cli::ctl::Confirm;
+use crate::config::Config;
+use crate::{files, node};
+
+/// How the names of the directories with earlier nodes' files begin. After `init` or `join`, they are inside the node's directory,
+/// which may be a disk of its own.
+const OLD: &str = "old-";
+/// The directory into which files are moved. It gets its number last, so that an interrupted command can be repeated.
+const UNFINISHED: &str = "old-unfinished";
+
+#[derive(clap::Args)]
+pub struct Args {
+    /// Directory that was given to `init` or `join` [env: BRIGADE_DIR]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    #[command(flatten)]
+    confirm: Confirm,
+}
+
+pub fn run(args: &Args) -> Result<()> {
+    let dir = args.dir.as_deref();
+    let home = Home::find(Server::Node, dir).map_or_else(|| Home::choose(Server::Node, dir), Ok)?;
+    let by_hand =
+        Config::read(&home.config).ok().filter(|config| config.enrolment.is_none()).map(|config| config.data_dir);
+    let traces = match &by_hand {
+        Some(data) => vec![data.join("identity.json")],
+        None => vec![home.config.clone(), home.keys(), home.data(), home.dir.join(UNFINISHED)],
+    };
+    ensure!(traces.iter().any(|path| path.exists()), "this machine has no node's files, so nothing was changed");
+    args.confirm.ask("stop this node, and set its files aside")?;
+    if is_service(&home, false) {
+        run_program(Command::new("systemctl").args(["stop", home.server.service()]))?;
+    }
+    let data = by_hand.clone().unwrap_or_else(|| home.data());
+    let _stopped = data.exists().then(|| node::claim(&data)).transpose().context("stop the node first")?;
+    let (old, next) = match by_hand {
+        Some(data) => (
+            rename_to_unused(&data, |n| data.with_added_extension(format!("{OLD}{n}"))),
+            "Its configuration has stayed",
+        ),
+        None => (set_aside(&home), "This machine can now run `brigade join` or `brigade init`"),
+    };
+    let old = old.with_context(|| format!("can't move the files of {}", data.display()))?;
+    println!("The node's files are now in {}. {next}.", old.display());
+    println!("To recover their orders: brigade ctl backup --data-dir {} --out kitchen.backup", old.display());
+    Ok(())
+}
+
+/// The configuration goes first, because the service does not start without it.
+fn set_aside(home: &Home) -> std::io::Result<PathBuf> {
+    let unfinished = home.dir.join(UNFINISHED);
+    files::create_private_directory(&unfinished)?;
+    if home.is_configured() {
+        files::replace(&unfinished.join("node.toml"), fs::read(&home.config)?, files::PRIVATE)?;
+        fs::remove_file(&home.config)?;
+    }
+    for entry in fs::read_dir(&home.dir)?.collect::<Result<Vec<_>, _>>()? {
+        if !stays(&entry.path()) {
+            fs::rename(entry.path(), unfinished.join(entry.file_name()))?;
+        }
+    }
+    rename_to_unused(&unfinished, |n| home.dir.join(format!("{OLD}{n}")))
+}
+
+fn rename_to_unused(dir: &Path, locate: impl Fn(u32) -> PathBuf) -> std::io::Result<PathBuf> {
+    let old = (1..).map(locate).find(|path| !path.exists()).expect("the range has no end");
+    files::rename(dir, &old).map(|()| old)
+}
+
+/// A backup beside the data may be the very file that the operator is about to restore.
+fn stays(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with(OLD) || name == "lost+found" || name.ends_with(".backup")
+}
