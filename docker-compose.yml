@@ -21,7 +21,8 @@ x-hardened: &hardened
 x-brigade: &brigade
   <<: *hardened
   image: ${BRIGADE_IMAGE:-brigade:latest}
-  build: { context: ., dockerfile: cluster/Dockerfile }
+  # Only the service `site` builds or pulls the image. Parallel builds of one tag can fail.
+  pull_policy: never
   user: "7300:7300"
   tmpfs: ["/tmp:size=64m"]
 
@@ -99,6 +100,8 @@ x-embedded: &embedded
 services:
   site:
     <<: *provisioner
+    build: { context: ., dockerfile: cluster/Dockerfile }
+    pull_policy: missing
     entrypoint: [/bin/sh]
     command: [/etc/brigade/first-start]
     network_mode: none

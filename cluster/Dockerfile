@@ -17,6 +17,7 @@ RUN dpkg --force-all --purge apt libapt-pkg6.0 gpgv libgnutls30 libp11-kit0 libh
  && echo 'brigade:x:7300:7300::/var/lib/brigade:/usr/sbin/nologin' >>/etc/passwd \
  && echo 'brigade:x:7300:' >>/etc/group \
  && install -d -o brigade -g brigade -m 0700 /var/lib/brigade \
+ && install -d /etc/ssl/certs \
  && ln -s /brigade /usr/local/bin/brigade \
  && { find / -xdev ! -path '/dev/*' ! -path '/proc/*' ! -path '/sys/*' -exec touch -h -d @0 {} + 2>/dev/null || true; }
 
@@ -29,8 +30,9 @@ STOPSIGNAL SIGTERM
 ENTRYPOINT ["brigade"]
 CMD ["--help"]
 
-# `--target prebuilt` copies an existing program from the build context.
+# `--target prebuilt` copies an existing program from the build context. Both images get the public CAs, for webhooks and databases.
 FROM base AS prebuilt
+COPY ca-certificates.crt /etc/ssl/certs/
 COPY brigade /brigade
 
 FROM rust:1.95-bookworm AS builder
@@ -45,4 +47,5 @@ RUN RUSTFLAGS="--remap-path-prefix=/build=. --remap-path-prefix=/usr/local/cargo
  && touch -d @0 target/release/brigade
 
 FROM base
+COPY --from=builder /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=builder /build/target/release/brigade /brigade

@@ -142,6 +142,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the last backup of kitchen {{ $labels.kitchen }} is {{ $value | humanizeDuration }} old"
           action: "Look for the reason in the replica's log, and check the free space in backup.dir. See docs/operate/backups.md"
+      - alert: BrigadeBackupNotCopied
+        expr: |
+          time() - max by (job, kitchen) (brigade_backup_last_copy_timestamp_seconds)
+            > 2 * max by (job, kitchen) (brigade_backup_interval_seconds)
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: "No recent backup of {{ or $labels.kitchen $labels.job }} has been copied to another place"
+          action: "Set backup.copy_command, or look in the log for the reason why it fails. See docs/operate/backups.md"
       - alert: BrigadeApiFails
         expr: |
           sum by (kitchen) (rate(brigade_http_requests_total{status=~"5.."}[5m]))

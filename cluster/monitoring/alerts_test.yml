@@ -162,6 +162,27 @@ tests:
               summary: "a: the certificate /c/node.pem expires in 20d 0h 0m 0s"
               action: "Run brigade doctor on that node, because its renewal has failed. If you installed by hand, run brigade certs issue. If it expires, clients or other replicas can't connect"
 
+  - name: BrigadeBackupNotCopied fires only if no node has a recent copy
+    interval: 4m
+    input_series:
+      - series: 'brigade_backup_last_copy_timestamp_seconds{instance="a", kitchen="k1"}'
+        values: "0x900"
+      - series: 'brigade_backup_last_copy_timestamp_seconds{instance="b", kitchen="k1"}'
+        values: "36000x900"
+      - series: 'brigade_backup_interval_seconds{instance="a", kitchen="k1"}'
+        values: "86400x900"
+    alert_rule_test:
+      - eval_time: 57h
+        alertname: BrigadeBackupNotCopied
+        exp_alerts: []
+      - eval_time: 59h
+        alertname: BrigadeBackupNotCopied
+        exp_alerts:
+          - exp_labels: { severity: ticket, kitchen: k1 }
+            exp_annotations:
+              summary: "No recent backup of k1 has been copied to another place"
+              action: "Set backup.copy_command, or look in the log for the reason why it fails. See docs/operate/backups.md"
+
   - name: BrigadeBackupLate fires when the last backup is older than two intervals
     # Prometheus treats a series as missing five minutes after its last sample.
     interval: 4m

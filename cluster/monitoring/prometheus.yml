@@ -1,4 +1,5 @@
-# Prometheus configuration for one kitchen and the main backend. Every replica serves the metrics of the whole kitchen.
+# Prometheus configuration for a kitchen from `brigade init`, and a main backend from `brigade backend init`. Every node serves the metrics
+# of the whole kitchen. Without TLS, use http, and remove the lines with `tls_config`.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
@@ -6,18 +7,23 @@ global:
 rule_files:
   - alerts.yml
 
+# To deliver the alerts, run an Alertmanager, and enable these lines.
+# alerting:
+#   alertmanagers: [{ static_configs: [{ targets: ["127.0.0.1:9093"] }] }]
+
 scrape_configs:
   - job_name: brigade
-    # If the kitchen uses TLS (tls.dir), copy its ca.pem and enable the next two lines. Unless access.mode is `open`, also enable the third line.
-    # `brigade ctl tokens add --name prometheus --role viewer` creates the token. Store the token in a file that only Prometheus can read.
-    # scheme: https
-    # tls_config: { ca_file: /etc/prometheus/brigade-ca.pem }
-    # authorization: { credentials_file: /etc/prometheus/brigade-token }
-    static_configs:
-      - targets: ["10.0.0.11:7400", "10.0.0.12:7400", "10.0.0.13:7400"]
-        # The kitchen's name, which appears in alerts. Use the name from the kitchen's configuration.
-        labels: { kitchen: main-street }
+    scheme: https
+    # `brigade ctl tokens add --name prometheus --role viewer` creates the token. Store it in a file that only Prometheus can read.
+    authorization: &token { credentials_file: /etc/prometheus/brigade-token }
+    tls_config: &kitchen { ca_file: /etc/prometheus/brigade-ca.pem }
+    # Each node lists all current nodes, with the label `kitchen`. Any node answers to the kitchen's name. If this machine can't
+    # resolve it, write one node's address, and change it when that node is replaced.
+    http_sd_configs:
+      - { url: "https://main-street.local:7400/v1/cluster/targets", authorization: *token, tls_config: *kitchen }
 
   - job_name: brigade-backend
+    scheme: https
+    tls_config: { ca_file: /etc/prometheus/brigade-backend-ca.pem }
     static_configs:
-      - targets: ["10.0.1.10:8080"]
+      - targets: ["10.0.1.10:8443"]

@@ -88,7 +88,7 @@ def controller(machine):
     machine.write("/etc/brigade/node.toml", NODE.format(broker=broker, peer=peer, api=api))
     # Create the data directory as `StateDirectory=` does.
     machine.do("install", "-d", "-o", "brigade", "-g", "brigade", "-m", "0700", "/var/lib/brigade")
-    checked = machine.do(*command(machine, "brigade.service", "ExecStartPre"), user="brigade")
+    checked = machine.do(*command(machine, "brigade.service", "ExecStart"), "--check", user="brigade")
     assert "is valid" in checked.stdout, checked.stdout
     words = ["chroot", "--userspec=brigade:brigade", machine.root, *command(machine, "brigade.service", "ExecStart")]
     with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as process:
