@@ -21,7 +21,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -143,6 +143,9 @@ long-later: deps ## Simulate orders for later at 80% load, and measure their pun
 long-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
 	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --test power -- --nocapture every_acknowledged_order
 
+long-month: deb ## Live through a month on machines with systemd: an upgrade, reboots, wrong clocks, a new router, a theft and a fire; needs root
+	scripts/test-month $(ARTIFACTS) $(LAST_RELEASE)
+
 long-conform: deps ## Test the conformance kit with 87 devices that each break one rule
 	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --ignored --nocapture --test-threads 1
 
@@ -209,12 +212,12 @@ bench-page: deps ## Measure the pages' first paint, update delay and frame rate;
 
 ## Packages
 release-build: deps ## Build the optimised programs
-	$(CARGO) build --release --locked --package brigade --package brigade-conform --package brigade-check-history
+	$(CARGO) build --release --locked --package brigade --package brigade-adapter --package brigade-conform --package brigade-check-history
 
 image: release-build ## Build the container image brigade:latest
 	scripts/image brigade:latest
 
-deb: release-build ## Build the Debian package
+deb: release-build ## Build the Debian packages
 	scripts/deb $(ARTIFACTS)
 
 compose-test: release-build ## Run docker-compose.yml and kill its containers; needs root

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import time
 
-PACKAGES = {"dockerd": "docker.io", "docker-compose": "docker-compose", "debootstrap": "debootstrap"}
+PACKAGES = {"dockerd": "docker.io", "docker-compose": "docker-compose", "debootstrap": "debootstrap", "systemd-nspawn": "systemd-container"}
 
 
 def run(command, check=True, **more):

@@ -126,6 +126,11 @@ class Machine:
     def read_files(self):
         return {path: path.read_bytes() for path in self.home.rglob("*") if path.is_file()}
 
+    def set_address(self, address):
+        self.address = address
+        for words in ["address flush dev eth0", f"address add {address}/24 dev eth0"]:
+            configure(words, ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net"])
+
     def set_connected(self, is_connected):
         """Without its connection, a machine is silent: packets get lost, and no error is reported."""
         configure(f"link set {self.name} {f'master {SWITCH}' if is_connected else 'nomaster'}")
@@ -160,5 +165,5 @@ class Network:
 
     def print_logs(self):
         for process in self.processes:
-            if not any(words in process.command for words in ("--json", "cluster status")):
+            if not any(words in process.command for words in ("--json", "cluster status", "is-active")):
                 print(f"\n{process.command}", *process.output.splitlines()[-40:], sep="\n    ")

@@ -59,6 +59,19 @@ tests! {
     witness:
         two_boxes_and_distant_witness_survive_each_failure,
         stolen_witness_has_no_ca_key_signing_key_or_admin_token;
+    clocks:
+        site_opened_in_1970_cooks_with_any_clock_and_heals_its_certificates,
+        one_wrong_clock_renews_nothing_and_locks_nobody_out;
+    router:
+        new_router_needs_no_command_and_a_stranger_gets_nothing,
+        boxes_that_swap_addresses_while_off_find_each_other,
+        one_command_for_each_machine_replaces_blocked_multicast,
+        copy_of_a_box_is_refused_or_reported;
+    theft:
+        rotation_locks_out_stolen_box_while_kitchen_cooks;
+    owner:
+        phone_rings_for_red_and_silence_and_again_when_they_end,
+        backup_leaves_the_building_and_recovery_works_as_printed;
     upkeep:
         certificates_renew_themselves,
         doctor_names_each_fault_and_its_fix,

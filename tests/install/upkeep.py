@@ -72,6 +72,12 @@ def doctor_names_each_fault_and_its_fix(network):
     check_finding(output, "node 3 can't be reached", "start that node")
     check_finding(output, f"{box3.address}:8883", "start the broker")
     check_finding(output, f"{office.address}:8443", "start the backend")
+    (box3.state / "keys/ca.key").write_text("")
+    check_finding(box3.fail("brigade doctor"), "ca.key", "from another node")
+    shutil.copy(box2.state / "keys/peers-ca.pem", box2.state / "keys/ca.pem")
+    output = box2.fail("brigade doctor")
+    check_finding(output, "a server runs at", "TLS fails")
+    assert "not running" not in output, output
     occupy_port(box3, 7300)
     check_finding(box3.fail("brigade doctor"), "can't listen on", "7300", "stop the program")
 

@@ -1,0 +1,111 @@
+"""A new router gives every machine another address."""
+
+import shutil
+import socket
+import ssl
+import time
+
+import kitchen
+from clocks import open_whole_site
+from kitchen import call, read
+from machines import SWITCH, configure, wait_for
+from multicast import Stranger, look_up
+from opening import Shop
+from upkeep import check_finding
+
+
+def replace_router(network, subnet):
+    """Returns this process's new address. The machines get theirs in reverse order."""
+    configure(f"address flush dev {SWITCH}")
+    configure(f"address add {subnet}.1/24 dev {SWITCH}")
+    for number, machine in enumerate(network.machines.values()):
+        machine.set_address(f"{subnet}.{10 + len(network.machines) - number}")
+    return f"{subnet}.1"
+
+
+def wait_until_recorded(nodes):
+    def list_apis():
+        return {member["api"] for member in read(nodes[0], "cluster status")["members"]}
+
+    wait_for("the new addresses", lambda: list_apis() == {f"{node.address}:7400" for node in nodes})
+    kitchen.wait_until_redundant(nodes[0])
+
+
+def check_name(nodes, own_address):
+    address = wait_for("the kitchen's name", lambda: look_up("main-street.local", own_address))
+    assert address in [node.address for node in nodes]
+    context = ssl.create_default_context(cafile=nodes[0].state / "keys/ca.pem")
+    with socket.create_connection((address, 7400)) as link:
+        context.wrap_socket(link, server_hostname="main-street.local").close()
+
+
+def new_router_needs_no_command_and_a_stranger_gets_nothing(network):
+    nodes, office = open_whole_site(network)
+    box = nodes[0]
+    token = read(box, "tokens add --name wall --role viewer")["token"]
+    kitchen.cook(box, "before")
+
+    own, began = replace_router(network, "192.168.1"), time.monotonic()
+    # Devices try the lowest address first.
+    configure(f"address add 192.168.1.10/24 dev {SWITCH}")
+    stranger = Stranger(network.folder, "192.168.1.10")
+    kitchen.cook(box, "after")
+    print(f"an order was ready {time.monotonic() - began:.0f} s after the addresses had changed")
+    wait_until_recorded(nodes)
+    assert call(nodes[2], "/v1/orders/before", token)[1]["status"] == "READY"
+    check_name(nodes[:2], own)
+    shop = Shop(office)
+    shop.place("online")
+    shop.wait_until_ready("online")
+    assert stranger.callers >= {7300, 8443, 8883} and stranger.received == [], (stranger.callers, stranger.received)
+    kitchen.check_motions(network, 3)
+    assert "can reach kitchen main-street" in network["oven"].run("brigade doctor")
+    assert "it is ready at" in office.run("brigade doctor")
+
+
+def boxes_that_swap_addresses_while_off_find_each_other(network):
+    boxes = kitchen.open_boxes(network)
+    kitchen.pair_devices(network, boxes[0])
+    for machine in network.machines.values():
+        machine.stop()
+    replace_router(network, "10.0.0")
+    for first, second in [(boxes[0], network["arm2"]), (boxes[1], network["arm1"])]:
+        addresses = first.address, second.address
+        first.set_address(addresses[1])
+        second.set_address(addresses[0])
+    for box in boxes:
+        kitchen.restart(box)
+    for name in ("before-oven", "oven", "after-oven"):
+        machine = network[next(key for key, options in kitchen.DEVICES.items() if f"--kind {name} " in options)]
+        machine.start(f"brigade robot --start {name}")
+    kitchen.cook(boxes[0], "after")
+    wait_until_recorded(boxes)
+
+
+def one_command_for_each_machine_replaces_blocked_multicast(network):
+    boxes = kitchen.open_boxes(network)
+    kitchen.pair_devices(network, boxes[0])
+    for machine in network.machines.values():
+        configure(f"link set {machine.name} type bridge_slave mcast_flood off")
+    configure(f"link set {SWITCH} type bridge mcast_snooping 0")
+    replace_router(network, "192.168.1")
+    check_finding(network["oven"].fail("brigade doctor"), "can reach no node", "brigade reconnect")
+    assert "does not have the address" in boxes[0].fail("brigade reconnect --address 10.0.0.11")
+    for machine in network.machines.values():
+        machine.run(f"brigade reconnect {boxes[0].address}")
+    kitchen.cook(boxes[1], "after")
+    wait_until_recorded(boxes)
+
+
+def copy_of_a_box_is_refused_or_reported(network):
+    (box1, _, box3), copy = kitchen.open_boxes(network), network["copy"]
+    box3.stop()
+    shutil.copytree(box3.state, copy.state)
+    kitchen.restart(box3).wait_for_output("Running in the foreground")
+    config = copy.state / "node.toml"
+    config.write_text(config.read_text().replace(str(box3.state), str(copy.state)))
+    assert f"node 3 already runs at {box3.address}" in copy.fail(f"brigade controller --config {config}")
+
+    config.write_text(config.read_text().replace(box3.address, copy.address))
+    copy.start(f"brigade controller --config {config}")
+    wait_for("the warning", lambda: "node 3 runs on two machines" in str(call(box1, "/readyz")[1]["warnings"]))
