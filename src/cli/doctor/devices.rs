@@ -15,9 +15,13 @@ use crate::tls::{self, Dialer};
 
 pub async fn check_devices(state_dirs: &[std::path::PathBuf]) -> Vec<Finding> {
     let mut findings: Vec<Finding> = list_units().iter().flat_map(|name| unit::check_unit(name, &[])).collect();
+    // The services' directory comes first. A device that has a service no longer uses its pairing from the foreground.
+    let mut seen = std::collections::BTreeSet::new();
     for dir in state_dirs {
         for pairing in Pairing::list_current(dir) {
-            findings.push(check_pairing(&pairing, dir).await);
+            if pairing.grant.passwords.keys().filter(|device| seen.insert((*device).clone())).count() > 0 {
+                findings.push(check_pairing(&pairing, dir).await);
+            }
         }
     }
     findings
