@@ -220,6 +220,8 @@ def restore_after_fire(month, devices):
         )
         box.run(f"{rclone} copyto safe:{name} kitchen.backup")
         month.type_section("operate/recovery.md", "After a fire", box4="new1", box5="new2", box6="new3")
+        (question,) = (one for one in read(box, "incidents list")["items"] if one["kind"] == "menu_restored")
+        read(box, f"incidents decide {question['id']} resolved --reason checked")
         check_finding(devices[0].fail("brigade doctor"), "pair again")
         devices[0].run("systemctl disable --now brigade-arm")
         code = invite(box, "device --uses 3")
