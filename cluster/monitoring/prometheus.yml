@@ -15,7 +15,7 @@ scrape_configs:
   - job_name: brigade
     scheme: https
     # `brigade ctl tokens add --name prometheus --role viewer` creates the token. Store it in a file that only Prometheus can read.
-    authorization: &token { credentials_file: /etc/prometheus/brigade-token }
+    authorization: &token { type: Bearer, credentials_file: /etc/prometheus/brigade-token }
     tls_config: &kitchen { ca_file: /etc/prometheus/brigade-ca.pem }
     # Each node lists all current nodes, with the label `kitchen`. Any node answers to the kitchen's name. If this machine can't
     # resolve it, write one node's address, and change it when that node is replaced.
