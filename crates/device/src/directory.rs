@@ -1,4 +1,4 @@
-//! What this machine has learnt about a kitchen outside MQTT: where its brokers may be now, and which keys sign its instructions. All
+//! News about a kitchen that reaches this machine outside MQTT: where its brokers may be now, and which keys sign its instructions. All
 //! runtimes in the process use it. The library itself searches for nothing.
 
 use std::collections::BTreeMap;

@@ -54,7 +54,7 @@ pub fn measure_failover_ms(history: &History, fault: &Injected) -> Result<u64> {
     let old_epoch =
         history.devices().filter(|(_, fact)| fact.t_ms <= began_ms).filter_map(|(_, fact)| fact.epoch).max();
     let mut ends_ms = Vec::new();
-    // The history also has the actions of the cook, whom no leader instructs.
+    // The history also has the actions of the cook, who gets no instructions.
     let devices = history.devices().map(|(_, fact)| fact.device.as_str()).filter(|device| *device != "cook");
     for device in devices.collect::<BTreeSet<_>>() {
         let mut facts = history.devices().map(|(_, fact)| fact).filter(|fact| fact.device == device);

@@ -32,7 +32,7 @@ const QUIET_INTERVAL: Duration = Duration::from_secs(30);
 const MISSING_INTERVAL: Duration = Duration::from_secs(3);
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What a running node says about itself.
+/// A running node's description of itself.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Instance {
     node: NodeId,

@@ -56,7 +56,7 @@ pub struct Step(pub String, pub Phase);
 #[derive(Serialize, Deserialize)]
 pub struct Request(pub Step, pub BTreeMap<String, String>);
 
-/// What a node reports to the command.
+/// A node's report to the command.
 #[derive(Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Report {
