@@ -18,7 +18,7 @@ const NAMES_MAX: usize = 20;
 
 /// Runs until this future is dropped.
 pub(crate) async fn follow(backend: Backend) {
-    let (mut dampers, mut silent, mut told) = (BTreeMap::<Id, Damper>::new(), BTreeSet::new(), BTreeSet::new());
+    let (mut dampers, mut told) = (BTreeMap::<Id, Damper>::new(), BTreeSet::new());
     let mut outbox = Outbox::default();
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
@@ -26,7 +26,7 @@ pub(crate) async fn follow(backend: Backend) {
         for kitchen in &present {
             dampers.entry(kitchen.clone()).or_default();
         }
-        silent.clear();
+        let mut silent = BTreeSet::new();
         for (kitchen, damper) in &mut dampers {
             if damper.observe(present.contains(kitchen), PATIENCE_MS, now.ms) {
                 silent.insert(kitchen.clone());
@@ -45,7 +45,7 @@ pub(crate) async fn follow(backend: Backend) {
     }
 }
 
-/// A kitchen that is retired, or that has never reported, is not missed.
+/// Omits kitchens that are retired, or that have never reported.
 fn list_silent(backend: &Backend) -> BTreeSet<Id> {
     let directory = backend.directory();
     let silent = directory.list_silent(backend.options(), backend.now()).into_iter().map(|silence| silence.kitchen);

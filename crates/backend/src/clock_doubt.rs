@@ -4,7 +4,7 @@ use crate::exchange::directory::Now;
 
 /// A larger step of the wall clock is suspect, in milliseconds.
 const STEP_MS_MAX: u64 = 30 * 86_400_000;
-/// How long such a clock is doubted. If nobody has corrected it by then, the backend was really off for that long.
+/// How long deletion waits after a suspect step, in milliseconds. A clock that is still uncorrected then counts as right.
 const DOUBT_MS: u64 = 86_400_000;
 
 pub(crate) struct ClockDoubt {

@@ -9,7 +9,7 @@ pub const CHOSEN_FILE: &str = "address";
 
 /// An address that is reserved for documentation, so only the default route leads there.
 const ELSEWHERE: &str = "192.0.2.1:9";
-/// How the names of interfaces begin that lead to containers, virtual machines or VPNs, and not to the kitchen.
+/// Name prefixes of the interfaces for containers, virtual machines and VPNs.
 const VIRTUAL_INTERFACES: [&str; 8] = ["docker", "br-", "virbr", "lxcbr", "podman", "tailscale", "wg", "tun"];
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 

@@ -12,8 +12,8 @@ use crate::cli::ctl::Confirm;
 use crate::config::Config;
 use crate::{files, node};
 
-/// How the names of the directories with earlier nodes' files begin. After `init` or `join`, they are inside the node's directory,
-/// which may be a disk of its own.
+/// Name prefix of the directories with earlier nodes' files. After `init` or `join`, they are inside the node's directory, because
+/// that directory may be a disk of its own.
 const OLD: &str = "old-";
 /// The directory into which files are moved. It gets its number last, so that an interrupted command can be repeated.
 const UNFINISHED: &str = "old-unfinished";

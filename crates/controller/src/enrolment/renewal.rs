@@ -69,7 +69,8 @@ pub(crate) fn route(node: RaftNode, dir: PathBuf) -> Router {
     Router::new().route("/renewal/{name}", post(renew))
 }
 
-/// Clients send tokens to any server with a certificate for the API, so that certificate only gets the address at which the member has been found.
+/// Returns the requested host that the member may have. A certificate for the API gets only the member's verified address, because
+/// clients send their tokens to the server that has it.
 fn grant_hosts(node: &RaftNode, name: &str, wanted: &str, old: &str) -> Result<Vec<String>, Error> {
     let subject = Existing::parse(old)?.summary.subject;
     let owner = node.peers().into_iter().find(|(id, _)| subject.starts_with(&format!("CN=node {id} of ")));

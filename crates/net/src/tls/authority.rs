@@ -105,7 +105,7 @@ impl Authority {
     pub fn renew(&self, old: &str) -> Result<String, Error> {
         let old = Existing::parse(old)?;
         self.check_issued(&old)?;
-        self.sign_again(&old, &old.summary.names, Validity::renewed_now())
+        self.adopt(&old)
     }
 
     /// Takes over a certificate from the CA that this one replaces. Owner, names and key stay the same.
@@ -121,7 +121,7 @@ impl Authority {
         is_issued.then_some(()).ok_or_else(|| Error::Make("the old certificate was not issued by this CA".to_owned()))
     }
 
-    /// Returns false if the key file belongs to another CA, so that nobody would accept what it signs.
+    /// Returns true if the private key belongs to this CA's certificate.
     pub fn has_matching_key(&self) -> bool {
         let own = Existing::parse(&self.certificate);
         let key = self.issuer.key().subject_public_key_info();
