@@ -120,8 +120,10 @@ impl Backend {
         let last = REACTIONS[known.turn % REACTIONS.len()];
         if request.outcomes.is_empty() {
             // This request contains no outcomes, but a normal response would still acknowledge all outcomes sent earlier. So if the backend
-            // did not respond normally to the most recent request with outcomes, it must refuse this request too.
-            return if matches!(last, Reaction::Normal) { Reaction::Normal } else { Reaction::Refuse };
+            // did not respond normally to the most recent request with outcomes, it must refuse this request too. A concurrent response
+            // may have acknowledged them all the same. No retry follows then, so the refusals would never end.
+            let is_retry_due = known.last.get(request.series.as_str()).is_some_and(|stored| request.first <= *stored);
+            return if is_retry_due && !matches!(last, Reaction::Normal) { Reaction::Refuse } else { Reaction::Normal };
         }
         known.turn += 1;
         REACTIONS[known.turn % REACTIONS.len()]
