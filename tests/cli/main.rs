@@ -6,6 +6,7 @@ mod backend;
 mod input_files;
 mod simulate;
 mod tools;
+mod upkeep;
 
 use std::path::PathBuf;
 

@@ -109,6 +109,7 @@ def backup_leaves_the_building_and_recovery_works_as_printed(network):
     assert "stop the node first" in box1.fail("brigade reset")
     assert "no second CA" in box1.fail(f"brigade certs issue --config {box1.state}/node.toml")
     (box1.state / "old-1").mkdir()
+    (box1.state / "notes.txt").write_text("not the node's")
     printed = ""
     for box in boxes:
         box.stop()
@@ -119,4 +120,5 @@ def backup_leaves_the_building_and_recovery_works_as_printed(network):
         printed += network[name].serve(command).output if is_server else network[name].run(command)
     assert read(box3, "orders show with-hanging-copy")["status"] == "READY"
     assert not any((box1.state / "old-1").iterdir()) and (box2.state / "old-1/keys/ca.key").exists()
+    assert (box1.state / "notes.txt").exists()
     assert box1.start("brigade doctor").prints("secrets are private")

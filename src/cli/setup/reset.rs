@@ -17,6 +17,8 @@ use crate::{files, node};
 const OLD: &str = "old-";
 /// The directory into which files are moved. It gets its number last, so that an interrupted command can be repeated.
 const UNFINISHED: &str = "old-unfinished";
+/// The entries that a node writes into its directory. Any other entry stays, such as the backup that the operator is about to restore.
+const OWN: [&str; 4] = ["keys", "data", "backups", "setup.json"];
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -30,8 +32,8 @@ pub struct Args {
 pub fn run(args: &Args) -> Result<()> {
     let dir = args.dir.as_deref();
     let home = Home::find(Server::Node, dir).map_or_else(|| Home::choose(Server::Node, dir), Ok)?;
-    let by_hand =
-        Config::read(&home.config).ok().filter(|config| config.enrolment.is_none()).map(|config| config.data_dir);
+    ensure!(!home.dir.join("backend.toml").exists(), "{} holds a backend, so nothing was changed", home.dir.display());
+    let by_hand = find_data_by_hand(&home)?;
     let traces = match &by_hand {
         Some(data) => vec![data.join("identity.json")],
         None => vec![home.config.clone(), home.keys(), home.data(), home.dir.join(UNFINISHED)],
@@ -56,6 +58,17 @@ pub fn run(args: &Args) -> Result<()> {
     Ok(())
 }
 
+/// Returns the data directory if the node was installed by hand.
+fn find_data_by_hand(home: &Home) -> Result<Option<PathBuf>> {
+    match Config::read(&home.config) {
+        Ok(config) => Ok(config.enrolment.is_none().then_some(config.data_dir)),
+        Err(_) if !home.is_configured() || home.dir.join("setup.json").exists() => Ok(None),
+        Err(error) => {
+            Err(anyhow::anyhow!("{error}")).context("the node's data directory is unknown, so nothing was changed")
+        }
+    }
+}
+
 /// The configuration goes first, because the service does not start without it.
 fn set_aside(home: &Home) -> std::io::Result<PathBuf> {
     let unfinished = home.dir.join(UNFINISHED);
@@ -64,10 +77,8 @@ fn set_aside(home: &Home) -> std::io::Result<PathBuf> {
         files::replace(&unfinished.join("node.toml"), fs::read(&home.config)?, files::PRIVATE)?;
         fs::remove_file(&home.config)?;
     }
-    for entry in fs::read_dir(&home.dir)?.collect::<Result<Vec<_>, _>>()? {
-        if !stays(&entry.path()) {
-            fs::rename(entry.path(), unfinished.join(entry.file_name()))?;
-        }
+    for name in OWN.into_iter().filter(|name| home.dir.join(name).exists()) {
+        fs::rename(home.dir.join(name), unfinished.join(name))?;
     }
     rename_to_unused(&unfinished, |n| home.dir.join(format!("{OLD}{n}")))
 }
@@ -75,10 +86,4 @@ fn set_aside(home: &Home) -> std::io::Result<PathBuf> {
 fn rename_to_unused(dir: &Path, locate: impl Fn(u32) -> PathBuf) -> std::io::Result<PathBuf> {
     let old = (1..).map(locate).find(|path| !path.exists()).expect("the range has no end");
     files::rename(dir, &old).map(|()| old)
-}
-
-/// A backup beside the data may be the very file that the operator is about to restore.
-fn stays(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with(OLD) || name == "lost+found" || name.ends_with(".backup")
 }
