@@ -18,8 +18,8 @@ const NAMES_MAX: usize = 20;
 
 /// Runs until this future is dropped.
 pub(crate) async fn follow(backend: Backend) {
-    let (mut dampers, mut told) = (BTreeMap::<Id, Damper>::new(), BTreeSet::new());
-    let mut outbox = Outbox::default();
+    let (mut dampers, mut known) = (BTreeMap::<Id, Damper>::new(), BTreeSet::new());
+    let mut channels = BTreeMap::<String, Channel>::new();
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
         let (now, present) = (backend.now(), list_silent(&backend));
@@ -33,15 +33,43 @@ pub(crate) async fn follow(backend: Backend) {
             }
         }
         // The database is asked only when there is something to send.
-        if silent == told && outbox.is_empty() {
+        if silent == known && channels.values().all(|channel| channel.is_informed(&silent)) {
             continue;
         }
         let Ok(receivers) = list_receivers(backend.store()).await else { continue };
-        // A receiver that is down for good must not hold back the news for the others.
-        if silent != told {
-            outbox.replace(describe_change(&mut told, &silent), receivers.clone());
+        let mut earlier = std::mem::take(&mut channels);
+        let inform = receivers.iter().map(|receiver| {
+            let (id, silent, sender) = (receiver.0.id.clone(), &silent, &backend.0.webhook_sender);
+            let mut channel = earlier.remove(&id).unwrap_or_default();
+            async move {
+                channel.prepare(silent, receiver);
+                channel.outbox.send_if_due(sender, std::slice::from_ref(receiver), now.ms).await;
+                (id, channel)
+            }
+        });
+        channels = futures::future::join_all(inform).await.into_iter().collect();
+        known = silent;
+    }
+}
+
+/// The messages for one receiver, so that a receiver that is down does not hold back the others.
+#[derive(Default)]
+struct Channel {
+    /// The kitchens that are silent according to the messages so far, including the one in the outbox.
+    told: BTreeSet<Id>,
+    outbox: Outbox,
+}
+
+impl Channel {
+    fn is_informed(&self, silent: &BTreeSet<Id>) -> bool {
+        self.outbox.is_empty() && self.told == *silent
+    }
+
+    /// A message is never replaced, because the next one may be about other kitchens.
+    fn prepare(&mut self, silent: &BTreeSet<Id>, receiver: &Receiver) {
+        if self.outbox.is_empty() && self.told != *silent {
+            self.outbox.replace(describe_change(&mut self.told, silent), vec![receiver.clone()]);
         }
-        outbox.send_if_due(&backend.0.webhook_sender, &receivers, now.ms).await;
     }
 }
 
@@ -76,4 +104,25 @@ pub(crate) async fn list_receivers(store: &Store) -> Result<Vec<Receiver>, Error
         receivers.extend(store.read_endpoint(&webhook).await?.map(|endpoint| (webhook, endpoint)));
     }
     Ok(receivers)
+}
+
+#[cfg(test)]
+mod tests {
+    use brigade_types::webhook::{Secret, Webhook};
+
+    use super::*;
+
+    #[test]
+    fn message_that_was_not_taken_is_kept_when_another_kitchen_goes_silent() {
+        let (id, url) = ("phone".to_owned(), "http://127.0.0.1:9".to_owned());
+        let receiver = (Webhook { id, url, shop: None, secret: Secret([0; 32]) }, Default::default());
+        let list = |names: &[&str]| names.iter().map(|name| name.parse().unwrap()).collect::<BTreeSet<Id>>();
+        let mut channel = Channel::default();
+        channel.prepare(&list(&["k1"]), &receiver);
+        channel.prepare(&list(&["k1", "k2"]), &receiver);
+        assert_eq!(channel.told, list(&["k1"]));
+        channel.outbox = Outbox::default();
+        channel.prepare(&list(&["k1", "k2"]), &receiver);
+        assert_eq!(channel.told, list(&["k1", "k2"]));
+    }
 }
