@@ -18,6 +18,7 @@ from brigade.camera.server import PhotoServer
 from brigade.camera.sources import parse_source
 from drawing import draw_pizza, write_pizzas
 from fixture import TOPIC, FolderCase
+from rtsp import Camera
 
 
 class Storage(FolderCase):
@@ -76,6 +77,12 @@ class Sources(FolderCase):
         self.assertEqual(parse_source("usb:2")(), "frame")
         video.assert_called_once_with(2)
         video.return_value.release.assert_called_once()
+
+    def test_h265_stream_joined_between_key_frames_gives_true_picture(self):
+        with Camera(draw_pizza(1)) as camera:
+            threading.Thread(target=camera.handle_request).start()
+            picture = parse_source(camera.url)()
+        self.assertLess(np.abs(picture.astype(int) - draw_pizza(1)).mean(), 5)
 
     def test_stream_password_is_never_printed(self):
         with socket.socket() as closed:
