@@ -223,6 +223,10 @@ impl Options {
                 let why = check_secret_file(*platform, shop, path).err()?;
                 Some(format!("imports.{}.secret_files.{shop}: {why}", platform.as_str()))
             }));
+            faults.extend(find_shared_secret(&mapping.secret_files).map(|[first, second]| {
+                let key = format!("imports.{}.secret_files", platform.as_str());
+                format!("{key}: {first} and {second} have the same secret, so their orders can't be told apart: keep one entry")
+            }));
         }
         let zones = self.imports.values().filter_map(|mapping| mapping.time_zone.as_ref());
         for zone in zones.filter(|zone| jiff::tz::TimeZone::get(zone).is_err()) {
@@ -274,6 +278,12 @@ fn check_secret_file(platform: Platform, shop: &str, path: &Path) -> Result<(), 
     }
 }
 
+/// Returns two shops whose files hold the same secret.
+fn find_shared_secret(files: &BTreeMap<String, PathBuf>) -> Option<[&String; 2]> {
+    let mut shops = BTreeMap::new();
+    files.iter().find_map(|(shop, path)| Some([shops.insert(brigade_net::input::read_secret(path).ok()?, shop)?, shop]))
+}
+
 /// Returns true if a database URL contains a password, either after the user's name or as a parameter.
 pub fn contains_password(url: &str) -> bool {
     let has_password =
@@ -288,6 +298,21 @@ mod tests {
     #[test]
     fn default_options_are_valid() {
         assert_eq!(Options::default().faults(), Vec::<String>::new());
+    }
+
+    #[test]
+    fn equal_secrets_for_two_shops_are_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        let list_faults = |second: &str| {
+            let files = [("north", "0123456789abcdef"), ("south", second)].map(|(shop, secret)| {
+                std::fs::write(dir.path().join(shop), secret).unwrap();
+                (shop, dir.path().join(shop))
+            });
+            let mapping = serde_json::from_value(serde_json::json!({ "secret_files": BTreeMap::from(files) })).unwrap();
+            Options { imports: [(Platform::Deliverect, mapping)].into(), ..Options::default() }.faults().join("")
+        };
+        assert!(list_faults("0123456789abcdef\n").contains("north and south have the same secret"));
+        assert_eq!(list_faults("fedcba9876543210"), "");
     }
 
     #[test]

@@ -44,13 +44,18 @@ fn read_signature(platform: Platform, parts: &Parts) -> Option<String> {
     Some(names.iter().find_map(|name| parts.headers.get(*name))?.to_str().ok()?.to_ascii_lowercase())
 }
 
-/// Reads the files for each request, so that a secret can be replaced without a restart.
+/// Reads the files for each request, so that a secret can be replaced without a restart. A signature that fits two shops proves
+/// neither.
 fn find_shop(files: BTreeMap<String, PathBuf>, signature: &str, body: &[u8]) -> Option<String> {
-    files.into_iter().find_map(|(shop, path)| {
+    let mut signers = files.into_iter().filter_map(|(shop, path)| {
         let key =
             input::read_secret(&path).inspect_err(|error| tracing::warn!("Can't read {}: {error}", path.display()));
         let key = key.ok().filter(|key| !key.is_empty())?;
         let expected = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key.as_bytes()), body);
         secret::is_same(&secret::hex(expected.as_ref()), signature).then_some(shop)
-    })
+    });
+    let first = signers.next()?;
+    let Some(second) = signers.next() else { return Some(first) };
+    tracing::error!("Refused an import, because the shops {first} and {second} have the same secret");
+    None
 }
