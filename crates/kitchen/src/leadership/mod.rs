@@ -67,5 +67,7 @@ impl Leadership {
         let node = self.in_charge.map_or(0, |c| c.node);
         self.in_charge = Some(InCharge { node, epoch, since: now });
         self.cluster = Cluster::default();
+        // Two restores of one backup have the same incarnation, but each needs its own series of outcomes.
+        self.born_wall = 0;
     }
 }

@@ -60,8 +60,8 @@ pub struct Meta {
     /// The kitchen's view of the main backend.
     #[serde(default)]
     pub backend: BackendStanding,
-    /// Wall-clock time at which a node first took charge of this kitchen. The backend uses it to detect that outcome numbering
-    /// has restarted from 1.
+    /// Wall-clock time at which a node first took charge of this kitchen, or of its latest restore. The backend uses it to detect that
+    /// outcome numbering has gone back.
     #[serde(default)]
     pub born_wall: u64,
     /// Sequence number of the last outcome queued for the main backend.

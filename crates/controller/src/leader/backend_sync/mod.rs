@@ -16,7 +16,7 @@ mod logs;
 mod menu;
 pub(crate) mod overview;
 mod quotes;
-pub(crate) mod recall;
+pub mod recall;
 mod reports;
 pub mod request;
 #[cfg(test)]
@@ -106,9 +106,8 @@ async fn pull(shared: &Arc<Shared>, client: &BackendClient, wait_ms: Millis) {
         let ended = update_backend_status(shared, client, &answer);
         match answer {
             Ok(answer) => {
-                pause = Pause::default();
                 let rest = answer.poll_after_ms.map(|ms| Duration::from_millis(ms).min(PAUSE_MAX));
-                follow_matching_answer(shared, &request, answer).await;
+                pause.wait_unless(follow_matching_answer(shared, &request, answer).await).await;
                 if let Some(rest) = rest {
                     sleep(rand::random_range(rest / 2..=rest)).await;
                 }
@@ -141,12 +140,11 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient) {
         }
         match client.exchange(&request, 0).await {
             Ok(answer) => {
-                pause = Pause::default();
                 reports.record_answer(&request, &answer);
                 if answer.recall != recall {
                     shared.status.send_modify(|status| contact::note_answer(status, answer.recall));
                 }
-                follow_matching_answer(shared, &request, answer).await;
+                pause.wait_unless(follow_matching_answer(shared, &request, answer).await).await;
             }
             Err(error) => {
                 reports.record_failure();
@@ -169,15 +167,15 @@ fn backend_audit_context() -> AuditContext {
 }
 
 /// Applies the backend's response if it matches `request`. A response to any other request is ignored, because applying it would give the
-/// assignment lease the wrong expiry time.
-async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) {
+/// assignment lease the wrong expiry time. Returns true if the whole response was applied.
+async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) -> bool {
     let change_limits = shared.options.backend.as_ref().map(|o| o.change_limits).unwrap_or_default();
     if answer.as_of != request.as_of {
-        return warn!("Ignored an answer from the backend, because it belongs to another request");
+        warn!("Ignored an answer from the backend, because it belongs to another request");
+        return false;
     }
-    if let Err(why) = follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await {
-        warn!(%why, "Could not fully apply the backend's answer: {why}");
-    }
+    let followed = follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await;
+    followed.inspect_err(|why| warn!(%why, "Could not fully apply the backend's answer: {why}")).is_ok()
 }
 
 /// Updates the backend's status for the API and metrics. Logs a message when the backend becomes unavailable or recovers. Returns true if
@@ -222,6 +220,11 @@ impl Default for Pause {
 }
 
 impl Pause {
+    /// An answer that was not applied counts as a failure, because the same request would get the same answer at once.
+    async fn wait_unless(&mut self, is_applied: bool) {
+        if is_applied { *self = Self::default() } else { self.wait(None).await }
+    }
+
     async fn wait(&mut self, retry_after: Option<Duration>) {
         // Add jitter, so that kitchens do not all reconnect at once after a backend outage.
         let ms = rand::rng().random_range(self.next_ms / 2..=self.next_ms);

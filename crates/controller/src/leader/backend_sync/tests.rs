@@ -38,6 +38,19 @@ impl Scene {
     }
 }
 
+#[test]
+fn each_restore_of_one_backup_begins_its_own_series() {
+    let backup = Scene::new().kitchen;
+    let restore = |index: u64| {
+        let mut kitchen = backup.clone().restored(2, index).unwrap();
+        let command = Command::TakeCharge { node: 1, incarnation: 2, gap_measured: false, kitchen: String::new() };
+        let entry = Entry { at: 2_000, wall: 1_700_000_000_000 + index, epoch: None, asked: None, command };
+        kitchen.apply(index + 1, &entry, &InMemory::new());
+        of(&kitchen, 2_000, RequestContent::Held).series
+    };
+    assert_ne!(restore(1_000), restore(2_000));
+}
+
 fn assignment(order: &str, number: u64) -> Assignment {
     let items = vec!["margherita".parse().unwrap()];
     Assignment {
