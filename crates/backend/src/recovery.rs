@@ -32,7 +32,7 @@ impl Backend {
         self.options().serverless || self.may_have_older_peers()
     }
 
-    fn may_have_older_peers(&self) -> bool {
+    pub(crate) fn may_have_older_peers(&self) -> bool {
         self.options().is_postgres() && self.now().wall < self.0.state.lock().upgraded_wall + UPGRADE_MS
     }
 

@@ -1,12 +1,13 @@
 //! Compares a kitchen's request with the database, and gets back the orders that the database has forgotten.
 //!
-//! A loss leaves one of two traces. Either the kitchen has dropped outcomes that the database lacks, or it names an assignment that the
-//! database has never made. The backend then asks the kitchen for its orders, page by page. A kitchen of an earlier release can't answer, so
-//! only the orders in its request are adopted.
+//! A loss leaves one of three traces: the kitchen has dropped outcomes that the database lacks, names an assignment that the database has
+//! never made, or confirms a revocation that the database has never sent. The backend then asks the kitchen for its orders, page by page. A
+//! kitchen of an earlier release can't answer, so only the orders in its request are adopted.
 
 use std::collections::BTreeMap;
 
-use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, Progress};
+use brigade_kitchen::order::is_revocation;
+use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, News, Progress};
 use brigade_protocol::recall::{Recall, RecalledOrder};
 
 use super::absorb::Intake;
@@ -18,6 +19,9 @@ use crate::store::{self, Connection, Error};
 
 /// Maximum number of assignments in one request that are looked up one by one.
 const SUSPECTS_MAX: usize = 1_000;
+/// The `after` of a recall's second part, which asks for orders that the kitchen had accepted before the loss. It leaves out no order,
+/// because the first entries of a log elect a leader.
+const OLDER: u64 = 1;
 
 /// Fills `intake.orders`, and leaves `intake.ledger.recall` set if the kitchen must list more orders first.
 pub(super) async fn reconcile(connection: &mut Connection, intake: &mut Intake) -> Result<(), Error> {
@@ -28,15 +32,17 @@ pub(super) async fn reconcile(connection: &mut Connection, intake: &mut Intake) 
     take_page(connection, intake).await?;
     let forgotten = read_orders(connection, intake).await?;
     // The request that completes a recall starts no new one, whatever it mentions.
-    let is_suspect = has_gap || is_new_series || (!forgotten.is_empty() && !was_recalling);
+    let is_suspect = (!forgotten.is_empty() || intake.confirms_lost_revocation()) && !was_recalling;
     if !can_recall {
         intake.ledger.recall = None;
         return adopt_all(connection, intake, &forgotten.into_iter().map(sketch_order).collect::<Vec<_>>()).await;
     }
-    if is_suspect && intake.ledger.recall.is_none() {
+    if is_suspect || has_gap || is_new_series {
         // An order's number is a log index, so any order that the database has missed has a higher number than the last stored log line.
+        // That line proves nothing if it is from another series, or was stored while outcomes were waiting for a recall.
+        let is_reliable = !is_new_series && !was_recalling && stored_upto > OLDER;
         intake.ledger.recall =
-            Some(Recall { after: if is_new_series { 0 } else { stored_upto }, before: i64::MAX as u64 });
+            Some(Recall { after: if is_reliable { stored_upto } else { 0 }, before: i64::MAX as u64 });
     }
     Ok(())
 }
@@ -78,9 +84,21 @@ async fn take_page(connection: &mut Connection, intake: &mut Intake) -> Result<(
     let Some(page) = intake.request.recalled.take().filter(|page| Some(page.recall) == intake.ledger.recall) else {
         return Ok(());
     };
-    let next = page.next.filter(|before| (1..page.recall.before).contains(before));
-    intake.ledger.recall = next.map(|before| Recall { before, ..page.recall });
-    adopt_all(connection, intake, &page.orders).await
+    adopt_all(connection, intake, &page.orders).await?;
+    let Recall { after, before } = page.recall;
+    intake.ledger.recall = match page.next.filter(|next| (1..before).contains(next)) {
+        Some(_) if after == OLDER && holds_all_open_orders(connection, intake).await? => None,
+        Some(before) => Some(Recall { after, before }),
+        // An older order may have been edited, closed or collected since the database last heard of it.
+        None => (after > OLDER).then_some(Recall { after: OLDER, before: after + 1 }),
+    };
+    Ok(())
+}
+
+/// Returns true if no order that the database has as open can be in the kitchen's archive. The first part has listed all held orders.
+async fn holds_all_open_orders(connection: &mut Connection, intake: &Intake) -> Result<bool, Error> {
+    let open = store::list_open_orders(connection, &intake.kitchen).await?;
+    Ok(open.iter().all(|row| intake.request.held.contains(&as_held(row))))
 }
 
 /// Reads the kitchen's open orders, and any others that it names. Returns the assignments that the database has never made.
@@ -140,6 +158,16 @@ fn sketch_order((Held { order, assignment }, status): (Held, Progress)) -> Recal
 }
 
 impl Intake {
+    fn confirms_lost_revocation(&self) -> bool {
+        let is_open = |held: &Held| self.has_assignment(held) && self.orders[&held.order].standing.state.is_open();
+        self.request.outcomes.iter().any(|outcome| match &outcome.news {
+            News::Order { order, assignment, reason: Some(reason), .. } => {
+                is_revocation(reason) && is_open(&Held { order: order.clone(), assignment: *assignment })
+            }
+            News::Order { .. } | News::Kitchen { .. } | News::Escalation { .. } => false,
+        })
+    }
+
     fn has_assignment(&self, held: &Held) -> bool {
         let row = self.orders.get(&held.order);
         row.is_some_and(|row| row.standing.kitchen.as_ref() == Some(&self.kitchen) && as_held(row) == *held)

@@ -6,15 +6,20 @@
 use brigade_protocol::exchange::Held;
 use brigade_protocol::recall::RecalledOrder;
 use brigade_protocol::{Id, item};
-use brigade_types::ticket::{Ticket, are_same_items};
+use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
+use super::merging::{merge_content, read_details};
 use super::new_order::{NewOrder, PROMISE_MS};
 use super::order::{Standing, State, state_of};
+use super::placing::apply_early_cancellation;
 use super::receipt::Origin;
 use crate::input::make_printable;
 use crate::store::{self, Change, Connection, Error, OrderRow};
 use crate::{Backend, PlaceError};
+
+/// Highest number of a change request that a kitchen may report. Every JSON parser reads it exactly.
+const ANSWERED_MAX: u64 = 1 << 53;
 
 #[derive(Default)]
 pub(crate) struct Adoption {
@@ -43,14 +48,23 @@ pub(crate) async fn adopt(
         Some(row) if origin.as_ref().is_some_and(|origin| !row.client.is_empty() && origin.owner != row.client) => {
             false
         }
-        Some(row) if is_known => {
-            let is_current =
-                row.standing.kitchen.as_ref() == Some(kitchen) && row.standing.assignment == held.assignment;
+        Some(row)
+            if is_known
+                && row.standing.kitchen.as_ref() == Some(kitchen)
+                && row.standing.assignment == held.assignment =>
+        {
             let next = Some(claimed).filter(|claimed| is_ahead(claimed, &row.standing));
-            is_current && update(connection, kitchen, recalled, row, next, wall).await?
+            update(connection, kitchen, recalled, origin, row, next, wall).await?
+        }
+        // The backend has withdrawn this assignment. That stands, unless the database had forgotten that the kitchen was cooking.
+        Some(_)
+            if is_known
+                && !(is_believed && is_cooked(&claimed) && !store::knows_start(connection, kitchen, &held).await?) =>
+        {
+            false
         }
         Some(row) if outranks(&claimed, origin.as_ref(), &row) => {
-            update(connection, kitchen, recalled, row, Some(claimed), wall).await?
+            update(connection, kitchen, recalled, origin, row, Some(claimed), wall).await?
         }
         Some(row) => report_duplicate(connection, &claimed, &row, wall).await.map(|()| false)?,
     };
@@ -60,7 +74,8 @@ pub(crate) async fn adopt(
 
 fn is_valid(RecalledOrder { items, details, assignment, answered, .. }: &RecalledOrder) -> bool {
     item::check_order(items, &details.note).and(details.ticket.check()).is_ok()
-        && [*assignment, *answered].iter().all(|number| *number <= u64::from(u32::MAX))
+        && *assignment <= u64::from(u32::MAX)
+        && *answered <= ANSWERED_MAX
 }
 
 fn describe_standing(kitchen: &Id, recalled: &RecalledOrder) -> Standing {
@@ -85,6 +100,16 @@ fn has_begun(standing: &Standing) -> bool {
     standing.kitchen.is_some() && standing.state >= State::Starting
 }
 
+/// Unlike `has_begun`, this leaves out orders that the kitchen has cancelled or failed, which needs no start.
+fn is_cooked(standing: &Standing) -> bool {
+    matches!(standing.state, State::Starting | State::InProgress | State::Ready | State::Collected)
+}
+
+/// Returns true if the row is from a shop that has sent a lost order again.
+fn is_resent(row: &OrderRow, origin: Option<&Origin>) -> bool {
+    origin.is_some_and(|origin| origin.placed_wall < row.placed_wall)
+}
+
 /// Returns true if a forgotten assignment replaces the stored one.
 fn outranks(claimed: &Standing, origin: Option<&Origin>, row: &OrderRow) -> bool {
     let stored = &row.standing;
@@ -92,7 +117,8 @@ fn outranks(claimed: &Standing, origin: Option<&Origin>, row: &OrderRow) -> bool
         claimed.assignment > stored.assignment && origin.is_none_or(|origin| origin.placed_wall == row.placed_wall);
     match (has_begun(claimed), has_begun(stored)) {
         (true, false) => true,
-        (false, false) => is_later && !stored.cancel_requested,
+        // The first order may have been edited or cancelled, which the one that was sent again does not show.
+        (false, false) => (is_later || is_resent(row, origin)) && !stored.cancel_requested,
         // A kitchen can still return an order that it has only announced.
         (_, true) => is_later && origin.is_some() && stored.state == State::Starting,
     }
@@ -109,8 +135,9 @@ async fn insert(
     let unknown =
         || Origin { owner: String::new(), placed_wall: wall, promise_ms: PROMISE_MS, place: None, kitchen: None };
     let Origin { owner, placed_wall, promise_ms, place, kitchen: named } = origin.unwrap_or_else(unknown);
-    let (items, note, display_number, guest_name, reference) = Default::default();
-    let (priority, ready_at) = (recalled.priority, None);
+    let OrderDetails { note, ticket, ready_wall, .. } = read_details(recalled);
+    let Ticket { display_number, guest_name, reference } = ticket;
+    let (items, priority, ready_at) = (recalled.items.clone(), recalled.priority, ready_wall.map(Timestamp));
     let body = NewOrder {
         items,
         note,
@@ -124,11 +151,11 @@ async fn insert(
         reference,
     };
     let mut row = OrderRow::new(recalled.order.clone(), body, owner, standing, placed_wall);
-    copy_content(&mut row, recalled);
+    row.amendment.number = recalled.answered;
     row.reason = find_reason(recalled).unwrap_or_default();
     row.returned_by = row.standing.kitchen.is_none().then(|| kitchen.clone());
     let added = store::add_order(connection, row, format!("recovered from {kitchen}"), None, wall).await?;
-    added.map(drop).ok_or(Error::Contention)
+    apply_early_cancellation(connection, added.ok_or(Error::Contention)?, wall).await.map(drop)
 }
 
 /// Stores the kitchen's edits if the database has missed any, and then `next`. Returns true if anything has changed.
@@ -136,14 +163,22 @@ async fn update(
     connection: &mut Connection,
     kitchen: &Id,
     recalled: &RecalledOrder,
+    origin: Option<Origin>,
     mut row: OrderRow,
     next: Option<Standing>,
     wall: u64,
 ) -> Result<bool, Error> {
-    let is_edited = recalled.answered >= row.amendment.number + u64::from(row.amendment.requested.is_none());
+    if let Some(origin) = origin.as_ref().filter(|origin| is_resent(&row, Some(origin))) {
+        row.placed_wall = origin.placed_wall;
+        store::save_placed_wall(connection, &row).await?;
+    }
+    let stored = &row.standing;
+    let is_current = stored.kitchen.as_ref() == Some(kitchen) && stored.assignment == recalled.assignment;
+    // A kitchen that was itself restored may have an older version of an order that it has finished.
+    let is_final = is_current && !stored.state.is_open();
+    let is_confirmed = is_current && stored.state > State::Assigned;
+    let is_edited = !is_final && merge_content(&mut row, recalled, is_confirmed);
     if is_edited {
-        row.amendment.placed.get_or_insert_with(|| row.body.items.clone());
-        copy_content(&mut row, recalled);
         store::amend_order(connection, &mut row, format!("changes recovered from {kitchen}"), wall).await?;
     }
     let Some(mut standing) = next else { return Ok(is_edited) };
@@ -158,18 +193,6 @@ async fn update(
         store::save_failure(connection, &row.id, None, &row.returned_by).await?;
     }
     store::change_order(connection, &row, &change, wall).await
-}
-
-fn copy_content(row: &mut OrderRow, recalled: &RecalledOrder) {
-    let (body, details) = (&mut row.body, &recalled.details);
-    let Ticket { display_number, guest_name, reference } = details.ticket.clone();
-    (body.display_number, body.guest_name, body.reference) = (display_number, guest_name, reference);
-    (body.items, body.note) = (recalled.items.clone(), details.note.clone());
-    body.ready_at = details
-        .ready_wall
-        .map(Timestamp)
-        .filter(|time| brigade_web::parse_rfc3339(&brigade_web::rfc3339(time.0)) == Some(time.0));
-    (row.amendment.number, row.amendment.requested, row.amendment.requested_details) = (recalled.answered, None, None);
 }
 
 fn find_reason(recalled: &RecalledOrder) -> Option<String> {
@@ -204,9 +227,13 @@ impl Backend {
             return Ok(row);
         }
         let (id, body, client, wall) = (row.id.clone(), body.clone(), client.to_owned(), self.now().wall);
-        self.store()
-            .write(move |c| Box::pin(async move { store::claim_order(c, &id, &client, body, wall).await }))
-            .await?;
+        self.store().write(move |c| Box::pin(claim_in(c, id, client, body, wall))).await?;
         Ok(self.store().order(&row.id).await?.unwrap_or(row))
     }
+}
+
+async fn claim_in(connection: &mut Connection, id: Id, client: String, body: NewOrder, wall: u64) -> Result<(), Error> {
+    store::claim_order(connection, &id, &client, body, wall).await?;
+    let Some(row) = store::order_in(connection, &id).await? else { return Ok(()) };
+    apply_early_cancellation(connection, row, wall).await.map(drop)
 }

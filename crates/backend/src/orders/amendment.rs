@@ -1,6 +1,8 @@
 //! Handles changes to an order's items, note and time. Only the kitchen knows which pizzas it has started, so the backend stores each
 //! request and resends it in every exchange. The order is updated only when the kitchen reports the result (`confirming`).
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use brigade_protocol::exchange::ItemChange;
@@ -11,6 +13,7 @@ use brigade_web::Timestamp;
 
 use super::capacity::Claim;
 use super::explain::Exclusion;
+use super::merging::Part;
 use super::new_order::{NewOrder, PROMISE_MS};
 use super::offers::check_offers;
 use super::order::State;
@@ -32,8 +35,14 @@ pub struct Amendment {
     pub placed: Option<Vec<Item>>,
     /// The order's original note, labels and time. None if they have never changed.
     pub placed_details: Option<OrderDetails>,
-    /// Sequence number of the client's last change request.
+    /// Number of the client's last change request. A kitchen ignores a request unless its number is higher than any before. The number
+    /// follows the wall clock, because a restore would rewind a counter.
     pub number: u64,
+    /// How many change requests the client has made.
+    pub requests: u64,
+    /// The parts that the client has edited since a kitchen last answered.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub edited: BTreeSet<Part>,
     /// Items in the client's last change request. None once the kitchen has responded to that request.
     pub requested: Option<Vec<Item>>,
     /// Note, labels and time in that request, if it edits them.
@@ -84,7 +93,7 @@ impl OrderRow {
     }
 
     /// Returns the reason why the last request was not carried out.
-    pub(crate) fn find_change_refusal(&self) -> Option<String> {
+    pub fn find_change_refusal(&self) -> Option<String> {
         let was_overtaken = self.amendment.requested.is_some() && !self.standing.state.is_open();
         was_overtaken
             .then(|| "the order was closed before the change arrived".to_owned())
@@ -122,16 +131,30 @@ impl Backend {
         edit: OrderEdit,
         entry: AuditEntry,
     ) -> Result<OrderRow, ChangeError> {
-        let claim = match find_obstacle(row, &edit) {
-            Ok(true) => self.check_edit(row, &edit)?,
+        let (claim, is_forced) = match find_obstacle(row, &edit, false) {
+            Ok(true) => (self.check_edit(row, &edit)?, false),
+            Ok(false) if self.may_differ_in_kitchen(row, &edit).await.map_err(PlaceError::from)? => (None, true),
             Ok(false) => return Ok(row.clone()),
             Err(hint) => return Err(row.refuse(hint)),
         };
         let (wall, id) = (self.now().wall, row.id.clone());
-        let written = self.store().write(move |c| Box::pin(request_in(c, id, edit, claim, entry, wall))).await;
+        // An instance of release 0.3.0 takes the number for a count, and would refuse further edits.
+        let number_min = if self.may_have_older_peers() { 0 } else { wall };
+        let request = Request { edit, claim, entry, number_min, is_forced };
+        let written = self.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
         let row = written.map_err(PlaceError::from)??;
         self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
         Ok(row)
+    }
+
+    /// Returns true if an edit that seems to change nothing must be sent all the same. The database may have lost an earlier edit, which
+    /// this one takes back.
+    async fn may_differ_in_kitchen(&self, row: &OrderRow, edit: &OrderEdit) -> Result<bool, Error> {
+        let is_new = !edit.list_parts().is_subset(&row.amendment.list_edited());
+        if !is_new || edit.previous_items.is_some() || find_obstacle(row, edit, true).is_err() {
+            return Ok(false);
+        }
+        self.store().awaits_kitchen(row.standing.kitchen.as_ref(), self.now().wall).await
     }
 
     /// Checks what an edit adds against the latest report of the order's kitchen, which then performs its own check. Returns the stock and
@@ -180,11 +203,12 @@ fn subtract_items(all: &[Item], known: &[Item]) -> Vec<Item> {
     all.iter().filter(|item| !known.contains(item)).cloned().collect()
 }
 
-/// Returns true if the edit changes the order, or the reason why the order's state does not allow it.
-fn find_obstacle(row: &OrderRow, edit: &OrderEdit) -> Result<bool, &'static str> {
+/// Returns true if the edit changes the order, or the reason why the order's state does not allow it. An edit that `is_forced` always
+/// counts as a change.
+fn find_obstacle(row: &OrderRow, edit: &OrderEdit, is_forced: bool) -> Result<bool, &'static str> {
     let (items, details) = row.find_target();
     let (new_items, new_details) = edit.apply_to((items.clone(), details.clone()));
-    if are_same_items(&items, &new_items) && details == new_details {
+    if are_same_items(&items, &new_items) && details == new_details && !is_forced {
         Ok(false)
     } else if !row.standing.state.is_open() || row.standing.cancel_requested {
         Err("it can no longer be changed, so place a new order")
@@ -192,19 +216,26 @@ fn find_obstacle(row: &OrderRow, edit: &OrderEdit) -> Result<bool, &'static str>
         Err("it has been started, so its time and note can no longer be changed")
     } else if edit.previous_items.as_ref().is_some_and(|previous| !are_same_items(previous, &items)) {
         Err(STALE)
-    } else if row.amendment.number >= REQUESTS_MAX {
+    } else if row.amendment.requests >= REQUESTS_MAX {
         Err("it has been changed too often, so place a new order")
     } else {
         Ok(true)
     }
 }
 
-async fn request_in(
-    connection: &mut Connection,
-    id: Id,
+/// An edit that has passed the checks, and is about to be stored.
+struct Request {
     edit: OrderEdit,
     claim: Option<Claim>,
     entry: AuditEntry,
+    number_min: u64,
+    is_forced: bool,
+}
+
+async fn request_in(
+    connection: &mut Connection,
+    id: Id,
+    Request { edit, claim, entry, number_min, is_forced }: Request,
     wall: u64,
 ) -> Result<Result<OrderRow, ChangeError>, Error> {
     if let Some(claim) = claim
@@ -213,20 +244,25 @@ async fn request_in(
         return Ok(Err(PlaceError::of(why, Vec::new()).into()));
     }
     let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
-    match find_obstacle(&row, &edit) {
+    match find_obstacle(&row, &edit, is_forced) {
         Ok(true) => {}
         Ok(false) => return Ok(Ok(row)),
         Err(hint) => return Ok(Err(row.refuse(hint))),
     }
     let (items, details) = edit.apply_to(row.find_target());
+    let parts = edit.list_parts();
+    let forces_details = is_forced && parts.iter().any(|part| *part != Part::Items);
+    row.amendment.edited = &row.amendment.list_edited() | &parts;
     // An edit that leaves the items alone must not undo a change that the kitchen's staff have just made to them.
     let previous = edit.previous_items.or_else(|| edit.items.is_none().then(|| items.clone()));
     // If an earlier request is still unanswered, the kitchen may or may not have applied it. The precondition therefore allows two lists of
     // items: the one from before that request, and the one from after it.
     row.amendment.previous = previous.map(|previous| vec![row.body.items.clone(), previous]).unwrap_or_default();
     row.amendment.previous.dedup();
-    row.amendment.number += 1;
-    let edits_details = row.amendment.requested_details.is_some() || details != row.body.to_details(0);
+    (row.amendment.number, row.amendment.requests) =
+        (number_min.max(row.amendment.number + 1), row.amendment.requests + 1);
+    let edits_details =
+        forces_details || row.amendment.requested_details.is_some() || details != row.body.to_details(0);
     row.amendment.requested_details = edits_details.then_some(details);
     (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
     let what = if edits_details { "edit" } else { "change of items" };

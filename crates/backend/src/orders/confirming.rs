@@ -6,6 +6,7 @@ use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
 use super::amendment::{STALE, TOO_OLD};
+use super::merging::{Part, SUPERSEDED};
 use super::new_order::{PROMISE_MS, PROMISE_MS_MAX};
 use super::order::State;
 use crate::Backend;
@@ -46,7 +47,7 @@ async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Res
 }
 
 /// Gives an order a new note, new labels and a new time. Returns false if it already has them.
-fn apply_details(row: &mut OrderRow, details: &OrderDetails, wall: u64) -> bool {
+pub(super) fn apply_details(row: &mut OrderRow, details: &OrderDetails, wall: u64) -> bool {
     let before = row.body.to_details(details.promise_ms);
     if before == *details {
         return false;
@@ -88,10 +89,13 @@ pub(crate) async fn record_items(
         None if is_edited => format!("{kitchen} edited the order"),
         None => format!("{kitchen} changed the items"),
     };
-    if report.answered == row.amendment.number && row.amendment.requested.take().is_some() {
+    if report.answered >= row.amendment.number && row.amendment.requested.is_some() {
         // A kitchen of an earlier release ignores the details.
-        let is_ignored = row.amendment.requested_details.take().is_some() && report.details.is_none();
-        row.amendment.refusal = refusal.or_else(|| is_ignored.then(|| TOO_OLD.to_owned()));
+        let is_ignored = row.amendment.requested_details.is_some() && report.details.is_none();
+        let is_superseded = report.answered > row.amendment.number;
+        let cause = is_ignored.then_some(TOO_OLD).or(is_superseded.then_some(SUPERSEDED));
+        row.amendment.refusal = refusal.or(cause.map(str::to_owned));
+        row.amendment.settle();
     }
     let before = std::mem::replace(&mut row.body.items, report.items.clone());
     row.amendment.placed.get_or_insert(before);
@@ -110,8 +114,10 @@ pub(crate) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wa
         let Some(mut row) = row.filter(|row| row.standing.is_owned_by(kitchen, listed.standing.assignment)) else {
             continue;
         };
+        // If it is the database that was restored, a number from the clock would undo the later edits that the kitchen has.
         row.amendment.number += 1;
         row.amendment.previous.clear();
+        row.amendment.edited = Part::ALL.into();
         row.amendment.requested.get_or_insert_with(|| row.body.items.clone());
         if row.amendment.placed_details.is_some() {
             row.amendment.requested_details.get_or_insert_with(|| row.body.to_details(0));

@@ -11,6 +11,7 @@ pub mod identity;
 pub(crate) mod importing;
 pub mod later;
 pub(crate) mod menu;
+mod merging;
 pub mod new_order;
 pub mod offers;
 pub mod order;

@@ -248,9 +248,28 @@ async fn insert_in(
         return Ok(None);
     };
     store::add_audit(connection, &entry).await?;
-    let Some(reason) = cancellation else { return Ok(Some(row)) };
+    cancel_on_arrival(connection, row, cancellation, wall).await.map(Some)
+}
+
+/// Cancels an order that has come back from a kitchen, if its shop cancelled it while the database did not have it.
+pub(super) async fn apply_early_cancellation(
+    connection: &mut Connection,
+    row: OrderRow,
+    wall: u64,
+) -> Result<OrderRow, Error> {
+    let reason = store::find_early_cancellation(connection, &row.client, &row.id, wall).await?;
+    cancel_on_arrival(connection, row, reason, wall).await
+}
+
+async fn cancel_on_arrival(
+    connection: &mut Connection,
+    row: OrderRow,
+    reason: Option<String>,
+    wall: u64,
+) -> Result<OrderRow, Error> {
+    let Some(reason) = reason else { return Ok(row) };
     let note = Note::of_ending("cancelled before it arrived", &reason, None);
-    Ok(decide_in(connection, row.id, None, Input::Cancel, note, wall).await?.map(|(_, after, _)| after))
+    Ok(decide_in(connection, row.id.clone(), None, Input::Cancel, note, wall).await?.map_or(row, |(_, after, _)| after))
 }
 
 /// Returns true if there is no claim, or if the kitchen still has the stock and the room for it.

@@ -42,13 +42,18 @@ pub async fn back_up(options: &Options, file: &Path) -> Result<(), BackupError> 
 
 /// Replaces the database's contents with those of a backup. Returns the file in which the previous contents are kept, if there were any.
 pub async fn restore(options: &Options, file: &Path) -> Result<Option<PathBuf>, BackupError> {
+    restore_at(options, file, wall_ms()).await
+}
+
+/// Like `restore`, but with the time in milliseconds since 1970, for a backend that runs on a simulated clock.
+pub async fn restore_at(options: &Options, file: &Path, wall: u64) -> Result<Option<PathBuf>, BackupError> {
     let database = locate(options, file)?;
     if !file.is_file() {
         return Err(BackupError::Missing(file.to_owned()));
     }
     let staged = database.with_added_extension("restoring");
     let restored = match stage(file, &staged).await {
-        Ok(()) => install(&staged, &database).await,
+        Ok(()) => install(&staged, &database, wall).await,
         Err(why) => Err(BackupError::Unusable { path: file.to_owned(), why: why.explain() }),
     };
     // The file is gone already if it has become the database.
@@ -97,8 +102,8 @@ async fn open_sound(path: &Path) -> Result<AnyConnection, Error> {
     Ok(connection)
 }
 
-async fn install(staged: &Path, database: &Path) -> Result<Option<PathBuf>, BackupError> {
-    let kept = database.with_added_extension(format!("before-restore-{}", wall_ms() / 1_000));
+async fn install(staged: &Path, database: &Path, wall: u64) -> Result<Option<PathBuf>, BackupError> {
+    let kept = database.with_added_extension(format!("before-restore-{}", wall / 1_000));
     let existed = database.exists();
     let mut connection = match open_sound(database).await {
         Ok(mut connection) => {
@@ -112,7 +117,7 @@ async fn install(staged: &Path, database: &Path) -> Result<Option<PathBuf>, Back
             open_sound(database).await?
         }
     };
-    replace_rows(&mut connection).await?;
+    replace_rows(&mut connection, wall).await?;
     connection.close().await.map_err(Error::from)?;
     Ok(existed.then_some(kept))
 }
@@ -132,7 +137,7 @@ fn swap_files(staged: &Path, database: &Path, kept: &Path) -> std::io::Result<()
 }
 
 /// Copies the rows of the attached backup, if there is one, and begins the recovery. A running backend sees all of this or none.
-async fn replace_rows(connection: &mut AnyConnection) -> Result<(), Error> {
+async fn replace_rows(connection: &mut AnyConnection, wall: u64) -> Result<(), Error> {
     let is_attached =
         connection.fetch_optional("SELECT name FROM pragma_database_list WHERE name = 'backup'").await?.is_some();
     let mut transaction = connection.begin_with("BEGIN IMMEDIATE").await?;
@@ -150,6 +155,6 @@ async fn replace_rows(connection: &mut AnyConnection) -> Result<(), Error> {
             transaction.execute(AssertSqlSafe(copy)).await?;
         }
     }
-    begin_recovery(&mut transaction, "a backup was restored", None, wall_ms()).await?;
+    begin_recovery(&mut transaction, "a backup was restored", None, wall).await?;
     Ok(transaction.commit().await?)
 }

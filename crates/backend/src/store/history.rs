@@ -57,3 +57,11 @@ pub(crate) async fn knows_assignment(connection: &mut AnyConnection, kitchen: &I
     let query = sqlx::query(sql).bind(held.order.as_str()).bind(kitchen.as_str()).bind(int(held.assignment));
     Ok(query.fetch_optional(connection).await?.is_some())
 }
+
+/// Returns true if the kitchen has ever announced the start of this assignment.
+pub(crate) async fn knows_start(connection: &mut AnyConnection, kitchen: &Id, held: &Held) -> Result<bool, Error> {
+    let sql = "SELECT revision FROM history WHERE order_id = $1 AND kitchen = $2 AND assignment = $3 \
+               AND state NOT IN ('ASSIGNED', 'ACCEPTED') LIMIT 1";
+    let query = sqlx::query(sql).bind(held.order.as_str()).bind(kitchen.as_str()).bind(int(held.assignment));
+    Ok(query.fetch_optional(connection).await?.is_some())
+}

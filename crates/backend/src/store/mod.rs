@@ -49,7 +49,7 @@ use pool::Pool;
 use postgres::Postgres;
 
 pub use audit::{AuditEntry, AuditFilter, AuditRow, add_audit};
-pub use backup::{BackupError, back_up, restore};
+pub use backup::{BackupError, back_up, restore, restore_at};
 pub use changes::{REVOCATION, prune_changes};
 pub use claims::{Claim, claim, renew_claims};
 pub use configurations::{StoredConfiguration, put_configuration};
@@ -75,12 +75,12 @@ pub(crate) use configurations::{
     configuration_in, group_scope, lock_configurations, raise_group_version, write_configuration,
 };
 pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
-pub(crate) use history::knows_assignment;
+pub(crate) use history::{knows_assignment, knows_start};
 pub(crate) use kitchen_menus::{MenuStamp, put_kitchen_menu};
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
 pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
 pub(crate) use orders::{
-    add_order, change_own_order, claim_order, note_import, save_amendment, save_failure, save_returns,
+    add_order, change_own_order, claim_order, note_import, save_amendment, save_failure, save_placed_wall, save_returns,
 };
 pub(crate) use profiles::{profiles_in, put_area, put_groups};
 pub(crate) use recovery::{

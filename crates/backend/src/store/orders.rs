@@ -252,6 +252,13 @@ pub(crate) async fn save_amendment(connection: &mut AnyConnection, row: &OrderRo
     Ok(())
 }
 
+/// Stores when an order was placed. The caller has locked its row.
+pub(crate) async fn save_placed_wall(connection: &mut AnyConnection, row: &OrderRow) -> Result<(), Error> {
+    let query = sqlx::query("UPDATE orders SET placed_wall = $1 WHERE id = $2");
+    query.bind(int(row.placed_wall)).bind(row.id.as_str()).execute(connection).await?;
+    Ok(())
+}
+
 /// Stores why the backend gave an order up. `kitchen` had the order last, so its operators can still see it.
 pub(crate) async fn save_failure(
     connection: &mut AnyConnection,

@@ -1,6 +1,8 @@
 //! The state that all instances share about lost changes, in the single row of `backend_state`. See `crate::recovery`.
 
-use sqlx::AnyConnection;
+use sqlx::{AnyConnection, AssertSqlSafe};
+
+use brigade_protocol::Id;
 
 use super::changes::{Anchor, RECOVERY, add_change};
 use super::{AuditEntry, Error, Store, add_audit, add_own_escalation, flag, int, is_postgres, number, text};
@@ -30,6 +32,15 @@ pub(crate) async fn state_in(connection: &mut AnyConnection) -> Result<BackendSt
 impl Store {
     pub(crate) async fn state(&self) -> Result<BackendState, Error> {
         self.read_with(&(), |c, ()| Box::pin(state_in(c))).await
+    }
+
+    /// Returns true if the kitchen has not said what it has since the database may last have lost changes. None asks about any kitchen.
+    pub(crate) async fn awaits_kitchen(&self, kitchen: Option<&Id>, wall: u64) -> Result<bool, Error> {
+        let sql = "SELECT k.id FROM kitchens k, backend_state s WHERE k.retired = 0 AND k.contact_wall > 0 AND s.hold_wall <= $1 \
+                   AND (k.contact_wall < s.hold_wall OR k.recall_before > 0)";
+        let sql = format!("{sql} AND {} LIMIT 1", if kitchen.is_some() { "k.id = $2" } else { "$2 = ''" });
+        let query = sqlx::query(AssertSqlSafe(sql)).bind(int(wall + SKEW_MS_MAX)).bind(kitchen.map_or("", Id::as_str));
+        Ok(query.fetch_optional(&self.read).await?.is_some())
     }
 }
 

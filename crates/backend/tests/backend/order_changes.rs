@@ -100,14 +100,15 @@ both! {
             json!([order["items"][0], order["requested_items"][0], order["change_refused"]])
         };
         assert_eq!([change(&[]).await, change(&["soup"]).await, change(&["funghi"]).await, change(&["funghi"]).await], [422, 422, 202, 202]);
-        assert_eq!(line.turn(0).await.changes[0].number, 1);
-        answer_change(&mut register(&site, "k2", &[]).await, 1, "funghi", None).await;
+        let number = line.turn(0).await.changes[0].number;
+        answer_change(&mut register(&site, "k2", &[]).await, number, "funghi", None).await;
         assert_eq!(read().await, json!(["margherita", "funghi", null]));
-        answer_change(&mut line, 1, "funghi", None).await;
+        answer_change(&mut line, number, "funghi", None).await;
         assert_eq!(read().await, json!(["funghi", null, null]));
         assert_eq!((change(&["funghi"]).await, site.first.place("o1").await.0.as_u16()), (200, 200));
         change(&["margherita"]).await;
-        answer_change(&mut line, 2, "funghi", Some("started")).await;
+        let number = line.turn(0).await.changes[0].number;
+        answer_change(&mut line, number, "funghi", Some("started")).await;
         assert_eq!(read().await, json!(["funghi", null, "started"]));
         line.kitchen.report_progress(&id("o1"), Progress::Ready);
         assert!(line.turn(0).await.changes.is_empty());
@@ -129,12 +130,12 @@ both! {
         let mut line = register(&site, "k1", &[]).await;
         site.first.place("o1").await;
         put(&site, "o1/items", json!({ "items": ["funghi"] })).await;
-        line.turn(0).await;
-        answer_change(&mut line, 1, "funghi", None).await;
+        let number = line.turn(0).await.changes[0].number;
+        answer_change(&mut line, number, "funghi", None).await;
         let mut request = line.kitchen.request();
         request.series = id("restored");
         let change = line.send(&request, 0).await.changes.remove(0);
-        assert_eq!(json!([change.number, change.items]), json!([2, ["funghi"]]));
+        assert_eq!(json!([change.number, change.items]), json!([number + 1, ["funghi"]]));
     }
 
     async fn invalid_previous_items_are_rejected(site: Site) {

@@ -2,7 +2,8 @@
 
 use brigade_backend::Options;
 use brigade_backend::store::{self, BackupError};
-use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, Progress};
+use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, LogLine, News, Progress};
+use brigade_protocol::recall::RecallPage;
 use brigade_testkit::postgres_server::{Server, url_at};
 use serde_json::json;
 
@@ -157,6 +158,44 @@ scenes! {
         scene.one.finish().await;
         assert_eq!((scene.api().status("cancelled").await, scene.api().status("moved").await), ("CANCELLED".into(), "READY".into()));
         assert_eq!(scene.one.kitchen.started, []);
+    }
+
+    async fn recall_goes_back_until_every_open_order_is_accounted_for(scene) {
+        scene.api().place("old").await;
+        scene.one.turn(0).await;
+        let line = LogLine { index: 900, wall: 0, event: "line".into(), order: None, device: None, text: String::new() };
+        scene.one.kitchen.logs.push(line);
+        scene.one.turn(0).await;
+        scene.back_up().await;
+        scene.one.finish().await;
+        scene.restore().await;
+        scene.api().ahead_ms.fetch_add(100_000, std::sync::atomic::Ordering::Relaxed);
+
+        // The order has the number 500, and each page covers 200 numbers below the last stored log line.
+        let (mut request, mut asked) = (scene.one.kitchen.request(), Vec::new());
+        while let Some(recall) = scene.one.send(&request, 0).await.recall {
+            let next = (recall.after < 900).then(|| recall.before.min(901).saturating_sub(200));
+            let has_order = (next.unwrap_or(900)..recall.before).contains(&500);
+            let orders = scene.one.kitchen.orders.values().filter(|_| has_order).cloned().collect();
+            request.recalled = Some(RecallPage { recall, orders, next });
+            asked.push(recall.before);
+        }
+        assert_eq!((scene.api().status("old").await.as_str(), &asked[1..]), ("READY", [901, 701, 501].as_slice()));
+    }
+
+    async fn revoked_order_stays_cancelled_although_no_acknowledged_outcome_is_missing(scene) {
+        scene.api().place("o1").await;
+        scene.one.turn(0).await;
+        scene.one.turn(0).await;
+        scene.back_up().await;
+        scene.api().delete(&scene.api().client, "/v1/orders/o1").await;
+        scene.one.turn(0).await;
+        let (status, reason) = (Progress::Returned, Some("the backend took it back".to_owned()));
+        let news = News::Order { order: id("o1"), assignment: 1, status, reason, change: None, daily_number: None, reopened: false };
+        scene.one.kitchen.report_news(news);
+        scene.restore().await;
+        scene.check_in().await;
+        assert_eq!(scene.api().status("o1").await, "CANCELLED");
     }
 
     async fn open_order_of_older_kitchen_is_kept_for_shop_that_resends_it(scene) {

@@ -208,7 +208,7 @@ impl Order {
 
     /// Returns true if the order was closed because the backend revoked it.
     pub fn was_revoked(&self) -> bool {
-        self.reason.as_deref().map(crate::render_text) == Some(Message::from(OrderReason::Revoked).to_string())
+        self.reason.as_deref().is_some_and(|reason| is_revocation(&crate::render_text(reason)))
     }
 
     /// Returns the condition that must be met before the order's remaining pizzas can be started.
@@ -244,6 +244,11 @@ pub struct ArchivedOrder {
 /// Returns the archive key of an order.
 pub fn archive_key(id: &OrderId) -> Vec<u8> {
     [b"o/", id.as_str().as_bytes()].concat()
+}
+
+/// Returns true if this reason, as a kitchen reports it, says that the backend has revoked the order.
+pub fn is_revocation(reason: &str) -> bool {
+    reason == Message::from(OrderReason::Revoked).to_string()
 }
 
 /// Extracts the order number from a key returned by `archive_number_key`. Returns None for other keys.

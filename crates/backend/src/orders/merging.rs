@@ -1,0 +1,114 @@
+//! Brings an order's items, note and time in line with its kitchen's account, after the database has lost changes.
+//!
+//! The kitchen's content is what gets made, so it always replaces the stored one. An edit that the kitchen has not answered is kept, and is
+//! applied to that content. An edit is never dropped without a refusal, unless the order already is as it asks.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use brigade_protocol::Item;
+use brigade_protocol::recall::RecalledOrder;
+use brigade_types::ticket::{OrderDetails, are_same_items};
+
+use super::amendment::{Amendment, OrderEdit};
+use super::confirming::apply_details;
+use crate::store::OrderRow;
+
+pub(super) const SUPERSEDED: &str =
+    "the database was restored, and the kitchen has another version of the order, so read it again";
+
+/// A part of an order that an edit can name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Part {
+    Items,
+    Note,
+    Ticket,
+    Time,
+}
+
+impl Part {
+    pub(super) const ALL: [Self; 4] = [Self::Items, Self::Note, Self::Ticket, Self::Time];
+}
+
+impl OrderEdit {
+    pub(super) fn list_parts(&self) -> BTreeSet<Part> {
+        let is_named = |part: &Part| match part {
+            Part::Items => self.items.is_some(),
+            Part::Note => self.note.is_some(),
+            Part::Ticket => self.ticket.is_some(),
+            Part::Time => self.ready_wall.is_some(),
+        };
+        Part::ALL.into_iter().filter(is_named).collect()
+    }
+}
+
+impl Amendment {
+    /// A request from an earlier release does not list its parts, so it counts as an edit of all.
+    pub(super) fn list_edited(&self) -> BTreeSet<Part> {
+        if self.requested.is_some() && self.edited.is_empty() { Part::ALL.into() } else { self.edited.clone() }
+    }
+
+    /// Forgets the pending request.
+    pub(super) fn settle(&mut self) {
+        (self.requested, self.requested_details, self.previous, self.edited) = Default::default();
+    }
+}
+
+/// Returns true if the row has changed. `is_confirmed` says that the kitchen had accepted the stored assignment, and with it every edit
+/// that was made while the order was waiting.
+pub(super) fn merge_content(row: &mut OrderRow, recalled: &RecalledOrder, is_confirmed: bool) -> bool {
+    // A kitchen with old rules keeps no receipt, and may not keep the details either.
+    if recalled.receipt.is_empty() && recalled.answered == 0 {
+        return false;
+    }
+    let before = (row.body.clone(), row.amendment.clone());
+    let actual = OrderDetails { promise_ms: 0, ..read_details(recalled) };
+    let edited = row.amendment.list_edited();
+    let has_request = row.amendment.requested.is_some() || (!is_confirmed && !edited.is_empty());
+    let (items, details) = rebase_request(row, &edited, (&recalled.items, &actual));
+    copy_content(row, recalled);
+    let amendment = &mut row.amendment;
+    let is_unmet = has_request && !(are_same_items(&items, &recalled.items) && details == actual);
+    if is_unmet && amendment.number > recalled.answered {
+        if !edited.contains(&Part::Items) {
+            amendment.previous = vec![items.clone()];
+        }
+        (amendment.requested, amendment.requested_details) = (Some(items), (details != actual).then_some(details));
+    } else if has_request {
+        amendment.settle();
+        amendment.refusal = is_unmet.then(|| SUPERSEDED.to_owned());
+    }
+    amendment.number = amendment.number.max(recalled.answered);
+    (&row.body, &row.amendment) != (&before.0, &before.1)
+}
+
+/// Returns the content that the edited parts have in the stored request, and that the other parts have in the kitchen.
+fn rebase_request(
+    row: &OrderRow,
+    edited: &BTreeSet<Part>,
+    (items, actual): (&[Item], &OrderDetails),
+) -> (Vec<Item>, OrderDetails) {
+    let stored = row.amendment.requested_details.clone().unwrap_or_else(|| row.body.to_details(0));
+    let choose = |part| if edited.contains(&part) { &stored } else { actual };
+    let (note, ticket) = (choose(Part::Note).note.clone(), choose(Part::Ticket).ticket.clone());
+    let details = OrderDetails { note, ticket, ready_wall: choose(Part::Time).ready_wall, promise_ms: 0 };
+    let requested = row.amendment.requested.as_deref().unwrap_or(&row.body.items);
+    (if edited.contains(&Part::Items) { requested } else { items }.to_vec(), details)
+}
+
+/// Keeps the earlier content as the original, so that a shop can still send the order again as it was placed.
+fn copy_content(row: &mut OrderRow, recalled: &RecalledOrder) {
+    if !are_same_items(&row.body.items, &recalled.items) {
+        let before = std::mem::replace(&mut row.body.items, recalled.items.clone());
+        row.amendment.placed.get_or_insert(before);
+    }
+    apply_details(row, &read_details(recalled), row.placed_wall);
+}
+
+/// Omits a time that can't be written as a date.
+pub(super) fn read_details(recalled: &RecalledOrder) -> OrderDetails {
+    let is_date = |wall: &u64| brigade_web::parse_rfc3339(&brigade_web::rfc3339(*wall)) == Some(*wall);
+    OrderDetails { ready_wall: recalled.details.ready_wall.filter(is_date), ..recalled.details.clone() }
+}
