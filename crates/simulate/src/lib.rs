@@ -29,4 +29,4 @@ pub use floor::Floor;
 pub use plan::{BadPlan, LinePlan, Plan};
 pub use result::Outcome;
 pub use run::{record_log, run, run_while};
-pub use stepping::SteppedKitchen;
+pub use stepping::{Backup, SteppedKitchen};

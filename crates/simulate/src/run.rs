@@ -48,7 +48,7 @@ pub(super) struct Simulation<'a> {
     /// Wall-clock time at the start of the run.
     start_wall: u64,
     pub kitchen: Kitchen,
-    archive: InMemory,
+    pub archive: InMemory,
     pub world: World,
     agenda: BinaryHeap<Reverse<(Millis, u64)>>,
     events: BTreeMap<u64, Event>,
@@ -162,6 +162,18 @@ impl<'a> Simulation<'a> {
                 (true, false) => self.switch_off(number, machine.boot),
             }
         }
+    }
+
+    pub fn restore(&mut self, backup: Kitchen, archive: InMemory) {
+        (self.agenda, self.events, self.deadline_at) = Default::default();
+        for number in 0..self.world.machines.len() {
+            self.switch_off(number, self.world.machines[number].boot);
+        }
+        self.index += backup.orders().count() as u64 + 1;
+        let incarnation = backup.epoch().incarnation() + 1;
+        self.kitchen = backup.restored(incarnation, self.index).expect("a kitchen can read its own rows");
+        self.archive = archive;
+        self.apply(Command::TakeCharge { node: 1, incarnation, gap_measured: false, kitchen: String::new() });
     }
 
     /// Processes the next event. Returns false if there is none.
@@ -339,7 +351,7 @@ impl<'a> Simulation<'a> {
                 Decision::LaneClear
             }
             Question::JudgePizza { .. } => Decision::Good,
-            Question::ItemFails { .. } => Decision::Retry,
+            Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,
             _ => Decision::Resolved,
         };
         if let Question::ClearLane { place }

@@ -1,5 +1,6 @@
 //! A simulated kitchen that its caller moves through time, so that several of them can run beside one backend.
 
+use brigade_kitchen::rows::InMemory;
 use brigade_kitchen::{Command, DeviceKind, Kitchen, Millis, Reply};
 
 use super::plan::Plan;
@@ -8,6 +9,11 @@ use super::run::Simulation;
 
 /// A kitchen with its devices. Times are in milliseconds since it was opened.
 pub struct SteppedKitchen<'a>(Simulation<'a>);
+
+/// A copy of a simulated kitchen's state and archive.
+#[derive(Clone)]
+#[non_exhaustive]
+pub struct Backup(Kitchen, InMemory);
 
 impl<'a> SteppedKitchen<'a> {
     /// Opens the kitchen at `start_wall`, in milliseconds since 1970.
@@ -34,6 +40,19 @@ impl<'a> SteppedKitchen<'a> {
 
     pub fn kitchen(&self) -> &Kitchen {
         &self.0.kitchen
+    }
+
+    pub fn archive(&self) -> &InMemory {
+        &self.0.archive
+    }
+
+    pub fn back_up(&self) -> Backup {
+        Backup(self.0.kitchen.clone(), self.0.archive.clone())
+    }
+
+    /// Replaces the kitchen with a backup, as `brigade ctl restore` does. All devices are switched off.
+    pub fn restore(&mut self, Backup(kitchen, archive): Backup) {
+        self.0.restore(kitchen, archive);
     }
 
     /// Returns the tasks that the devices have finished or abandoned. They are recorded without the kitchen's help.

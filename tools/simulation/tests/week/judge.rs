@@ -6,7 +6,7 @@ use brigade_backend::PlaceError;
 use brigade_backend::order::State;
 use brigade_backend::store::OrderRow;
 
-use crate::chain::{Packed, Record, STALE_MS};
+use crate::record::{Packed, Record, count_kept};
 use crate::story::{Afterthought, Destination, GuestOrder, Story, Trouble, Wish};
 use crate::towns::{DAY, HOUR, LAST_ORDER_MS, MINUTE, SHOPS};
 
@@ -34,9 +34,19 @@ pub struct Verdict {
 }
 
 /// The names of an order's outcomes, or what went wrong.
-type Finding = Result<Vec<&'static str>, String>;
+pub type Finding = Result<Vec<&'static str>, String>;
 
-fn require(holds: bool, otherwise: &str) -> Result<(), String> {
+impl Verdict {
+    /// `describe` returns the order's records.
+    pub fn note(&mut self, finding: Finding, describe: impl Fn() -> String) {
+        match finding {
+            Ok(outcomes) => outcomes.into_iter().for_each(|outcome| *self.counts.entry(outcome).or_default() += 1),
+            Err(fault) => self.faults.push(format!("{fault}: {}", describe())),
+        }
+    }
+}
+
+pub fn require(holds: bool, otherwise: &str) -> Result<(), String> {
     if holds { Ok(()) } else { Err(otherwise.to_owned()) }
 }
 
@@ -50,10 +60,7 @@ pub fn judge_week(story: &Story, record: &Record) -> Verdict {
             (None, Some(row)) => judge_accepted(story, record, order, row, packed),
             _ => Err("it was lost, or was stored although it was refused".to_owned()),
         };
-        match finding {
-            Ok(outcomes) => outcomes.into_iter().for_each(|outcome| *verdict.counts.entry(outcome).or_default() += 1),
-            Err(fault) => verdict.faults.push(format!("{fault}: {order:?}\n  {refusal:?} {row:?} {packed:?}")),
-        }
+        verdict.note(finding, || format!("{order:?}\n  {refusal:?} {row:?} {packed:?}"));
     }
     verdict
 }
@@ -107,7 +114,7 @@ fn judge_accepted(story: &Story, record: &Record, order: &GuestOrder, row: &Orde
     require(able().next().is_some(), "it was accepted, although no kitchen in reach was open")?;
     require(row.standing.assignment <= 6, "it went round in circles")?;
     let wish = Wish { pizzas: row.body.items.len(), ready_at: row.body.ready_at.map(|time| time.0) };
-    let afterthought = order.afterthought.filter(|_| record.afterthoughts[&order.id]).map(|(_, thought)| thought);
+    let afterthought = record.list_accepted(order).next().map(|(_, thought)| thought);
     let is_edited = matches!(afterthought, Some(Afterthought::Edit(edit)) if edit == wish);
     require(wish == order.wish || is_edited, "it was changed, although the guest did not ask for that")?;
     let due_at = wish.ready_at.unwrap_or(order.placed_at + 30 * MINUTE);
@@ -146,8 +153,7 @@ fn judge_accepted(story: &Story, record: &Record, order: &GuestOrder, row: &Orde
 }
 
 fn judge_made(record: &Record, order: &GuestOrder, wish: Wish, row: &OrderRow, packed: &[Packed]) -> Finding {
-    let is_replaced = |old: &Packed| packed.iter().any(|new| new.item == old.item && new.wall > old.wall + STALE_MS);
-    require(packed.iter().filter(|pizza| !is_replaced(pizza)).count() == wish.pizzas, "it was not made exactly once")?;
+    require(count_kept(packed) == wish.pizzas, "it was not made exactly once")?;
     let (index, shop) = (packed[0].shop, &SHOPS[packed[0].shop]);
     require(packed.iter().all(|pizza| pizza.shop == index), "two kitchens made it")?;
     require(

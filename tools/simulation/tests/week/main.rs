@@ -2,15 +2,24 @@
 //!
 //! `towns` describes the kitchens, `story` draws the orders and faults from a seed, and `chain` plays them. `judge` then checks every order,
 //! without any of the code that routes orders or applies opening hours. `WEEK_SEED=17` runs another week.
+//!
+//! `rush` draws shorter stories in which the backend and the kitchens are restored, and `accounts` checks them. `RUSH_SEEDS=1000` runs more
+//! of these, and `RUSH_FROM=17` begins with another seed.
 
+mod accounts;
 mod chain;
+mod guests;
 mod judge;
+mod losses;
+mod record;
+mod rush;
+mod site;
 mod story;
 mod towns;
 
 #[tokio::test]
 async fn every_order_of_a_week_is_made_once_where_it_can_be_or_ends_with_a_reason() {
-    let seed = std::env::var("WEEK_SEED").map_or(1, |seed| seed.parse().expect("WEEK_SEED is a number"));
+    let seed = read_number("WEEK_SEED", 1);
     let story = story::draw_story(seed);
     let record = chain::play(&story).await;
     let verdict = judge::judge_week(&story, &record);
@@ -18,4 +27,25 @@ async fn every_order_of_a_week_is_made_once_where_it_can_be_or_ends_with_a_reaso
     assert!(verdict.faults.is_empty(), "WEEK_SEED={seed}:\n{}", verdict.faults.join("\n"));
     let missing: Vec<_> = judge::EXPECTED.iter().filter(|outcome| !verdict.counts.contains_key(*outcome)).collect();
     assert!(missing.is_empty(), "WEEK_SEED={seed} proves too little, because no order was: {missing:?}");
+}
+
+#[tokio::test]
+async fn restores_change_no_order() {
+    let (from, mut total) = (read_number("RUSH_FROM", 0), judge::Verdict::default());
+    for seed in from..from + read_number("RUSH_SEEDS", 20) {
+        let story = rush::draw_rush(seed);
+        let verdict = accounts::compare_records(&story, &chain::play(&story).await);
+        verdict.counts.into_iter().for_each(|(outcome, count)| *total.counts.entry(outcome).or_default() += count);
+        let context = format!("RUSH_FROM={seed} RUSH_SEEDS=1: {:?} {:?}", story.restores, story.faults);
+        total.faults.extend(verdict.faults.into_iter().map(|fault| format!("{context}\n{fault}")));
+    }
+    println!("{:?}", total.counts);
+    assert!(total.faults.is_empty(), "{} orders ended wrong:\n{}", total.faults.len(), total.faults.join("\n"));
+    let missing: Vec<_> = accounts::EXPECTED.iter().filter(|outcome| !total.counts.contains_key(*outcome)).collect();
+    assert!(missing.is_empty(), "these seeds prove too little, because no order was: {missing:?}");
+}
+
+fn read_number(variable: &str, default: u64) -> u64 {
+    let text = std::env::var(variable).ok().filter(|text| !text.is_empty());
+    text.map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{variable} must be a number")))
 }

@@ -9,7 +9,7 @@ use crate::towns::{DAY, HOUR, MINUTE, Point, SHOPS, START};
 
 const ORDERS: usize = 700;
 /// No order is placed after this time, and none is due more than a day later.
-pub const LAST_ORDER: u64 = START + 7 * DAY;
+const LAST_ORDER: u64 = START + 7 * DAY;
 
 #[derive(Clone, Copy, Debug)]
 pub enum Destination {
@@ -28,7 +28,25 @@ pub struct Wish {
 #[derive(Clone, Copy, Debug)]
 pub enum Afterthought {
     Edit(Wish),
+    /// An edit that names only the number of pizzas.
+    Resize(usize),
+    /// An edit that names only the time.
+    Reschedule(u64),
     Cancel,
+    /// The shop sends the order again, as it was placed.
+    Resend,
+}
+
+impl Afterthought {
+    /// Returns the number of pizzas and the time that an edit asks for.
+    pub fn list_changes(self) -> (Option<usize>, Option<Option<u64>>) {
+        match self {
+            Self::Edit(wish) => (Some(wish.pizzas), Some(wish.ready_at)),
+            Self::Resize(pizzas) => (Some(pizzas), None),
+            Self::Reschedule(ready_at) => (None, Some(Some(ready_at))),
+            Self::Cancel | Self::Resend => (None, None),
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -37,7 +55,8 @@ pub struct GuestOrder {
     pub placed_at: u64,
     pub destination: Destination,
     pub wish: Wish,
-    pub afterthought: Option<(u64, Afterthought)>,
+    /// In order of time, and at most one in a minute.
+    pub afterthoughts: Vec<(u64, Afterthought)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -56,8 +75,21 @@ pub struct Fault {
     pub during: Range<u64>,
 }
 
+/// A backup and a restore both happen at the beginning of their minute.
+#[derive(Debug)]
+pub struct Restore {
+    /// None for the backend.
+    pub shop: Option<usize>,
+    pub backed_up_at: u64,
+    pub at: u64,
+}
+
 pub struct Story {
     pub seed: u64,
+    /// Number of kitchens that take part, counted from the beginning of `SHOPS`.
+    pub shops: usize,
+    pub during: Range<u64>,
+    pub restores: Vec<Restore>,
     pub orders: Vec<GuestOrder>,
     pub faults: Vec<Fault>,
 }
@@ -79,10 +111,10 @@ pub fn draw_story(seed: u64) -> Story {
     }
     orders.sort_by_key(|order| order.placed_at);
     orders.iter_mut().zip(1..).for_each(|(order, n)| order.id = format!("o{n}"));
-    Story { seed, orders, faults }
+    Story { seed, shops: SHOPS.len(), during: START..LAST_ORDER + DAY, restores: Vec::new(), orders, faults }
 }
 
-fn draw_time(rng: &mut StdRng, range: Range<u64>) -> u64 {
+pub fn draw_time(rng: &mut StdRng, range: Range<u64>) -> u64 {
     rng.random_range(range.start / MINUTE..range.end / MINUTE) * MINUTE
 }
 
@@ -110,7 +142,7 @@ fn draw_order(rng: &mut StdRng, fault: Option<&Fault>) -> GuestOrder {
     });
     // Guests who live close to a kitchen are often in its neighbour's area too.
     let destination = draw_destination(rng, shop, if fault.is_some() { 0.3 } else { 1.0 });
-    GuestOrder { id: String::new(), placed_at, destination, wish, afterthought }
+    GuestOrder { id: String::new(), placed_at, destination, wish, afterthoughts: Vec::from_iter(afterthought) }
 }
 
 fn draw_destination(rng: &mut StdRng, shop: usize, spread: f64) -> Destination {

@@ -20,21 +20,44 @@ const AGE_MS_MAX: u64 = 7 * 86_400_000;
 /// Orders by number.
 type Found = BTreeMap<u64, RecalledOrder>;
 
+/// A kitchen's open and closed orders: those of a replica, or of a simulated kitchen.
+pub trait OrderRecords {
+    fn list_open(&self) -> Vec<Order>;
+    /// Returns up to `limit` rows of the archive's index by number whose keys are below `before`, highest first.
+    fn list_rows_back(&self, before: &[u8], limit: usize) -> io::Result<Vec<(Vec<u8>, Vec<u8>)>>;
+    fn read_row(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
+}
+
+impl OrderRecords for RaftNode {
+    fn list_open(&self) -> Vec<Order> {
+        self.with_kitchen(|kitchen| kitchen.orders().cloned().collect())
+    }
+
+    fn list_rows_back(&self, before: &[u8], limit: usize) -> io::Result<Vec<(Vec<u8>, Vec<u8>)>> {
+        self.archive_page_back(Some(before), limit)
+    }
+
+    fn read_row(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+        self.archive_get(key)
+    }
+}
+
 pub(crate) fn find_pending(status: &Status) -> Option<Recall> {
     status.backend.as_ref()?.recall
 }
 
 /// Returns the page that the backend has asked for. If the archive can't be read, the backend asks again.
 pub(crate) async fn answer(node: &RaftNode, recall: Option<Recall>) -> Option<RecallPage> {
-    let (node, recall) = (node.clone(), recall?);
-    let page = tokio::task::spawn_blocking(move || read_page(&node, recall)).await.ok()?;
+    let (node, recall, wall) = (node.clone(), recall?, brigade_net::clock::wall_ms());
+    let page = tokio::task::spawn_blocking(move || read_page(&node, recall, wall)).await.ok()?;
     page.inspect_err(|error| tracing::warn!(%error, "Failed to list the orders for the backend: {error}")).ok()
 }
 
-fn read_page(node: &RaftNode, recall: Recall) -> io::Result<RecallPage> {
+/// `wall` is the present time, in milliseconds since 1970.
+pub fn read_page(records: &impl OrderRecords, recall: Recall, wall: u64) -> io::Result<RecallPage> {
     // Open orders come first. An order that is closed in between is then found twice, instead of not at all.
-    let mut found: Found = node.with_kitchen(|kitchen| kitchen.orders().filter_map(describe).collect());
-    let mut next = add_closed(node, recall, &mut found)?;
+    let mut found: Found = records.list_open().iter().filter_map(describe).collect();
+    let mut next = add_closed(records, recall, wall, &mut found)?;
     found.retain(|number, _| (next.unwrap_or(0)..recall.before).contains(number));
     let (mut orders, mut bytes) = (Vec::new(), 0);
     for (number, order) in found.into_iter().rev() {
@@ -49,24 +72,24 @@ fn read_page(node: &RaftNode, recall: Recall) -> io::Result<RecallPage> {
 }
 
 /// Adds one page of archived orders. Returns the lowest number that was read, unless no older order is wanted.
-fn add_closed(node: &RaftNode, recall: Recall, found: &mut Found) -> io::Result<Option<u64>> {
-    let oldest_wall = brigade_net::clock::wall_ms().saturating_sub(AGE_MS_MAX);
-    let rows = node.archive_page_back(Some(&archive_number_key(recall.before)), RECALLED_MAX)?;
+fn add_closed(records: &impl OrderRecords, recall: Recall, wall: u64, found: &mut Found) -> io::Result<Option<u64>> {
+    let oldest_wall = wall.saturating_sub(AGE_MS_MAX);
+    let rows = records.list_rows_back(&archive_number_key(recall.before), RECALLED_MAX)?;
     let wanted = |(key, id): (Vec<u8>, Vec<u8>)| Some((number_of(&key).filter(|number| *number > recall.after)?, id));
     let rows: Vec<(u64, Vec<u8>)> = rows.into_iter().map_while(wanted).collect();
     let mut has_recent = false;
     for (_, id) in &rows {
-        let order = read_archived(node, id)?.filter(|order| order.ended_wall >= Some(oldest_wall));
+        let order = read_archived(records, id)?.filter(|order| order.ended_wall >= Some(oldest_wall));
         has_recent |= order.is_some();
         found.extend(order.as_ref().and_then(describe));
     }
     Ok(rows.last().filter(|_| has_recent && rows.len() == RECALLED_MAX).map(|(number, _)| *number))
 }
 
-fn read_archived(node: &RaftNode, id: &[u8]) -> io::Result<Option<Order>> {
+fn read_archived(records: &impl OrderRecords, id: &[u8]) -> io::Result<Option<Order>> {
     let id = OrderId::try_from(String::from_utf8_lossy(id).into_owned()).map_err(io::Error::other)?;
     let decode = |row: Vec<u8>| brigade_kitchen::rows::decode(&row).map_err(io::Error::other);
-    Ok(node.archive_get(&archive_key(&id))?.map(decode).transpose()?.map(|archived: ArchivedOrder| archived.order))
+    Ok(records.read_row(&archive_key(&id))?.map(decode).transpose()?.map(|archived: ArchivedOrder| archived.order))
 }
 
 fn describe(order: &Order) -> Option<(u64, RecalledOrder)> {
