@@ -1,6 +1,6 @@
 //! Notices a clock that has jumped far ahead. By such a clock, years of orders would be old enough to delete.
 
-use crate::exchange::directory::Now;
+use crate::kitchens::directory::Now;
 
 /// A larger step of the wall clock is suspect, in milliseconds.
 const STEP_MS_MAX: u64 = 30 * 86_400_000;

@@ -19,3 +19,7 @@ pub fn check_new_id(id: &Id) -> Result<(), ReservedId> {
 pub fn make_printable(text: &str, characters_max: usize) -> String {
     text.chars().take(characters_max).map(|c| if is_control(c) { ' ' } else { c }).collect()
 }
+
+/// Maximum length of a reason given by a kitchen, in characters. The reason stays with the order even if the order is reassigned to another
+/// kitchen.
+pub(crate) const REASON_MAX: usize = 1_000;

@@ -46,17 +46,17 @@ use tokio_util::sync::CancellationToken;
 
 use brigade_net::clock;
 
-use exchange::directory::{Directory, Now};
+use kitchens::directory::{Directory, Now};
 use signals::ChangeSignals;
 use store::Store;
 
-pub use exchange::{ExchangeError, Waiting, watch};
+pub use exchange::{ExchangeError, Waiting};
 pub use health::Overloaded;
 pub use input::{ReservedId, check_new_id};
-pub use kitchens::RegisterError;
+pub use kitchens::{RegisterError, watch};
 pub use options::{BackupOptions, Options, StartedPolicy, contains_password};
 pub use orders::amendment::{ChangeError, OrderEdit};
-pub use orders::placing::{CancelError, PlaceError};
+pub use orders::refusals::{CancelError, PlaceError};
 pub use orders::{explain, new_order, order, routing};
 pub use store::Error;
 pub use tokens::{NewToken, TokenError};
@@ -78,7 +78,7 @@ struct Inner {
     wall_clock: Clock,
     directory: Mutex<Directory>,
     signals: ChangeSignals,
-    sessions: exchange::session::Sessions,
+    sessions: kitchens::session::Sessions,
     bulletins: exchange::bulletins::Outbox,
     kitchen_tokens: token_cache::TokenCache,
     feed: feed::Feed,

@@ -7,7 +7,7 @@ use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use crate::Backend;
-use crate::exchange::directory::Listing;
+use crate::kitchens::directory::Listing;
 use crate::orders::new_order::Place;
 use crate::orders::order::State;
 use crate::orders::routing::KitchenState;

@@ -12,7 +12,7 @@ use brigade_protocol::Id;
 use brigade_web::FieldError;
 
 use super::Document;
-use crate::exchange::directory::Listing;
+use crate::kitchens::directory::Listing;
 use crate::store::{Error, StoredConfiguration};
 use crate::{Backend, check_new_id};
 

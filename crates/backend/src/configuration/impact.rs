@@ -16,7 +16,7 @@ use super::menu::read_entry;
 use super::rollout::Rollout;
 use super::{Document, served};
 use crate::Backend;
-use crate::exchange::directory::Listing;
+use crate::kitchens::directory::Listing;
 use crate::store::{self, Error, MenuStamp};
 
 /// The change to compare.

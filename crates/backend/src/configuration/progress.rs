@@ -13,7 +13,7 @@ use super::difference::list_differences;
 use super::impact::{Change, list_losses};
 use super::rollout::Rollout;
 use crate::Backend;
-use crate::exchange::directory::Listing;
+use crate::kitchens::directory::Listing;
 use crate::kitchens::refuse_group;
 
 /// Maximum number of kitchens that are named as behind.

@@ -11,10 +11,10 @@ use brigade_types::hours::DAY_MS;
 
 use super::answer::{VERSION_STEP_MAX, as_held};
 use super::reports::{self, Weight};
-use super::session::Grant;
 use super::{ExchangeError, outcomes, recalling};
 use crate::Backend;
 use crate::health::Priority;
+use crate::kitchens::session::Grant;
 use crate::signals::Subscription;
 use crate::store::{self, Connection, Error, Ledger, OrderRow, ReportRow, Tally};
 

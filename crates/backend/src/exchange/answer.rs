@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, Held};
-use brigade_protocol::recall::Recall;
 
-use super::session::OpenOrders;
 use crate::Backend;
+use crate::kitchens::session::OpenOrders;
 use crate::store::{self, Error, OrderRow};
 
 /// Maximum total size of the assignments in a response. A polled kitchen accepts responses of up to 1 MiB. A single order is smaller than
@@ -17,35 +16,6 @@ const ASSIGNMENTS_BYTES_MAX: usize = 512 << 10;
 const CHANGES_BYTES_MAX: usize = 256 << 10;
 /// A kitchen ignores a response whose configuration version is further ahead than this, so a new kitchen catches up in steps.
 pub(super) const VERSION_STEP_MAX: u64 = 10_000;
-
-/// The instructions in a response.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Content {
-    assigned: BTreeSet<Held>,
-    revoked: BTreeSet<Held>,
-    cancelled: BTreeSet<Held>,
-    changed: BTreeSet<(Id, u64)>,
-    configuration: u64,
-    recall: Option<Recall>,
-}
-
-impl Content {
-    pub fn of(answer: &ExchangeAnswer) -> Self {
-        let held = |order: &Id, assignment| Held { order: order.clone(), assignment };
-        Self {
-            assigned: answer.assignments.iter().map(|a| held(&a.order, a.assignment)).collect(),
-            revoked: answer.revoked.iter().cloned().collect(),
-            cancelled: answer.cancellations.iter().map(|c| held(&c.order, c.assignment)).collect(),
-            changed: answer.changes.iter().map(|c| (c.order.clone(), c.number)).collect(),
-            configuration: answer.configuration.as_ref().map_or(0, |c| c.version),
-            recall: answer.recall,
-        }
-    }
-
-    pub fn is_empty(&self) -> bool {
-        *self == Self::default()
-    }
-}
 
 impl Backend {
     /// Returns an answer that has only the instructions about `own`, the kitchen's open orders. They were read after the kitchen's signal

@@ -8,15 +8,10 @@ pub(crate) mod absorb;
 mod answer;
 pub(crate) mod bulletins;
 mod checking;
-pub(crate) mod directory;
-mod nearby;
 mod outcomes;
 pub(crate) mod poll;
 mod recalling;
-mod refreshing;
 mod reports;
-pub(crate) mod session;
-pub mod watch;
 
 use std::time::Duration;
 
@@ -29,13 +24,11 @@ use brigade_types::hours::DAY_MS;
 use super::Backend;
 use super::store::Error;
 use crate::health::{Overloaded, Priority};
+use crate::kitchens::session::Content;
 use crate::serverless;
 use crate::signals::Subscription;
 use absorb::Absorbed;
-use answer::Content;
 use reports::Weight;
-
-pub(crate) use outcomes::REASON_MAX;
 
 /// Delay of an answer that leaves outcomes unacknowledged on purpose. The kitchen sends them again at once.
 const HOLD_BACK: Duration = Duration::from_millis(300);

@@ -8,7 +8,7 @@ use brigade_protocol::exchange::{ExchangeRequest, Held, News, Progress};
 
 use super::absorb::Intake;
 use super::reports;
-use crate::input::make_printable;
+use crate::input::{REASON_MAX, make_printable};
 use crate::orders::order::{Input, State, Verdict, Why};
 use crate::orders::placing::changed;
 use crate::orders::routing::KitchenState;
@@ -16,9 +16,6 @@ use crate::store::{self, Change, Connection, Error, OrderRow};
 
 /// Maximum number of times to try applying an outcome if concurrent writes to the order cause a conflict.
 const TRIES_MAX: usize = 16;
-/// Maximum length of a reason given by a kitchen, in characters. The reason stays with the order even if the order is reassigned to another
-/// kitchen.
-pub(crate) const REASON_MAX: usize = 1_000;
 
 /// Returns the assignments that the outcomes are about, each with the status that the outcome reports.
 pub(super) fn list_mentioned(request: &ExchangeRequest) -> impl Iterator<Item = (Held, Progress)> {

@@ -18,10 +18,10 @@ use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
 
-use super::watch::Watch;
 use super::{ExchangeError, Waiting};
 use crate::Backend;
 use crate::configuration::{ConfigurationError, served};
+use crate::kitchens::watch::Watch;
 use crate::store::{self, Error, Mode, Registration};
 
 /// Interval at which claims are renewed.

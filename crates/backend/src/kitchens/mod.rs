@@ -1,23 +1,19 @@
-//! Each kitchen's name, place, delivery area and groups, as head office records them.
+//! Each kitchen's name, place, delivery area and groups, as head office records them, and this instance's memory of each kitchen.
 
 pub(crate) mod area;
+pub(crate) mod directory;
+mod nearby;
 pub(crate) mod overview;
+pub(crate) mod profile;
+mod refreshing;
 mod registering;
-
-use std::collections::BTreeSet;
+pub(crate) mod session;
+pub mod watch;
 
 use brigade_protocol::Id;
 use brigade_web::FieldError;
 
-pub(crate) use area::{Area, REACH_M_MAX};
 pub use registering::RegisterError;
-
-/// A kitchen's delivery area and groups.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Profile {
-    pub area: Option<Area>,
-    pub groups: BTreeSet<Id>,
-}
 
 /// Returns the error for a group that no kitchen belongs to. Such a name is probably misspelt.
 pub(crate) fn refuse_group(group: &Id) -> FieldError {

@@ -14,8 +14,8 @@ use brigade_protocol::overview::Overview;
 use brigade_types::hours::DAY_MS;
 use brigade_web::rfc3339;
 
+use super::directory::Listing;
 use crate::Backend;
-use crate::exchange::directory::Listing;
 use crate::orders::routing::KitchenState;
 use crate::store::{Error, Tally};
 

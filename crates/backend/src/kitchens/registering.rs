@@ -6,7 +6,7 @@ use brigade_api::backend::kitchen::KitchenChanges;
 use brigade_protocol::Id;
 use brigade_web::FieldError;
 
-use super::Area;
+use super::area::Area;
 use crate::store::{self, AuditEntry, Connection, Error, Registration};
 use crate::{Backend, check_new_id};
 

@@ -14,9 +14,10 @@ use super::new_order::{NewOrder, PROMISE_MS};
 use super::order::{Standing, State, state_of};
 use super::placing::apply_early_cancellation;
 use super::receipt::Origin;
-use crate::input::make_printable;
+use super::refusals::PlaceError;
+use crate::Backend;
+use crate::input::{REASON_MAX, make_printable};
 use crate::store::{self, Change, Connection, Error, OrderRow};
-use crate::{Backend, PlaceError};
 
 /// Highest number of a change request that a kitchen may report. Every JSON parser reads it exactly.
 const ANSWERED_MAX: u64 = 1 << 53;
@@ -196,7 +197,7 @@ async fn update(
 }
 
 fn find_reason(recalled: &RecalledOrder) -> Option<String> {
-    recalled.reason.as_deref().map(|reason| make_printable(reason, crate::exchange::REASON_MAX))
+    recalled.reason.as_deref().map(|reason| make_printable(reason, REASON_MAX))
 }
 
 async fn report_duplicate(

@@ -3,8 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use brigade_protocol::exchange::ItemChange;
 use brigade_protocol::{Id, Item};
 use brigade_types::booking::Booking;
@@ -12,49 +10,18 @@ use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
 use super::capacity::Claim;
+use super::changes::{Amendment, Part, STALE, TOO_OLD};
 use super::explain::Exclusion;
-use super::merging::Part;
 use super::new_order::{NewOrder, PROMISE_MS};
 use super::offers::check_offers;
 use super::order::State;
-use super::placing::{check_ready_time, check_recipes};
+use super::refusals::{PlaceError, check_ready_time, check_recipes};
 use super::serving::{Demand, Setting, check_hours};
+use crate::Backend;
 use crate::store::{self, AuditEntry, Connection, Error, OrderRow};
-use crate::{Backend, PlaceError};
 
 /// Maximum number of change requests per order, because each request makes the order's history longer.
 const REQUESTS_MAX: u64 = 200;
-pub(super) const STALE: &str = "its items differ from previous_items, so read the order again";
-pub(super) const TOO_OLD: &str = "its kitchen must be upgraded before it can change orders in this way";
-
-/// A record of the changes to an order.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Amendment {
-    /// The order's original items. None if they have never changed.
-    pub placed: Option<Vec<Item>>,
-    /// The order's original note, labels and time. None if they have never changed.
-    pub placed_details: Option<OrderDetails>,
-    /// Number of the client's last change request. A kitchen ignores a request unless its number is higher than any before. The number
-    /// follows the wall clock, because a restore would rewind a counter.
-    pub number: u64,
-    /// How many change requests the client has made.
-    pub requests: u64,
-    /// The parts that the client has edited since a kitchen last answered.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub edited: BTreeSet<Part>,
-    /// Items in the client's last change request. None once the kitchen has responded to that request.
-    pub requested: Option<Vec<Item>>,
-    /// Note, labels and time in that request, if it edits them.
-    pub requested_details: Option<OrderDetails>,
-    /// Precondition for the request: the order's current items must match one of these lists. Empty if the request is unconditional.
-    pub previous: Vec<Vec<Item>>,
-    /// The kitchen's reason for refusing the client's last request.
-    pub refusal: Option<String>,
-    /// The number of an assignment, and the daily number that its kitchen has given the order.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub daily_number: Option<(u64, u32)>,
-}
 
 /// The new values of an order. A part that is None stays as it is.
 #[derive(Clone, Debug, Default)]
@@ -113,6 +80,16 @@ impl OrderRow {
 }
 
 impl OrderEdit {
+    fn list_parts(&self) -> BTreeSet<Part> {
+        let is_named = |part: &Part| match part {
+            Part::Items => self.items.is_some(),
+            Part::Note => self.note.is_some(),
+            Part::Ticket => self.ticket.is_some(),
+            Part::Time => self.ready_wall.is_some(),
+        };
+        Part::ALL.into_iter().filter(is_named).collect()
+    }
+
     /// Returns the items and details after this edit.
     fn apply_to(&self, (items, details): (Vec<Item>, OrderDetails)) -> (Vec<Item>, OrderDetails) {
         let Self { items: new_items, note, ticket, ready_wall, previous_items: _ } = self.clone();

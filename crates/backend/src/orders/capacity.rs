@@ -15,7 +15,7 @@ use super::explain::Exclusion;
 use super::order::State;
 use super::routing::RATE_UNKNOWN_MILLI;
 use super::serving::Demand;
-use crate::exchange::directory::Listing;
+use crate::kitchens::directory::Listing;
 use crate::store::{self, Connection, Error, OrderRow};
 
 /// The stock and capacity that an order takes from a kitchen.

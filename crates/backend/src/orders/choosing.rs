@@ -5,11 +5,11 @@ use brigade_protocol::{Id, Item, Millis};
 use super::capacity::Claim;
 use super::explain::{Exclusion, Other};
 use super::new_order::Place;
-use super::placing::check_recipes;
+use super::refusals::{PlaceError, check_recipes};
 use super::routing::{Candidate, Choice, NoKitchen, OTHERS_MAX, choose_kitchen};
 use super::serving::{Demand, Setting, check_kitchen, compute_reach_m};
-use crate::exchange::directory::{Directory, Listing};
-use crate::{Backend, PlaceError};
+use crate::Backend;
+use crate::kitchens::directory::{Directory, Listing};
 
 /// A kitchen for an order.
 pub(super) struct Pick {

@@ -5,8 +5,7 @@ use brigade_protocol::{Id, item};
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
-use super::amendment::{STALE, TOO_OLD};
-use super::merging::{Part, SUPERSEDED};
+use super::changes::{Part, STALE, SUPERSEDED, TOO_OLD};
 use super::new_order::{PROMISE_MS, PROMISE_MS_MAX};
 use super::order::State;
 use crate::Backend;

@@ -4,8 +4,9 @@ use brigade_protocol::Id;
 use brigade_types::ticket::{Content, RETRY_MS, Ticket, are_same_items};
 
 use super::new_order::NewOrder;
+use super::refusals::{CancelError, PlaceError};
+use crate::Backend;
 use crate::store::{self, AuditEntry, Holder, OrderRow};
-use crate::{Backend, CancelError, PlaceError};
 
 impl Backend {
     /// Returns the order if `body` is a retry of the request that placed it.

@@ -5,10 +5,11 @@ use brigade_types::booking::SOON_MS;
 
 use super::amendment::{ChangeError, OrderEdit};
 use super::new_order::{NewOrder, PROMISE_MS, PROMISE_MS_MAX};
+use super::refusals::PlaceError;
+use crate::Backend;
 use crate::import::{Mapping, Origin, Platform};
 use crate::input::make_printable;
 use crate::store::{self, AuditEntry, Error, OrderRow};
-use crate::{Backend, PlaceError};
 
 /// If a pre-order is due within this time, the kitchen starts it immediately. Platforms often send pre-orders only shortly before they are
 /// due.

@@ -3,10 +3,10 @@
 
 use super::explain::{Explanation, Numbers};
 use super::order::State;
+use super::refusals::PlaceError;
 use super::routing::{Candidate, Choice, KitchenState, estimate};
 use super::serving::Demand;
-use crate::PlaceError;
-use crate::exchange::directory::Listing;
+use crate::kitchens::directory::Listing;
 use crate::store::OrderRow;
 
 /// Chooses among kitchens that can serve the order. A new order is refused if none of them can have it ready in time.

@@ -9,9 +9,10 @@ use brigade_protocol::offer::Offer;
 
 use super::new_order::{PROMISE_MS, Place};
 use super::offers::merge_offer;
+use super::refusals::PlaceError;
 use super::serving::delivers_to;
-use crate::exchange::directory::Listing;
-use crate::{Backend, PlaceError};
+use crate::Backend;
+use crate::kitchens::directory::Listing;
 
 impl Backend {
     /// Returns the menu of one kitchen, whatever its state, because it may take orders for later.

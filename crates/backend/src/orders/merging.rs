@@ -5,56 +5,13 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use brigade_protocol::Item;
 use brigade_protocol::recall::RecalledOrder;
 use brigade_types::ticket::{OrderDetails, are_same_items};
 
-use super::amendment::{Amendment, OrderEdit};
+use super::changes::{Part, SUPERSEDED};
 use super::confirming::apply_details;
 use crate::store::OrderRow;
-
-pub(super) const SUPERSEDED: &str =
-    "the database was restored, and the kitchen has another version of the order, so read it again";
-
-/// A part of an order that an edit can name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Part {
-    Items,
-    Note,
-    Ticket,
-    Time,
-}
-
-impl Part {
-    pub(super) const ALL: [Self; 4] = [Self::Items, Self::Note, Self::Ticket, Self::Time];
-}
-
-impl OrderEdit {
-    pub(super) fn list_parts(&self) -> BTreeSet<Part> {
-        let is_named = |part: &Part| match part {
-            Part::Items => self.items.is_some(),
-            Part::Note => self.note.is_some(),
-            Part::Ticket => self.ticket.is_some(),
-            Part::Time => self.ready_wall.is_some(),
-        };
-        Part::ALL.into_iter().filter(is_named).collect()
-    }
-}
-
-impl Amendment {
-    /// A request from an earlier release does not list its parts, so it counts as an edit of all.
-    pub(super) fn list_edited(&self) -> BTreeSet<Part> {
-        if self.requested.is_some() && self.edited.is_empty() { Part::ALL.into() } else { self.edited.clone() }
-    }
-
-    /// Forgets the pending request.
-    pub(super) fn settle(&mut self) {
-        (self.requested, self.requested_details, self.previous, self.edited) = Default::default();
-    }
-}
 
 /// Returns true if the row has changed. `is_confirmed` says that the kitchen had accepted the stored assignment, and with it every edit
 /// that was made while the order was waiting.

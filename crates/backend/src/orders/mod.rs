@@ -3,6 +3,7 @@
 pub(crate) mod adopting;
 pub mod amendment;
 mod capacity;
+pub(crate) mod changes;
 mod choosing;
 pub(crate) mod confirming;
 pub mod explain;
@@ -18,6 +19,7 @@ pub mod order;
 pub mod placing;
 mod reassigning;
 pub(crate) mod receipt;
+pub(crate) mod refusals;
 pub(crate) mod returns;
 pub mod routing;
 mod serving;

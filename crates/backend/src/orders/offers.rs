@@ -13,7 +13,7 @@ use brigade_web::parse_rfc3339;
 
 use super::explain::Exclusion;
 use super::routing::Wanted;
-use crate::exchange::directory::Listing;
+use crate::kitchens::directory::Listing;
 
 /// Like `check_menu`. For a kitchen that reports no menu, also checks the recipes that it has last quoted.
 pub(super) fn check_offers(wanted: &Wanted<'_>, kitchen: &Listing<'_>) -> Result<(), Exclusion> {

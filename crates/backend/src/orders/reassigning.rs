@@ -5,11 +5,12 @@ use brigade_web::guest::Failure;
 
 use super::order::{Input, Verdict};
 use super::placing::Note;
+use super::refusals::PlaceError;
 use super::returns::Returns;
 use super::serving::{Demand, check_hours};
+use crate::Backend;
 use crate::input::make_printable;
 use crate::store::{Error, OrderRow};
-use crate::{Backend, PlaceError};
 
 /// Delay before a returned order may be offered to the same kitchen again.
 const REOFFER_MS: Millis = 30_000;

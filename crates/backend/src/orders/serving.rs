@@ -9,8 +9,8 @@ use super::new_order::{NewOrder, PROMISE_MS, Place};
 use super::returns::Returns;
 use super::routing::{Candidate, KitchenState, Wanted};
 use crate::Options;
-use crate::exchange::directory::Listing;
-use crate::kitchens::REACH_M_MAX;
+use crate::kitchens::area::REACH_M_MAX;
+use crate::kitchens::directory::Listing;
 use crate::store::OrderRow;
 
 /// A kitchen that has been silent for this long within its hours gets no more orders for later.

@@ -24,7 +24,7 @@ pub struct OrderRow {
     /// Owner of the order: see `Holder::owner`. Empty if the order was adopted from a kitchen that had no receipt for it.
     pub client: String,
     pub standing: Standing,
-    pub(crate) amendment: crate::orders::amendment::Amendment,
+    pub(crate) amendment: crate::orders::changes::Amendment,
     /// Reason for the order's most recent cancellation, failure, or return by a kitchen. Empty if no reason was given.
     pub reason: String,
     /// Kitchen that last returned the order.

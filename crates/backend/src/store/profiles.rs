@@ -10,7 +10,8 @@ use brigade_protocol::Id;
 
 use super::configurations::{configuration_in, group_scope, lock_configurations, write_configuration};
 use super::{Error, Store, id, json, text, to_json};
-use crate::kitchens::{Area, Profile};
+use crate::kitchens::area::Area;
+use crate::kitchens::profile::Profile;
 
 impl Store {
     /// Returns the profile of one kitchen, or of all kitchens. A kitchen without an area or a group is omitted.

@@ -11,8 +11,8 @@ use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Millis};
 
 use super::nearby::Nearby;
+use super::profile::Profile;
 use super::watch::Watch;
-use crate::kitchens::Profile;
 use crate::options::Options;
 use crate::orders::new_order::Place;
 use crate::orders::routing::KitchenState;
@@ -204,7 +204,7 @@ impl Directory {
     }
 
     /// Returns a row, in order to change its report.
-    pub(super) fn row_mut(&mut self, kitchen: &Id) -> Option<&mut KitchenRow> {
+    pub(crate) fn row_mut(&mut self, kitchen: &Id) -> Option<&mut KitchenRow> {
         self.kitchens.get_mut(kitchen).map(|entry| &mut entry.row)
     }
 

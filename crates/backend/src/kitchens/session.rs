@@ -3,14 +3,14 @@
 //! An exchange that is answered from memory acknowledges nothing new, and grants only the rest of the last stored lease. Losing a session,
 //! or keeping an outdated one, can therefore delay an order, but never let two kitchens start it.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use parking_lot::Mutex;
 
-use brigade_protocol::exchange::Held;
+use brigade_protocol::exchange::{ExchangeAnswer, Held};
+use brigade_protocol::recall::Recall;
 use brigade_protocol::{Id, Millis};
 
-use super::answer::Content;
 use crate::signals::Subscription;
 
 /// Minimum time before the same instructions are sent again, in milliseconds. A kitchen needs time to act on them.
@@ -33,7 +33,7 @@ struct Session {
 
 /// The last stored exchange.
 #[derive(Clone, Debug)]
-pub(super) struct Grant {
+pub(crate) struct Grant {
     /// This instance's clock before the transaction began.
     pub since_ms: Millis,
     pub beat: u64,
@@ -41,7 +41,7 @@ pub(super) struct Grant {
 }
 
 /// The kitchen's open orders, as last read.
-pub(super) struct OpenOrders {
+pub(crate) struct OpenOrders {
     /// The count of the kitchen's signal before the read. If it has changed, the orders may have changed too.
     pub signals: u64,
     /// Sorted.
@@ -50,9 +50,38 @@ pub(super) struct OpenOrders {
     pub has_requests: bool,
 }
 
+/// The instructions in a response.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Content {
+    assigned: BTreeSet<Held>,
+    revoked: BTreeSet<Held>,
+    cancelled: BTreeSet<Held>,
+    changed: BTreeSet<(Id, u64)>,
+    configuration: u64,
+    recall: Option<Recall>,
+}
+
+impl Content {
+    pub fn of(answer: &ExchangeAnswer) -> Self {
+        let held = |order: &Id, assignment| Held { order: order.clone(), assignment };
+        Self {
+            assigned: answer.assignments.iter().map(|a| held(&a.order, a.assignment)).collect(),
+            revoked: answer.revoked.iter().cloned().collect(),
+            cancelled: answer.cancellations.iter().map(|c| held(&c.order, c.assignment)).collect(),
+            changed: answer.changes.iter().map(|c| (c.order.clone(), c.number)).collect(),
+            configuration: answer.configuration.as_ref().map_or(0, |c| c.version),
+            recall: answer.recall,
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
 impl Sessions {
     /// Returns the last stored exchange, unless the kitchen holds an order that the database has to be asked about.
-    pub(super) fn find_grant(&self, kitchen: &Id, held: &[Held]) -> Option<Grant> {
+    pub(crate) fn find_grant(&self, kitchen: &Id, held: &[Held]) -> Option<Grant> {
         let sessions = self.0.lock();
         let session = sessions.get(kitchen)?;
         let open = &session.open.as_ref()?.held;
@@ -60,7 +89,7 @@ impl Sessions {
     }
 
     /// Returns true if the kitchen certainly has all its orders, and nothing to do about them.
-    pub(super) fn is_quiet(&self, kitchen: &Id, held: &[Held], signals: u64) -> bool {
+    pub(crate) fn is_quiet(&self, kitchen: &Id, held: &[Held], signals: u64) -> bool {
         let sessions = self.0.lock();
         sessions.get(kitchen).and_then(|session| session.open.as_ref()).is_some_and(|open| {
             open.signals == signals && !open.has_requests && open.held.iter().all(|one| held.contains(one))
@@ -72,7 +101,7 @@ impl Sessions {
         self.0.lock().get(kitchen).is_some_and(|session| session.grant.is_some() && session.sent.is_none())
     }
 
-    pub(super) fn note_grant(&self, kitchen: &Id, grant: Grant, signal: &Subscription) {
+    pub(crate) fn note_grant(&self, kitchen: &Id, grant: Grant, signal: &Subscription) {
         self.update(kitchen, |session| {
             session._signal.get_or_insert_with(|| signal.clone());
             if session.grant.as_ref().is_none_or(|old| old.beat < grant.beat) {
@@ -81,12 +110,12 @@ impl Sessions {
         });
     }
 
-    pub(super) fn note_open(&self, kitchen: &Id, open: OpenOrders) {
+    pub(crate) fn note_open(&self, kitchen: &Id, open: OpenOrders) {
         self.update(kitchen, |session| session.open = Some(open));
     }
 
     /// Returns true, and starts the interval again, if the report was last stored more than `interval_ms` ago.
-    pub(super) fn take_report_turn(&self, kitchen: &Id, interval_ms: Millis, now_ms: Millis) -> bool {
+    pub(crate) fn take_report_turn(&self, kitchen: &Id, interval_ms: Millis, now_ms: Millis) -> bool {
         self.update(kitchen, |session| {
             let is_due = now_ms.saturating_sub(session.report_stored_ms) > interval_ms;
             session.report_stored_ms = if is_due { now_ms } else { session.report_stored_ms };
@@ -95,18 +124,18 @@ impl Sessions {
     }
 
     /// Returns the exchange counter of the last stored exchange.
-    pub(super) fn find_beat(&self, kitchen: &Id) -> Option<u64> {
+    pub(crate) fn find_beat(&self, kitchen: &Id) -> Option<u64> {
         Some(self.0.lock().get(kitchen)?.grant.as_ref()?.beat)
     }
 
     /// Returns how long to wait before sending these instructions. This is 0 unless the same ones have just been sent.
-    pub(super) fn compute_resend_delay_ms(&self, kitchen: &Id, content: &Content, now_ms: Millis) -> Millis {
+    pub(crate) fn compute_resend_delay_ms(&self, kitchen: &Id, content: &Content, now_ms: Millis) -> Millis {
         let sessions = self.0.lock();
         let same = sessions.get(kitchen).and_then(|session| session.sent.as_ref()).filter(|(sent, _)| sent == content);
         same.map_or(0, |(_, at_ms)| (at_ms + RESEND_MS).saturating_sub(now_ms))
     }
 
-    pub(super) fn note_sent(&self, kitchen: &Id, content: Content, now_ms: Millis) {
+    pub(crate) fn note_sent(&self, kitchen: &Id, content: Content, now_ms: Millis) {
         self.update(kitchen, |session| session.sent = (!content.is_empty()).then_some((content, now_ms)));
     }
 

@@ -2,8 +2,8 @@
 
 use brigade_protocol::Id;
 
+use super::profile::Profile;
 use crate::Backend;
-use crate::kitchens::Profile;
 use crate::store::{Error, KitchenRow};
 
 /// If more rows than this, and more than half of all, are out of date, all kitchens are read at once.

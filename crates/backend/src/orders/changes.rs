@@ -1,0 +1,68 @@
+//! The record of an order's edits, which is stored with the order, and the reasons for refusing an edit.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use brigade_protocol::Item;
+use brigade_types::ticket::OrderDetails;
+
+pub(super) const STALE: &str = "its items differ from previous_items, so read the order again";
+pub(super) const TOO_OLD: &str = "its kitchen must be upgraded before it can change orders in this way";
+pub(super) const SUPERSEDED: &str =
+    "the database was restored, and the kitchen has another version of the order, so read it again";
+
+/// A record of the changes to an order.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Amendment {
+    /// The order's original items. None if they have never changed.
+    pub placed: Option<Vec<Item>>,
+    /// The order's original note, labels and time. None if they have never changed.
+    pub placed_details: Option<OrderDetails>,
+    /// Number of the client's last change request. A kitchen ignores a request unless its number is higher than any before. The number
+    /// follows the wall clock, because a restore would rewind a counter.
+    pub number: u64,
+    /// How many change requests the client has made.
+    pub requests: u64,
+    /// The parts that the client has edited since a kitchen last answered.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub edited: BTreeSet<Part>,
+    /// Items in the client's last change request. None once the kitchen has responded to that request.
+    pub requested: Option<Vec<Item>>,
+    /// Note, labels and time in that request, if it edits them.
+    pub requested_details: Option<OrderDetails>,
+    /// Precondition for the request: the order's current items must match one of these lists. Empty if the request is unconditional.
+    pub previous: Vec<Vec<Item>>,
+    /// The kitchen's reason for refusing the client's last request.
+    pub refusal: Option<String>,
+    /// The number of an assignment, and the daily number that its kitchen has given the order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub daily_number: Option<(u64, u32)>,
+}
+
+/// A part of an order that an edit can name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Part {
+    Items,
+    Note,
+    Ticket,
+    Time,
+}
+
+impl Part {
+    pub(super) const ALL: [Self; 4] = [Self::Items, Self::Note, Self::Ticket, Self::Time];
+}
+
+impl Amendment {
+    /// A request from an earlier release does not list its parts, so it counts as an edit of all.
+    pub(super) fn list_edited(&self) -> BTreeSet<Part> {
+        if self.requested.is_some() && self.edited.is_empty() { Part::ALL.into() } else { self.edited.clone() }
+    }
+
+    /// Forgets the pending request.
+    pub(super) fn settle(&mut self) {
+        (self.requested, self.requested_details, self.previous, self.edited) = Default::default();
+    }
+}
