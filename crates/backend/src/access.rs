@@ -10,7 +10,8 @@ use brigade_protocol::Id;
 use brigade_web::access::{Bucket, Credential, Gate, Limiter, token};
 
 use super::store::{self, Error, Holder, OrderRow, Role, TokenRow};
-use super::{Backend, Options};
+use crate::options::Options;
+use crate::tokens::Tokens;
 use brigade_web::guest::Signer;
 use brigade_web::shares::Shares;
 
@@ -122,29 +123,33 @@ impl Limits {
     }
 }
 
-impl Backend {
+impl Tokens {
+    async fn find_token(&self, hash: &str) -> Result<Option<TokenRow>, Error> {
+        self.kitchen_tokens.find(&self.core, hash, self.feed.is_feed_current()).await
+    }
+
     /// Returns the caller that owns the token, or None if the token is unknown. Does not check whether the token has expired.
     pub(crate) async fn identify(&self, secret: &str) -> Result<Option<Caller>, Error> {
         let hash = token::hash(secret);
         // Always query the database first, so that the response time does not reveal whether the configured token was guessed correctly.
         let stored = self.find_token(&hash).await?;
-        if self.options().operator_token.as_ref().is_some_and(|own| token::is_same(&token::hash(own), &hash)) {
+        if self.core.options().operator_token.as_ref().is_some_and(|own| token::is_same(&token::hash(own), &hash)) {
             let holder = Holder { role: Role::Operator, name: CONFIGURED_OPERATOR.to_owned() };
             return Ok(Some(Caller {
                 holder,
                 token: None,
                 signer_id: None,
-                is_weak: self.options().has_weak_token(),
+                is_weak: self.core.options().has_weak_token(),
                 is_root: true,
                 kitchens: None,
             }));
         }
         let Some(row) = stored else { return Ok(None) };
         let kitchens = match &row.group {
-            Some(group) => Some(Arc::new(Box::pin(self.store().members(group)).await?)),
+            Some(group) => Some(Arc::new(Box::pin(self.core.store().members(group)).await?)),
             None => None,
         };
-        let is_root = self.options().operator_token.is_none() && row.is_founding_operator();
+        let is_root = self.core.options().operator_token.is_none() && row.is_founding_operator();
         Ok(Some(Caller {
             holder: row.holder.clone(),
             token: Some(row),
@@ -157,11 +162,11 @@ impl Backend {
 
     /// Deletes the copy of `operator_token` that release 0.1.0 stored, so that the token is valid only while it is configured.
     pub(crate) async fn forget_configured_token(&self) -> Result<(), Error> {
-        let Some(hash) = self.options().operator_token.as_deref().map(token::hash) else { return Ok(()) };
-        if !self.store().token(&hash).await?.is_some_and(|row| row.is_founding_operator()) {
+        let Some(hash) = self.core.options().operator_token.as_deref().map(token::hash) else { return Ok(()) };
+        if !self.core.store().token(&hash).await?.is_some_and(|row| row.is_founding_operator()) {
             return Ok(());
         }
-        self.store().write(move |c| Box::pin(async move { store::remove_token(c, &hash).await })).await
+        self.core.store().write(move |c| Box::pin(async move { store::remove_token(c, &hash).await })).await
     }
 
     /// Returns false if the caller's token has expired or been revoked.
@@ -174,9 +179,14 @@ impl Backend {
     /// expired or weak. A weak token must not be used for signing, because anyone with a link could brute-force the token offline.
     pub(crate) async fn find_signer(&self, key: &str) -> Result<Option<Signer>, Error> {
         let hash = if key.is_empty() {
-            self.options().operator_token.as_deref().filter(|_| !self.options().has_weak_token()).map(token::hash)
+            self.core
+                .options()
+                .operator_token
+                .as_deref()
+                .filter(|_| !self.core.options().has_weak_token())
+                .map(token::hash)
         } else {
-            let row = self.store().token_by_id(key).await?;
+            let row = self.core.store().token_by_id(key).await?;
             row.filter(|row| row.ends_wall().is_none_or(|ends| wall_ms() < ends)).map(|row| row.hash)
         };
         Ok(hash.map(|hash| Signer { id: key.to_owned(), hash }))
@@ -188,7 +198,8 @@ impl Backend {
         let hour = wall_ms() / HOUR_MS;
         let Some(token) = caller.token.as_ref().filter(|token| token.used_hour < Some(hour)) else { return };
         let hash = token.hash.clone();
-        let written = self.store().write(move |c| Box::pin(async move { store::record_use(c, &hash, hour).await }));
+        let written =
+            self.core.store().write(move |c| Box::pin(async move { store::record_use(c, &hash, hour).await }));
         if let Err(error) = Box::pin(written).await {
             tracing::debug!(%error, "Failed to record the use of token {}: {error}", token.id);
         }

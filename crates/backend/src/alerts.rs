@@ -22,7 +22,7 @@ pub(crate) async fn follow(backend: Backend) {
     let mut channels = BTreeMap::<String, Channel>::new();
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
-        let (now, present) = (backend.now(), list_silent(&backend));
+        let (now, present) = (backend.core.now(), list_silent(&backend));
         for kitchen in &present {
             dampers.entry(kitchen.clone()).or_default();
         }
@@ -39,7 +39,7 @@ pub(crate) async fn follow(backend: Backend) {
         let Ok(receivers) = list_receivers(backend.store()).await else { continue };
         let mut earlier = std::mem::take(&mut channels);
         let inform = receivers.iter().map(|receiver| {
-            let (id, silent, sender) = (receiver.0.id.clone(), &silent, &backend.0.webhook_sender);
+            let (id, silent, sender) = (receiver.0.id.clone(), &silent, &backend.webhook_sender);
             let mut channel = earlier.remove(&id).unwrap_or_default();
             async move {
                 channel.prepare(silent, receiver);
@@ -75,8 +75,9 @@ impl Channel {
 
 /// Omits kitchens that are retired, or that have never reported.
 fn list_silent(backend: &Backend) -> BTreeSet<Id> {
-    let directory = backend.directory();
-    let silent = directory.list_silent(backend.options(), backend.now()).into_iter().map(|silence| silence.kitchen);
+    let directory = backend.kitchens.directory();
+    let silent =
+        directory.list_silent(backend.options(), backend.core.now()).into_iter().map(|silence| silence.kitchen);
     silent.filter(|kitchen| directory.row(kitchen).is_some_and(|row| row.report.is_some())).collect()
 }
 

@@ -1,13 +1,8 @@
 //! Refuses work early under overload, and watches the background tasks.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use parking_lot::Mutex;
-
-use brigade_protocol::Millis;
-
-use crate::Backend;
+use crate::core::Core;
 
 /// Kinds of work, in the order in which they are refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,10 +22,6 @@ pub struct Overloaded {
     pub retry_after_s: u32,
 }
 
-/// When each background task last began its loop.
-#[derive(Default)]
-pub(crate) struct Pulses(Mutex<BTreeMap<&'static str, Millis>>);
-
 impl Priority {
     /// Returns the name, the delay of the database at which this work is refused, and the pause to ask for in seconds.
     fn spec(self) -> (&'static str, Duration, u32) {
@@ -42,7 +33,7 @@ impl Priority {
     }
 }
 
-impl Backend {
+impl Core {
     pub(crate) fn has_room_for(&self, priority: Priority) -> bool {
         self.store().measure_delay() < priority.spec().1
     }
@@ -57,12 +48,12 @@ impl Backend {
     }
 
     pub(crate) fn note_pulse(&self, task: &'static str) {
-        self.0.pulses.0.lock().insert(task, self.now().ms);
+        self.pulses.lock().insert(task, self.now().ms);
     }
 
     /// Returns a background task that has made no progress for the time of this many database calls.
     pub(crate) fn find_stalled_task(&self, calls: u64) -> Option<&'static str> {
         let oldest_ms = self.now().ms.saturating_sub(calls * self.options().database_timeout_ms);
-        self.0.pulses.0.lock().iter().find(|(_, pulse_ms)| **pulse_ms < oldest_ms).map(|(task, _)| *task)
+        self.pulses.lock().iter().find(|(_, pulse_ms)| **pulse_ms < oldest_ms).map(|(task, _)| *task)
     }
 }

@@ -1,6 +1,7 @@
 //! Deletes old data, and makes the scheduled backups. Several instances may do this at the same time.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -8,12 +9,13 @@ use tokio::time::{Instant, sleep};
 
 use brigade_types::hours::DAY_MS;
 
-use crate::Backend;
 use crate::access::HOUR_MS;
 use crate::clock_doubt::ClockDoubt;
+use crate::core::Core;
 use crate::feed::CHANGES_KEEP_MS;
 use crate::health::Priority;
 use crate::kitchens::overview::DAYS_MAX;
+use crate::signals::ChangeSignals;
 use crate::store::{self, BackupError, Connection, Error};
 
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -26,12 +28,18 @@ const BACKUP_NAME: &str = "backend-%Y%m%dT%H%M%SZ.db";
 /// Deletes one batch of what is older than a wall-clock time, and returns true if more may be due.
 type Batch = for<'c> fn(&'c mut Connection, u64) -> BoxFuture<'c, Result<bool, Error>>;
 
-impl Backend {
+/// Deletes old data, and makes the backups.
+pub(crate) struct Housekeeping {
+    pub core: Arc<Core>,
+    pub signals: ChangeSignals,
+}
+
+impl Housekeeping {
     /// Runs until the future is dropped.
-    pub(crate) async fn keep_house(self) {
-        let mut clock = ClockDoubt::new(self.store().last_contact_wall().await.unwrap_or(0));
+    pub(crate) async fn keep_house(&self) {
+        let mut clock = ClockDoubt::new(self.core.store().last_contact_wall().await.unwrap_or(0));
         loop {
-            let pruned = if clock.is_suspect(self.now()) { Ok(false) } else { self.prune().await };
+            let pruned = if clock.is_suspect(self.core.now()) { Ok(false) } else { self.prune().await };
             let has_more = pruned.unwrap_or_else(|error| {
                 tracing::warn!(%error, "Failed to delete old data: {}", error.explain());
                 false
@@ -45,11 +53,11 @@ impl Backend {
     }
 
     /// Deletes the data that is older than the configuration allows. Returns true if some of it is left for the next call.
-    pub async fn prune(&self) -> Result<bool, Error> {
-        self.signals().sweep();
-        let (wall, options) = (self.now().wall, self.options());
+    pub(crate) async fn prune(&self) -> Result<bool, Error> {
+        self.signals.sweep();
+        let (wall, options) = (self.core.now().wall, self.core.options());
         let logs_ms = options.logs_keep_hours * HOUR_MS;
-        self.store().write(move |c| Box::pin(prune_small_tables(c, logs_ms, wall))).await?;
+        self.core.store().write(move |c| Box::pin(prune_small_tables(c, logs_ms, wall))).await?;
         // A refused import contains the guest's data.
         let import_days =
             [options.guests_keep_days, options.orders_keep_days].into_iter().filter(|days| *days > 0).min();
@@ -62,8 +70,8 @@ impl Backend {
         let mut has_more = false;
         for (keep_ms, batch) in batches {
             let (until, mut is_due) = (Instant::now() + BUDGET, keep_ms > 0);
-            while is_due && Instant::now() < until && self.has_room_for(Priority::Report) {
-                is_due = self.store().write(move |c| batch(c, wall.saturating_sub(keep_ms))).await?;
+            while is_due && Instant::now() < until && self.core.has_room_for(Priority::Report) {
+                is_due = self.core.store().write(move |c| batch(c, wall.saturating_sub(keep_ms))).await?;
             }
             has_more |= is_due;
         }
@@ -71,7 +79,7 @@ impl Backend {
     }
 
     async fn back_up_if_due(&self) -> Result<(), BackupError> {
-        let (options, wall) = (&self.options().backup, self.now().wall);
+        let (options, wall) = (&self.core.options().backup, self.core.now().wall);
         let Some(dir) = &options.dir else { return Ok(()) };
         let unwritable = |error: std::io::Error| BackupError::Write { path: dir.clone(), source: error.into() };
         metrics::gauge!("brigade_backup_interval_seconds").set((options.every_h * 3_600) as f64);
@@ -80,7 +88,7 @@ impl Backend {
         if !backups.iter().any(|(made_wall, _)| wall.abs_diff(*made_wall) < options.every_h * HOUR_MS) {
             let time = jiff::Timestamp::from_millisecond(wall as i64).unwrap_or_default();
             let file = dir.join(time.strftime(BACKUP_NAME).to_string());
-            store::back_up(self.options(), &file).await?;
+            store::back_up(self.core.options(), &file).await?;
             tracing::info!(path = %file.display(), "Backed up the database to {}", file.display());
             backups.push((wall, file));
         }

@@ -6,7 +6,8 @@ use brigade_protocol::Id;
 use super::input::check_new_id;
 use super::store::{self, AuditEntry, Holder, Mode, Registration, Role};
 use super::tokens::TokenError;
-use super::{Backend, NewToken};
+use crate::tokens::NewToken;
+use crate::tokens::Tokens;
 
 /// The name of an invitation's holder. No kitchen can have this ID.
 const INVITED: &str = "(invited)";
@@ -32,14 +33,19 @@ fn name_holder(kitchen: Option<&Id>) -> Holder {
     Holder { role: Role::Kitchen, name: kitchen.map_or_else(|| INVITED.to_owned(), |id| format!("{INVITED} {id}")) }
 }
 
-impl Backend {
+impl Tokens {
     /// Stores an invitation's secret, and returns its token ID. Without `kitchen`, it admits any kitchen that is not registered yet.
-    pub async fn invite_kitchen(&self, secret: &str, kitchen: Option<&Id>, life_ms: u64) -> Result<Id, TokenError> {
+    pub(crate) async fn invite_kitchen(
+        &self,
+        secret: &str,
+        kitchen: Option<&Id>,
+        life_ms: u64,
+    ) -> Result<Id, TokenError> {
         brigade_web::access::token::check_lifetime(Some(life_ms))?;
         let new = NewToken::new(name_holder(kitchen), Some(life_ms));
         let entry = AuditEntry::of_command("add_invitation", format!("tokens/{}", new.id));
         let row = new.to_row(secret, &entry);
-        self.store().write(move |c| Box::pin(super::tokens::add_once(c, row, entry))).await?;
+        self.core.store().write(move |c| Box::pin(super::tokens::add_once(c, row, entry))).await?;
         Ok(new.id)
     }
 
@@ -50,7 +56,7 @@ impl Backend {
         id: &Id,
         entry: AuditEntry,
     ) -> Result<String, ConnectError> {
-        let known = self.store().kitchen(id).await?;
+        let known = self.core.store().kitchen(id).await?;
         match &known {
             _ if *holder != name_holder(None) && *holder != name_holder(Some(id)) => {
                 return Err(ConnectError::NotInvited(id.clone()));
@@ -60,12 +66,13 @@ impl Backend {
             None => check_new_id(id).map_err(TokenError::from)?,
         }
         let invitation = invitation.to_owned();
-        if !self.store().write(move |c| Box::pin(async move { store::take_token(c, &invitation).await })).await? {
+        if !self.core.store().write(move |c| Box::pin(async move { store::take_token(c, &invitation).await })).await? {
             return Err(ConnectError::NotInvited(id.clone()));
         }
         let (name, place) = known.map_or((id.to_string(), None), |row| (row.registration.name, row.registration.place));
         let (urls, api_token) = Default::default();
-        self.register(Registration { id: id.clone(), name, place, mode: Mode::Pull, urls, api_token }, entry.clone())
+        self.kitchens
+            .register(Registration { id: id.clone(), name, place, mode: Mode::Pull, urls, api_token }, entry.clone())
             .await?;
         Ok(self.renew_token(id, entry).await?)
     }

@@ -8,18 +8,20 @@
 //! Each backend instance runs one keeper. It is safe for several keepers to run at the same time, because every change is a
 //! compare-and-set, and an order is reassigned only if its kitchen has not contacted the backend since the lease expired.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use rand::seq::SliceRandom;
+use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
-use tokio_util::sync::CancellationToken;
 
-use brigade_net::tls::Dialer;
-
-use super::Backend;
 use super::options::StartedPolicy;
 use super::store::{self, Error, Silence};
-use crate::exchange::poll::Poller;
+use crate::configuration::editor::Configurations;
+use crate::core::Core;
+use crate::feed::Feed;
+use crate::kitchens::Kitchens;
+use crate::orders::Orders;
 use crate::orders::order::State;
 
 /// Interval between rounds, unless the keeper is woken earlier.
@@ -31,40 +33,30 @@ const SILENT_MAX: usize = 50;
 /// The time between two reads of all kitchens, for each kitchen. The cost of these reads therefore does not grow with the chain.
 const SCAN_PER_KITCHEN: Duration = Duration::from_millis(1);
 
-impl Backend {
-    /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode. A serverless
-    /// instance does nothing here.
-    pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
-        if self.options().serverless {
-            return stop.cancelled().await;
-        }
-        if let Err(error) = self.wait_for_kitchens().await {
-            tracing::warn!(%error, "Failed to hold starts until the kitchens have reconnected: {}", error.explain());
-        }
-        let webhooks = brigade_web::webhook::dispatch(self.store().clone(), self.0.webhook_sender.clone());
-        tokio::select! {
-            () = stop.cancelled() => {}
-            () = self.clone().rounds() => {}
-            () = self.clone().follow_changes() => {}
-            () = self.clone().share_bulletins() => {}
-            () = self.clone().keep_house() => {}
-            () = webhooks => {}
-            () = crate::alerts::follow(self.clone()) => {}
-            () = Poller::new(self.clone(), &dialer).run() => {}
-        }
-    }
+/// Moves, assigns and gives up orders, and advances rollouts.
+pub(crate) struct Keeper {
+    pub core: Arc<Core>,
+    pub kitchens: Arc<Kitchens>,
+    pub orders: Arc<Orders>,
+    pub configurations: Arc<Configurations>,
+    pub feed: Arc<Feed>,
+    /// Wakes the keeper before its next scheduled round.
+    pub keeper_wake: Arc<Notify>,
+}
 
-    async fn rounds(self) {
+impl Keeper {
+    /// Runs until the future is dropped.
+    pub(crate) async fn rounds(&self) {
         let mut scanned_at = Instant::now();
         loop {
-            self.note_pulse("keeper");
-            let interval = SCAN_PER_KITCHEN * self.directory().count() as u32;
-            let done = if scanned_at.elapsed() >= interval || self.stores_every_exchange() {
+            self.core.note_pulse("keeper");
+            let interval = SCAN_PER_KITCHEN * self.kitchens.directory().count() as u32;
+            let done = if scanned_at.elapsed() >= interval || self.core.stores_every_exchange() {
                 scanned_at = Instant::now();
                 self.round().await
             } else {
                 async {
-                    self.refresh_totals().await?;
+                    self.kitchens.refresh_totals().await?;
                     self.attend_orders().await
                 }
                 .await
@@ -73,20 +65,20 @@ impl Backend {
                 tracing::warn!(%error, "Failed to move or assign orders, will retry: {}", error.explain());
             }
             // A wake-up and a timeout both start the next round, so the result does not matter.
-            drop(timeout(ROUND, self.0.keeper.notified()).await);
+            drop(timeout(ROUND, self.keeper_wake.notified()).await);
         }
     }
 
     /// Runs one round. Tests call this directly, with their own clock.
-    pub async fn round(&self) -> Result<(), Error> {
-        self.refresh().await?;
+    pub(crate) async fn round(&self) -> Result<(), Error> {
+        self.kitchens.refresh().await?;
         self.attend_orders().await
     }
 
     /// Lets the keeper look at the waiting orders soon. A serverless instance has no keeper, and does so at once.
     pub(crate) async fn wake_keeper(&self) {
-        self.0.keeper.notify_one();
-        if self.options().serverless
+        self.keeper_wake.notify_one();
+        if self.core.options().serverless
             && let Err(error) = Box::pin(self.assign_waiting_orders()).await
         {
             tracing::warn!(%error, "Failed to assign waiting orders: {}", error.explain());
@@ -97,23 +89,23 @@ impl Backend {
         let silent = self.list_silent().await?;
         self.move_orders(&silent).await?;
         self.assign_waiting_orders().await?;
-        self.advance_rollouts().await?;
+        self.configurations.advance_rollouts().await?;
         self.apply_policy(&silent).await
     }
 
     async fn list_silent(&self) -> Result<Vec<Silence>, Error> {
-        let (options, now) = (self.options(), self.now());
+        let (options, now) = (self.core.options(), self.core.now());
         if !options.serverless {
-            return Ok(self.directory().list_silent(options, now));
+            return Ok(self.kitchens.directory().list_silent(options, now));
         }
         let (quiet_wall, margin_ms) = (now.wall.saturating_sub(options.unreachable_ms), options.margin_ms);
-        self.store().write(move |c| Box::pin(store::sight_kitchens(c, quiet_wall, margin_ms))).await
+        self.core.store().write(move |c| Box::pin(store::sight_kitchens(c, quiet_wall, margin_ms))).await
     }
 
     /// While starts are held, a kitchen may still turn out to have made an order. The keeper then leaves all orders alone.
     async fn is_on_hold(&self) -> Result<bool, Error> {
-        let (anchor, wall) = (self.find_anchor(), self.now().wall);
-        self.store().read_with(&(), |c, ()| Box::pin(store::is_on_hold(c, anchor, wall))).await
+        let (anchor, wall) = (self.feed.find_anchor(), self.core.now().wall);
+        self.core.store().read_with(&(), |c, ()| Box::pin(store::is_on_hold(c, anchor, wall))).await
     }
 
     /// Returns some of the given kitchens that have an order in one of two states. A kitchen without such orders costs no query.
@@ -125,7 +117,7 @@ impl Backend {
         if kitchens.is_empty() || self.is_on_hold().await? {
             return Ok(Vec::new());
         }
-        let busy = self.store().kitchens_with(states).await?;
+        let busy = self.core.store().kitchens_with(states).await?;
         kitchens.retain(|silence| busy.contains(&silence.kitchen));
         if kitchens.len() > SILENT_MAX {
             kitchens.shuffle(&mut rand::rng());
@@ -139,9 +131,9 @@ impl Backend {
         let (over, states) =
             (silent.iter().filter(|silence| silence.is_lease_over).collect(), [State::Assigned, State::Accepted]);
         for Silence { kitchen, beat, .. } in self.select_busy(over, states).await? {
-            for row in self.store().orders_of(kitchen).await? {
+            for row in self.core.store().orders_of(kitchen).await? {
                 if states.contains(&row.standing.state) {
-                    self.move_order(&row, kitchen, *beat).await?;
+                    self.orders.move_order(&row, kitchen, *beat).await?;
                 }
             }
         }
@@ -150,12 +142,12 @@ impl Backend {
 
     /// Assigns waiting orders to kitchens, oldest first.
     async fn assign_waiting_orders(&self) -> Result<(), Error> {
-        let waiting = self.store().orders_in(State::Waiting, WAITING_MAX).await?;
+        let waiting = self.core.store().orders_in(State::Waiting, WAITING_MAX).await?;
         if waiting.is_empty() || self.is_on_hold().await? {
             return Ok(());
         }
         for row in waiting {
-            self.assign_waiting_order(row).await?;
+            self.orders.assign_waiting_order(row).await?;
         }
         Ok(())
     }
@@ -163,17 +155,17 @@ impl Backend {
     /// Handles orders that were started in a kitchen that is now unreachable. Depending on the policy, these orders either wait for an
     /// operator's decision or fail once the kitchen has been unreachable for `started_fail_ms`.
     async fn apply_policy(&self, silent: &[Silence]) -> Result<(), Error> {
-        match self.options().started_policy {
+        match self.core.options().started_policy {
             StartedPolicy::Wait => return Ok(()),
             StartedPolicy::Fail => {}
         }
-        let (after_ms, states) = (self.options().started_fail_ms, [State::Starting, State::InProgress]);
+        let (after_ms, states) = (self.core.options().started_fail_ms, [State::Starting, State::InProgress]);
         let gone = silent.iter().filter(|silence| silence.silent_ms >= after_ms).collect();
         for Silence { kitchen, .. } in self.select_busy(gone, states).await? {
-            for row in self.store().orders_of(kitchen).await? {
+            for row in self.core.store().orders_of(kitchen).await? {
                 if states.contains(&row.standing.state) {
                     let reason = format!("kitchen {kitchen} has been unreachable for {} min", after_ms / 60_000);
-                    self.fail(&row.id, &reason, None).await?;
+                    self.orders.fail(&row.id, &reason, None).await?;
                 }
             }
         }

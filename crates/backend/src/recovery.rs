@@ -4,7 +4,7 @@
 //! order throughout, but starts are held until the kitchens have said what they have. An order that was sent again is therefore still
 //! unstarted when its first kitchen claims it.
 
-use crate::Backend;
+use crate::core::Core;
 use crate::orders::receipt;
 use crate::store::{self, Error};
 
@@ -17,13 +17,13 @@ const UNATTENDED_MS: u64 = 10_000;
 /// Starts are then held for at most this long. A kitchen tries to reconnect every five seconds.
 const RECONNECT_MS: u64 = 6_000;
 
-impl Backend {
+impl Core {
     pub(crate) async fn load_state(&self) -> Result<(), Error> {
         let mut state = self.store().state().await?;
         if state.receipt_key.is_empty() {
             state = self.store().write(|c| Box::pin(store::create_receipt_key(c, receipt::draw_key()))).await?;
         }
-        *self.0.state.lock() = state;
+        *self.state.lock() = state;
         Ok(())
     }
 
@@ -33,7 +33,7 @@ impl Backend {
     }
 
     pub(crate) fn may_have_older_peers(&self) -> bool {
-        self.options().is_postgres() && self.now().wall < self.0.state.lock().upgraded_wall + UPGRADE_MS
+        self.options().is_postgres() && self.now().wall < self.state.lock().upgraded_wall + UPGRADE_MS
     }
 
     /// Holds starts for a moment if the database has been unattended. Called when an instance begins to serve.
@@ -43,18 +43,5 @@ impl Backend {
             return Ok(());
         }
         self.store().write(move |c| Box::pin(store::hold_starts(c, RECONNECT_MS, wall))).await
-    }
-
-    /// An old anchor may simply have been deleted, but this release deletes it only once it has a successor.
-    pub(crate) async fn recover_from_lost_anchor(&self, is_young: bool, has_successor: bool) -> Result<(), Error> {
-        let wall = self.now().wall;
-        if is_young || !(has_successor || self.may_have_older_peers()) {
-            // `brigade backend restore`, or another instance, may have just begun the recovery.
-            let unless_since = Some(wall.saturating_sub(3_000));
-            self.store()
-                .write(move |c| Box::pin(store::begin_recovery(c, "it has gone back in time", unless_since, wall)))
-                .await?;
-        }
-        self.start_over().await
     }
 }

@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 
 use brigade_protocol::Millis;
 
-use crate::Backend;
+use crate::core::Core;
 use crate::store::{Error, Role, TokenRow};
 
 /// A token is read again after this long at the latest, in case the feed has skipped its revocation.
@@ -33,19 +33,17 @@ impl TokenCache {
         cached.tokens.retain(|_, (token, _)| name.is_some_and(|name| name != token.holder.name));
         cached.revocations += 1;
     }
-}
 
-impl Backend {
-    pub(crate) async fn find_token(&self, hash: &str) -> Result<Option<TokenRow>, Error> {
-        let (cache, now_ms) = (&self.0.kitchen_tokens.0, self.now().ms);
-        if self.stores_every_exchange() || !self.is_feed_current() {
-            return Box::pin(self.store().token(hash)).await;
+    pub async fn find(&self, core: &Core, hash: &str, is_feed_current: bool) -> Result<Option<TokenRow>, Error> {
+        let (cache, now_ms) = (&self.0, core.now().ms);
+        if core.stores_every_exchange() || !is_feed_current {
+            return Box::pin(core.store().token(hash)).await;
         }
         if let Some((token, _)) = cache.lock().tokens.get(hash).filter(|(_, until_ms)| now_ms < *until_ms) {
             return Ok(Some(token.clone()));
         }
         let revocations = cache.lock().revocations;
-        let found = Box::pin(self.store().token(hash)).await?;
+        let found = Box::pin(core.store().token(hash)).await?;
         let mut cached = cache.lock();
         // An invitation expires, and is used up without a revocation.
         let is_lasting = |token: &&TokenRow| token.holder.role == Role::Kitchen && token.life_ms.is_none();
@@ -55,14 +53,5 @@ impl Backend {
             cached.tokens.insert(hash.to_owned(), (token, now_ms + rand::random_range(KEEP_MS / 2..KEEP_MS)));
         }
         Ok(found)
-    }
-
-    /// Acts on the revocation of a kitchen's tokens, or of any token if `kitchen` is None. Waiting requests check their tokens again.
-    pub(crate) fn forget_tokens(&self, kitchen: Option<&str>) {
-        self.0.kitchen_tokens.forget(kitchen);
-        match kitchen {
-            Some(kitchen) => self.signals().signal_kitchen(kitchen),
-            None => self.signals().wake_all(),
-        }
     }
 }

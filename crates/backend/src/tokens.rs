@@ -1,14 +1,19 @@
 //! Issues and revokes tokens. Used by the API and by the `brigade backend` commands. Only a token's hash is stored, so the token can't be
 //! shown again after it is issued.
 
+use std::sync::Arc;
+
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id;
 use brigade_web::FieldError;
 use brigade_web::access::token;
 
-use super::Backend;
 use super::input::{ReservedId, check_new_id};
 use super::store::{self, AuditEntry, Connection, Error, Holder, OrderFilter, Role, TokenRow};
+use crate::core::Core;
+use crate::feed::Feed;
+use crate::kitchens::Kitchens;
+use crate::token_cache::TokenCache;
 
 /// A request for a token.
 #[derive(Clone, Debug)]
@@ -52,9 +57,17 @@ impl NewToken {
     }
 }
 
-impl Backend {
+/// Issues, finds and revokes tokens.
+pub(crate) struct Tokens {
+    pub core: Arc<Core>,
+    pub kitchens: Arc<Kitchens>,
+    pub feed: Arc<Feed>,
+    pub kitchen_tokens: Arc<TokenCache>,
+}
+
+impl Tokens {
     /// Issues a token for a client or an operator. Returns its row and its secret. The secret is omitted if the request is a retry.
-    pub async fn issue_token(
+    pub(crate) async fn issue_token(
         &self,
         new: NewToken,
         entry: AuditEntry,
@@ -63,7 +76,7 @@ impl Backend {
     }
 
     /// Like `issue_token`, but limits an operator's token to the kitchens of a group.
-    pub async fn issue_token_for_group(
+    pub(crate) async fn issue_token_for_group(
         &self,
         new: NewToken,
         group: Option<Id>,
@@ -75,7 +88,7 @@ impl Backend {
         self.check_name(&new.holder).await?;
         let secret = token::draw();
         let row = TokenRow { group: group.clone(), ..new.to_row(&secret, &entry) };
-        let stored = self.store().write(move |c| Box::pin(add_once(c, row, entry))).await?;
+        let stored = self.core.store().write(move |c| Box::pin(add_once(c, row, entry))).await?;
         if (&stored.holder, stored.life_ms, &stored.group) != (&new.holder, new.life_ms, &group) {
             return Err(TokenError::Reused(new.id));
         }
@@ -88,7 +101,7 @@ impl Backend {
         if holder.role != Role::Operator {
             return Err(FieldError::new("group", "only an operator's token can be limited to a group").into());
         }
-        if self.store().members(group).await?.is_empty() {
+        if self.core.store().members(group).await?.is_empty() {
             Err(crate::kitchens::refuse_group(group).into())
         } else {
             Ok(())
@@ -102,35 +115,35 @@ impl Backend {
         let filter = OrderFilter { owner: Some(holder.owner()), limit: 1, ..OrderFilter::default() };
         let may_keep = holder.role == Role::Client
             && !holder.name.contains(|c: char| c == ':' || brigade_types::text::is_control(c));
-        if may_keep && !self.store().orders(&filter).await?.is_empty() { Ok(()) } else { Err(invalid.into()) }
+        if may_keep && !self.core.store().orders(&filter).await?.is_empty() { Ok(()) } else { Err(invalid.into()) }
     }
 
     /// Revokes a token. All instances reject a shop's or an operator's token immediately. Each instance closes the token's open streams once it is notified of the
     /// revocation.
-    pub async fn revoke_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
+    pub(crate) async fn revoke_token(&self, id: &Id, entry: AuditEntry) -> Result<TokenRow, TokenError> {
         let token = id.clone();
-        let removed = self.store().write(move |c| Box::pin(remove(c, token, entry))).await?;
-        self.forget_tokens(None);
+        let removed = self.core.store().write(move |c| Box::pin(remove(c, token, entry))).await?;
+        self.feed.forget_tokens(None);
         removed.ok_or_else(|| TokenError::Unknown(id.clone()))
     }
 
     /// Issues a new token for a kitchen and revokes the previous ones.
-    pub async fn renew_token(&self, kitchen: &Id, entry: AuditEntry) -> Result<String, TokenError> {
+    pub(crate) async fn renew_token(&self, kitchen: &Id, entry: AuditEntry) -> Result<String, TokenError> {
         let secret = token::draw();
         self.set_token(kitchen, &secret, entry).await?;
         Ok(secret)
     }
 
     /// Sets a kitchen's token and revokes the previous ones. Setting the same token again changes nothing.
-    pub async fn set_token(&self, kitchen: &Id, secret: &str, entry: AuditEntry) -> Result<(), TokenError> {
+    pub(crate) async fn set_token(&self, kitchen: &Id, secret: &str, entry: AuditEntry) -> Result<(), TokenError> {
         let holder = Holder { role: Role::Kitchen, name: kitchen.to_string() };
         let row = NewToken::new(holder, None).to_row(secret, &entry);
         match self.identify(secret).await? {
             Some(known) if known.holder == row.holder => Ok(()),
             Some(_) => Err(TokenError::Taken),
             None => {
-                self.store().write(move |c| Box::pin(replace(c, row, entry))).await?;
-                self.forget_tokens(Some(kitchen.as_str()));
+                self.core.store().write(move |c| Box::pin(replace(c, row, entry))).await?;
+                self.feed.forget_tokens(Some(kitchen.as_str()));
                 Ok(())
             }
         }

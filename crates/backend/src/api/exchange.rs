@@ -44,7 +44,7 @@ pub async fn exchange(
     Json(request): Json<ExchangeRequest>,
 ) -> Result<JsonBody<ExchangeAnswer>, Problem> {
     refuse_others(&caller.holder, &kitchen)?;
-    let place = backend.0.limits.exchanges.take(caller.key());
+    let place = backend.limits.exchanges.take(caller.key());
     let waiting = if place.is_some() { Waiting::UpTo(query.wait_ms) } else { Waiting::No };
     let answer = backend.exchange(&kitchen, &request, waiting).await?;
     check_again(&backend, &caller).await?;

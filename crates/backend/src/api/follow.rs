@@ -35,23 +35,23 @@ pub async fn wait_for(
     after: u64,
     wait_s: u64,
 ) -> Result<OrderRow, Problem> {
-    let place = backend.0.limits.polls.take(caller.key());
+    let place = backend.limits.polls.take(caller.key());
     if place.is_none() && wait_s > 0 {
         return Err(Problem::new(Kind::TooManyStreams, "this token has too many waiting requests: poll without wait"));
     }
-    let wait_ms_max = if backend.options().serverless { crate::serverless::WAIT_MS_MAX } else { u64::MAX };
+    let wait_ms_max = if backend.options().serverless { crate::exchange::WAIT_MS_MAX } else { u64::MAX };
     let until = Instant::now() + Duration::from_millis(wait_ms_max.min(wait_s * 1_000));
-    let mut signal = backend.signals().subscribe_to_order(id);
+    let mut signal = backend.signals.subscribe_to_order(id);
     loop {
         signal.mark_unchanged();
         let row = find(backend, caller, id).await?;
         check_again(backend, caller).await?;
-        if row.revision > after || Instant::now() >= until || backend.0.stop.is_cancelled() {
+        if row.revision > after || Instant::now() >= until || backend.stop.is_cancelled() {
             return Ok(row);
         }
         let wait = caller.limit_wait(until.saturating_duration_since(Instant::now()));
         // It does not matter why the wait ended: the loop reads the database again.
-        let _ = backend.0.stop.run_until_cancelled(timeout(wait, signal.changed())).await;
+        let _ = backend.stop.run_until_cancelled(timeout(wait, signal.changed())).await;
     }
 }
 
@@ -88,7 +88,7 @@ pub async fn events(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a revision of the order")?.unwrap_or(0);
-    let place = backend.0.limits.streams.take(client.key()).zip(backend.0.streams.clone().try_acquire_owned().ok());
+    let place = backend.limits.streams.take(client.key()).zip(backend.streams.clone().try_acquire_owned().ok());
     let place = place.ok_or_else(|| {
         Problem::new(Kind::TooManyStreams, "poll the order instead, with the parameters after_revision and wait")
     })?;
@@ -105,7 +105,7 @@ fn messages(
 ) -> impl Stream<Item = Result<Message, Infallible>> {
     async_stream::stream! {
         let _place = place;
-        let mut signal = backend.signals().subscribe_to_order(&row.id);
+        let mut signal = backend.signals.subscribe_to_order(&row.id);
         yield Ok(position(after).retry(Duration::from_secs(1)));
         loop {
             signal.mark_unchanged();
@@ -117,10 +117,10 @@ fn messages(
             }
             // End the stream once the order is closed, even though a READY order may still become COLLECTED.
             // A serverless instance ends it at once, and the client reconnects.
-            if backend.0.stop.is_cancelled() || backend.options().serverless || lines.last().is_some_and(|line| !line.state.is_open()) {
+            if backend.stop.is_cancelled() || backend.options().serverless || lines.last().is_some_and(|line| !line.state.is_open()) {
                 return;
             }
-            match backend.0.stop.run_until_cancelled(timeout(caller.limit_wait(IDLE), signal.changed())).await {
+            match backend.stop.run_until_cancelled(timeout(caller.limit_wait(IDLE), signal.changed())).await {
                 Some(Ok(_)) => {}
                 Some(Err(_)) => yield Ok(position(after)),
                 None => return,

@@ -33,16 +33,16 @@ pub async fn guard(
         return Ok(next.run(request).await);
     };
     // An exchange is judged again once its content is known.
-    backend.admit(if action == "exchange" { Priority::Outcome } else { Priority::Order })?;
+    backend.core.admit(if action == "exchange" { Priority::Outcome } else { Priority::Order })?;
     let (mut parts, body) = request.into_parts();
     let (found, body) = match bearer(&parts.headers) {
-        Some(secret) => (backend.identify(secret).await?, body),
+        Some(secret) => (backend.tokens.identify(secret).await?, body),
         None if action == "import_order" => super::signatures::find_signer(&backend, &mut parts, body).await?,
         None => (None, body),
     };
     let caller = admit(&backend, &parts, found).await?;
     if backend.options().serverless {
-        Box::pin(backend.catch_up()).await?;
+        Box::pin(backend.serverless.catch_up()).await?;
     }
     parts.extensions.insert(caller.clone());
     let is_allowed = super::groups::check_operation(&caller, action, &mut parts).await;
@@ -65,18 +65,18 @@ pub async fn guard(
 }
 
 async fn admit(backend: &Backend, parts: &Parts, found: Option<Caller>) -> Result<Caller, Problem> {
-    let (peer, now) = (parts.extensions.get::<Peer>().map(|peer| peer.0.ip()), backend.now());
-    let caller = backend.0.limits.gate.admit(found, peer, now.ms, now.wall)?;
+    let (peer, now) = (parts.extensions.get::<Peer>().map(|peer| peer.0.ip()), backend.core.now());
+    let caller = backend.limits.gate.admit(found, peer, now.ms, now.wall)?;
     if let Some(slot) = parts.extensions.get::<Slot>() {
         slot.assign_owner(Owner::Named(caller.key()));
     }
-    backend.record_use(&caller).await;
+    backend.tokens.record_use(&caller).await;
     Ok(caller)
 }
 
 /// Fails if the token has expired or been revoked since the request began.
 pub async fn check_again(backend: &Backend, caller: &Caller) -> Result<(), Problem> {
-    if backend.is_still_valid(caller).await? { Ok(()) } else { Err(Denial::Unauthenticated.into()) }
+    if backend.tokens.is_still_valid(caller).await? { Ok(()) } else { Err(Denial::Unauthenticated.into()) }
 }
 
 /// Returns the response's problem type if the refusal should be recorded in the audit log. Requests to the exchange and quote endpoints are
@@ -91,7 +91,7 @@ fn find_refusal(action: &str, response: &Response) -> Option<Kind> {
 async fn record_refusal(backend: &Backend, caller: &Caller, entry: AuditEntry) {
     // Round the time down to whole seconds. This token bucket refills slowly, and the rate limiter rounds each refill down. With
     // millisecond precision, a flood of requests would make every refill so small that it rounds to zero.
-    if backend.0.limits.refusals.take(caller.key(), backend.now().ms / 1_000 * 1_000).is_err() {
+    if backend.limits.refusals.take(caller.key(), backend.core.now().ms / 1_000 * 1_000).is_err() {
         return;
     }
     if let Err(error) = backend.store().record(entry).await {

@@ -44,7 +44,7 @@ pub async fn issue_link(
     let row = find(&backend, &client, &id).await?;
     let weak =
         || Problem::new(Kind::Forbidden, "operator_token is too short to sign links: use at least 32 characters");
-    let signer = backend.find_signer(&client.key()).await?.ok_or_else(weak)?;
+    let signer = backend.tokens.find_signer(&client.key()).await?.ok_or_else(weak)?;
     Ok(Json(signer.issue_link(subject(&row), &query)?))
 }
 
@@ -67,7 +67,7 @@ pub async fn show(
     Query(query): Query<GuestQuery>,
 ) -> Result<impl IntoResponse, Problem> {
     let _permit = READS.acquire().await.expect("the semaphore is never closed");
-    let signer = backend.find_signer(query.signer_id()).await?.ok_or_else(|| unknown(&id))?;
+    let signer = backend.tokens.find_signer(query.signer_id()).await?.ok_or_else(|| unknown(&id))?;
     let row = backend.store().order(&id).await?.filter(|row| signer.has_signed(subject(row), &query));
     let row = row.ok_or_else(|| unknown(&id))?;
     Ok(([(header::CACHE_CONTROL, "no-store")], Json(view(&backend, &row))))
@@ -78,10 +78,10 @@ fn subject(row: &OrderRow) -> Subject<'_> {
 }
 
 fn view(backend: &Backend, row: &OrderRow) -> GuestView {
-    let forecast = backend.forecast(row);
+    let forecast = backend.routing.forecast(row);
     // Hide the requested time once it has passed, because it would mislead the guest.
     let requested = row.body.ready_wall().filter(|wall| row.standing.state.is_open() && *wall > wall_ms());
-    let directory = backend.directory();
+    let directory = backend.kitchens.directory();
     let kitchen = row.standing.kitchen.as_ref().and_then(|kitchen| directory.row(kitchen));
     let name = |item: &protocol::Item| {
         let offer = kitchen.and_then(|kitchen| kitchen.report.as_ref()?.menu.get(&protocol::Id::from(&item.recipe)));

@@ -33,7 +33,7 @@ pub async fn livez(State(backend): State<Backend>) -> Result<&'static str, Probl
 
 fn check_tasks(backend: &Backend, calls: u64) -> Result<(), Problem> {
     let stalled = |task| Problem::new(Kind::Stalled, format!("the {task} has stalled: restart this instance"));
-    backend.find_stalled_task(calls).map(stalled).map_or(Ok(()), Err)
+    backend.core.find_stalled_task(calls).map(stalled).map_or(Ok(()), Err)
 }
 
 /// `GET /readyz`: checks that the database accepts writes, and that the background tasks make progress.
@@ -73,7 +73,7 @@ pub async fn tick(State(backend): State<Backend>, Operator(_): Operator) -> Resu
 )]
 pub async fn metrics(State(backend): State<Backend>) -> Result<impl IntoResponse, Problem> {
     if backend.options().serverless {
-        backend.catch_up().await?;
+        backend.serverless.catch_up().await?;
     }
     let mut page = String::new();
     let orders = backend.store().orders_by_state().await?;
@@ -85,22 +85,20 @@ pub async fn metrics(State(backend): State<Backend>) -> Result<impl IntoResponse
     page.push_str(
         "# HELP brigade_backend_kitchens Number of kitchens, by status.\n# TYPE brigade_backend_kitchens gauge\n",
     );
-    for (state, count) in backend.kitchens_by_state() {
+    for (state, count) in count_kitchens_by_state(&backend) {
         let _ = writeln!(page, "brigade_backend_kitchens{{status=\"{state}\"}} {count}");
     }
     page.push_str(&telemetry::record()());
     Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page))
 }
 
-impl Backend {
-    fn kitchens_by_state(&self) -> std::collections::BTreeMap<String, u64> {
-        let (directory, now) = (self.directory(), self.now());
-        directory.list(self.options(), now).fold(std::collections::BTreeMap::new(), |mut counts, kitchen| {
-            let state = kitchen.find_status(now.wall);
-            *counts.entry(state.as_str().to_ascii_lowercase()).or_default() += 1;
-            counts
-        })
-    }
+fn count_kitchens_by_state(backend: &Backend) -> std::collections::BTreeMap<String, u64> {
+    let (directory, now) = (backend.kitchens.directory(), backend.core.now());
+    directory.list(backend.options(), now).fold(std::collections::BTreeMap::new(), |mut counts, kitchen| {
+        let state = kitchen.find_status(now.wall);
+        *counts.entry(state.as_str().to_ascii_lowercase()).or_default() += 1;
+        counts
+    })
 }
 
 /// `GET /openapi.json`: returns the OpenAPI description of this API.

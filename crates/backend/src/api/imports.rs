@@ -116,7 +116,7 @@ async fn apply(backend: &Backend, arrival: &Arrival, entry: AuditEntry) -> Resul
             let (origin, due_wall) = (read_origin(platform, payload), read_due_time(platform, payload, mapping));
             let source =
                 Source { platform, mapping, owner: &arrival.owner, origin, due_wall, is_retry: sender.is_none() };
-            let imported = backend.import(&source, id.clone(), *body, entry.clone().with_detail(key)).await?;
+            let imported = backend.orders.import(&source, id.clone(), *body, entry.clone().with_detail(key)).await?;
             refused_imports::forget(backend, id.clone(), source.origin.revision.unwrap_or(u64::MAX)).await?;
             Ok(match imported {
                 Imported::Placed(row) => show_order(backend, StatusCode::CREATED, &row),

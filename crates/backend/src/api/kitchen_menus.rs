@@ -34,7 +34,7 @@ pub(crate) async fn show(
 ) -> Result<JsonBody<MenuDocumentView>, Problem> {
     find(&backend, &id).await?;
     let is_current = |revision: u64| {
-        let directory = backend.directory();
+        let directory = backend.kitchens.directory();
         directory
             .row(&id)
             .and_then(|row| row.report.as_ref())

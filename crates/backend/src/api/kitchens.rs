@@ -78,7 +78,7 @@ pub async fn put(
         return Ok((StatusCode::CREATED, NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token }))
             .into_response());
     }
-    Ok(JsonBody(backend.kitchen_view(&id).await?).into_response())
+    Ok(JsonBody(view_kitchen(&backend, &id).await?).into_response())
 }
 
 fn check_connection(new: &NewKitchen) -> Result<(), FieldError> {
@@ -116,8 +116,8 @@ pub async fn change(
     if operator.group().is_some() && changes.groups.is_some() {
         return Err(Problem::new(Kind::Forbidden, "a token for one group can't change groups: omit groups"));
     }
-    backend.change_kitchen(find(&backend, &id).await?.registration, changes, entry).await?;
-    Ok(JsonBody(backend.kitchen_view(&id).await?))
+    backend.kitchens.change_kitchen(find(&backend, &id).await?.registration, changes, entry).await?;
+    Ok(JsonBody(view_kitchen(&backend, &id).await?))
 }
 
 /// `POST /v1/kitchens/{id}/token`: issues a new token for a kitchen and revokes the previous ones.
@@ -159,7 +159,7 @@ pub async fn connect(
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
 ) -> Result<Response, Problem> {
-    match backend.connect_kitchen((&caller.key(), &caller.holder), &id, entry).await {
+    match backend.tokens.connect_kitchen((&caller.key(), &caller.holder), &id, entry).await {
         Ok(token) => Ok((NO_STORE, JsonBody(KitchenTokenView { kitchen: id.to_string(), token })).into_response()),
         Err(ConnectError::Token(error)) => Err(error.into()),
         Err(refusal) => Err(Problem::new(Kind::Forbidden, refusal)),
@@ -201,8 +201,8 @@ pub async fn retire(
     {
         return Err(unknown(&id));
     }
-    backend.forget_tokens(Some(id.as_str()));
-    backend.reload_kitchen(&id).await?;
+    backend.feed.forget_tokens(Some(id.as_str()));
+    backend.kitchens.reload_kitchen(&id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -220,7 +220,7 @@ pub async fn list(
 ) -> Result<JsonBody<Items<KitchenView>>, Problem> {
     let mut rows = backend.store().kitchens().await?;
     rows.retain(|row| operator.covers(&row.registration.id));
-    Ok(JsonBody(Items { items: backend.kitchen_views(rows).await? }))
+    Ok(JsonBody(Items { items: view_kitchens(&backend, rows).await? }))
 }
 
 /// `GET /v1/kitchens/{id}`: shows one kitchen.
@@ -238,30 +238,28 @@ pub async fn show(
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<KitchenView>, Problem> {
-    Ok(JsonBody(backend.kitchen_view(&id).await?))
+    Ok(JsonBody(view_kitchen(&backend, &id).await?))
 }
 
-impl Backend {
-    async fn kitchen_view(&self, id: &protocol::Id) -> Result<KitchenView, Problem> {
-        let area = self.store().profiles(Some(id)).await?.remove(id).and_then(|profile| profile.area);
-        let mut views = self.kitchen_views(vec![find(self, id).await?]).await?;
-        Ok(KitchenView { area: area.map(|area| area.source().clone()), ..views.pop().ok_or_else(|| unknown(id))? })
-    }
+async fn view_kitchen(backend: &Backend, id: &protocol::Id) -> Result<KitchenView, Problem> {
+    let area = backend.store().profiles(Some(id)).await?.remove(id).and_then(|profile| profile.area);
+    let mut views = view_kitchens(backend, vec![find(backend, id).await?]).await?;
+    Ok(KitchenView { area: area.map(|area| area.source().clone()), ..views.pop().ok_or_else(|| unknown(id))? })
+}
 
-    /// Describes kitchens whose rows have just been read. The rows also bring the directory up to date.
-    async fn kitchen_views(&self, rows: Vec<KitchenRow>) -> Result<Vec<KitchenView>, Problem> {
-        let ids: Vec<protocol::Id> = rows.iter().map(|row| row.registration.id.clone()).collect();
-        for row in rows {
-            self.cache_kitchen(row).await?;
-        }
-        let open = self.store().open_escalations().await?;
-        let (directory, now) = (self.directory(), self.now());
-        let view = |id| {
-            let kitchen = directory.find(id, self.options(), now)?;
-            Some(KitchenView::of(&kitchen, now.wall, directory.version_for(id), open.get(id).copied().unwrap_or(0)))
-        };
-        Ok(ids.iter().filter_map(view).collect())
+/// Describes kitchens whose rows have just been read. The rows also bring the directory up to date.
+async fn view_kitchens(backend: &Backend, rows: Vec<KitchenRow>) -> Result<Vec<KitchenView>, Problem> {
+    let ids: Vec<protocol::Id> = rows.iter().map(|row| row.registration.id.clone()).collect();
+    for row in rows {
+        backend.kitchens.cache_kitchen(row).await?;
     }
+    let open = backend.store().open_escalations().await?;
+    let (directory, now) = (backend.kitchens.directory(), backend.core.now());
+    let view = |id| {
+        let kitchen = directory.find(id, backend.options(), now)?;
+        Some(KitchenView::of(&kitchen, now.wall, directory.version_for(id), open.get(id).copied().unwrap_or(0)))
+    };
+    Ok(ids.iter().filter_map(view).collect())
 }
 
 /// Looks up a kitchen. Fails with 404 if it is not registered.

@@ -94,7 +94,7 @@ pub async fn export(
     Query(query): Query<ListQuery>,
 ) -> Result<Response, Problem> {
     let mut filter = query.to_filter(&backend, &client, LIMIT_MAX)?;
-    let place = backend.0.limits.streams.take(client.key());
+    let place = backend.limits.streams.take(client.key());
     let place = place
         .ok_or_else(|| Problem::new(Kind::TooManyStreams, "this token has too many streams: use the list instead"))?;
     let mut rows = backend.store().orders(&filter).await?;
@@ -104,7 +104,7 @@ pub async fn export(
             filter.before = Some((last.placed_wall, last.id.clone()));
             let write_line = |row| serde_json::to_string(&OrderView::of(row, &backend)).unwrap_or_default() + "\n";
             yield Ok(rows.iter().map(write_line).collect::<String>());
-            match (backend.store().orders(&filter).await, backend.is_still_valid(&client).await) {
+            match (backend.store().orders(&filter).await, backend.tokens.is_still_valid(&client).await) {
                 (Ok(next), Ok(true)) => rows = next,
                 _ => {
                     yield Err(std::io::Error::other("the export was interrupted"));

@@ -48,7 +48,7 @@ pub async fn show(
         return Err(Problem::new(Kind::BadQuery, fault));
     }
     Ok(JsonBody(match &query.kitchen {
-        Some(kitchen) => backend.show_menu_of(kitchen)?,
-        None => backend.show_menu_at(place),
+        Some(kitchen) => backend.routing.show_menu_of(kitchen)?,
+        None => backend.routing.show_menu_at(place),
     }))
 }

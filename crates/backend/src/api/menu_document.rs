@@ -55,7 +55,7 @@ pub async fn put(
     Extension(entry): Extension<AuditEntry>,
     Json(body): Json<MenuDocumentBody>,
 ) -> Result<JsonBody<MenuDocumentView>, Problem> {
-    let warnings = backend.save_menu(body, entry).await?;
+    let warnings = backend.configurations.save_menu(body, entry).await?;
     Ok(JsonBody(MenuDocumentView { warnings, ..describe(&backend).await? }))
 }
 
@@ -73,7 +73,7 @@ pub async fn preview(
     Operator(_): Operator,
     Json(document): Json<MenuDocument>,
 ) -> Result<JsonBody<MenuPreview>, Problem> {
-    Ok(JsonBody(backend.preview_menu(|present| Review::new(present, document)).await?))
+    Ok(JsonBody(backend.configurations.preview_menu(|present| Review::new(present, document)).await?))
 }
 
 /// `POST /v1/menu/import-previews`: reads a CSV or xlsx file and shows what it would change, without saving it.
@@ -95,7 +95,7 @@ pub async fn preview_import(
     request: Request,
 ) -> Result<JsonBody<MenuPreview>, Problem> {
     let (_, file) = brigade_web::extract::body(request, &()).await?;
-    Ok(JsonBody(backend.preview_menu(move |present| import_sheet(present, &file, &query)).await?))
+    Ok(JsonBody(backend.configurations.preview_menu(move |present| import_sheet(present, &file, &query)).await?))
 }
 
 /// `GET /v1/menu/export`: returns the menu for all kitchens as a CSV or xlsx file.
@@ -112,11 +112,11 @@ pub async fn export(
     Operator(_): Operator,
     Query(MenuExportQuery { format }): Query<MenuExportQuery>,
 ) -> Result<Response, Problem> {
-    let (menu, _) = backend.read_menu().await?;
+    let (menu, _) = backend.configurations.read_menu().await?;
     Ok(offer_file(convert(move || export_menu(&menu, format)).await, format))
 }
 
 async fn describe(backend: &Backend) -> Result<MenuDocumentView, Problem> {
-    let (menu, revision) = backend.read_menu().await?;
+    let (menu, revision) = backend.configurations.read_menu().await?;
     Ok(convert(move || describe_menu(&menu, revision)).await)
 }

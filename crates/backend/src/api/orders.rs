@@ -230,7 +230,7 @@ pub async fn decide(
         DecisionWord::Fail => {
             let reason = if entry.reason.is_empty() { "given up by an operator" } else { &entry.reason };
             let text = format!("{reason} ({})", entry.actor);
-            let failed = backend.fail(&id, &text, Some(entry.with_detail("fail"))).await?;
+            let failed = backend.orders.fail(&id, &text, Some(entry.with_detail("fail"))).await?;
             let (row, verdict) = failed.ok_or_else(|| unknown(&id))?;
             refuse(&row, &verdict)?;
             row

@@ -35,7 +35,7 @@ pub async fn show(
     if matches!(query.sort, Some(Sort::Output | Sort::Punctuality | Sort::Waste)) {
         query.days.get_or_insert(7);
     }
-    Ok(JsonBody(backend.list_overview(&query, limit, |kitchen| operator.covers(kitchen)).await?))
+    Ok(JsonBody(backend.kitchens.list_overview(&query, limit, |kitchen| operator.covers(kitchen)).await?))
 }
 
 /// `GET /v1/statistics`: shows the backend and kitchen counters.
@@ -53,7 +53,7 @@ pub async fn statistics(
     let orders = backend.store().orders_by_state().await?;
     let mut kitchens = BTreeMap::new();
     let mut sum: BTreeMap<String, u64> = BTreeMap::new();
-    for row in backend.directory().rows() {
+    for row in backend.kitchens.directory().rows() {
         let counts = row.report.as_ref().map(|report| report.statistics.clone()).unwrap_or_default();
         for (name, count) in &counts {
             let total = sum.entry(name.clone()).or_default();

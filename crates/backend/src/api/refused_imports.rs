@@ -46,7 +46,7 @@ pub(super) async fn keep(backend: &Backend, arrival: Arrival, problem: Problem) 
         revision: revision.unwrap_or(0),
         payload,
         reason,
-        wall: backend.now().wall,
+        wall: backend.core.now().wall,
     };
     backend.store().write(move |c| Box::pin(keep_and_escalate(c, import))).await?;
     Ok(problem)

@@ -51,7 +51,7 @@ pub async fn preview(
     Operator(_): Operator,
     Json(body): Json<RolloutBody>,
 ) -> Result<JsonBody<PreviewView>, Problem> {
-    Ok(JsonBody(backend.check_rollout(body).await?.into()))
+    Ok(JsonBody(backend.configurations.check_rollout(body).await?.into()))
 }
 
 /// `GET /v1/rollouts`: lists the unfinished rollouts, and then the latest finished ones.
@@ -67,7 +67,9 @@ pub async fn list(
     Operator(_): Operator,
 ) -> Result<JsonBody<Items<RolloutView>>, Problem> {
     let rollouts = backend.store().rollouts(LIMIT).await?;
-    Ok(JsonBody(Items { items: rollouts.into_iter().map(|rollout| backend.describe_rollout(rollout)).collect() }))
+    Ok(JsonBody(Items {
+        items: rollouts.into_iter().map(|rollout| backend.configurations.describe_rollout(rollout)).collect(),
+    }))
 }
 
 /// `PUT /v1/rollouts/{id}`: starts or schedules a change of recipes or settings. The request is safe to repeat.
@@ -88,10 +90,10 @@ pub async fn put(
     Id(id): Id<protocol::Id>,
     Json(body): Json<RolloutBody>,
 ) -> Result<(StatusCode, JsonBody<StepView>), Problem> {
-    let (rollout, checked) = backend.add_rollout(id, body, None, entry).await?;
+    let (rollout, checked) = backend.configurations.add_rollout(id, body, None, entry).await?;
     let status = if checked.is_some() { StatusCode::CREATED } else { StatusCode::OK };
     let warnings = checked.map(|checked| [checked.losses, checked.mistakes].concat()).unwrap_or_default();
-    Ok((status, JsonBody(StepView { rollout: backend.describe_rollout(rollout), warnings })))
+    Ok((status, JsonBody(StepView { rollout: backend.configurations.describe_rollout(rollout), warnings })))
 }
 
 /// `GET /v1/rollouts/{id}`: shows a rollout, and how many kitchens run it.
@@ -109,7 +111,7 @@ pub async fn show(
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<RolloutView>, Problem> {
-    Ok(JsonBody(backend.describe_rollout(backend.find_rollout(&id).await?)))
+    Ok(JsonBody(backend.configurations.describe_rollout(backend.configurations.find_rollout(&id).await?)))
 }
 
 /// `POST /v1/rollouts/{id}/release`: sends a change from its group to all kitchens, now or at a set time.
@@ -130,8 +132,10 @@ pub async fn release(
     Id(id): Id<protocol::Id>,
     MaybeJson(body): MaybeJson<ReleaseBody>,
 ) -> Result<JsonBody<StepView>, Problem> {
-    let warnings = list_losses(&backend, Change::Release(&backend.find_rollout(&id).await?)).await?;
-    let rollout = backend.describe_rollout(backend.release_rollout(&id, body, entry).await?);
+    let warnings =
+        list_losses(&backend.configurations, Change::Release(&backend.configurations.find_rollout(&id).await?)).await?;
+    let rollout =
+        backend.configurations.describe_rollout(backend.configurations.release_rollout(&id, body, entry).await?);
     Ok(JsonBody(StepView { rollout, warnings }))
 }
 
@@ -150,9 +154,12 @@ pub(crate) async fn preview_steps(
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
 ) -> Result<JsonBody<StepPreviews>, Problem> {
-    let rollout = backend.find_rollout(&id).await?;
-    let release = list_losses(&backend, Change::Release(&rollout)).await?;
-    Ok(JsonBody(StepPreviews { release, rollback: list_losses(&backend, Change::Rollback(&rollout)).await? }))
+    let rollout = backend.configurations.find_rollout(&id).await?;
+    let release = list_losses(&backend.configurations, Change::Release(&rollout)).await?;
+    Ok(JsonBody(StepPreviews {
+        release,
+        rollback: list_losses(&backend.configurations, Change::Rollback(&rollout)).await?,
+    }))
 }
 
 /// `POST /v1/rollouts/{id}/rollback`: returns every kitchen to the recipes and settings that it had before the rollout.
@@ -174,6 +181,11 @@ pub async fn roll_back(
     MaybeJson(said): MaybeJson<Word>,
 ) -> Result<JsonBody<StepView>, Problem> {
     said.add_to(&mut entry)?;
-    let warnings = list_losses(&backend, Change::Rollback(&backend.find_rollout(&id).await?)).await?;
-    Ok(JsonBody(StepView { rollout: backend.describe_rollout(backend.roll_back(&id, entry).await?), warnings }))
+    let warnings =
+        list_losses(&backend.configurations, Change::Rollback(&backend.configurations.find_rollout(&id).await?))
+            .await?;
+    Ok(JsonBody(StepView {
+        rollout: backend.configurations.describe_rollout(backend.configurations.roll_back(&id, entry).await?),
+        warnings,
+    }))
 }

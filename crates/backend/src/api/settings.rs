@@ -172,9 +172,9 @@ async fn replace(
     let document: Document =
         brigade_web::extract::parse_edited_json(&headers, &bytes, |fields| fields.remove("warnings").is_some())?;
     let (document, expected) = (document.with_whole_numbers(), expected(&headers)?);
-    backend.check_document(kitchen, &document).await?;
+    backend.configurations.check_document(kitchen, &document).await?;
     let present = backend.store().configuration(kitchen.map_or("", protocol::Id::as_str)).await?;
-    let mut warnings = list_losses(backend, Change::Document(kitchen, &document)).await?;
+    let mut warnings = list_losses(&backend.configurations, Change::Document(kitchen, &document)).await?;
     warnings.extend(crate::configuration::list_warnings(&present.document, &document));
     let (name, copy, wall) = (kitchen.map(ToString::to_string).unwrap_or_default(), document.clone(), wall_ms());
     match backend
@@ -184,7 +184,7 @@ async fn replace(
     {
         Ok(version) => {
             // Notify waiting kitchens immediately.
-            backend.refresh().await?;
+            backend.kitchens.refresh().await?;
             Ok(view(version, document, warnings))
         }
         Err(present) => {

@@ -23,7 +23,7 @@ brigade_api::define_backend_order_views!();
 
 impl OrderView {
     pub fn of(row: &OrderRow, backend: &Backend) -> Self {
-        let (promised, wall, forecast) = (row.due_wall(), wall_ms(), backend.forecast(row));
+        let (promised, wall, forecast) = (row.due_wall(), wall_ms(), backend.routing.forecast(row));
         Self {
             id: row.id.to_string(),
             status: row.standing.state,
@@ -62,7 +62,7 @@ impl OrderView {
 }
 
 fn name_kitchen(kitchen: &Id, backend: &Backend) -> Option<String> {
-    backend.directory().row(kitchen).map(|row| row.registration.name.clone())
+    backend.kitchens.directory().row(kitchen).map(|row| row.registration.name.clone())
 }
 
 impl RevisionView {

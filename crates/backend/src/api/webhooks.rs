@@ -123,7 +123,7 @@ pub async fn test_alerts(State(backend): State<Backend>, Operator(_): Operator) 
         let detail = "no webhook receives alerts: add one with `brigade ctl webhooks put ID URL --alerts`";
         return Err(Problem::new(Kind::UnknownWebhook, detail));
     }
-    let failed = Alert::test("head office").send(&backend.0.webhook_sender, receivers.clone()).await;
+    let failed = Alert::test("head office").send(&backend.webhook_sender, receivers.clone()).await;
     describe_failures(&failed).map_or(Ok(()), |why| Err(Problem::new(Kind::WebhookTarget, why)))?;
     let items =
         receivers.iter().map(|(webhook, endpoint)| WebhookView::of(webhook, [0; 3], None).with_endpoint(endpoint));

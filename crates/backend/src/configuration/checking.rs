@@ -12,9 +12,10 @@ use brigade_protocol::Id;
 use brigade_web::FieldError;
 
 use super::Document;
+use super::editor::Configurations;
+use crate::input::check_new_id;
 use crate::kitchens::directory::Listing;
 use crate::store::{Error, StoredConfiguration};
-use crate::{Backend, check_new_id};
 
 /// Maximum number of recipes in a document.
 const RECIPES_MAX: usize = 500;
@@ -78,7 +79,7 @@ pub(super) fn check_size(document: &Document) -> Result<(), FieldError> {
     }
 }
 
-impl Backend {
+impl Configurations {
     /// Checks a document that is to replace the one of a kitchen, or the global one if `kitchen` is None.
     pub(crate) async fn check_document(&self, kitchen: Option<&Id>, new: &Document) -> Result<(), ConfigurationError> {
         if kitchen.is_none() && !new.prices.is_empty() {
@@ -88,16 +89,16 @@ impl Backend {
             )
             .into());
         }
-        let all = self.store().configuration("").await?.document;
+        let all = self.core.store().configuration("").await?.document;
         check_size(new)?;
         let Some(kitchen) = kitchen else {
             check_entries(new, &all)?;
-            return Ok(self.check_currencies(&all, new, &self.store().configurations().await?)?);
+            return Ok(self.check_currencies(&all, new, &self.core.store().configurations().await?)?);
         };
-        let own = self.store().configuration(kitchen.as_str()).await?.document;
+        let own = self.core.store().configuration(kitchen.as_str()).await?.document;
         check_entries(new, &own)?;
-        let (directory, now) = (self.directory(), self.now());
-        let listing = directory.find(kitchen, self.options(), now);
+        let (directory, now) = (self.kitchens.directory(), self.core.now());
+        let listing = directory.find(kitchen, self.core.options(), now);
         Ok(listing.map_or(Ok(()), |listing| check_currency(&listing, [&all, &own], [&all, new]))?)
     }
 
@@ -108,8 +109,8 @@ impl Backend {
         new: &Document,
         documents: &BTreeMap<String, StoredConfiguration>,
     ) -> Result<(), FieldError> {
-        let (directory, none) = (self.directory(), Document::default());
-        directory.list(self.options(), self.now()).try_for_each(|kitchen| {
+        let (directory, none) = (self.kitchens.directory(), Document::default());
+        directory.list(self.core.options(), self.core.now()).try_for_each(|kitchen| {
             let own = documents.get(kitchen.id().as_str()).map_or(&none, |stored| &stored.document);
             check_currency(&kitchen, [old, own], [new, own])
         })

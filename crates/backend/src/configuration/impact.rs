@@ -12,10 +12,10 @@ use brigade_kitchen::Recipe;
 use brigade_menu::Losses;
 use brigade_protocol::Id;
 
+use super::editor::Configurations;
 use super::menu::read_entry;
 use super::rollout::Rollout;
 use super::{Document, served};
-use crate::Backend;
 use crate::kitchens::directory::Listing;
 use crate::store::{self, Error, MenuStamp};
 
@@ -106,18 +106,22 @@ impl Chain {
 }
 
 /// Returns the allergens, sizes, toppings and limits that would go, each with its dishes and kitchens.
-pub(crate) async fn list_losses(backend: &Backend, change: Change<'_>) -> Result<Vec<MenuFinding>, Error> {
-    let mut documents = read_documents(backend).await?;
+pub(crate) async fn list_losses(editor: &Configurations, change: Change<'_>) -> Result<Vec<MenuFinding>, Error> {
+    let mut documents = read_documents(editor).await?;
     let before = Chain::read(&documents);
     change.apply_to(&mut documents);
-    let (stamps, after) = (backend.store().menu_stamps().await?, Chain::read(&documents));
+    let (stamps, after) = (editor.core.store().menu_stamps().await?, Chain::read(&documents));
     let mut comparison = Comparison { change, before, after, losses: Losses::default(), cohorts: BTreeMap::new() };
-    for kitchen in backend.directory().list(backend.options(), backend.now()).filter(|kitchen| change.concerns(kitchen))
+    for kitchen in editor
+        .kitchens
+        .directory()
+        .list(editor.core.options(), editor.core.now())
+        .filter(|kitchen| change.concerns(kitchen))
     {
         comparison.compare_report(&kitchen, stamps.get(kitchen.id()));
     }
     for (cohort, kitchens) in std::mem::take(&mut comparison.cohorts) {
-        let menu = served::read_menu(backend.store(), &kitchens[0]).await?.unwrap_or_default().0;
+        let menu = served::read_menu(editor.core.store(), &kitchens[0]).await?.unwrap_or_default().0;
         let [old, new] =
             [&comparison.before, &comparison.after].map(|chain| chain.list_for(&cohort.own, &cohort.groups));
         for served in menu.values() {
@@ -130,10 +134,10 @@ pub(crate) async fn list_losses(backend: &Backend, change: Change<'_>) -> Result
     Ok(comparison.losses.into_findings())
 }
 
-async fn read_documents(backend: &Backend) -> Result<Documents, Error> {
-    let stored = backend.store().configurations().await?;
+async fn read_documents(editor: &Configurations) -> Result<Documents, Error> {
+    let stored = editor.core.store().configurations().await?;
     let mut own: BTreeMap<_, _> = stored.into_iter().map(|(scope, stored)| (scope, stored.document)).collect();
-    let mut trials = backend.store().read_with(&(), |c, ()| Box::pin(store::list_unfinished_rollouts(c))).await?;
+    let mut trials = editor.core.store().read_with(&(), |c, ()| Box::pin(store::list_unfinished_rollouts(c))).await?;
     trials.retain(|rollout| rollout.state == RolloutState::Trial);
     Ok(Documents { all: own.remove("").unwrap_or_default(), trials, own })
 }

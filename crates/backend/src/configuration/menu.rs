@@ -12,18 +12,18 @@ use brigade_protocol::Id;
 use brigade_web::FieldError;
 use brigade_web::menu::convert;
 
+use super::editor::Configurations;
 use super::progress::Checked;
 use super::{ConfigurationError, Document};
-use crate::Backend;
 use crate::store::{AuditEntry, Error};
 
 /// Maximum number of warnings about the recipes in one request.
 const WARNINGS_MAX: usize = 100;
 
-impl Backend {
+impl Configurations {
     /// Returns the menu, and the version of the configuration that contains it.
     pub(crate) async fn read_menu(&self) -> Result<(Menu, u64), Error> {
-        let stored = self.store().configuration("").await?;
+        let stored = self.core.store().configuration("").await?;
         Ok((collect_menu(stored.document.recipes.iter().filter_map(read_entry)), stored.version))
     }
 
@@ -64,7 +64,8 @@ impl Backend {
             Some(why) => return Err(FieldError::new("menu", why).into()),
             None => {}
         }
-        let id = format!("menu-{revision}-{}", self.now().wall).parse().expect("letters, digits and dashes form an ID");
+        let id =
+            format!("menu-{revision}-{}", self.core.now().wall).parse().expect("letters, digits and dashes form an ID");
         let change = RolloutBody { group: body.group, start_at: body.start_at, ..describe_change(&review) };
         let (_, checked) = self.add_rollout(id, change, Some(revision), entry).await?;
         Ok(checked.into_iter().flat_map(|checked| checked.losses).chain(review.warnings).collect())

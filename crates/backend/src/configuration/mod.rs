@@ -3,6 +3,7 @@
 
 mod checking;
 mod difference;
+pub(crate) mod editor;
 pub(crate) mod impact;
 mod menu;
 mod progress;

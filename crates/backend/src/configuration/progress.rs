@@ -10,9 +10,9 @@ use brigade_web::{FieldError, rfc3339};
 use super::ConfigurationError;
 use super::checking::{check_entries, check_size};
 use super::difference::list_differences;
+use super::editor::Configurations;
 use super::impact::{Change, list_losses};
 use super::rollout::Rollout;
-use crate::Backend;
 use crate::kitchens::directory::Listing;
 use crate::kitchens::refuse_group;
 
@@ -39,13 +39,13 @@ impl From<Checked> for PreviewView {
     }
 }
 
-impl Backend {
+impl Configurations {
     /// Checks a rollout, and describes its effect. Stores nothing.
     pub(crate) async fn check_rollout(&self, body: RolloutBody) -> Result<Checked, ConfigurationError> {
-        let now = self.now();
+        let now = self.core.now();
         let rollout = Rollout::new("preview".parse().expect("the ID is valid"), body, String::new(), now.wall);
         check_schedule(&rollout, now.wall)?;
-        let documents = self.store().configurations().await?;
+        let documents = self.core.store().configurations().await?;
         let old = documents.get("").map(|stored| stored.document.clone()).unwrap_or_default();
         let mut new = old.clone();
         new.apply(&rollout.change);
@@ -54,8 +54,8 @@ impl Backend {
         self.check_currencies(&old, &new, &documents)?;
         let losses = list_losses(self, Change::Start(&rollout)).await?;
 
-        let directory = self.directory();
-        let all: Vec<Listing<'_>> = directory.list(self.options(), now).collect();
+        let directory = self.kitchens.directory();
+        let all: Vec<Listing<'_>> = directory.list(self.core.options(), now).collect();
         let kitchens = all.iter().filter(|kitchen| rollout.concerns(&kitchen.profile.groups)).count();
         if let Some(group) = rollout.group.as_ref().filter(|_| kitchens == 0) {
             return Err(refuse_group(group).into());
@@ -107,8 +107,8 @@ impl Backend {
     }
 
     fn measure_progress(&self, rollout: &Rollout) -> RolloutProgress {
-        let directory = self.directory();
-        let kitchens = directory.list(self.options(), self.now());
+        let directory = self.kitchens.directory();
+        let kitchens = directory.list(self.core.options(), self.core.now());
         let concerned = kitchens.filter(|kitchen| rollout.version > 0 && rollout.concerns(&kitchen.profile.groups));
         let (reached, waiting): (Vec<_>, Vec<_>) =
             concerned.partition(|kitchen| kitchen.row.configuration >= rollout.version);

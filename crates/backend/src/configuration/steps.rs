@@ -5,10 +5,11 @@ use brigade_protocol::Id;
 use brigade_web::FieldError;
 
 use super::ConfigurationError;
+use super::editor::Configurations;
 use super::progress::Checked;
 use super::rollout::Rollout;
+use crate::input::check_new_id;
 use crate::store::{self, AuditEntry, Connection, Error};
-use crate::{Backend, check_new_id};
 
 /// Maximum number of rollouts that are scheduled or on trial.
 const UNFINISHED_MAX: usize = 20;
@@ -25,7 +26,7 @@ enum Step {
     RollBack,
 }
 
-impl Backend {
+impl Configurations {
     /// Adds a rollout, and starts it unless it is for later. Returns the rollout, and its effect if this call added it. With `base`,
     /// the configuration for all kitchens must still have that version.
     pub(crate) async fn add_rollout(
@@ -35,17 +36,17 @@ impl Backend {
         base: Option<u64>,
         entry: AuditEntry,
     ) -> Result<(Rollout, Option<Checked>), ConfigurationError> {
-        let wall = self.now().wall;
+        let wall = self.core.now().wall;
         let mut new = Rollout::new(id, body.clone(), entry.actor.clone(), wall);
-        if let Some(known) = self.store().read_with(&new.id, |c, id| Box::pin(store::rollout_in(c, id))).await? {
+        if let Some(known) = self.core.store().read_with(&new.id, |c, id| Box::pin(store::rollout_in(c, id))).await? {
             let is_same = (&known.change, &known.group, known.start_wall) == (&new.change, &new.group, new.start_wall);
             return if is_same { Ok((known, None)) } else { Err(ConfigurationError::Reused(new.id)) };
         }
         check_new_id(&new.id).map_err(|why| FieldError::new("id", why))?;
         let mut checked = self.check_rollout(body).await?;
         new.differences = std::mem::take(&mut checked.differences);
-        let added = self.store().write(move |c| Box::pin(add_in(c, new, base, entry, wall))).await??;
-        self.refresh().await?;
+        let added = self.core.store().write(move |c| Box::pin(add_in(c, new, base, entry, wall))).await??;
+        self.kitchens.refresh().await?;
         Ok((added, Some(checked)))
     }
 
@@ -58,7 +59,7 @@ impl Backend {
     ) -> Result<Rollout, ConfigurationError> {
         let rollout = self.find_rollout(id).await?;
         let step = match (body.at.map(|time| time.0), self.find_hold(&rollout).filter(|_| !body.force)) {
-            (Some(wall), _) if wall < self.now().wall.max(rollout.start_wall.unwrap_or(0)) => {
+            (Some(wall), _) if wall < self.core.now().wall.max(rollout.start_wall.unwrap_or(0)) => {
                 return Err(
                     FieldError::new("at", "it is in the past, or before the start: omit it to release now").into()
                 );
@@ -77,13 +78,13 @@ impl Backend {
     }
 
     pub(crate) async fn find_rollout(&self, id: &Id) -> Result<Rollout, ConfigurationError> {
-        let found = self.store().read_with(id, |c, id| Box::pin(store::rollout_in(c, id))).await?;
+        let found = self.core.store().read_with(id, |c, id| Box::pin(store::rollout_in(c, id))).await?;
         found.ok_or_else(|| ConfigurationError::UnknownRollout(id.clone()))
     }
 
     /// Takes the scheduled steps that are due. A release waits for as long as its trial has not gone well.
     pub(crate) async fn advance_rollouts(&self) -> Result<(), Error> {
-        for rollout in self.store().due_rollouts(self.now().wall).await? {
+        for rollout in self.core.store().due_rollouts(self.core.now().wall).await? {
             if self.find_hold(&rollout).is_some() {
                 continue;
             }
@@ -105,9 +106,9 @@ impl Backend {
     }
 
     async fn take_step(&self, id: &Id, step: Step, entry: AuditEntry) -> Result<Rollout, ConfigurationError> {
-        let (id, wall) = (id.clone(), self.now().wall);
-        let rollout = self.store().write(move |c| Box::pin(step_in(c, id, step, entry, wall))).await??;
-        self.refresh().await?;
+        let (id, wall) = (id.clone(), self.core.now().wall);
+        let rollout = self.core.store().write(move |c| Box::pin(step_in(c, id, step, entry, wall))).await??;
+        self.kitchens.refresh().await?;
         Ok(rollout)
     }
 }

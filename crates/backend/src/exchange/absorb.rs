@@ -3,6 +3,7 @@
 //! The steps are: notice what the database has forgotten (`recalling`), apply the outcomes (`outcomes`), and store log lines and report.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use brigade_protocol::exchange::{ExchangeRequest, Held};
 use brigade_protocol::recall::Recall;
@@ -11,8 +12,7 @@ use brigade_types::hours::DAY_MS;
 
 use super::answer::{VERSION_STEP_MAX, as_held};
 use super::reports::{self, Weight};
-use super::{ExchangeError, outcomes, recalling};
-use crate::Backend;
+use super::{Exchange, ExchangeError, outcomes, recalling};
 use crate::health::Priority;
 use crate::kitchens::session::Grant;
 use crate::signals::Subscription;
@@ -39,7 +39,7 @@ pub(super) struct Absorbed {
 
 /// A request that is being stored.
 pub(super) struct Intake {
-    pub backend: Backend,
+    pub exchange: Arc<Exchange>,
     pub kitchen: Id,
     pub request: ExchangeRequest,
     pub wall: u64,
@@ -55,53 +55,53 @@ pub(super) struct Intake {
 }
 
 /// The transaction changes the cached report before it commits. If it fails or is cancelled, this makes the next one read the row again.
-struct Undo<'a>(&'a Backend, &'a Id);
+struct Undo<'a>(&'a Exchange, &'a Id);
 
 impl Drop for Undo<'_> {
     fn drop(&mut self) {
         self.0.mark_stale(self.1);
-        self.0.0.sessions.end(self.1);
+        self.0.sessions.end(self.1);
     }
 }
 
-impl Backend {
+impl Exchange {
     pub(super) async fn absorb_durably(
-        &self,
+        self: &Arc<Self>,
         kitchen: &Id,
         request: &ExchangeRequest,
         signal: &Subscription,
     ) -> Result<Absorbed, ExchangeError> {
-        self.admit(prioritize(request))?;
-        let (since_ms, signals, undo) = (self.now().ms, *signal.borrow(), Undo(self, kitchen));
-        let (backend, id, copy) = (self.clone(), kitchen.clone(), request.clone());
-        let intake = self.store().write(move |c| Box::pin(absorb(c, backend, id, copy))).await?;
+        self.core.admit(prioritize(request))?;
+        let (since_ms, signals, undo) = (self.core.now().ms, *signal.borrow(), Undo(self, kitchen));
+        let (exchange, id, copy) = (self.clone(), kitchen.clone(), request.clone());
+        let intake = self.core.store().write(move |c| Box::pin(absorb(c, exchange, id, copy))).await?;
         let intake = intake.ok_or_else(|| ExchangeError::Unknown(kitchen.clone()))?;
         std::mem::forget(undo);
-        self.directory().note_beat(kitchen, intake.ledger.beat, intake.ledger.lease_ms, self.now());
+        self.kitchens.directory().note_beat(kitchen, intake.ledger.beat, intake.ledger.lease_ms, self.core.now());
         self.announce(kitchen, intake.weight > Weight::Nothing);
         match intake.ledger.recall {
-            Some(_) => self.0.sessions.end(kitchen),
+            Some(_) => self.sessions.end(kitchen),
             None => {
                 let grant = Grant { since_ms, beat: intake.ledger.beat, series: request.series.clone() };
-                self.0.sessions.note_grant(kitchen, grant, signal);
+                self.sessions.note_grant(kitchen, grant, signal);
             }
         }
-        intake.changed.iter().for_each(|order| self.signals().signal_order(order.as_str()));
+        intake.changed.iter().for_each(|order| self.signals.signal_order(order.as_str()));
         if intake.wakes_keeper || intake.weight >= Weight::State {
-            self.wake_keeper().await;
+            self.keeper.wake_keeper().await;
         }
         Ok(intake.conclude(signals))
     }
 
     fn mark_stale(&self, kitchen: &Id) {
-        if let Some(row) = self.directory().row_mut(kitchen) {
+        if let Some(row) = self.kitchens.directory().row_mut(kitchen) {
             row.stamp = 0;
         }
     }
 
     /// Makes the cached row that of the ledger, if another instance has changed it.
     async fn match_ledger(&self, connection: &mut Connection, kitchen: &Id, ledger: &Ledger) -> Result<(), Error> {
-        if self.directory().row(kitchen).is_some_and(|row| row.stamp == ledger.stamp) {
+        if self.kitchens.directory().row(kitchen).is_some_and(|row| row.stamp == ledger.stamp) {
             return Ok(());
         }
         let row = store::kitchen_in(connection, kitchen).await?.ok_or(Error::Contention)?;
@@ -110,7 +110,7 @@ impl Backend {
             _ => store::profiles_in(connection, Some(kitchen)).await?.remove(kitchen).unwrap_or_default(),
         };
         self.mark_stale(kitchen);
-        self.directory().put(row, Some(profile), self.now());
+        self.kitchens.directory().put(row, Some(profile), self.core.now());
         Ok(())
     }
 }
@@ -126,23 +126,23 @@ fn prioritize(request: &ExchangeRequest) -> Priority {
 /// Returns None if the kitchen is not registered.
 async fn absorb(
     connection: &mut Connection,
-    backend: Backend,
+    exchange: Arc<Exchange>,
     kitchen: Id,
     request: ExchangeRequest,
 ) -> Result<Option<Intake>, Error> {
-    let (wall, last_beat) = (backend.now().wall, backend.0.sessions.find_beat(&kitchen));
-    let Some(before) = store::open_ledger(connection, &kitchen, backend.options().lease_ms, wall).await? else {
+    let (wall, last_beat) = (exchange.core.now().wall, exchange.sessions.find_beat(&kitchen));
+    let Some(before) = store::open_ledger(connection, &kitchen, exchange.core.options().lease_ms, wall).await? else {
         return Ok(None);
     };
     if last_beat.is_some_and(|beat| beat >= before.beat) {
         store::begin_recovery(connection, "it has gone back in time", Some(wall.saturating_sub(5_000)), wall).await?;
     }
-    backend.match_ledger(connection, &kitchen, &before).await?;
-    let counted = backend.directory().row(&kitchen).and_then(|row| row.report.as_ref().map(Tally::of));
+    exchange.match_ledger(connection, &kitchen, &before).await?;
+    let counted = exchange.kitchens.directory().row(&kitchen).and_then(|row| row.report.as_ref().map(Tally::of));
     let (ledger, orders, changed) = (before.clone(), BTreeMap::new(), BTreeSet::new());
     let (weight, is_held_back, wakes_keeper) = (Weight::Nothing, false, false);
     let mut intake =
-        Intake { backend, kitchen, request, wall, ledger, orders, changed, weight, is_held_back, wakes_keeper };
+        Intake { exchange, kitchen, request, wall, ledger, orders, changed, weight, is_held_back, wakes_keeper };
     recalling::reconcile(connection, &mut intake).await?;
     if intake.ledger.recall.is_none() {
         outcomes::apply_all(connection, &mut intake).await?;
@@ -186,7 +186,7 @@ impl Intake {
         (self.ledger.configuration, self.ledger.configuration_refused) = (version, refused);
         self.ledger.stamp += 1;
         // The kitchen would ignore every version up to its own.
-        let newest = self.backend.directory().newest_version();
+        let newest = self.exchange.kitchens.directory().newest_version();
         if version > newest {
             store::raise_version_floor(connection, version.min(newest + VERSION_STEP_MAX)).await?;
         }
@@ -195,8 +195,8 @@ impl Intake {
 
     /// Brings the cached row up to date. Returns what to store of the report.
     fn take_report(&mut self) -> ReportRow {
-        let (stores_all, now_ms) = (self.backend.stores_every_exchange(), self.backend.now().ms);
-        let mut directory = self.backend.directory();
+        let (stores_all, now_ms) = (self.exchange.core.stores_every_exchange(), self.exchange.core.now().ms);
+        let mut directory = self.exchange.kitchens.directory();
         let Some(row) = directory.row_mut(&self.kitchen) else { return ReportRow::Unchanged };
         let weight = reports::weigh(row, &self.request, !stores_all);
         reports::apply(row, &self.request, weight);
@@ -204,7 +204,7 @@ impl Intake {
         let stored = match self.weight {
             Weight::Nothing => Weight::Nothing,
             _ if stores_all => Weight::Catalogue,
-            Weight::Passing if self.backend.0.sessions.take_report_turn(&self.kitchen, STORE_PASSING_MS, now_ms) => {
+            Weight::Passing if self.exchange.sessions.take_report_turn(&self.kitchen, STORE_PASSING_MS, now_ms) => {
                 Weight::Promise
             }
             weight => weight,
@@ -234,7 +234,7 @@ impl Intake {
             self.orders.into_values().filter(|row| row.standing.owner() == Some(&self.kitchen)).collect();
         own.sort_by_key(|row| row.placed_wall);
         Absorbed {
-            lease_ms: self.backend.options().lease_ms,
+            lease_ms: self.exchange.core.options().lease_ms,
             // During a recall, the answer revokes nothing, so it must not acknowledge a start either.
             acknowledged: if self.ledger.recall.is_some() { self.request.first - 1 } else { self.ledger.cursor },
             logs_acknowledged: (!self.request.logs.is_empty()).then_some(self.ledger.logs_cursor),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use brigade_protocol::Id;
 use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, Held};
 
-use crate::Backend;
+use super::Exchange;
 use crate::kitchens::session::OpenOrders;
 use crate::store::{self, Error, OrderRow};
 
@@ -17,15 +17,15 @@ const CHANGES_BYTES_MAX: usize = 256 << 10;
 /// A kitchen ignores a response whose configuration version is further ahead than this, so a new kitchen catches up in steps.
 pub(super) const VERSION_STEP_MAX: u64 = 10_000;
 
-impl Backend {
+impl Exchange {
     /// Returns an answer that has only the instructions about `own`, the kitchen's open orders. They were read after the kitchen's signal
     /// had the count `signals`.
     pub(super) fn instruct(&self, kitchen: &Id, held: &[Held], own: &[OrderRow], signals: u64) -> ExchangeAnswer {
-        let (held, wall): (BTreeSet<&Held>, _) = (held.iter().collect(), self.now().wall);
+        let (held, wall): (BTreeSet<&Held>, _) = (held.iter().collect(), self.core.now().wall);
         let new = own.iter().filter(|row| !held.contains(&as_held(row)));
         let answer = ExchangeAnswer {
             assignments: limit_size(
-                new.map(|row| assignment(row, self.seal_receipt(kitchen, row), wall)),
+                new.map(|row| assignment(row, self.core.seal_receipt(kitchen, row), wall)),
                 ASSIGNMENTS_BYTES_MAX,
             ),
             cancellations: own.iter().filter(|row| row.standing.cancel_requested).map(cancellation).collect(),
@@ -34,7 +34,7 @@ impl Backend {
         };
         let held = own.iter().map(as_held).collect::<BTreeSet<_>>().into_iter().collect();
         let has_requests = !answer.cancellations.is_empty() || !answer.changes.is_empty();
-        self.0.sessions.note_open(kitchen, OpenOrders { signals, held, has_requests });
+        self.sessions.note_open(kitchen, OpenOrders { signals, held, has_requests });
         answer
     }
 
@@ -45,20 +45,21 @@ impl Backend {
         held: &[Held],
         signals: u64,
     ) -> Result<ExchangeAnswer, Error> {
-        if !self.stores_every_exchange() && self.0.sessions.is_quiet(kitchen, held, signals) {
+        if !self.core.stores_every_exchange() && self.sessions.is_quiet(kitchen, held, signals) {
             return Ok(ExchangeAnswer::default());
         }
-        let own = self.store().orders_of(kitchen).await?;
+        let own = self.core.store().orders_of(kitchen).await?;
         let mut answer = self.instruct(kitchen, held, &own, signals);
         let own: BTreeSet<Held> = own.iter().map(as_held).collect();
         for one in held.iter().filter(|one| !own.contains(*one)) {
             // An assignment that the database has forgotten must not be revoked. The next stored exchange adopts it.
             if !self
+                .core
                 .store()
                 .read_with(&(kitchen, one), |c, (kitchen, one)| Box::pin(store::knows_assignment(c, kitchen, one)))
                 .await?
             {
-                self.0.sessions.end(kitchen);
+                self.sessions.end(kitchen);
                 return Ok(ExchangeAnswer::default());
             }
             answer.revoked.push(one.clone());
@@ -67,10 +68,10 @@ impl Backend {
     }
 
     pub(super) async fn configuration_for(&self, kitchen: &Id, followed: u64) -> Result<Option<Configuration>, Error> {
-        if self.directory().version_for(kitchen) <= followed {
+        if self.kitchens.directory().version_for(kitchen) <= followed {
             return Ok(None);
         }
-        let mut configuration = self.store().layers(kitchen, self.now().wall).await?.merge();
+        let mut configuration = self.core.store().layers(kitchen, self.core.now().wall).await?.merge();
         configuration.version = configuration.version.min(followed.saturating_add(VERSION_STEP_MAX));
         Ok((configuration.version > followed).then_some(configuration))
     }

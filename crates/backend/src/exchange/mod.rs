@@ -13,23 +13,33 @@ pub(crate) mod poll;
 mod recalling;
 mod reports;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout_at};
+use tokio_util::sync::CancellationToken;
 
 use brigade_protocol::exchange::{EXCHANGE_REVISION, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
 use brigade_types::hours::DAY_MS;
 
-use super::Backend;
 use super::store::Error;
+use crate::core::Core;
+use crate::feed::Feed;
 use crate::health::{Overloaded, Priority};
+use crate::keeper::Keeper;
+use crate::kitchens::Kitchens;
 use crate::kitchens::session::Content;
-use crate::serverless;
+use crate::kitchens::session::Sessions;
+use crate::signals::ChangeSignals;
 use crate::signals::Subscription;
 use absorb::Absorbed;
 use reports::Weight;
 
+/// Serverless: the pause that kitchens are asked to make between two requests for instructions.
+const POLL_AFTER_MS: Millis = 2_000;
+/// Serverless: the longest time for which a request is held, for callers that would otherwise repeat it without a pause.
+pub(crate) const WAIT_MS_MAX: Millis = 1_000;
 /// Delay of an answer that leaves outcomes unacknowledged on purpose. The kitchen sends them again at once.
 const HOLD_BACK: Duration = Duration::from_millis(300);
 
@@ -59,18 +69,30 @@ pub enum Waiting {
     UpTo(Millis),
 }
 
-impl Backend {
+/// Talks to the kitchens.
+pub(crate) struct Exchange {
+    pub core: Arc<Core>,
+    pub kitchens: Arc<Kitchens>,
+    pub sessions: Arc<Sessions>,
+    pub signals: ChangeSignals,
+    pub feed: Arc<Feed>,
+    pub keeper: Arc<Keeper>,
+    pub bulletins: bulletins::Outbox,
+    /// Cancelling this token ends all waiting exchanges.
+    pub stop: CancellationToken,
+}
+
+impl Exchange {
     /// Performs one exchange: takes in the request and returns the response.
-    pub async fn exchange(
-        &self,
+    pub(crate) async fn exchange(
+        self: &Arc<Self>,
         kitchen: &Id,
         request: &ExchangeRequest,
         waiting: Waiting,
     ) -> Result<ExchangeAnswer, ExchangeError> {
         checking::check(request).map_err(ExchangeError::Invalid)?;
-        let (mut signal, wait_ms) =
-            (self.signals().subscribe_to_kitchen(kitchen), self.limit_wait_ms(request, waiting));
-        self.directory().note_contact(kitchen, self.now());
+        let (mut signal, wait_ms) = (self.signals.subscribe_to_kitchen(kitchen), self.limit_wait_ms(request, waiting));
+        self.kitchens.directory().note_contact(kitchen, self.core.now());
         self.announce(kitchen, false);
         // The futures that use the database are boxed, so that a waiting long poll does not carry their size.
         let mut absorbed = match self.absorb_in_memory(kitchen, request, wait_ms) {
@@ -83,45 +105,49 @@ impl Backend {
         }
         let answer = self.await_instructions(kitchen, request, &mut absorbed, &mut signal, wait_ms).await?;
         let is_paced =
-            self.options().serverless && request.revision >= EXCHANGE_REVISION && Content::of(&answer).is_empty();
+            self.core.options().serverless && request.revision >= EXCHANGE_REVISION && Content::of(&answer).is_empty();
         Ok(ExchangeAnswer {
             v: EXCHANGE_VERSION,
             as_of: request.as_of,
             lease_ms: absorbed.lease_ms,
             acknowledged: absorbed.acknowledged,
             logs_acknowledged: absorbed.logs_acknowledged,
-            catalogue: self.directory().row(kitchen).map(|row| row.catalogue.clone()).filter(|id| !id.is_empty()),
-            poll_after_ms: is_paced.then(|| serverless::POLL_AFTER_MS.min(self.options().wait_ms_max())),
+            catalogue: self
+                .kitchens
+                .directory()
+                .row(kitchen)
+                .map(|row| row.catalogue.clone())
+                .filter(|id| !id.is_empty()),
+            poll_after_ms: is_paced.then(|| POLL_AFTER_MS.min(self.core.options().wait_ms_max())),
             ..answer
         })
     }
 
     fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {
         let Waiting::UpTo(wait_ms) = waiting else { return 0 };
-        match self.options().serverless {
+        match self.core.options().serverless {
             _ if has_records(request) => 0,
             true if request.revision >= EXCHANGE_REVISION => 0,
             // An older kitchen would ask again without a pause.
-            true => wait_ms.min(serverless::WAIT_MS_MAX),
-            false => wait_ms.min(self.options().wait_ms_max()),
+            true => wait_ms.min(WAIT_MS_MAX),
+            false => wait_ms.min(self.core.options().wait_ms_max()),
         }
     }
 
     /// Takes in a request that need not be stored. Returns None, and changes nothing, if it must be.
     fn absorb_in_memory(&self, kitchen: &Id, request: &ExchangeRequest, wait_ms: Millis) -> Option<Absorbed> {
-        if has_records(request) || self.stores_every_exchange() {
+        if has_records(request) || self.core.stores_every_exchange() {
             return None;
         }
-        let grant =
-            self.0.sessions.find_grant(kitchen, &request.held).filter(|grant| grant.series == request.series)?;
-        let (now, lease_ms) = (self.now(), self.options().lease_ms);
+        let grant = self.sessions.find_grant(kitchen, &request.held).filter(|grant| grant.series == request.series)?;
+        let (now, lease_ms) = (self.core.now(), self.core.options().lease_ms);
         let age_ms = now.ms.saturating_sub(grant.since_ms);
         // A lease is renewed after a third of its time. Under overload, the renewal can wait for another third.
         let is_due = |thirds: u64| age_ms + wait_ms >= lease_ms * thirds / 3;
-        if is_due(2) || (is_due(1) && self.has_room_for(Priority::Report)) {
+        if is_due(2) || (is_due(1) && self.core.has_room_for(Priority::Report)) {
             return None;
         }
-        let mut directory = self.directory();
+        let mut directory = self.kitchens.directory();
         let row =
             directory.row_mut(kitchen).filter(|row| row.report.is_none() || row.tallied_day >= now.wall / DAY_MS)?;
         let refused = request.configuration_refused.as_deref().unwrap_or_default();
@@ -149,18 +175,18 @@ impl Backend {
             let signals = *signal.borrow_and_update();
             let answer = Box::pin(self.build_answer(kitchen, request, absorbed, signals)).await?;
             let content = Content::of(&answer);
-            let delay_ms = self.0.sessions.compute_resend_delay_ms(kitchen, &content, self.now().ms);
+            let delay_ms = self.sessions.compute_resend_delay_ms(kitchen, &content, self.core.now().ms);
             // Without a session, the kitchen must come back with a request that is stored.
-            let has_session = absorbed.recall.is_some() || self.0.sessions.find_beat(kitchen).is_some();
-            let is_over = Instant::now() >= until || self.0.stop.is_cancelled() || !has_session;
+            let has_session = absorbed.recall.is_some() || self.sessions.find_beat(kitchen).is_some();
+            let is_over = Instant::now() >= until || self.stop.is_cancelled() || !has_session;
             if is_over || (!content.is_empty() && delay_ms == 0) {
-                self.0.sessions.note_sent(kitchen, content, self.now().ms);
+                self.sessions.note_sent(kitchen, content, self.core.now().ms);
                 return Ok(answer);
             }
             let again = Instant::now() + Duration::from_millis(delay_ms);
             let until = if delay_ms > 0 { until.min(again) } else { until };
             // It does not matter why the wait ended: the loop looks for instructions again.
-            let _ = self.0.stop.run_until_cancelled(timeout_at(until, signal.changed())).await;
+            let _ = self.stop.run_until_cancelled(timeout_at(until, signal.changed())).await;
         }
     }
 
@@ -194,8 +220,8 @@ impl Backend {
     ) -> Result<bool, ExchangeError> {
         let content = Content::of(&self.build_answer(kitchen, request, &mut Absorbed::default(), signals).await?);
         let is_due =
-            !content.is_empty() && self.0.sessions.compute_resend_delay_ms(kitchen, &content, self.now().ms) == 0;
-        Ok(is_due || self.0.sessions.find_beat(kitchen).is_none())
+            !content.is_empty() && self.sessions.compute_resend_delay_ms(kitchen, &content, self.core.now().ms) == 0;
+        Ok(is_due || self.sessions.find_beat(kitchen).is_none())
     }
 }
 

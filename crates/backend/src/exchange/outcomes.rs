@@ -41,7 +41,8 @@ pub(super) async fn apply_all(connection: &mut Connection, intake: &mut Intake) 
             return Ok(());
         }
         if matches!(outcome.news, News::Order { status: Progress::Starting, .. }) && !may_start {
-            intake.is_held_back = store::is_on_hold(connection, intake.backend.find_anchor(), intake.wall).await?;
+            intake.is_held_back =
+                store::is_on_hold(connection, intake.exchange.feed.find_anchor(), intake.wall).await?;
             if intake.is_held_back {
                 return Ok(());
             }
@@ -78,7 +79,8 @@ async fn record_news(connection: &mut Connection, intake: &mut Intake, news: &Ne
         }
         News::Kitchen { status } => {
             tracing::info!(%kitchen, %status, "Kitchen {kitchen} is {status}");
-            let weight = intake.backend.directory().row_mut(&kitchen).map(|row| reports::apply_status(row, status));
+            let weight =
+                intake.exchange.kitchens.directory().row_mut(&kitchen).map(|row| reports::apply_status(row, status));
             intake.weight = intake.weight.max(weight.unwrap_or(intake.weight));
             Ok(())
         }
@@ -150,7 +152,8 @@ async fn record_progress(
 
 async fn count_return(connection: &mut Connection, intake: &mut Intake, row: &OrderRow) -> Result<(), Error> {
     let state = intake
-        .backend
+        .exchange
+        .kitchens
         .directory()
         .row(&intake.kitchen)
         .and_then(|row| Some(KitchenState::reported(&row.report.as_ref()?.state)));

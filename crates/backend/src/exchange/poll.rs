@@ -6,6 +6,7 @@
 //! same kitchen: the lock on the kitchen's row serializes exchanges, and kitchens ignore duplicate responses.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use reqwest::StatusCode;
@@ -18,8 +19,7 @@ use brigade_net::tls::Dialer;
 use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
 
-use super::{ExchangeError, Waiting};
-use crate::Backend;
+use super::{Exchange, ExchangeError, Waiting};
 use crate::configuration::{ConfigurationError, served};
 use crate::kitchens::watch::Watch;
 use crate::store::{self, Error, Mode, Registration};
@@ -59,7 +59,7 @@ impl PollError {
 
 /// The kitchens that this instance polls.
 pub(crate) struct Poller {
-    backend: Backend,
+    exchange: Arc<Exchange>,
     instance: String,
     client: reqwest::Client,
     claims: Watch,
@@ -67,16 +67,16 @@ pub(crate) struct Poller {
 }
 
 impl Poller {
-    pub(crate) fn new(backend: Backend, dialer: &Dialer) -> Self {
+    pub(crate) fn new(exchange: Arc<Exchange>, dialer: &Dialer) -> Self {
         let client = dialer.http().build().expect("a client without certificate files can always be built");
         let instance = format!("{:016x}", rand::random::<u64>());
-        Self { backend, instance, client, claims: Watch::default(), polled: BTreeMap::new() }
+        Self { exchange, instance, client, claims: Watch::default(), polled: BTreeMap::new() }
     }
 
     /// Claims kitchens and polls them until the future is dropped.
     pub(crate) async fn run(mut self) {
         loop {
-            self.backend.note_pulse("poller");
+            self.exchange.core.note_pulse("poller");
             if let Err(error) = self.claim().await {
                 tracing::warn!(%error, "Failed to claim kitchens for polling, will retry: {}", error.explain());
             }
@@ -85,15 +85,15 @@ impl Poller {
     }
 
     async fn claim(&mut self) -> Result<(), Error> {
-        let wanted = self.backend.poll_kitchens();
+        let wanted = self.exchange.poll_kitchens();
         if wanted.is_empty() && self.polled.is_empty() {
             return Ok(());
         }
         let instance = self.instance.clone();
-        let store = self.backend.store().clone();
+        let store = self.exchange.core.store().clone();
         store.write(move |c| Box::pin(async move { store::renew_claims(c, &instance).await })).await?;
         let claims = store.claims().await?;
-        let now_ms = self.backend.now().ms;
+        let now_ms = self.exchange.core.now().ms;
         claims.iter().for_each(|claim| self.claims.record_beat(&claim.kitchen, claim.beat, STALE_MS, now_ms));
         let mut mine = Vec::new();
         for kitchen in wanted {
@@ -110,13 +110,17 @@ impl Poller {
 
     /// Claims a kitchen, unless another instance is polling it. Returns true if the claim succeeded.
     async fn claim_kitchen(&self, kitchen: &Id, is_claimed: bool) -> Result<bool, Error> {
-        let over = self.claims.lease_over(kitchen, 0, self.backend.now().ms);
+        let over = self.claims.lease_over(kitchen, 0, self.exchange.core.now().ms);
         if is_claimed && over.is_none() {
             return Ok(false);
         }
         let (id, instance) = (kitchen.clone(), self.instance.clone());
         let seen = over.filter(|_| is_claimed);
-        self.backend.store().write(move |c| Box::pin(async move { store::claim(c, &id, &instance, seen).await })).await
+        self.exchange
+            .core
+            .store()
+            .write(move |c| Box::pin(async move { store::claim(c, &id, &instance, seen).await }))
+            .await
     }
 
     /// Starts polling newly claimed kitchens, and stops polling those that this instance no longer claims.
@@ -130,8 +134,8 @@ impl Poller {
         });
         for kitchen in mine {
             if !self.polled.contains_key(kitchen) {
-                let stop = self.backend.0.stop.child_token();
-                let poll = poll(self.backend.clone(), self.client.clone(), kitchen.clone());
+                let stop = self.exchange.stop.child_token();
+                let poll = poll(self.exchange.clone(), self.client.clone(), kitchen.clone());
                 let task = stop.clone().run_until_cancelled_owned(poll);
                 self.polled
                     .insert(kitchen.clone(), (stop, tokio::spawn(async move { task.await.unwrap_or_default() })));
@@ -146,15 +150,15 @@ impl Drop for Poller {
     }
 }
 
-impl Backend {
+impl Exchange {
     fn poll_kitchens(&self) -> Vec<Id> {
-        let directory = self.directory();
+        let directory = self.kitchens.directory();
         let polled = directory.rows().filter(|row| row.registration.mode == Mode::Poll);
         polled.map(|row| row.registration.id.clone()).collect()
     }
 
     /// Performs one exchange with each polled kitchen, without waiting for news.
-    pub(crate) async fn poll_once(&self, client: &reqwest::Client) {
+    pub(crate) async fn poll_once(self: &Arc<Self>, client: &reqwest::Client) {
         let visit = |kitchen: Id| async move {
             let replicas = self.registration(&kitchen).map_or(0, |registration| registration.urls.len());
             for tries in 0..replicas {
@@ -168,16 +172,16 @@ impl Backend {
     }
 
     fn registration(&self, kitchen: &Id) -> Option<Registration> {
-        self.directory().row(kitchen).map(|row| row.registration.clone())
+        self.kitchens.directory().row(kitchen).map(|row| row.registration.clone())
     }
 }
 
 /// Runs the exchange loop for one kitchen.
-async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
+async fn poll(exchange: Arc<Exchange>, client: reqwest::Client, kitchen: Id) {
     let (mut tries, mut retry_ms) = (0, RETRY_MS.0);
     let (mut last, mut is_refused) = (None, false);
     loop {
-        match turn(&backend, &client, &kitchen, tries, &mut last).await {
+        match turn(&exchange, &client, &kitchen, tries, &mut last).await {
             Ok(()) => (retry_ms, is_refused) = (RETRY_MS.0, false),
             Err(error) => {
                 // Warn only once, because the poller keeps retrying.
@@ -200,13 +204,13 @@ async fn poll(backend: Backend, client: reqwest::Client, kitchen: Id) {
 /// Performs one exchange in poll mode: fetches the kitchen's request, then sends the backend's response. If the backend has no instructions
 /// for the kitchen, the fetch is a long poll, which the kitchen may hold open until it has something to report.
 async fn turn(
-    backend: &Backend,
+    exchange: &Arc<Exchange>,
     client: &reqwest::Client,
     kitchen: &Id,
     tries: usize,
     last: &mut Option<ExchangeRequest>,
 ) -> Result<(), PollError> {
-    let registration = backend.registration(kitchen).ok_or(PollError::NoUrl)?;
+    let registration = exchange.registration(kitchen).ok_or(PollError::NoUrl)?;
     let url = registration.urls.get(tries % registration.urls.len().max(1)).ok_or(PollError::NoUrl)?;
     let connection = KitchenClient {
         client,
@@ -214,26 +218,26 @@ async fn turn(
         menu_url: format!("{}/v1/menu/document", url.trim_end_matches('/')),
         registration: &registration,
     };
-    let mut signal = backend.signals().subscribe_to_kitchen(kitchen);
+    let mut signal = exchange.signals.subscribe_to_kitchen(kitchen);
     let request = loop {
         let signals = *signal.borrow_and_update();
         let news = match last.as_ref() {
-            Some(request) => backend.has_news(kitchen, request, signals).await?,
+            Some(request) => exchange.has_news(kitchen, request, signals).await?,
             None => true,
         };
-        let wait_ms = if news { 0 } else { backend.options().wait_ms_max() };
+        let wait_ms = if news { 0 } else { exchange.core.options().wait_ms_max() };
         tokio::select! {
             request = connection.fetch_request(wait_ms) => break request?,
             // There are new instructions for the kitchen. Abandon the long poll, and poll again without waiting.
             _ = signal.changed(), if wait_ms > 0 => {}
         }
     };
-    let answer = backend.exchange(kitchen, &request, Waiting::No).await?;
+    let answer = exchange.exchange(kitchen, &request, Waiting::No).await?;
     connection.send_answer(&answer).await?;
     let find_revision = |request: &ExchangeRequest| served::find_menu_revision(request.report.as_ref()?);
     let is_news = |revision: &u64| last.as_ref().and_then(find_revision) != Some(*revision) || answer.recall.is_some();
     if let Some(revision) = find_revision(&request).filter(is_news)
-        && let Err(error) = connection.copy_menu(backend, revision).await
+        && let Err(error) = connection.copy_menu(exchange, revision).await
     {
         tracing::warn!(%kitchen, %error, "Failed to fetch the menu of kitchen {kitchen}, so head office can't see its limits: {error}");
     }
@@ -262,8 +266,8 @@ impl KitchenClient<'_> {
     }
 
     /// Stores the kitchen's whole menu, unless the backend has this revision already.
-    async fn copy_menu(&self, backend: &Backend, revision: u64) -> Result<(), PollError> {
-        let (store, kitchen) = (backend.store(), &self.registration.id);
+    async fn copy_menu(&self, exchange: &Exchange, revision: u64) -> Result<(), PollError> {
+        let (store, kitchen) = (exchange.core.store(), &self.registration.id);
         if store.menu_revision(kitchen).await.map_err(ConfigurationError::from)? == Some(revision) {
             return Ok(());
         }

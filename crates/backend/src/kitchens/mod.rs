@@ -6,14 +6,39 @@ mod nearby;
 pub(crate) mod overview;
 pub(crate) mod profile;
 mod refreshing;
-mod registering;
+pub(crate) mod registering;
 pub(crate) mod session;
 pub mod watch;
+
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::Notify;
 
 use brigade_protocol::Id;
 use brigade_web::FieldError;
 
-pub use registering::RegisterError;
+use crate::core::Core;
+use crate::signals::ChangeSignals;
+use directory::Directory;
+use session::Sessions;
+
+/// Registers kitchens, and keeps the directory in step with the database.
+pub(crate) struct Kitchens {
+    pub core: Arc<Core>,
+    pub directory: Arc<Mutex<Directory>>,
+    pub sessions: Arc<Sessions>,
+    pub signals: ChangeSignals,
+    /// Wakes the keeper before its next scheduled round.
+    pub keeper_wake: Arc<Notify>,
+}
+
+impl Kitchens {
+    /// A panic does not poison the lock. That is safe: the directory is only a hint, and is refreshed every second.
+    pub fn directory(&self) -> MutexGuard<'_, Directory> {
+        self.directory.lock()
+    }
+}
 
 /// Returns the error for a group that no kitchen belongs to. Such a name is probably misspelt.
 pub(crate) fn refuse_group(group: &Id) -> FieldError {

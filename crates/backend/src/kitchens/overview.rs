@@ -14,8 +14,8 @@ use brigade_protocol::overview::Overview;
 use brigade_types::hours::DAY_MS;
 use brigade_web::rfc3339;
 
+use super::Kitchens;
 use super::directory::Listing;
-use crate::Backend;
 use crate::orders::routing::KitchenState;
 use crate::store::{Error, Tally};
 
@@ -69,7 +69,7 @@ struct Ranked<'a> {
     figures: Option<Figures>,
 }
 
-impl Backend {
+impl Kitchens {
     /// Returns one page of the kitchens for which `is_visible` is true.
     pub(crate) async fn list_overview(
         &self,
@@ -77,14 +77,14 @@ impl Backend {
         limit: usize,
         is_visible: impl Fn(&Id) -> bool,
     ) -> Result<OverviewPage, Error> {
-        let (now, escalations) = (self.now(), self.store().open_escalations().await?);
+        let (now, escalations) = (self.core.now(), self.core.store().open_escalations().await?);
         let first_day = query.days.map(|days| (now.wall / DAY_MS + 1).saturating_sub(days));
         let tallies = match first_day {
-            Some(day) => Some(self.store().tallies(day).await?),
+            Some(day) => Some(self.core.store().tallies(day).await?),
             None => None,
         };
         let directory = self.directory();
-        let visible = directory.list(self.options(), now).filter(|kitchen| is_visible(kitchen.id()));
+        let visible = directory.list(self.core.options(), now).filter(|kitchen| is_visible(kitchen.id()));
         let mut all: Vec<Ranked<'_>> =
             visible.map(|k| Ranked::of(k, &escalations, tallies.as_ref(), now.wall)).collect();
         let (counts, groups) = (count_kitchens(&all), list_groups(&all));

@@ -2,22 +2,22 @@
 
 use brigade_protocol::Id;
 
+use super::Kitchens;
 use super::profile::Profile;
-use crate::Backend;
 use crate::store::{Error, KitchenRow};
 
 /// If more rows than this, and more than half of all, are out of date, all kitchens are read at once.
 const STALE_ROWS_MAX: usize = 200;
 
-impl Backend {
+impl Kitchens {
     /// Reads the counters of all kitchens, and then the rows that have changed.
     pub(crate) async fn refresh(&self) -> Result<(), Error> {
-        let beats = self.store().beats().await?;
+        let beats = self.core.store().beats().await?;
         // Read the clock only after the query has finished: see `Watch::record_beat`.
-        let stale = self.directory().record_beats(&beats, self.now());
+        let stale = self.directory().record_beats(&beats, self.core.now());
         if stale.len() > STALE_ROWS_MAX.max(beats.len() / 2) {
             for (row, profile) in self.read_all_kitchens().await? {
-                self.directory().put(row, Some(profile), self.now());
+                self.directory().put(row, Some(profile), self.core.now());
             }
         } else {
             for kitchen in stale {
@@ -29,16 +29,16 @@ impl Backend {
 
     /// Reads the unconfirmed orders and the configuration versions. The cost does not depend on the number of kitchens.
     pub(crate) async fn refresh_totals(&self) -> Result<(), Error> {
-        let unconfirmed = self.store().unconfirmed().await?;
+        let unconfirmed = self.core.store().unconfirmed().await?;
         // This delivers an order whose notification was missed.
-        for (kitchen, _) in unconfirmed.iter().filter(|(kitchen, _)| self.0.sessions.is_idle(kitchen)) {
-            self.signals().signal_kitchen(kitchen.as_str());
+        for (kitchen, _) in unconfirmed.iter().filter(|(kitchen, _)| self.sessions.is_idle(kitchen)) {
+            self.signals.signal_kitchen(kitchen.as_str());
         }
         self.directory().set_unconfirmed(unconfirmed);
         let newest = self.directory().newest_version();
-        let versions = self.store().versions_from(newest + 1).await?;
+        let versions = self.core.store().versions_from(newest + 1).await?;
         if self.directory().add_versions(versions) {
-            self.signals().wake_all();
+            self.signals.wake_all();
         }
         Ok(())
     }
@@ -46,12 +46,12 @@ impl Backend {
     /// Replaces the directory with what the database has now, even if that is older.
     pub(crate) async fn reload_directory(&self) -> Result<(), Error> {
         let rows = self.read_all_kitchens().await?;
-        self.directory().replace_all(rows, self.now());
+        self.directory().replace_all(rows, self.core.now());
         self.refresh().await
     }
 
     pub(crate) async fn reload_kitchen(&self, kitchen: &Id) -> Result<(), Error> {
-        match self.store().kitchen(kitchen).await? {
+        match self.core.store().kitchen(kitchen).await? {
             Some(row) => self.cache_kitchen(row).await?,
             None => self.directory().remove(kitchen),
         }
@@ -62,16 +62,16 @@ impl Backend {
     pub(crate) async fn cache_kitchen(&self, row: KitchenRow) -> Result<(), Error> {
         let (id, needs_profile) = (&row.registration.id, self.directory().needs_profile(&row));
         let profile = match needs_profile {
-            true => Some(self.store().profiles(Some(id)).await?.remove(id).unwrap_or_default()),
+            true => Some(self.core.store().profiles(Some(id)).await?.remove(id).unwrap_or_default()),
             false => None,
         };
-        self.directory().put(row, profile, self.now());
+        self.directory().put(row, profile, self.core.now());
         Ok(())
     }
 
     async fn read_all_kitchens(&self) -> Result<Vec<(KitchenRow, Profile)>, Error> {
-        let rows = self.store().kitchens().await?;
-        let mut profiles = self.store().profiles(None).await?;
+        let rows = self.core.store().kitchens().await?;
+        let mut profiles = self.core.store().profiles(None).await?;
         let add_profile = |row: KitchenRow| {
             let profile = profiles.remove(&row.registration.id).unwrap_or_default();
             (row, profile)

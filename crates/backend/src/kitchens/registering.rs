@@ -6,9 +6,10 @@ use brigade_api::backend::kitchen::KitchenChanges;
 use brigade_protocol::Id;
 use brigade_web::FieldError;
 
+use super::Kitchens;
 use super::area::Area;
+use crate::input::check_new_id;
 use crate::store::{self, AuditEntry, Connection, Error, Registration};
-use crate::{Backend, check_new_id};
 
 const NAME_LENGTH_MAX: usize = 100;
 const GROUPS_MAX: usize = 16;
@@ -28,14 +29,14 @@ struct ProfileChanges {
     groups: Option<BTreeSet<Id>>,
 }
 
-impl Backend {
+impl Kitchens {
     /// Adds a kitchen, or updates its registration. Returns true if the kitchen is new.
-    pub async fn register(&self, registration: Registration, entry: AuditEntry) -> Result<bool, Error> {
+    pub(crate) async fn register(&self, registration: Registration, entry: AuditEntry) -> Result<bool, Error> {
         self.store_kitchen(registration, ProfileChanges { area: None, groups: None }, true, entry).await
     }
 
     /// Like `register`, but first applies `changes` to the registration and to the kitchen's area and groups.
-    pub async fn register_with(
+    pub(crate) async fn register_with(
         &self,
         mut registration: Registration,
         changes: KitchenChanges,
@@ -71,7 +72,7 @@ impl Backend {
         }
         let area = changes.area.map(|area| area.map(Area::check).transpose()).transpose()?;
         let stored =
-            self.store().profiles(Some(&kitchen.id)).await?.remove(&kitchen.id).and_then(|profile| profile.area);
+            self.core.store().profiles(Some(&kitchen.id)).await?.remove(&kitchen.id).and_then(|profile| profile.area);
         if let Some(area) = area.as_ref().unwrap_or(&stored) {
             area.check_kitchen(kitchen.place.as_ref())?;
         }
@@ -86,14 +87,15 @@ impl Backend {
         resynchronizes: bool,
         entry: AuditEntry,
     ) -> Result<bool, Error> {
-        let (id, wall) = (registration.id.clone(), self.now().wall);
+        let (id, wall) = (registration.id.clone(), self.core.now().wall);
         let is_new = self
+            .core
             .store()
             .write(move |c| Box::pin(store_in(c, registration, profile, resynchronizes, entry, wall)))
             .await?;
-        self.0.sessions.end(&id);
+        self.sessions.end(&id);
         self.reload_kitchen(&id).await?;
-        self.0.keeper.notify_one();
+        self.keeper_wake.notify_one();
         Ok(is_new)
     }
 }

@@ -9,13 +9,13 @@ use brigade_protocol::{Id, item};
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
+use super::Orders;
 use super::merging::{merge_content, read_details};
 use super::new_order::{NewOrder, PROMISE_MS};
 use super::order::{Standing, State, state_of};
 use super::placing::apply_early_cancellation;
 use super::receipt::Origin;
 use super::refusals::PlaceError;
-use crate::Backend;
 use crate::input::{REASON_MAX, make_printable};
 use crate::store::{self, Change, Connection, Error, OrderRow};
 
@@ -216,7 +216,7 @@ async fn report_duplicate(
     store::add_own_escalation(connection, "database", &detail, wall).await
 }
 
-impl Backend {
+impl Orders {
     /// Gives an order that was adopted without a receipt to the shop that sends it again. Returns the order.
     pub(super) async fn claim_orphan(
         &self,
@@ -227,9 +227,9 @@ impl Backend {
         if !row.client.is_empty() || !(row.body.items.is_empty() || are_same_items(&row.body.items, &body.items)) {
             return Ok(row);
         }
-        let (id, body, client, wall) = (row.id.clone(), body.clone(), client.to_owned(), self.now().wall);
-        self.store().write(move |c| Box::pin(claim_in(c, id, client, body, wall))).await?;
-        Ok(self.store().order(&row.id).await?.unwrap_or(row))
+        let (id, body, client, wall) = (row.id.clone(), body.clone(), client.to_owned(), self.core.now().wall);
+        self.core.store().write(move |c| Box::pin(claim_in(c, id, client, body, wall))).await?;
+        Ok(self.core.store().order(&row.id).await?.unwrap_or(row))
     }
 }
 

@@ -9,6 +9,7 @@ use brigade_types::booking::Booking;
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
+use super::Orders;
 use super::capacity::Claim;
 use super::changes::{Amendment, Part, STALE, TOO_OLD};
 use super::explain::Exclusion;
@@ -17,7 +18,6 @@ use super::offers::check_offers;
 use super::order::State;
 use super::refusals::{PlaceError, check_ready_time, check_recipes};
 use super::serving::{Demand, Setting, check_hours};
-use crate::Backend;
 use crate::store::{self, AuditEntry, Connection, Error, OrderRow};
 
 /// Maximum number of change requests per order, because each request makes the order's history longer.
@@ -100,9 +100,9 @@ impl OrderEdit {
     }
 }
 
-impl Backend {
+impl Orders {
     /// Asks the order's kitchen to carry out an edit, and returns the order. An order that is waiting is edited by the keeper's next round.
-    pub async fn edit_order(
+    pub(crate) async fn edit_order(
         &self,
         row: &OrderRow,
         edit: OrderEdit,
@@ -114,11 +114,11 @@ impl Backend {
             Ok(false) => return Ok(row.clone()),
             Err(hint) => return Err(row.refuse(hint)),
         };
-        let (wall, id) = (self.now().wall, row.id.clone());
+        let (wall, id) = (self.core.now().wall, row.id.clone());
         // An instance of release 0.3.0 takes the number for a count, and would refuse further edits.
-        let number_min = if self.may_have_older_peers() { 0 } else { wall };
+        let number_min = if self.core.may_have_older_peers() { 0 } else { wall };
         let request = Request { edit, claim, entry, number_min, is_forced };
-        let written = self.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
+        let written = self.core.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
         let row = written.map_err(PlaceError::from)??;
         self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
         Ok(row)
@@ -131,13 +131,13 @@ impl Backend {
         if !is_new || edit.previous_items.is_some() || find_obstacle(row, edit, true).is_err() {
             return Ok(false);
         }
-        self.store().awaits_kitchen(row.standing.kitchen.as_ref(), self.now().wall).await
+        self.core.store().awaits_kitchen(row.standing.kitchen.as_ref(), self.core.now().wall).await
     }
 
     /// Checks what an edit adds against the latest report of the order's kitchen, which then performs its own check. Returns the stock and
     /// the capacity that the edit needs.
     fn check_edit(&self, row: &OrderRow, edit: &OrderEdit) -> Result<Option<Claim>, ChangeError> {
-        let (directory, now) = (self.directory(), self.now());
+        let (directory, now) = (self.routing.directory(), self.core.now());
         let (items, details) = edit.apply_to(row.find_target());
         if brigade_types::item::check_order(&items, &details.note).is_err() {
             return Err(row.refuse("its items and its note would be too large together: place another order"));
@@ -146,7 +146,8 @@ impl Backend {
         let added = subtract_items(&items, &row.body.items);
         check_recipes(&directory, &added)?;
         check_ready_time(details.ready_wall.filter(|_| is_moved), now.wall)?;
-        let Some(kitchen) = row.standing.owner().and_then(|owner| directory.find(owner, self.options(), now)) else {
+        let Some(kitchen) = row.standing.owner().and_then(|owner| directory.find(owner, self.core.options(), now))
+        else {
             return Ok(None);
         };
         if kitchen.report.bookings.is_none()
@@ -157,7 +158,7 @@ impl Backend {
         let ready_at = details.ready_wall.map(Timestamp);
         let body = NewOrder { items: added, note: String::new(), ready_at, promise_ms: PROMISE_MS, ..row.body.clone() };
         let demand = Demand::new(None, &body, now.wall);
-        let setting = Setting { options: self.options(), wall: now.wall, has_locations: false };
+        let setting = Setting { options: self.core.options(), wall: now.wall, has_locations: false };
         let refuse = |why: Exclusion| PlaceError::of(why, Vec::new());
         check_offers(&demand.to_wanted(&setting), &kitchen).map_err(refuse)?;
         if is_moved {

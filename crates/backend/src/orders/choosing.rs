@@ -2,13 +2,13 @@
 
 use brigade_protocol::{Id, Item, Millis};
 
+use super::Routing;
 use super::capacity::Claim;
 use super::explain::{Exclusion, Other};
-use super::new_order::Place;
-use super::refusals::{PlaceError, check_recipes};
+use super::new_order::{NewOrder, Place};
+use super::refusals::{PlaceError, check_ready_time, check_recipes};
 use super::routing::{Candidate, Choice, NoKitchen, OTHERS_MAX, choose_kitchen};
 use super::serving::{Demand, Setting, check_kitchen, compute_reach_m};
-use crate::Backend;
 use crate::kitchens::directory::{Directory, Listing};
 
 /// A kitchen for an order.
@@ -20,15 +20,15 @@ pub(super) struct Pick {
     pub load: u64,
 }
 
-impl Backend {
+impl Routing {
     /// Chooses a kitchen. Unless this is a quote, the order counts towards the kitchen's load at once, so that concurrent orders spread out.
     pub(super) async fn find_kitchen(&self, demand: Demand<'_>) -> Result<Pick, PlaceError> {
         let mut full: Vec<(Id, Exclusion)> = Vec::new();
         loop {
             let pick = self.pick_kitchen(&demand, &full)?;
             let Some(claim) = &pick.claim else { return Ok(pick) };
-            let wall = self.now().wall;
-            let checked = self.store().read_with(claim, |c, claim| Box::pin(claim.check(c, wall))).await;
+            let wall = self.core.now().wall;
+            let checked = self.core.store().read_with(claim, |c, claim| Box::pin(claim.check(c, wall))).await;
             if !matches!(checked, Ok(Ok(()))) {
                 self.withdraw_pick(&pick);
             }
@@ -46,9 +46,9 @@ impl Backend {
 
     /// Chooses from the directory. `full` lists the kitchens that have turned out to lack stock or capacity.
     fn pick_kitchen(&self, demand: &Demand<'_>, full: &[(Id, Exclusion)]) -> Result<Pick, PlaceError> {
-        let (mut directory, now) = (self.directory(), self.now());
+        let (mut directory, now) = (self.directory(), self.core.now());
         let has_locations = demand.body.place.is_some() && directory.has_locations();
-        let setting = Setting { options: self.options(), wall: now.wall, has_locations };
+        let setting = Setting { options: self.core.options(), wall: now.wall, has_locations };
         let (mut able, mut excluded) = (Vec::new(), Vec::new());
         for kitchen in self.list_considered(&directory, demand)? {
             let known = full.iter().find(|(id, _)| id == kitchen.id());
@@ -79,7 +79,9 @@ impl Backend {
     ) -> Result<Vec<Listing<'a>>, PlaceError> {
         let kitchens = match &demand.body.kitchen {
             Some(id) => vec![
-                directory.find(id, self.options(), self.now()).ok_or_else(|| PlaceError::UnknownKitchen(id.clone()))?,
+                directory
+                    .find(id, self.core.options(), self.core.now())
+                    .ok_or_else(|| PlaceError::UnknownKitchen(id.clone()))?,
             ],
             None => self.list_at(directory, demand.body.place, demand.body.promise_ms),
         };
@@ -101,11 +103,21 @@ impl Backend {
         promise_ms: Millis,
     ) -> Vec<Listing<'a>> {
         match place.filter(|_| directory.has_locations()) {
-            Some(guest) => {
-                directory.list_near(&guest, compute_reach_m(promise_ms, self.options()), self.options(), self.now())
-            }
-            None => directory.list(self.options(), self.now()).collect(),
+            Some(guest) => directory.list_near(
+                &guest,
+                compute_reach_m(promise_ms, self.core.options()),
+                self.core.options(),
+                self.core.now(),
+            ),
+            None => directory.list(self.core.options(), self.core.now()).collect(),
         }
+    }
+
+    /// Estimates when and where an order would be ready. Stores nothing.
+    pub(crate) async fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
+        let wall = self.core.now().wall;
+        check_ready_time(body.ready_wall(), wall)?;
+        Ok(self.find_kitchen(Demand::new(None, body, wall)).await?.choice)
     }
 }
 

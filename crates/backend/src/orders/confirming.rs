@@ -5,22 +5,22 @@ use brigade_protocol::{Id, item};
 use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
+use super::Orders;
 use super::changes::{Part, STALE, SUPERSEDED, TOO_OLD};
 use super::new_order::{PROMISE_MS, PROMISE_MS_MAX};
 use super::order::State;
-use crate::Backend;
 use crate::input::make_printable;
 use crate::store::{self, Connection, Error, OrderRow};
 
-impl Backend {
+impl Orders {
     /// Applies a pending change request to an unassigned order. No kitchen has to confirm the change. Returns the updated order.
     pub(super) async fn amend_waiting_order(&self, row: OrderRow) -> Result<OrderRow, Error> {
         if row.amendment.requested.is_none() {
             return Ok(row);
         }
-        let (wall, id) = (self.now().wall, row.id);
-        let row = self.store().write(move |c| Box::pin(amend_waiting_in(c, id, wall))).await?;
-        self.signals().signal_order(row.id.as_str());
+        let (wall, id) = (self.core.now().wall, row.id);
+        let row = self.core.store().write(move |c| Box::pin(amend_waiting_in(c, id, wall))).await?;
+        self.signals.signal_order(row.id.as_str());
         Ok(row)
     }
 }

@@ -2,12 +2,12 @@
 
 use brigade_protocol::exchange::OrderForecast;
 
+use super::Routing;
 use super::order::State;
 use super::routing::{KitchenState, estimate};
-use crate::Backend;
 use crate::store::OrderRow;
 
-impl Backend {
+impl Routing {
     /// Returns the kitchen's forecast for the order. If the kitchen has not reported one yet, estimates the times from the kitchen's
     /// quotes. The result is empty if the order is closed or scheduled for later, or if its kitchen is unreachable.
     pub(crate) fn forecast(&self, row: &OrderRow) -> OrderForecast {
@@ -15,8 +15,9 @@ impl Backend {
     }
 
     fn find_forecast(&self, row: &OrderRow) -> Option<OrderForecast> {
-        let (now, directory) = (self.now(), self.directory());
-        let is_reachable = |kitchen: &_| directory.state_of(kitchen, self.options(), now) != KitchenState::Unreachable;
+        let (now, directory) = (self.core.now(), self.directory());
+        let is_reachable =
+            |kitchen: &_| directory.state_of(kitchen, self.core.options(), now) != KitchenState::Unreachable;
         let report = directory.row(row.standing.owner()?).filter(|row| is_reachable(row))?.report.as_ref()?;
         if let Some(reported) = report.forecasts.get(&row.id) {
             let from_now = |wall: Option<u64>| wall.map(|wall| wall.max(now.wall));

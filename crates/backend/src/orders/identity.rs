@@ -3,15 +3,15 @@
 use brigade_protocol::Id;
 use brigade_types::ticket::{Content, RETRY_MS, Ticket, are_same_items};
 
+use super::Orders;
 use super::new_order::NewOrder;
 use super::refusals::{CancelError, PlaceError};
-use crate::Backend;
 use crate::store::{self, AuditEntry, Holder, OrderRow};
 
-impl Backend {
+impl Orders {
     /// Returns the order if `body` is a retry of the request that placed it.
     pub(crate) fn check_retry(&self, row: OrderRow, body: &NewOrder, client: &str) -> Result<OrderRow, PlaceError> {
-        let (wall, order, state) = (self.now().wall, row.id.clone(), row.standing.state);
+        let (wall, order, state) = (self.core.now().wall, row.id.clone(), row.standing.state);
         if row.client != client {
             return Err(PlaceError::Reused(order));
         }
@@ -26,19 +26,25 @@ impl Backend {
 
     /// Cancels an order on behalf of a caller. If the order does not exist or is not visible to the caller, stores the cancellation and
     /// fails with `Unknown`.
-    pub async fn cancel_for(&self, caller: &Holder, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
+    pub(crate) async fn cancel_for(
+        &self,
+        caller: &Holder,
+        order: &Id,
+        entry: AuditEntry,
+    ) -> Result<OrderRow, CancelError> {
         let scope = caller.scope();
         let is_visible = |row: OrderRow| scope.as_ref().is_none_or(|owner| *owner == row.client);
-        if !self.store().order(order).await?.is_some_and(is_visible) {
+        if !self.core.store().order(order).await?.is_some_and(is_visible) {
             let (client, id) = (scope.clone().unwrap_or_default(), order.clone());
-            let (reason, wall) = (describe_cancellation(&entry), self.now().wall);
-            self.store()
+            let (reason, wall) = (describe_cancellation(&entry), self.core.now().wall);
+            self.core
+                .store()
                 .write(move |c| {
                     Box::pin(async move { store::add_early_cancellation(c, &client, &id, &reason, wall).await })
                 })
                 .await?;
             // Look for the order again, because a concurrent request may have stored it just before this cancellation was stored.
-            if !self.store().order(order).await?.is_some_and(is_visible) {
+            if !self.core.store().order(order).await?.is_some_and(is_visible) {
                 return Err(CancelError::Unknown(order.clone()));
             }
         }

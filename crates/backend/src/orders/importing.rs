@@ -3,10 +3,10 @@
 use brigade_protocol::Id;
 use brigade_types::booking::SOON_MS;
 
+use super::Orders;
 use super::amendment::{ChangeError, OrderEdit};
 use super::new_order::{NewOrder, PROMISE_MS, PROMISE_MS_MAX};
 use super::refusals::PlaceError;
-use crate::Backend;
 use crate::import::{Mapping, Origin, Platform};
 use crate::input::make_printable;
 use crate::store::{self, AuditEntry, Error, OrderRow};
@@ -75,7 +75,7 @@ impl Source<'_> {
     }
 }
 
-impl Backend {
+impl Orders {
     pub(crate) async fn import(
         &self,
         source: &Source<'_>,
@@ -83,7 +83,7 @@ impl Backend {
         body: NewOrder,
         entry: AuditEntry,
     ) -> Result<Imported, ImportRefusal> {
-        let known = self.store().order(&id).await?.filter(|row| row.client == source.owner);
+        let known = self.core.store().order(&id).await?.filter(|row| row.client == source.owner);
         if body.items.is_empty() {
             let Some(row) = known else { return Ok(Imported::Nothing) };
             let is_latest = self.note_revision(&row.id, source).await?;
@@ -96,7 +96,7 @@ impl Backend {
             return self.import_again(source, row, body, entry).await.map(Imported::Known);
         }
         let body = NewOrder { kitchen: self.locate(source).await?, ..body };
-        source.check_delay(body.ready_wall(), self.now().wall)?;
+        source.check_delay(body.ready_wall(), self.core.now().wall)?;
         let (row, is_new) = self.place_import(id, body, source, entry).await?;
         self.note_revision(&row.id, source).await?;
         Ok(if is_new { Imported::Placed(row) } else { Imported::Known(row) })
@@ -106,10 +106,10 @@ impl Backend {
     async fn locate(&self, source: &Source<'_>) -> Result<Option<Id>, ImportRefusal> {
         let (platform, kitchen) = (source.platform.as_str(), source.find_kitchen());
         let problem = match kitchen {
-            Some(kitchen) if self.store().kitchen(kitchen).await?.is_none() => {
+            Some(kitchen) if self.core.store().kitchen(kitchen).await?.is_none() => {
                 format!("is mapped to the unknown kitchen {kitchen}")
             }
-            None if self.directory().rows().nth(1).is_some() => "is not mapped to a kitchen".to_owned(),
+            None if self.routing.directory().rows().nth(1).is_some() => "is not mapped to a kitchen".to_owned(),
             _ => return Ok(kitchen.cloned()),
         };
         let location = make_printable(source.origin.location.as_deref().unwrap_or_default(), 100);
@@ -129,7 +129,7 @@ impl Backend {
         entry: AuditEntry,
     ) -> Result<(OrderRow, bool), PlaceError> {
         let mut first = None;
-        for timed in list_timings(body, source.due_wall, self.now().wall) {
+        for timed in list_timings(body, source.due_wall, self.core.now().wall) {
             match self.place(id.clone(), timed, source.owner, entry.clone()).await {
                 Err(
                     error @ (PlaceError::Closed { .. }
@@ -158,7 +158,7 @@ impl Backend {
         if !self.note_revision(&order, source).await? {
             return Ok(row);
         }
-        let (wall, before) = (self.now().wall, row.find_target().1.ready_wall);
+        let (wall, before) = (self.core.now().wall, row.find_target().1.ready_wall);
         // An order that was due soon may have been stored as an order for now. A new time that has already passed also means now.
         let is_now = |ready_wall: &u64| {
             before.map_or(*ready_wall <= wall + SOON_MS, |b| b != *ready_wall && *ready_wall <= wall)
@@ -173,7 +173,7 @@ impl Backend {
     /// Returns false if a later revision of the order has already been imported.
     async fn note_revision(&self, order: &Id, source: &Source<'_>) -> Result<bool, Error> {
         let (order, Some(revision)) = (order.clone(), source.origin.revision) else { return Ok(true) };
-        self.store().write(move |c| Box::pin(async move { store::note_import(c, &order, revision).await })).await
+        self.core.store().write(move |c| Box::pin(async move { store::note_import(c, &order, revision).await })).await
     }
 }
 

@@ -7,28 +7,29 @@ use brigade_api::hours::HoursView;
 use brigade_protocol::Id;
 use brigade_protocol::offer::Offer;
 
+use super::Routing;
 use super::new_order::{PROMISE_MS, Place};
 use super::offers::merge_offer;
 use super::refusals::PlaceError;
 use super::serving::delivers_to;
-use crate::Backend;
 use crate::kitchens::directory::Listing;
 
-impl Backend {
+impl Routing {
     /// Returns the menu of one kitchen, whatever its state, because it may take orders for later.
     pub(crate) fn show_menu_of(&self, id: &Id) -> Result<MenuView, PlaceError> {
-        let (directory, now) = (self.directory(), self.now());
-        let kitchen = directory.find(id, self.options(), now).ok_or_else(|| PlaceError::UnknownKitchen(id.clone()))?;
+        let (directory, now) = (self.directory(), self.core.now());
+        let kitchen =
+            directory.find(id, self.core.options(), now).ok_or_else(|| PlaceError::UnknownKitchen(id.clone()))?;
         let hours = kitchen.report.hours.as_ref().map(|hours| HoursView::of(Some(hours), now.wall));
         Ok(MenuView { hours, ..merge_menus([kitchen], now.wall) })
     }
 
     /// Returns the combined menu of the kitchens that are working or closed, and deliver to `place`.
     pub(crate) fn show_menu_at(&self, place: Option<Place>) -> MenuView {
-        let (directory, now) = (self.directory(), self.now());
+        let (directory, now) = (self.directory(), self.core.now());
         let place = place.filter(|_| directory.has_locations());
         let serves = |kitchen: &Listing<'_>| {
-            place.is_none_or(|place| delivers_to(kitchen, &place, PROMISE_MS, self.options()))
+            place.is_none_or(|place| delivers_to(kitchen, &place, PROMISE_MS, self.core.options()))
                 && (kitchen.is_working() || !kitchen.is_open_at(now.wall))
         };
         merge_menus(self.list_at(&directory, place, PROMISE_MS).into_iter().filter(serves), now.wall)

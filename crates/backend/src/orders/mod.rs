@@ -23,3 +23,30 @@ pub(crate) mod refusals;
 pub(crate) mod returns;
 pub mod routing;
 mod serving;
+
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
+
+use crate::core::Core;
+use crate::kitchens::directory::Directory;
+use crate::signals::ChangeSignals;
+
+/// Places, edits, cancels and reassigns orders.
+pub(crate) struct Orders {
+    pub core: Arc<Core>,
+    pub routing: Arc<Routing>,
+    pub signals: ChangeSignals,
+}
+
+/// Chooses kitchens, and makes quotes, forecasts and menus. It stores nothing.
+pub(crate) struct Routing {
+    pub core: Arc<Core>,
+    pub directory: Arc<Mutex<Directory>>,
+}
+
+impl Routing {
+    pub fn directory(&self) -> MutexGuard<'_, Directory> {
+        self.directory.lock()
+    }
+}

@@ -3,14 +3,13 @@
 use brigade_protocol::Id;
 use brigade_web::guest::Failure;
 
+use super::Orders;
 use super::capacity::Claim;
 use super::explain::Explanation;
 use super::new_order::NewOrder;
 use super::order::{Input, Standing, Verdict, Why};
 use super::refusals::{CancelError, PlaceError, check_ready_time};
-use super::routing::Choice;
 use super::serving::Demand;
-use crate::Backend;
 use crate::input::check_new_id;
 use crate::store::{self, AuditEntry, Change, Connection, Error, OrderRow};
 
@@ -44,9 +43,9 @@ impl Note {
     }
 }
 
-impl Backend {
+impl Orders {
     /// Places an order idempotently. Returns the row, and whether this call created it.
-    pub async fn place(
+    pub(crate) async fn place(
         &self,
         id: Id,
         body: NewOrder,
@@ -55,7 +54,7 @@ impl Backend {
     ) -> Result<(OrderRow, bool), PlaceError> {
         for _ in 0..TRIES_MAX {
             // A concurrent request may have placed the same order.
-            if let Some(row) = self.store().order(&id).await? {
+            if let Some(row) = self.core.store().order(&id).await? {
                 let row = self.claim_orphan(row, &body, client).await?;
                 return Ok((self.check_retry(row, &body, client)?, false));
             }
@@ -75,15 +74,15 @@ impl Backend {
         client: &str,
         entry: AuditEntry,
     ) -> Result<Option<OrderRow>, PlaceError> {
-        let wall = self.now().wall;
+        let wall = self.core.now().wall;
         check_ready_time(body.ready_wall(), wall)?;
-        let pick = self.find_kitchen(Demand::new(Some(id), body, wall)).await?;
+        let pick = self.routing.find_kitchen(Demand::new(Some(id), body, wall)).await?;
         let (kitchen, claim) = (&pick.choice.kitchen, pick.claim.clone());
         let (body, client, why) = (body.clone(), client.to_owned(), Some(pick.choice.why.clone()));
         let new = store::NewOrder { id: id.clone(), body, client, kitchen: Some(kitchen.clone()), why };
-        let created = self.store().write(move |c| Box::pin(insert_in(c, new, claim, entry, wall))).await?;
+        let created = self.core.store().write(move |c| Box::pin(insert_in(c, new, claim, entry, wall))).await?;
         if created.is_none() {
-            self.withdraw_pick(&pick);
+            self.routing.withdraw_pick(&pick);
             return Ok(None);
         }
         self.signal_change(id, [Some(kitchen), None]);
@@ -91,15 +90,8 @@ impl Backend {
         Ok(created)
     }
 
-    /// Estimates when and where an order would be ready. Stores nothing.
-    pub async fn quote(&self, body: &NewOrder) -> Result<Choice, PlaceError> {
-        let wall = self.now().wall;
-        check_ready_time(body.ready_wall(), wall)?;
-        Ok(self.find_kitchen(Demand::new(None, body, wall)).await?.choice)
-    }
-
     /// Cancels an order immediately if it has not been started. Otherwise, asks its kitchen to cancel it.
-    pub async fn cancel(&self, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
+    pub(crate) async fn cancel(&self, order: &Id, entry: AuditEntry) -> Result<OrderRow, CancelError> {
         let reason = super::identity::describe_cancellation(&entry);
         let note = Note::of_ending("cancellation", &reason, Some(entry));
         let changed = self.change(order, None, Input::Cancel, note).await?;
@@ -134,8 +126,8 @@ impl Backend {
         input: Input,
         note: Note,
     ) -> Result<Option<(OrderRow, Verdict)>, Error> {
-        let (wall, id) = (self.now().wall, order.clone());
-        let done = self.store().write(move |c| Box::pin(decide_in(c, id, expected, input, note, wall))).await?;
+        let (wall, id) = (self.core.now().wall, order.clone());
+        let done = self.core.store().write(move |c| Box::pin(decide_in(c, id, expected, input, note, wall))).await?;
         Ok(done.map(|(before, after, verdict)| {
             if matches!(verdict, Verdict::Change(_)) {
                 self.signal_change(order, [before.standing.kitchen.as_ref(), after.standing.kitchen.as_ref()]);
@@ -146,8 +138,8 @@ impl Backend {
 
     /// Wakes any requests waiting on `order` or `kitchens`.
     pub(crate) fn signal_change(&self, order: &Id, kitchens: [Option<&Id>; 2]) {
-        self.signals().signal_order(order.as_str());
-        kitchens.into_iter().flatten().for_each(|kitchen| self.signals().signal_kitchen(kitchen.as_str()));
+        self.signals.signal_order(order.as_str());
+        kitchens.into_iter().flatten().for_each(|kitchen| self.signals.signal_kitchen(kitchen.as_str()));
     }
 }
 

@@ -3,12 +3,12 @@
 use brigade_protocol::{Id, Millis};
 use brigade_web::guest::Failure;
 
+use super::Orders;
 use super::order::{Input, Verdict};
 use super::placing::Note;
 use super::refusals::PlaceError;
 use super::returns::Returns;
 use super::serving::{Demand, check_hours};
-use crate::Backend;
 use crate::input::make_printable;
 use crate::store::{Error, OrderRow};
 
@@ -17,10 +17,10 @@ const REOFFER_MS: Millis = 30_000;
 /// A returned order does not fail sooner than this, because its kitchen's report may still count the order's own ingredients.
 const SETTLE_MS: Millis = 2_000;
 
-impl Backend {
+impl Orders {
     /// Assigns a waiting order. It fails if no kitchen will ever serve it, or if it has waited too long.
     pub(crate) async fn assign_waiting_order(&self, row: OrderRow) -> Result<(), Error> {
-        let waited_ms = self.now().wall.saturating_sub(row.changed_wall);
+        let waited_ms = self.core.now().wall.saturating_sub(row.changed_wall);
         let row = self.amend_waiting_order(row).await?;
         if self.is_past_hope(&row) {
             return self.give_up(&row, None, Failure::NoKitchen, "no kitchen could take it in time").await;
@@ -30,7 +30,7 @@ impl Backend {
             return Ok(());
         }
         let avoided = row.returned_by.as_ref().filter(|_| waited_ms < REOFFER_MS);
-        let found = match self.find_kitchen(Demand { avoided, ..Demand::of(&row) }).await {
+        let found = match self.routing.find_kitchen(Demand { avoided, ..Demand::of(&row) }).await {
             Err(PlaceError::Refused) => Err(self.find_cause_of_refusal(&row).await),
             found => found,
         };
@@ -51,9 +51,10 @@ impl Backend {
     /// A kitchen that refuses an order has usually sold the last ingredient in the meantime. That says more to the guest than the refusal.
     async fn find_cause_of_refusal(&self, row: &OrderRow) -> PlaceError {
         match self
+            .routing
             .find_kitchen(Demand { returns: Returns::NONE, ..Demand::of(row) })
             .await
-            .map(|pick| self.withdraw_pick(&pick))
+            .map(|pick| self.routing.withdraw_pick(&pick))
         {
             Err(cause @ (PlaceError::SoldOut(_) | PlaceError::Store(_))) => cause,
             Ok(()) | Err(_) => PlaceError::Refused,
@@ -71,7 +72,7 @@ impl Backend {
             return Ok(());
         }
         let demand = Demand { avoided: Some(from), needs_contact: true, ..Demand::of(row) };
-        let Ok(pick) = self.find_kitchen(demand).await else { return Ok(()) };
+        let Ok(pick) = self.routing.find_kitchen(demand).await else { return Ok(()) };
         let (to, what) = (pick.choice.kitchen, format!("moved from {from}: its lease expired"));
         let note = Note { what, why: Some(pick.choice.why), claim: pick.claim, ..Note::default() };
         let moved = self.change(&row.id, expected, Input::Move { from: from.clone(), to: to.clone() }, note).await?;
@@ -83,13 +84,13 @@ impl Backend {
     }
 
     fn is_past_hope(&self, row: &OrderRow) -> bool {
-        self.now().wall > row.due_wall().saturating_add(self.options().give_up_ms)
+        self.core.now().wall > row.due_wall().saturating_add(self.core.options().give_up_ms)
     }
 
     /// Returns true if the kitchen is only closed for now, and will be open when the order is due. It may be switched off until then.
     fn awaits_opening(&self, row: &OrderRow, kitchen: &Id) -> bool {
-        let (directory, now) = (self.directory(), self.now());
-        let kitchen = directory.find(kitchen, self.options(), now).filter(|kitchen| !kitchen.is_open_at(now.wall));
+        let (directory, now) = (self.routing.directory(), self.core.now());
+        let kitchen = directory.find(kitchen, self.core.options(), now).filter(|kitchen| !kitchen.is_open_at(now.wall));
         kitchen.is_some_and(|kitchen| check_hours(&Demand::of(row), &kitchen, now.wall).is_ok())
     }
 

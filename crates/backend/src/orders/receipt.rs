@@ -11,7 +11,7 @@ use brigade_protocol::recall::RecalledOrder;
 use brigade_protocol::{Id, Millis};
 
 use super::new_order::Place;
-use crate::Backend;
+use crate::core::Core;
 use crate::store::OrderRow;
 
 /// The contents of a receipt. Kitchens keep receipts across upgrades, so fields may only be added.
@@ -31,7 +31,7 @@ pub(crate) fn draw_key() -> String {
     BASE64.encode(rand::random::<[u8; 32]>())
 }
 
-impl Backend {
+impl Core {
     /// Returns the receipt for the order's current assignment.
     pub(crate) fn seal_receipt(&self, kitchen: &Id, row: &OrderRow) -> String {
         let (owner, body) = (row.client.clone(), &row.body);
@@ -42,7 +42,7 @@ impl Backend {
             place: body.place,
             kitchen: body.kitchen.clone(),
         };
-        let key = self.0.state.lock().receipt_key.clone();
+        let key = self.state.lock().receipt_key.clone();
         seal(&key, bind(kitchen, &row.id, row.standing.assignment), &origin).unwrap_or_default()
     }
 }

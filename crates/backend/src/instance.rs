@@ -1,0 +1,180 @@
+//! Puts the parts of a backend together, and runs their background tasks. No part may use `Backend`: only the API and the alerts do.
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use tokio::sync::{Notify, Semaphore};
+use tokio_util::sync::CancellationToken;
+
+use brigade_net::clock;
+use brigade_net::tls::Dialer;
+use brigade_web::webhook::Sender;
+
+use crate::access::Limits;
+use crate::configuration::editor::Configurations;
+use crate::core::{Clock, Core};
+use crate::exchange::Exchange;
+use crate::exchange::poll::Poller;
+use crate::feed::Feed;
+use crate::housekeeping::Housekeeping;
+use crate::keeper::Keeper;
+use crate::kitchens::Kitchens;
+use crate::kitchens::session::Sessions;
+use crate::options::Options;
+use crate::orders::{Orders, Routing};
+use crate::serverless::Serverless;
+use crate::signals::ChangeSignals;
+use crate::store::{Error, Store};
+use crate::token_cache::TokenCache;
+use crate::tokens::Tokens;
+
+/// Maximum number of event streams that can be open at the same time.
+const STREAMS_MAX: usize = 10_000;
+
+/// One backend instance. Clones share its state.
+#[derive(Clone)]
+pub struct Backend {
+    pub(crate) core: Arc<Core>,
+    pub(crate) signals: ChangeSignals,
+    pub(crate) kitchens: Arc<Kitchens>,
+    pub(crate) routing: Arc<Routing>,
+    pub(crate) orders: Arc<Orders>,
+    pub(crate) configurations: Arc<Configurations>,
+    pub(crate) feed: Arc<Feed>,
+    pub(crate) tokens: Arc<Tokens>,
+    pub(crate) keeper: Arc<Keeper>,
+    pub(crate) exchange: Arc<Exchange>,
+    pub(crate) housekeeping: Arc<Housekeeping>,
+    pub(crate) serverless: Arc<Serverless>,
+    pub(crate) streams: Arc<Semaphore>,
+    pub(crate) limits: Arc<Limits>,
+    pub(crate) webhook_sender: Arc<Sender>,
+    /// Cancelling this token stops all waiting requests and tasks.
+    pub(crate) stop: CancellationToken,
+}
+
+impl Backend {
+    /// Opens the database and loads the kitchens. Call `run` to start the background tasks, and `router` to serve the API.
+    pub async fn open(options: Options, stop: CancellationToken) -> Result<Self, Error> {
+        Self::open_with(options, Arc::new(clock::boottime_ms), stop).await
+    }
+
+    /// Like `open`, but with a custom monotonic clock, so that tests can make leases expire.
+    pub async fn open_with(options: Options, clock: Clock, stop: CancellationToken) -> Result<Self, Error> {
+        Self::open_with_clocks(options, clock, Arc::new(clock::wall_ms), stop).await
+    }
+
+    /// Like `open_with`, but also with a custom wall clock, so that a simulation can run for days.
+    pub async fn open_with_clocks(
+        options: Options,
+        clock: Clock,
+        wall_clock: Clock,
+        stop: CancellationToken,
+    ) -> Result<Self, Error> {
+        let store = Store::open(&options).await?;
+        let webhook_sender = Arc::new(Sender::new(options.webhooks.clone()).map_err(Error::WebhookAuthority)?);
+        let backend = Self::assemble(Arc::new(Core::new(options, store, clock, wall_clock)), webhook_sender, stop);
+        backend.tokens.forget_configured_token().await?;
+        backend.feed.start_over().await?;
+        Ok(backend)
+    }
+
+    /// Each part uses only those that are made before it.
+    fn assemble(core: Arc<Core>, webhook_sender: Arc<Sender>, stop: CancellationToken) -> Self {
+        let (signals, keeper_wake) = (ChangeSignals::default(), Arc::new(Notify::new()));
+        let (sessions, kitchen_tokens) = (Arc::new(Sessions::default()), Arc::new(TokenCache::default()));
+        let directory = Arc::new(Mutex::default());
+        let routing = Arc::new(Routing { core: core.clone(), directory: directory.clone() });
+        let orders = Arc::new(Orders { core: core.clone(), routing: routing.clone(), signals: signals.clone() });
+        let kitchens = Arc::new(Kitchens {
+            core: core.clone(),
+            directory,
+            sessions: sessions.clone(),
+            signals: signals.clone(),
+            keeper_wake: keeper_wake.clone(),
+        });
+        let configurations = Arc::new(Configurations { core: core.clone(), kitchens: kitchens.clone() });
+        let feed = Arc::new(Feed {
+            core: core.clone(),
+            kitchens: kitchens.clone(),
+            sessions: sessions.clone(),
+            signals: signals.clone(),
+            kitchen_tokens: kitchen_tokens.clone(),
+            keeper_wake: keeper_wake.clone(),
+            position: Default::default(),
+            fresh_starts: Default::default(),
+        });
+        let tokens =
+            Arc::new(Tokens { core: core.clone(), kitchens: kitchens.clone(), feed: feed.clone(), kitchen_tokens });
+        let keeper = Arc::new(Keeper {
+            core: core.clone(),
+            kitchens: kitchens.clone(),
+            orders: orders.clone(),
+            configurations: configurations.clone(),
+            feed: feed.clone(),
+            keeper_wake,
+        });
+        let exchange = Arc::new(Exchange {
+            core: core.clone(),
+            kitchens: kitchens.clone(),
+            sessions,
+            signals: signals.clone(),
+            feed: feed.clone(),
+            keeper: keeper.clone(),
+            bulletins: Default::default(),
+            stop: stop.clone(),
+        });
+        let housekeeping = Arc::new(Housekeeping { core: core.clone(), signals: signals.clone() });
+        let serverless = Arc::new(Serverless {
+            core: core.clone(),
+            kitchens: kitchens.clone(),
+            feed: feed.clone(),
+            keeper: keeper.clone(),
+            exchange: exchange.clone(),
+            housekeeping: housekeeping.clone(),
+            webhook_sender: webhook_sender.clone(),
+            caught_up_wall: Default::default(),
+        });
+        let (streams, limits) = (Arc::new(Semaphore::new(STREAMS_MAX)), Arc::new(Limits::new(core.options())));
+        Self {
+            core,
+            signals,
+            kitchens,
+            routing,
+            orders,
+            configurations,
+            feed,
+            tokens,
+            keeper,
+            exchange,
+            housekeeping,
+            serverless,
+            streams,
+            limits,
+            webhook_sender,
+            stop,
+        }
+    }
+
+    /// Runs the periodic work until `stop` is cancelled. `dialer` is used to connect to kitchens that are in poll mode. A serverless
+    /// instance does nothing here.
+    pub async fn run(self, dialer: Dialer, stop: CancellationToken) {
+        if self.options().serverless {
+            return stop.cancelled().await;
+        }
+        if let Err(error) = self.core.wait_for_kitchens().await {
+            tracing::warn!(%error, "Failed to hold starts until the kitchens have reconnected: {}", error.explain());
+        }
+        let webhooks = brigade_web::webhook::dispatch(self.store().clone(), self.webhook_sender.clone());
+        tokio::select! {
+            () = stop.cancelled() => {}
+            () = self.keeper.rounds() => {}
+            () = self.feed.follow_changes() => {}
+            () = self.exchange.share_bulletins() => {}
+            () = self.housekeeping.keep_house() => {}
+            () = webhooks => {}
+            () = crate::alerts::follow(self.clone()) => {}
+            () = Poller::new(self.exchange.clone(), &dialer).run() => {}
+        }
+    }
+}
