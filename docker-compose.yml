@@ -101,7 +101,7 @@ services:
   site:
     <<: *provisioner
     build: { context: ., dockerfile: cluster/Dockerfile }
-    pull_policy: missing
+    pull_policy: if_not_present
     entrypoint: [/bin/sh]
     command: [/etc/brigade/first-start]
     network_mode: none

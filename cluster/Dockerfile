@@ -10,7 +10,7 @@ FROM debian:bookworm-slim AS debian
 # is linked against: libc, libm, libgcc and libstdc++. dpkg's package list remains correct, so that vulnerability scanners can use it. This step needs
 # no network. The user ID is fixed, so that volumes keep their owner.
 # The same base image and program must produce the same layers, so no layer may contain the build time. This step therefore avoids useradd, which
-# records the date. Likewise, the program is copied to the root directory, because a new directory would get the current time as its timestamp.
+# records the date. Likewise, the program and the CAs are copied to the root directory, because any other directory would get the current time.
 RUN dpkg --force-all --purge apt libapt-pkg6.0 gpgv libgnutls30 libp11-kit0 libhogweed6 libnettle8 libgmp10 libidn2-0 libunistring2 \
         e2fsprogs libext2fs2 logsave adduser passwd login mount util-linux util-linux-extra tzdata perl-base debconf >/dev/null 2>&1 \
  && rm -rf /var/log/* /var/cache/* /var/lib/apt /var/lib/dpkg/*-old /etc/apt /etc/passwd- /etc/group- /etc/shadow- /etc/gshadow- \
@@ -18,6 +18,7 @@ RUN dpkg --force-all --purge apt libapt-pkg6.0 gpgv libgnutls30 libp11-kit0 libh
  && echo 'brigade:x:7300:' >>/etc/group \
  && install -d -o brigade -g brigade -m 0700 /var/lib/brigade \
  && install -d /etc/ssl/certs \
+ && ln -sf /ca-certificates.crt /etc/ssl/certs/ca-certificates.crt \
  && ln -s /brigade /usr/local/bin/brigade \
  && { find / -xdev ! -path '/dev/*' ! -path '/proc/*' ! -path '/sys/*' -exec touch -h -d @0 {} + 2>/dev/null || true; }
 
@@ -32,7 +33,7 @@ CMD ["--help"]
 
 # `--target prebuilt` copies an existing program from the build context. Both images get the public CAs, for webhooks and databases.
 FROM base AS prebuilt
-COPY ca-certificates.crt /etc/ssl/certs/
+COPY ca-certificates.crt /ca-certificates.crt
 COPY brigade /brigade
 
 FROM rust:1.95-bookworm AS builder
@@ -47,5 +48,5 @@ RUN RUSTFLAGS="--remap-path-prefix=/build=. --remap-path-prefix=/usr/local/cargo
  && touch -d @0 target/release/brigade
 
 FROM base
-COPY --from=builder /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY --from=builder /etc/ssl/certs/ca-certificates.crt /ca-certificates.crt
 COPY --from=builder /build/target/release/brigade /brigade
