@@ -25,7 +25,12 @@ use crate::web::access::token;
 const PATIENCE: Duration = Duration::from_secs(60);
 const LIFE_MS: u64 = 24 * 3_600_000;
 
+// The hidden options take the place of those that all other backend commands share, so that the help omits them.
 #[derive(clap::Args)]
+#[command(
+    arg = clap::arg!(--config <FILE>).value_parser(clap::value_parser!(std::path::PathBuf)).hide(true),
+    arg = clap::arg!(--database <URL>).hide(true),
+)]
 pub struct Args {
     /// Port for kitchens, shops and the web page
     #[arg(long, default_value_t = 8443)]
