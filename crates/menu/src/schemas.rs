@@ -22,8 +22,7 @@ pub fn describe_entries(description: &mut Value) {
     schemas["MenuToSave"] = describe_menu_to_save(draft.clone());
     schemas["MenuDraft"] = draft;
     schemas["MenuDish"] = describe_dish();
-    let surcharge = &mut schemas["RecipeSize"]["properties"]["surcharge"];
-    (surcharge["minimum"], surcharge["maximum"]) = ((-i64::from(u32::MAX)).into(), u32::MAX.into());
+    limit_surcharge(&mut schemas["RecipeSize"]);
     schemas["MenuDocumentBody"]["properties"]["menu"] = refer_to("MenuToSave");
 
     if schemas.get("RolloutBody").is_some() {
@@ -86,6 +85,7 @@ fn describe_recipe() -> Value {
     recipe["properties"]["id"] = json!({ "description": "Ignored." });
     recipe["properties"]["version"] = json!({ "description": "Ignored." });
     recipe["properties"]["kind"] = json!(DishKind::schema());
+    limit_surcharge(&mut recipe["properties"]["sizes"]["additionalProperties"]);
     for owner in ["", "/properties/sizes/additionalProperties", "/properties/options/additionalProperties"] {
         if let Some(amount) = recipe.pointer_mut(&format!("{owner}/properties/uses/additionalProperties")) {
             *amount = json!({ "type": "integer", "format": "int64", "minimum": 1, "maximum": AMOUNT_MAX });
@@ -96,6 +96,11 @@ fn describe_recipe() -> Value {
     recipe["if"] = json!({ "required": ["kind"], "properties": { "kind": { "const": "side" } } });
     recipe["else"] = json!({ "required": required, "properties": times });
     recipe
+}
+
+fn limit_surcharge(size: &mut Value) {
+    let surcharge = &mut size["properties"]["surcharge"];
+    (surcharge["minimum"], surcharge["maximum"]) = ((-i64::from(u32::MAX)).into(), u32::MAX.into());
 }
 
 fn describe_setting_changes() -> Value {
