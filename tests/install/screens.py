@@ -7,10 +7,21 @@ import sys
 from pathlib import Path
 
 import kitchen
+from owner import ALLOW, Phone, extend_configuration
 from playwright.sync_api import expect, sync_playwright
 
 sys.path.append(str(Path(__file__).parents[1] / "page"))
-from pages import IS_LIVE, find_launch_options, open_page, scan_code, shoot, show, wait_for, wait_until  # noqa: E402
+from pages import (  # noqa: E402
+    IS_LIVE,
+    confirm_dialog,
+    find_launch_options,
+    open_page,
+    scan_code,
+    shoot,
+    show,
+    wait_for,
+    wait_until,
+)
 
 IS_ALARM = "document.getElementById('headline')?.textContent.includes('Look at the robots')"
 NAME = "Wall <b>by the door"
@@ -38,10 +49,46 @@ def invite_screen(admin):
     return link
 
 
-def screen_stays_signed_in_until_it_is_revoked(network):
-    # Chromium aborts its requests when an interface gets an address, as each new one would with IPv6.
+def disable_ipv6():
+    """Chromium aborts its requests when an interface gets an address, as each new one would with IPv6."""
     for scope in ("all", "default"):
         Path(f"/proc/sys/net/ipv6/conf/{scope}/disable_ipv6").write_text("1")
+
+
+def page_opened_by_name_tests_alerts_and_outlives_its_box(network):
+    disable_ipv6()
+    boxes, phone, faults = kitchen.open_boxes(network), Phone(), []
+    link = re.search(r"https://\S+#code=\w+", boxes[0].processes[0].output)[0]
+    kitchen.pair_devices(network, boxes[0])
+    for box in boxes:
+        extend_configuration(box, box.state / "node.toml", "", ALLOW)
+    kitchen.read(boxes[0], "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
+    trust_authority(boxes[0])
+    # On Linux, Chromium leaves such names to the system's resolver. The `router` tests check the answers to it.
+    options = find_launch_options() | {"args": [f"--host-resolver-rules=MAP main-street.local {boxes[0].address}"]}
+    with sync_playwright() as playwright, playwright.chromium.launch(**options) as browser:
+        page = open_page(browser.new_context(locale="en-US"), faults)
+        page.goto(link.replace(boxes[0].address, "main-street.local"))
+        wait_for(page, IS_LIVE)
+        show(page, "whole")
+        expect(page.get_by_text("No backup has been copied")).to_be_visible()
+        page.get_by_role("button", name="Test alerts").click()
+        shoot(page, "test-alerts")
+        confirm_dialog(page)
+        phone.wait_for("/kitchen", "kitchen.test")
+
+        boxes[0].stop()
+        wait_for(page, f"{IS_LIVE} && !brigade.link.at.includes('.local') && !brigade.link.at.includes('{boxes[0].address}')")
+        page.get_by_role("button", name="Test alerts").click()
+        confirm_dialog(page)
+        phone.wait_for("/kitchen", "kitchen.test")
+        assert page.evaluate("location.hostname") == "main-street.local"
+        shoot(page, "named-after-failover", is_whole=True)
+    assert faults == []
+
+
+def screen_stays_signed_in_until_it_is_revoked(network):
+    disable_ipv6()
     boxes, faults = kitchen.open_boxes(network), []
     kitchen.pair_devices(network, boxes[0])
     spare = network["box4"]

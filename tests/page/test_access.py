@@ -51,7 +51,10 @@ def test_revoked_token_is_replaced(kitchen, page):
 
 
 @pytest.mark.skipif(os.geteuid() != 0 and not os.environ.get("BRIGADE_NEEDS_ROOT"), reason="namespaces need root")
-def test_screen_stays_signed_in_until_it_is_revoked(program):
+@pytest.mark.parametrize(
+    "scene", ["screen_stays_signed_in_until_it_is_revoked", "page_opened_by_name_tests_alerts_and_outlives_its_box"]
+)
+def test_installed_kitchen(program, scene):
     isolated = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
     runner = [sys.executable, "-B", Path(__file__).parents[1] / "install/run.py", program]
-    subprocess.run([*isolated, *runner, "screens", "screen_stays_signed_in_until_it_is_revoked"], check=True)
+    subprocess.run([*isolated, *runner, "screens", scene], check=True)
