@@ -51,8 +51,9 @@ RULES = {
     "put_recipe": "the lengths of title and program are limited in bytes, not in characters",
 }
 
-# The lengths of a recipe's texts and parameters are limited in bytes, not in characters. A range's two ends depend on each other.
-RECIPE_RULES = "bytes|min <= max"
+# The lengths of a recipe's texts and parameters are limited in bytes, not in characters. A range's two ends depend on each other, and
+# so do a price and its discounts.
+RECIPE_RULES = "a size that costs less than nothing|bytes|min <= max"
 ROLLOUT_RULES = "it is in the past|it needs a group|must be after the start|no kitchen is in the group"
 
 # Operations that may refuse a request that matches the schema only for these reasons, which involve several fields or the server's state.
