@@ -137,7 +137,7 @@ async fn record_progress(
             if returned {
                 count_return(connection, intake, &row).await?;
             } else if let Some(number) = daily_number.filter(|number| row.find_daily_number() != Some(*number)) {
-                row.amendment.daily_number = Some((assignment, number));
+                row.amendment.note_acceptance(assignment, number);
                 store::save_amendment(connection, &row).await?;
             }
             metrics::counter!("brigade_backend_outcomes_total", "result" => "taken").increment(1);

@@ -61,6 +61,14 @@ impl Amendment {
         if self.requested.is_some() && self.edited.is_empty() { Part::ALL.into() } else { self.edited.clone() }
     }
 
+    /// A kitchen has accepted the order, and with it the edits that were made while the order was waiting.
+    pub(crate) fn note_acceptance(&mut self, assignment: u64, daily_number: u32) {
+        self.daily_number = Some((assignment, daily_number));
+        if self.requested.is_none() {
+            self.edited.clear();
+        }
+    }
+
     /// Forgets the pending request.
     pub(super) fn settle(&mut self) {
         (self.requested, self.requested_details, self.previous, self.edited) = Default::default();
