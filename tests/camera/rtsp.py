@@ -1,4 +1,4 @@
-"""An RTSP camera on loopback. It sends H.265 over TCP, and a viewer joins it between two key frames, as with a real one."""
+"""An RTSP camera on loopback. It sends H.265 over TCP, and a viewer joins it between two key frames."""
 
 import base64
 import re

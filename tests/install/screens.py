@@ -78,7 +78,7 @@ def page_opened_by_name_tests_alerts_and_outlives_its_box(network):
         phone.wait_for("/kitchen", "kitchen.test")
 
         boxes[0].stop()
-        wait_for(page, f"{IS_LIVE} && !brigade.link.at.includes('.local') && !brigade.link.at.includes('{boxes[0].address}')")
+        wait_for(page, f"{IS_LIVE} && !/local|{boxes[0].address}/.test(brigade.link.at)")
         page.get_by_role("button", name="Test alerts").click()
         confirm_dialog(page)
         phone.wait_for("/kitchen", "kitchen.test")

@@ -1,4 +1,4 @@
-//! What every part of the backend needs: the options, the database and the time. `health` and `recovery` add methods.
+//! The options, the database and the time, which every part of the backend needs. `health` and `recovery` add methods.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What head office records about a kitchen besides its registration.
+//! The facts that head office records about a kitchen besides its registration.
 
 use std::collections::BTreeSet;
 

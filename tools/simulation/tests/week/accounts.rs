@@ -86,14 +86,14 @@ fn judge_made(record: &Record, order: &GuestOrder, row: &OrderRow, packed: &[Pac
         times.extend(time.map(|time| (at, time)));
     }
     let refused_at = record.refused_edits.get(&order.id).copied();
-    require(is_as_told(&sizes, pizzas, refused_at), "an edit of its items vanished")?;
-    require(is_as_told(&times, ready_at, refused_at), "an edit of its time vanished")?;
+    require(is_last_accepted(&sizes, pizzas, refused_at), "an edit of its items vanished")?;
+    require(is_last_accepted(&times, ready_at, refused_at), "an edit of its time vanished")?;
     let is_edited = (pizzas, ready_at) != (order.wish.pizzas, order.wish.ready_at);
     Ok(["made"].into_iter().chain(is_edited.then_some("edited")).collect())
 }
 
 /// Returns true if the value is the last one that was accepted, or an earlier one while the shop has read a refusal since.
-fn is_as_told<T: PartialEq>(accepted: &[(u64, T)], value: T, refused_at: Option<u64>) -> bool {
+fn is_last_accepted<T: PartialEq>(accepted: &[(u64, T)], value: T, refused_at: Option<u64>) -> bool {
     let (last_at, last) = accepted.last().unwrap();
     *last == value || (accepted.iter().any(|(_, earlier)| *earlier == value) && refused_at > Some(*last_at))
 }
