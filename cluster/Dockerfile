@@ -9,11 +9,13 @@ FROM debian:bookworm-slim AS debian
 # Remove packages that Brigade's containers don't need: the package manager, Perl, login and file system tools. Keep the libraries that the program
 # is linked against: libc, libm, libgcc and libstdc++. dpkg's package list remains correct, so that vulnerability scanners can use it. This step needs
 # no network. The user ID is fixed, so that volumes keep their owner.
+# The converters for legacy character sets (gconv) go too, because every text is UTF-8.
 # The same base image and program must produce the same layers, so no layer may contain the build time. This step therefore avoids useradd, which
 # records the date. Likewise, the program and the CAs are copied to the root directory, because any other directory would get the current time.
 RUN dpkg --force-all --purge apt libapt-pkg6.0 gpgv libgnutls30 libp11-kit0 libhogweed6 libnettle8 libgmp10 libidn2-0 libunistring2 \
         e2fsprogs libext2fs2 logsave adduser passwd login mount util-linux util-linux-extra tzdata perl-base debconf >/dev/null 2>&1 \
  && rm -rf /var/log/* /var/cache/* /var/lib/apt /var/lib/dpkg/*-old /etc/apt /etc/passwd- /etc/group- /etc/shadow- /etc/gshadow- \
+ && rm -rf /usr/lib/*/gconv \
  && echo 'brigade:x:7300:7300::/var/lib/brigade:/usr/sbin/nologin' >>/etc/passwd \
  && echo 'brigade:x:7300:' >>/etc/group \
  && install -d -o brigade -g brigade -m 0700 /var/lib/brigade \
