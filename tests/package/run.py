@@ -45,7 +45,7 @@ class Machine:
         if not os.path.exists(f"{self.root}.tar"):
             install("debootstrap")
             shutil.rmtree(self.root, ignore_errors=True)
-            run(["debootstrap", "--variant=minbase", "--include=adduser,libstdc++6", "bookworm", self.root, mirror()])
+            run(["debootstrap", "--variant=minbase", "--include=adduser,ca-certificates,libstdc++6", "bookworm", self.root, mirror()])
             run(["tar", "-C", self.root, "-cf", f"{self.root}.tar", "."])
         shutil.rmtree(self.root, ignore_errors=True)
         os.makedirs(self.root)
