@@ -95,7 +95,7 @@ async fn take_page(connection: &mut Connection, intake: &mut Intake) -> Result<(
     Ok(())
 }
 
-/// Returns true if no order that the database has as open can be in the kitchen's archive. The first part has listed all held orders.
+/// Returns true if the kitchen still holds every order that the database has as open. Its archive then need not be read any further.
 async fn holds_all_open_orders(connection: &mut Connection, intake: &Intake) -> Result<bool, Error> {
     let open = store::list_open_orders(connection, &intake.kitchen).await?;
     Ok(open.iter().all(|row| intake.request.held.contains(&as_held(row))))

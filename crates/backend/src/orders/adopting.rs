@@ -101,7 +101,7 @@ fn has_begun(standing: &Standing) -> bool {
     standing.kitchen.is_some() && standing.state >= State::Starting
 }
 
-/// Unlike `has_begun`, this leaves out orders that the kitchen has cancelled or failed, which needs no start.
+/// Unlike `has_begun`, this leaves out cancelled and failed orders, because a kitchen can end an order without starting it.
 fn is_cooked(standing: &Standing) -> bool {
     matches!(standing.state, State::Starting | State::InProgress | State::Ready | State::Collected)
 }

@@ -34,7 +34,7 @@ impl Store {
         self.read_with(&(), |c, ()| Box::pin(state_in(c))).await
     }
 
-    /// Returns true if the kitchen has not said what it has since the database may last have lost changes. None asks about any kitchen.
+    /// Returns true if the kitchen has yet to report its orders after a possible loss. With None, returns true if any kitchen has yet to.
     pub(crate) async fn awaits_kitchen(&self, kitchen: Option<&Id>, wall: u64) -> Result<bool, Error> {
         let sql = "SELECT k.id FROM kitchens k, backend_state s WHERE k.retired = 0 AND k.contact_wall > 0 AND s.hold_wall <= $1 \
                    AND (k.contact_wall < s.hold_wall OR k.recall_before > 0)";
