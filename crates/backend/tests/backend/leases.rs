@@ -122,10 +122,14 @@ both! {
         two.turn(0).await;
         fresh.backend.round().await.unwrap();
         assert_eq!(site.kitchen_of("o1").await, "k1");
-        fresh.ahead_ms.fetch_add(10_000, Ordering::Relaxed);
-        two.turn(0).await;
-        fresh.backend.round().await.unwrap();
-        assert_eq!(site.kitchen_of("o1").await, "k2");
+        // The first instance's bulletin about the kitchen's last contact may arrive at any time, and then counts as a new contact.
+        wait_for("the move", async || {
+            fresh.ahead_ms.fetch_add(30_000, Ordering::Relaxed);
+            two.send(&two.kitchen.request(), 0).await;
+            fresh.backend.round().await.unwrap();
+            site.kitchen_of("o1").await == "k2"
+        })
+        .await;
     }
 
     async fn retired_kitchen_keeps_orders_until_lease_expires(site: Site) {
