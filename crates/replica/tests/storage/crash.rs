@@ -1,16 +1,12 @@
 //! Tests that when a leader's process dies, a new leader takes over before the old leader's lease expires. In these tests, the lease lasts
-//! eight seconds.
-
-use std::time::{Duration, Instant};
+//! longer than any wait, so an election can only be the result of the alarm.
 
 use brigade_replica::{Options, RaftNode};
 
 use crate::support::{Cluster, command, wait_for};
 
-const LEASE: Duration = Duration::from_secs(8);
-
 fn slow(options: &mut Options) {
-    (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 4_000, 8_000);
+    (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 40_000, 60_000);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -18,12 +14,21 @@ async fn dead_leader_is_replaced_before_its_lease_expires() {
     let mut cluster = Cluster::start_killable(3, slow).await;
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;
-    let dead = cluster.leader().await.node_id();
-    let killed = Instant::now();
+    let (leader, next) = (cluster.leader().await, cluster.follower().await);
+    let dead = leader.node_id();
+    // The third node only votes, so that no vote is split. It votes only once it has noticed the leader's death by itself.
+    let voter = (1..=3).find(|id| ![dead, next.node_id()].contains(id)).unwrap();
+    leader.set_maintenance(voter, true).await.unwrap();
+    drop(leader);
     cluster.kill(dead);
-    let next = cluster.leader().await;
-    assert!(killed.elapsed() < LEASE, "the leader must be replaced before its lease ends");
-    assert_ne!(next.node_id(), dead);
+    let campaign = async {
+        // A campaign ends after a fixed time, and the voter may be slower than that.
+        while next.leader().is_some_and(|leader| leader.node == dead) {
+            next.replace_dead_leader(dead).await;
+        }
+    };
+    let ((), elected) = tokio::join!(campaign, cluster.leader());
+    assert_eq!(elected.node_id(), next.node_id());
     assert!(next.propose(command(), None).await.unwrap().index > index);
     cluster.stop_all().await;
 }

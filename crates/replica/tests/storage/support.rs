@@ -3,8 +3,13 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use axum::extract::{Request, State};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::Response;
 use brigade_kitchen::{Command, NodeId};
 use brigade_net::loopback::Claim;
 use brigade_replica::{Error, Options, Peer, Proposed, RaftNode, server};
@@ -18,6 +23,8 @@ use tokio_util::sync::CancellationToken;
 /// A running replica.
 pub struct Member {
     pub node: RaftNode,
+    /// Number of requests that wait for this replica's process to exit.
+    watchers: Arc<AtomicU64>,
     stop: CancellationToken,
     server: JoinHandle<std::io::Result<()>>,
 }
@@ -91,10 +98,12 @@ impl Cluster {
             let node = RaftNode::start(options).await?;
             let listener = TcpListener::bind(address).await.unwrap();
             let stop = CancellationToken::new();
-            let router = server::router(node.clone(), stop.clone());
+            let watchers = Arc::new(AtomicU64::new(0));
+            let router =
+                server::router(node.clone(), stop.clone()).layer(from_fn_with_state(watchers.clone(), count_watcher));
             let server = tokio::spawn(serve(listener, router, Limits::for_peers(), stop.clone()));
             node.bootstrap().await?;
-            Ok::<_, Error>(Member { node, stop, server })
+            Ok::<_, Error>(Member { node, watchers, stop, server })
         });
         let member = member.await.unwrap()?;
         let node = member.node.clone();
@@ -102,15 +111,18 @@ impl Cluster {
         Ok(node)
     }
 
-    /// Starts members that can be killed, and waits until there is a leader.
+    /// Starts members that can be killed, and waits until all followers watch the leader's process. Node 1 starts last, because it
+    /// campaigns at once.
     pub async fn start_killable(size: u64, tune: fn(&mut Options)) -> Self {
         let mut cluster = Self::reserve(size, tune).await;
-        for id in 1..=size {
+        for id in (1..=size).rev() {
             let process = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
             cluster.processes.insert(id, process);
             cluster.run(id).await.unwrap();
         }
-        cluster.leader().await;
+        let leader = &cluster.running[&cluster.leader().await.node_id()];
+        wait_for("the followers to watch", || (leader.watchers.load(Ordering::Relaxed) >= size - 1).then_some(()))
+            .await;
         cluster
     }
 
@@ -172,6 +184,13 @@ impl Cluster {
             wait_for("the entry to be applied", || (member.node.applied_index() >= index).then_some(())).await;
         }
     }
+}
+
+async fn count_watcher(State(watchers): State<Arc<AtomicU64>>, request: Request, next: Next) -> Response {
+    let is_watching = request.uri().path() == "/raft/alive";
+    let response = next.run(request).await;
+    watchers.fetch_add(u64::from(is_watching && response.status().is_success()), Ordering::Relaxed);
+    response
 }
 
 /// Returns an arbitrary command. The kitchen's reply to it does not matter here.
