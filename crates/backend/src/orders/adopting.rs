@@ -44,26 +44,18 @@ pub(crate) async fn adopt(
         return Ok(Adoption::default());
     }
     let claimed = describe_standing(kitchen, recalled);
+    let claims_start = is_believed && is_cooked(&claimed);
     let is_changed = match store::lock_order(connection, &recalled.order).await? {
         None => insert(connection, kitchen, recalled, origin, claimed, wall).await.map(|()| true)?,
         Some(row) if origin.as_ref().is_some_and(|origin| !row.client.is_empty() && origin.owner != row.client) => {
             false
         }
-        Some(row)
-            if is_known
-                && row.standing.kitchen.as_ref() == Some(kitchen)
-                && row.standing.assignment == held.assignment =>
-        {
+        Some(row) if is_known && is_current(&row.standing, kitchen, recalled) => {
             let next = Some(claimed).filter(|claimed| is_ahead(claimed, &row.standing));
             update(connection, kitchen, recalled, origin, row, next, wall).await?
         }
         // The backend has withdrawn this assignment. That stands, unless the database had forgotten that the kitchen was cooking.
-        Some(_)
-            if is_known
-                && !(is_believed && is_cooked(&claimed) && !store::knows_start(connection, kitchen, &held).await?) =>
-        {
-            false
-        }
+        Some(_) if is_known && (!claims_start || store::knows_start(connection, kitchen, &held).await?) => false,
         Some(row) if outranks(&claimed, origin.as_ref(), &row) => {
             update(connection, kitchen, recalled, origin, row, Some(claimed), wall).await?
         }
@@ -87,6 +79,10 @@ fn describe_standing(kitchen: &Id, recalled: &RecalledOrder) -> Standing {
         Some(state) => (state, Some(kitchen.clone())),
     };
     Standing { state, kitchen, assignment: recalled.assignment, cancel_requested: false }
+}
+
+fn is_current(stored: &Standing, kitchen: &Id, recalled: &RecalledOrder) -> bool {
+    stored.kitchen.as_ref() == Some(kitchen) && stored.assignment == recalled.assignment
 }
 
 /// Compares two accounts of the same assignment.
@@ -174,7 +170,7 @@ async fn update(
         store::save_placed_wall(connection, &row).await?;
     }
     let stored = &row.standing;
-    let is_current = stored.kitchen.as_ref() == Some(kitchen) && stored.assignment == recalled.assignment;
+    let is_current = is_current(stored, kitchen, recalled);
     // A kitchen that was itself restored may have an older version of an order that it has finished.
     let is_final = is_current && !stored.state.is_open();
     let is_confirmed = is_current && stored.state > State::Assigned;
