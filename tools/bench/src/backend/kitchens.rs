@@ -19,8 +19,8 @@ use super::chain::{STARTS_PER_S, name_token};
 use super::recording::Recording;
 use crate::http1::Connection;
 
-/// A kitchen repeats an unchanged report at this interval.
-const REFRESH: Duration = Duration::from_secs(30);
+/// A kitchen repeats an unchanged report at this interval. While an order is being made, the recording has more frequent reports.
+const REFRESH: Duration = Duration::from_secs(120);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(clap::Args)]
@@ -107,8 +107,7 @@ impl Kitchen {
                 Some(request) => self.send(&mut connection, request, 0).await,
                 None => self.report_idle(&mut connection).await,
             }
-            // While an order is being made, the recording contains the repeated reports.
-            refresh_at = Instant::now() + if self.state.lock().plan.is_empty() { REFRESH } else { 3 * REFRESH };
+            refresh_at = Instant::now() + REFRESH;
         }
     }
 

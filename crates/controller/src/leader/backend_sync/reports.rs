@@ -18,8 +18,10 @@ use crate::leader::tenure::Shared;
 pub(super) const COMPUTE_EVERY: Duration = Duration::from_secs(1);
 /// The same, while there are outcomes to send. A report that joins them saves a request.
 const COMPUTE_WITH_OUTCOMES: Duration = Duration::from_millis(200);
-/// Maximum interval between reports.
+/// Maximum delay of a report that has changed.
 const REFRESH: Duration = Duration::from_secs(30);
+/// Interval at which an unchanged report is sent again. A backend that has restarted may have an older one.
+const REPEAT: Duration = Duration::from_secs(120);
 /// A quote or a forecast is sent at once if it has moved by this much, in milliseconds.
 const DRIFT_MS: u64 = 30_000;
 
@@ -45,8 +47,9 @@ impl Reports {
 
     fn offer(&mut self, request: &mut ExchangeRequest, report: Report) {
         let rides_along = !request.outcomes.is_empty() || !request.logs.is_empty();
-        let is_good_enough = |(received, at): &(Report, Instant)| {
-            at.elapsed() < REFRESH && if rides_along { *received == report } else { is_similar(received, &report) }
+        let is_good_enough = |(received, at): &(Report, Instant)| match *received == report {
+            true => at.elapsed() < REPEAT,
+            false => at.elapsed() < REFRESH && !rides_along && is_similar(received, &report),
         };
         if self.received.as_ref().is_some_and(is_good_enough) {
             return;
@@ -133,6 +136,16 @@ mod tests {
         let mut reports = Reports::default();
         let sent = [100_000, 129_000, 130_000].map(|ms| send(&mut reports, quote(ms), Some("c1")));
         assert_eq!(sent, ["report", "nothing", "update"]);
+    }
+
+    #[test]
+    fn unchanged_report_is_repeated_later_than_drifted_one() {
+        let (mut reports, mut sent) = (Reports::default(), Vec::new());
+        for (pause_s, ms) in [(0, 1_000), (30, 2_000), (30, 2_000), (90, 2_000)] {
+            reports.received.iter_mut().for_each(|(_, at)| *at -= Duration::from_secs(pause_s));
+            sent.push(send(&mut reports, quote(ms), Some("c1")));
+        }
+        assert_eq!(sent, ["report", "update", "nothing", "update"]);
     }
 
     #[test]
