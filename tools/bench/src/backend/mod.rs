@@ -22,6 +22,7 @@ use chain::{Chain, Offered, SHOP, STARTS_PER_S, draw_order};
 
 const ORDERS_PER_S: f64 = 15.0 / 3_600.0;
 const WARM_UP: Duration = Duration::from_secs(10);
+const WARM_UPS_MAX: u32 = 18;
 /// The measurement lasts this many times `--span`.
 const SPANS: u32 = 12;
 const QUOTES: u32 = 3_000;
@@ -71,7 +72,7 @@ async fn measure_size(args: &Args, kitchens: u32) -> Result<Size> {
         chain.offer(started.max(1), f64::from(started) * ORDERS_PER_S, Duration::from_secs(1)).await.detach_all();
     }
     let (per_s, span) = (f64::from(kitchens) * ORDERS_PER_S, Duration::from_secs(args.span) * SPANS);
-    chain.offer(kitchens, per_s, WARM_UP).await.detach_all();
+    warm_up(&mut chain, kitchens, per_s).await?;
 
     let (before, statements, cpu) = (chain.count().await?, chain.database.count_statements(), measure_cpu_ms(&chain)?);
     let offered = Offered::of(chain.offer(kitchens, per_s, span).await).await;
@@ -96,6 +97,19 @@ async fn measure_size(args: &Args, kitchens: u32) -> Result<Size> {
         quote_cpu_ms: measure_quote_ms(&mut chain, kitchens).await?,
         resident_mib,
     })
+}
+
+/// Waits until the backend has worked off the orders with which the kitchens began. A chain that is too large never gets there.
+async fn warm_up(chain: &mut Chain, kitchens: u32, per_s: f64) -> Result<()> {
+    for _ in 0..WARM_UPS_MAX {
+        let before = chain.count().await?;
+        chain.offer(kitchens, per_s, WARM_UP).await.detach_all();
+        let after = chain.count().await?;
+        if after.refused + after.failed == before.refused + before.failed {
+            break;
+        }
+    }
+    Ok(())
 }
 
 fn find_pid(child: &Child) -> Result<u32> {
