@@ -162,6 +162,9 @@ impl Intake {
         let upto = self.ledger.logs_cursor;
         self.ledger.logs_cursor = self.request.logs.iter().map(|line| line.index).max().unwrap_or(0).max(upto);
         let lines: Vec<_> = self.request.logs.iter().filter(|line| line.index > upto).collect();
+        if !lines.is_empty() && self.exchange.core.is_upgrading() {
+            return store::add_log_rows(connection, &self.kitchen, &lines, self.wall).await;
+        }
         store::add_logs(connection, &self.kitchen, lines.into_iter(), self.wall).await
     }
 

@@ -1,4 +1,6 @@
 //! Log lines reported by kitchens. They are stored for people to read; the backend does not act on them.
+//!
+//! New lines go to `log_batches`. The table `logs` has a row for each line that an earlier release stored, or must be able to read.
 
 use serde::Deserialize;
 use sqlx::any::AnyRow;
@@ -7,6 +9,7 @@ use sqlx::{AnyConnection, AssertSqlSafe};
 use brigade_protocol::Id;
 use brigade_protocol::exchange::LogLine;
 
+use super::log_batches::{Batch, LINES_MAX, delete_batches};
 use super::selection::select_range;
 use super::{Error, Store, id, int, number, text};
 
@@ -36,7 +39,7 @@ pub struct LogFilter {
     pub latest: bool,
 }
 
-/// A row of the `logs` table.
+/// A log line with its place in the database.
 #[derive(Clone, Debug)]
 pub struct StoredLine {
     /// Sequence number in this database.
@@ -68,15 +71,18 @@ impl Store {
         let has_device = if filter.device.is_empty() { "" } else { "device <> '' AND " };
         let sql = format!("SELECT * FROM logs WHERE {has_device}{range} LIMIT $5");
         let query = sqlx::query(AssertSqlSafe(sql)).bind(int(filter.after)).bind(&filter.kitchen).bind(&filter.order);
-        let query = query.bind(&filter.device).bind(i64::from(filter.limit.unwrap_or(100)));
+        let limit = filter.limit.unwrap_or(100) as usize;
+        let query = query.bind(&filter.device).bind(limit as i64);
         let mut lines = query.fetch_all(&self.read).await?.iter().map(line_of).collect::<Result<Vec<_>, _>>()?;
+        lines.extend(self.find_in_batches(filter, limit).await?);
         lines.sort_by_key(|line| line.seq);
+        if filter.latest {
+            lines.drain(..lines.len().saturating_sub(limit));
+        }
+        lines.truncate(limit);
         Ok(lines)
     }
 }
-
-/// Maximum number of lines inserted by one statement. Inserting 500 lines one by one would take too many round trips.
-const LINES: usize = 50;
 
 pub async fn add_logs(
     connection: &mut AnyConnection,
@@ -84,40 +90,31 @@ pub async fn add_logs(
     lines: impl Iterator<Item = &LogLine>,
     wall: u64,
 ) -> Result<(), Error> {
-    let lines: Vec<&LogLine> = lines.collect();
-    if super::is_postgres(connection) && !lines.is_empty() {
-        // One statement serves any number of lines, so each connection prepares it only once.
-        let sql = "INSERT INTO logs (kitchen, received_wall, position, wall, event, order_id, device, line) \
-                   SELECT $1, $2, index, wall, event, COALESCE(\"order\", ''), COALESCE(device, ''), text FROM json_to_recordset(CAST($3 AS json)) \
-                   AS line (index BIGINT, wall BIGINT, event TEXT, \"order\" TEXT, device TEXT, text TEXT)";
-        let clamp =
-            |line: &&LogLine| LogLine { index: int(line.index) as u64, wall: int(line.wall) as u64, ..(*line).clone() };
-        let lines = super::to_json(&lines.iter().map(clamp).collect::<Vec<_>>());
-        sqlx::query(sql).bind(kitchen.as_str()).bind(int(wall)).bind(lines).execute(connection).await?;
-        return Ok(());
-    }
-    for chunk in lines.chunks(LINES) {
-        let one = |n: usize| {
-            let numbers: Vec<String> = (1..=8).map(|i| format!("${}", n * 8 + i)).collect();
-            format!("({})", numbers.join(", "))
-        };
-        let values: Vec<String> = (0..chunk.len()).map(one).collect();
-        let columns = "kitchen, position, wall, received_wall, event, order_id, device, line";
-        let sql = format!("INSERT INTO logs ({columns}) VALUES {}", values.join(", "));
-        let mut query = sqlx::query(AssertSqlSafe(sql));
-        for line in chunk {
-            let (order, device) = (line.order.as_deref().unwrap_or(""), line.device.as_deref().unwrap_or(""));
-            query = query.bind(kitchen.as_str()).bind(int(line.index)).bind(int(line.wall)).bind(int(wall));
-            query = query.bind(&line.event).bind(order).bind(device).bind(&line.text);
-        }
-        query.execute(&mut *connection).await?;
+    for lines in lines.collect::<Vec<_>>().chunks(LINES_MAX) {
+        Batch::pack(lines).insert(connection, kitchen, wall).await?;
     }
     Ok(())
 }
 
-/// Deletes old log lines.
+/// Stores a row for each line, because an instance of an earlier release reads no batches. Only for PostgreSQL.
+pub(crate) async fn add_log_rows(
+    connection: &mut AnyConnection,
+    kitchen: &Id,
+    lines: &[&LogLine],
+    wall: u64,
+) -> Result<(), Error> {
+    let sql = "INSERT INTO logs (kitchen, received_wall, position, wall, event, order_id, device, line) \
+               SELECT $1, $2, CAST(value ->> 0 AS BIGINT), CAST(value ->> 1 AS BIGINT), value ->> 2, value ->> 3, value ->> 4, value ->> 5 \
+               FROM json_array_elements(CAST($3 AS json))";
+    sqlx::query(sql).bind(kitchen.as_str()).bind(int(wall)).bind(Batch::pack(lines).lines).execute(connection).await?;
+    Ok(())
+}
+
+/// Deletes old log lines. Returns the number of rows, each of which is a line or a batch.
 pub async fn prune_logs(connection: &mut AnyConnection, before_wall: u64) -> Result<u64, Error> {
+    let due = "seq IN (SELECT seq FROM log_batches WHERE received_wall < $1)";
+    let batches = delete_batches(connection, due, before_wall).await?;
     let done =
         sqlx::query("DELETE FROM logs WHERE received_wall < $1").bind(int(before_wall)).execute(connection).await?;
-    Ok(done.rows_affected())
+    Ok(batches + done.rows_affected())
 }

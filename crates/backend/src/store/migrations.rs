@@ -7,7 +7,7 @@ use super::Error;
 use super::tokens::FIRST_RELEASE;
 
 /// Schema migrations, in order. Never edit a migration that has been released.
-const MIGRATIONS: [(&str, &str); 8] = [
+const MIGRATIONS: [(&str, &str); 9] = [
     ("the tables", include_str!("schema.sql")),
     ("access control", include_str!("access.sql")),
     ("changes to orders", include_str!("amendments.sql")),
@@ -16,6 +16,7 @@ const MIGRATIONS: [(&str, &str); 8] = [
     ("recovery, retention and scale", include_str!("scale.sql")),
     ("refused imports and webhook endpoints", include_str!("platforms.sql")),
     ("the menus of kitchens", include_str!("menus.sql")),
+    ("log lines in batches", include_str!("batches.sql")),
 ];
 
 /// A statement of migration 2 that must not run, because it would lock out an operator who has no other token.
@@ -23,11 +24,14 @@ const DELETE_OPERATORS: &str = "DELETE FROM tokens WHERE role = 'operator' AND n
 
 /// Applies the missing migrations. The caller keeps other instances from migrating at the same time.
 pub(super) async fn migrate(connection: &mut AnyConnection) -> Result<(), Error> {
-    let (serial, counting) = match super::is_postgres(connection) {
-        true => ("BIGSERIAL PRIMARY KEY", include_str!("counting_postgres.sql")),
-        false => ("INTEGER PRIMARY KEY AUTOINCREMENT", include_str!("counting_sqlite.sql")),
+    let (serial, counting, numbering) = match super::is_postgres(connection) {
+        true => {
+            ("BIGSERIAL PRIMARY KEY", include_str!("counting_postgres.sql"), include_str!("numbering_postgres.sql"))
+        }
+        false => ("INTEGER PRIMARY KEY AUTOINCREMENT", include_str!("counting_sqlite.sql"), ""),
     };
-    let translate = |sql: &str| sql.replace("{serial}", serial).replace("{counting}", counting);
+    let translate =
+        |sql: &str| sql.replace("{serial}", serial).replace("{counting}", counting).replace("{numbering}", numbering);
     let migrations =
         (1..).zip(MIGRATIONS).map(|(version, (name, sql))| build_migration(version, name, &translate(sql)));
     let mut migrator = Migrator::with_migrations(migrations.collect::<Vec<_>>());

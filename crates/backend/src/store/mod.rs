@@ -19,6 +19,7 @@ mod history;
 mod kitchen_menus;
 mod kitchens;
 mod ledger;
+mod log_batches;
 mod logs;
 mod migrations;
 mod order_lists;
@@ -79,6 +80,7 @@ pub(crate) use history::{knows_assignment, knows_start};
 pub(crate) use kitchen_menus::{MenuStamp, put_kitchen_menu};
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
 pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
+pub(crate) use logs::add_log_rows;
 pub(crate) use orders::{
     add_order, change_own_order, claim_order, note_import, save_amendment, save_failure, save_placed_wall, save_returns,
 };

@@ -17,16 +17,19 @@ const VERSIONS_SKIPPED: u64 = 1_000;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BackendState {
     pub receipt_key: String,
-    /// Time of the last exchange under an earlier schema, or 0.
+    /// Time of the last exchange before schema 6, or 0.
     pub upgraded_wall: u64,
+    /// Time of the last exchange under any earlier schema, or 0.
+    pub last_upgraded_wall: u64,
     /// Time of the last recovery, or 0.
     pub recovered_wall: u64,
 }
 
 pub(crate) async fn state_in(connection: &mut AnyConnection) -> Result<BackendState, Error> {
-    let row = sqlx::query("SELECT * FROM backend_state").fetch_one(connection).await?;
+    let row = sqlx::query("SELECT * FROM backend_state, last_upgrade").fetch_one(connection).await?;
     let (upgraded_wall, recovered_wall) = (number(&row, "upgraded_wall")?, number(&row, "recovered_wall")?);
-    Ok(BackendState { receipt_key: text(&row, "receipt_key")?, upgraded_wall, recovered_wall })
+    let last_upgraded_wall = number(&row, "contact_wall")?;
+    Ok(BackendState { receipt_key: text(&row, "receipt_key")?, upgraded_wall, last_upgraded_wall, recovered_wall })
 }
 
 impl Store {

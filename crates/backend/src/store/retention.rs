@@ -2,6 +2,7 @@
 
 use sqlx::{AnyConnection, AssertSqlSafe};
 
+use super::log_batches::delete_old_batches;
 use super::orders::order_of;
 use super::{Error, int, number, text, to_json};
 
@@ -43,8 +44,8 @@ fn select_closed() -> String {
 /// Deletes log lines that were received before the given time. Lines are numbered as they arrive, so only the oldest are read.
 pub(crate) async fn delete_old_logs(connection: &mut AnyConnection, before_wall: u64) -> Result<bool, Error> {
     let sql = "DELETE FROM logs WHERE seq IN (SELECT seq FROM logs ORDER BY seq LIMIT $2) AND received_wall < $1";
-    let done = sqlx::query(sql).bind(int(before_wall)).bind(int(LINES_MAX)).execute(connection).await?;
-    Ok(done.rows_affected() == LINES_MAX)
+    let done = sqlx::query(sql).bind(int(before_wall)).bind(int(LINES_MAX)).execute(&mut *connection).await?;
+    Ok(delete_old_batches(connection, before_wall).await? || done.rows_affected() == LINES_MAX)
 }
 
 /// Merges the rows of `order_counts` into one per state.

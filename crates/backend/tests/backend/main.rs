@@ -13,6 +13,7 @@ mod imports;
 mod inputs;
 mod isolation;
 mod leases;
+mod logs;
 mod menu;
 mod menu_document;
 mod operating;

@@ -12,7 +12,7 @@ use super::chain::{Chain, OPERATOR, SHOP};
 use crate::{Args, Distribution};
 
 const HISTORIES: [u32; 2] = [10_000, 100_000];
-const REQUESTS: [(&str, &str); 12] = [
+const REQUESTS: [(&str, &str); 15] = [
     (OPERATOR, "/v1/orders"),
     (SHOP, "/v1/orders"),
     (SHOP, "/v1/orders?status=open"),
@@ -23,6 +23,9 @@ const REQUESTS: [(&str, &str); 12] = [
     (OPERATOR, "/v1/audit?actor=ann"),
     (OPERATOR, "/v1/audit?to=1970-01-01T00:02:00Z"),
     (OPERATOR, "/v1/logs?device=oven9"),
+    (OPERATOR, "/v1/logs?device=oven1"),
+    (OPERATOR, "/v1/logs?order=o77"),
+    (OPERATOR, "/v1/logs?kitchen=k3&latest=true"),
     (OPERATOR, "/v1/escalations"),
     (OPERATOR, "/metrics"),
 ];
@@ -68,11 +71,13 @@ fn write_history(from: u32, to: u32) -> String {
          CASE WHEN i % 7 = 0 THEN 'CANCELLED' ELSE 'COLLECTED' END, 'k' || (i % 20), 1, 0, '', '', 6, i * 1000, i * 1000 FROM n; \
          {numbers} INSERT INTO audit (wall, name, actor, role, action, object, detail, reason, refusal) \
          SELECT i * 1000, 'shop', 'shop', 'client', 'place_order', 'orders/o' || i, '', '', '' FROM n; \
-         {numbers} INSERT INTO logs (kitchen, position, wall, received_wall, event, order_id, device, line) \
-         SELECT 'k' || (i % 20), i, i, {now}, 'pizza_changed', 'o' || i, 'oven' || (i % 4), '' FROM n; \
+         {numbers} INSERT INTO log_batches \
+         SELECT i + 1, 'k' || (i % 20), {now}, '[[1,1,\"pizza_changed\",\"o' || i || '\",\"oven' || (i % 4) || '\",\"\"]]' FROM n; \
+         {numbers} INSERT INTO log_subjects SELECT i + 1, 'o/o' || i, 'k' || (i % 20) FROM n \
+         UNION ALL SELECT i + 1, 'd/oven' || (i % 4), 'k' || (i % 20) FROM n; \
          {numbers} INSERT INTO escalations (kitchen, device, failures, within_ms, wall, acknowledged_by, acknowledged_wall) \
          SELECT 'k' || (i / 10 % 20), 'oven1', 3, 1, i, 'ann', i FROM n WHERE i % 10 = 0; \
-         ANALYZE orders; ANALYZE audit; ANALYZE logs; ANALYZE escalations"
+         ANALYZE orders; ANALYZE audit; ANALYZE log_batches; ANALYZE log_subjects; ANALYZE escalations"
     )
 }
 
