@@ -116,7 +116,7 @@ impl Orders {
         };
         let (wall, id) = (self.core.now().wall, row.id.clone());
         // An instance of release 0.3.0 takes the number for a count, and would refuse further edits.
-        let number_min = if self.core.may_have_older_peers() { 0 } else { wall };
+        let number_min = if self.core.is_upgrading() { 0 } else { wall };
         let request = Request { edit, claim, entry, number_min, is_forced };
         let written = self.core.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
         let row = written.map_err(PlaceError::from)??;
