@@ -19,7 +19,7 @@ use crate::signals::Subscription;
 use crate::store::{self, Connection, Error, Ledger, OrderRow, ReportRow, Tally};
 
 /// Forecasts and quotes are stored at most this often, for the benefit of a new instance.
-const STORE_PASSING_MS: Millis = 120_000;
+pub(super) const STORE_PASSING_MS: Millis = 120_000;
 
 /// Result of taking in a request.
 #[derive(Debug, Default)]
@@ -115,7 +115,7 @@ impl Exchange {
     }
 }
 
-fn prioritize(request: &ExchangeRequest) -> Priority {
+pub(super) fn prioritize(request: &ExchangeRequest) -> Priority {
     match request.logs.is_empty() && request.report.is_none() && request.update.is_none() {
         _ if !request.outcomes.is_empty() || request.recalled.is_some() => Priority::Outcome,
         true => Priority::Order,

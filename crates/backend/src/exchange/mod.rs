@@ -1,8 +1,8 @@
 //! Performs the exchange with a kitchen: takes in the kitchen's request, waits until there are instructions for the kitchen, and returns the
 //! response. This code is used in both pull mode and poll mode.
 //!
-//! A request is stored (`absorb`) if it has outcomes or log lines, changes what the kitchen can promise, or is due to renew the lease. Any
-//! other request is answered from memory (`session`).
+//! A request gets a transaction (`absorb`) if it has outcomes, or changes what the kitchen can promise. Any other request needs at most one
+//! write (`routine`), because the instance remembers the kitchen's last exchange (`session`).
 
 pub(crate) mod absorb;
 mod answer;
@@ -12,6 +12,7 @@ mod outcomes;
 pub(crate) mod poll;
 mod recalling;
 mod reports;
+mod routine;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,12 +22,11 @@ use tokio_util::sync::CancellationToken;
 
 use brigade_protocol::exchange::{EXCHANGE_REVISION, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
-use brigade_types::hours::DAY_MS;
 
 use super::store::Error;
 use crate::core::Core;
 use crate::feed::Feed;
-use crate::health::{Overloaded, Priority};
+use crate::health::Overloaded;
 use crate::keeper::Keeper;
 use crate::kitchens::Kitchens;
 use crate::kitchens::session::Content;
@@ -34,7 +34,6 @@ use crate::kitchens::session::Sessions;
 use crate::signals::ChangeSignals;
 use crate::signals::Subscription;
 use absorb::Absorbed;
-use reports::Weight;
 
 /// Serverless: the pause that kitchens are asked to make between two requests for instructions.
 const POLL_AFTER_MS: Millis = 2_000;
@@ -95,7 +94,7 @@ impl Exchange {
         self.kitchens.directory().note_contact(kitchen, self.core.now());
         self.announce(kitchen, false);
         // The futures that use the database are boxed, so that a waiting long poll does not carry their size.
-        let mut absorbed = match self.absorb_in_memory(kitchen, request, wait_ms) {
+        let mut absorbed = match self.absorb_routinely(kitchen, request, wait_ms, &signal).await? {
             Some(absorbed) => absorbed,
             None => Box::pin(self.absorb_durably(kitchen, request, &signal)).await?,
         };
@@ -132,34 +131,6 @@ impl Exchange {
             true => wait_ms.min(WAIT_MS_MAX),
             false => wait_ms.min(self.core.options().wait_ms_max()),
         }
-    }
-
-    /// Takes in a request that need not be stored. Returns None, and changes nothing, if it must be.
-    fn absorb_in_memory(&self, kitchen: &Id, request: &ExchangeRequest, wait_ms: Millis) -> Option<Absorbed> {
-        if has_records(request) || self.core.stores_every_exchange() {
-            return None;
-        }
-        let grant = self.sessions.find_grant(kitchen, &request.held).filter(|grant| grant.series == request.series)?;
-        let (now, lease_ms) = (self.core.now(), self.core.options().lease_ms);
-        let age_ms = now.ms.saturating_sub(grant.since_ms);
-        // A lease is renewed after a third of its time. Under overload, the renewal can wait for another third.
-        let is_due = |thirds: u64| age_ms + wait_ms >= lease_ms * thirds / 3;
-        if is_due(2) || (is_due(1) && self.core.has_room_for(Priority::Report)) {
-            return None;
-        }
-        let mut directory = self.kitchens.directory();
-        let row =
-            directory.row_mut(kitchen).filter(|row| row.report.is_none() || row.tallied_day >= now.wall / DAY_MS)?;
-        let refused = request.configuration_refused.as_deref().unwrap_or_default();
-        let weight = reports::weigh(row, request, true);
-        if weight > Weight::Passing
-            || (row.configuration, row.configuration_refused.as_str()) != (request.configuration, refused)
-        {
-            return None;
-        }
-        reports::apply(row, request, weight);
-        self.announce(kitchen, weight == Weight::Passing);
-        Some(Absorbed { lease_ms: lease_ms - age_ms, acknowledged: request.first - 1, ..Absorbed::default() })
     }
 
     async fn await_instructions(

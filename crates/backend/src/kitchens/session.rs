@@ -46,7 +46,7 @@ pub(crate) struct OpenOrders {
     pub signals: u64,
     /// Sorted.
     pub held: Vec<Held>,
-    /// True if a cancellation or an edit is waiting for the kitchen.
+    /// True if a cancellation or an edit may be waiting for the kitchen.
     pub has_requests: bool,
 }
 
@@ -112,6 +112,11 @@ impl Sessions {
 
     pub(crate) fn note_open(&self, kitchen: &Id, open: OpenOrders) {
         self.update(kitchen, |session| session.open = Some(open));
+    }
+
+    /// Makes the next answer read the kitchen's open orders again.
+    pub(crate) fn doubt_open(&self, kitchen: &Id) {
+        self.update(kitchen, |session| session.open.iter_mut().for_each(|open| open.has_requests = true));
     }
 
     /// Returns true, and starts the interval again, if the report was last stored more than `interval_ms` ago.

@@ -43,7 +43,7 @@ pub(crate) struct Silence {
     pub is_lease_over: bool,
 }
 
-/// Increments the kitchen's exchange counter, and locks its row until the transaction ends. Every stored exchange begins with this call. A
+/// Increments the kitchen's exchange counter, and locks its row until the transaction ends. An exchange's transaction begins with this. A
 /// concurrent transaction that tries to reassign the kitchen's orders will see that the counter has changed, and will give up.
 pub(crate) async fn open_ledger(
     connection: &mut AnyConnection,

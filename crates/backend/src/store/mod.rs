@@ -29,6 +29,7 @@ mod postgres;
 mod profiles;
 mod recovery;
 mod refused_imports;
+mod renewal;
 mod retention;
 mod revisions;
 mod rollouts;
@@ -89,6 +90,7 @@ pub(crate) use recovery::{
     BackendState, begin_recovery, create_receipt_key, hold_starts, is_on_hold, raise_version_floor, state_in,
 };
 pub(crate) use refused_imports::{RefusedImport, delete_old_imports, keep_refused_import, remove_refused_import};
+pub(crate) use renewal::Renewal;
 pub(crate) use retention::{delete_old_logs, delete_old_orders, erase_guests, merge_counts};
 pub(crate) use rollouts::{list_unfinished_rollouts, put_rollout, rollout_in};
 pub(crate) use tallies::{Tally, add_tally, prune_tallies};
@@ -145,6 +147,18 @@ impl Store {
                 writer.write(job).await
             }
             Write::Pool(postgres) => postgres.write(job).await,
+        }
+    }
+
+    /// Like `write`, for a job that is a single statement on PostgreSQL, and so needs no transaction there.
+    pub(crate) async fn write_once<T, F>(&self, job: F) -> Result<T, Error>
+    where
+        T: Send + 'static,
+        F: for<'c> FnOnce(&'c mut AnyConnection) -> BoxFuture<'c, Result<T, Error>> + Send + 'static,
+    {
+        match &self.write {
+            Write::Pool(postgres) if postgres.owns_sessions => self.read_with(&(), |c, ()| job(c)).await,
+            Write::Pool(_) | Write::Grouped(_) => self.write(job).await,
         }
     }
 

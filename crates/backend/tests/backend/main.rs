@@ -24,6 +24,7 @@ mod polling;
 mod promises;
 mod reach;
 mod refused_imports;
+mod renewals;
 mod restoring;
 mod retention;
 mod rollouts;
