@@ -34,10 +34,13 @@ fn judge_order(record: &Record, order: &GuestOrder, row: Option<&OrderRow>, pack
         Err(wrong) => wrong,
     };
     let kitchens = record.arrivals.keys().filter(|(arrived, _)| arrived == id).count();
+    let is_made_twice = packed.iter().any(|pizza| pizza.shop != packed[0].shop);
+    let is_escalated = record.escalations.iter().any(|text| text.starts_with(&format!("Order {id} ")));
     let excuses = [
         (losses.forgotten_twice.contains(id), "lost: both sides forgot"),
         (losses.undelivered.contains(id), "lost: no kitchen had received it"),
-        (losses.cut_off.contains(id) && kitchens > 1, "lost: given to a second kitchen"),
+        (losses.cut_off.contains(id) && kitchens > 1 && !is_made_twice, "lost: given to a second kitchen"),
+        (losses.cut_off.contains(id) && is_escalated, "lost: made twice, and escalated"),
     ];
     excuses.into_iter().find(|(applies, _)| *applies).map(|(_, name)| vec![name]).ok_or(wrong)
 }

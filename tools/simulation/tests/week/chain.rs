@@ -100,8 +100,10 @@ impl<'a> Chain<'a> {
         }
     }
 
-    /// Reads every order, as a shop does that follows its orders.
+    /// Reads every order, as a shop does that follows its orders, and notes the escalations.
     async fn read_rows(&mut self, wall: u64) -> BTreeMap<String, OrderRow> {
+        let escalations = self.backend.store().escalations(1_000).await.unwrap();
+        self.record.escalations.extend(escalations.into_iter().map(|escalation| escalation.detail));
         let mut rows = BTreeMap::new();
         for order in self.story.orders.iter().filter(|order| order.placed_at < wall) {
             let row = self.backend.store().order(&order.id.parse().unwrap()).await.unwrap();

@@ -35,6 +35,8 @@ pub struct Record {
     /// The minutes in which each kitchen has called the backend.
     pub calls: BTreeSet<(usize, u64)>,
     pub packed: BTreeMap<String, Vec<Packed>>,
+    /// The texts of all escalations that head office could read at some time.
+    pub escalations: BTreeSet<String>,
     pub losses: Losses,
 }
 
