@@ -136,6 +136,7 @@ long-recording: build ## Check that the backend benchmark's kitchens behave like
 
 long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test fleet upgrade -- --ignored --nocapture
+	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test backend last_release:: -- --ignored
 
 long-day: deps ## Cook the busiest day of an export in the demo, with ten killed leaders and two unattended jams: FILE=orders.csv SPEED=30 AWAY=300
 	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) DAY_AWAY=$(AWAY) $(TEST) --test demo whole_day -- --ignored --nocapture

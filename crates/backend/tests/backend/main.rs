@@ -12,6 +12,7 @@ mod import_choices;
 mod imports;
 mod inputs;
 mod isolation;
+mod last_release;
 mod leases;
 mod logs;
 mod menu;
