@@ -105,7 +105,7 @@ long-layouts: deps ## Simulate each ready-made line with faults: SEEDS=1000 FROM
 	SEEDS=$(SEEDS) $(TEST) --quiet --test simulation -- --nocapture --test-threads 1 layouts::
 
 long-failures: deps ## Run every failure of one device, and of two on one side, without a cook; CASE=17 traces one pair
-	$(TEST) --quiet --test simulation -- --nocapture --test-threads 1 $(if $(CASE),--ignored,--include-ignored) failures::
+	$(TEST) --quiet --test simulation -- --nocapture --test-threads 1 --ignored $(if $(CASE),failures::every_pair,failures::)
 
 long-failovers: release-build ## Run the real program on simulated machines, with faults: SEEDS=10000 FROM=0
 	CHAOS_PROGRAM=$(abspath $(TARGET))/release/brigade FAILOVER_SEEDS=$(SEEDS) $(TEST) --test chaos -- --nocapture every_failover_ends

@@ -131,7 +131,7 @@ const MUST_BE_SEEN: [&str; 80] = [
 fn every_order_ends_and_nothing_runs_twice_despite_faults() {
     let plan = Plan::from_environment();
     let seen = run_many(&plan, &run::run);
-    if plan.is_usual() {
+    if plan.is_thorough() {
         let missing: Vec<&&str> = MUST_BE_SEEN.iter().filter(|what| !seen.0.contains_key(**what)).collect();
         assert!(
             missing.is_empty(),

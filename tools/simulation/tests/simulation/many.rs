@@ -10,7 +10,9 @@ use crate::run::Outcome;
 use crate::seen::Seen;
 
 /// Default number of seeds.
-const SEEDS: u64 = 300;
+const SEEDS: u64 = 100;
+/// This many seeds also reach the rarest events.
+const THOROUGH_SEEDS: u64 = 300;
 
 /// Number of trace lines shown for a failed run.
 const TAIL: usize = 250;
@@ -40,8 +42,8 @@ impl Plan {
     }
 
     /// True if the plan has enough seeds to expect every event in `MUST_BE_SEEN` to occur.
-    pub fn is_usual(&self) -> bool {
-        self.count >= SEEDS
+    pub fn is_thorough(&self) -> bool {
+        self.count >= THOROUGH_SEEDS
     }
 }
 

@@ -1,7 +1,7 @@
 //! Enumerates the ways in which devices can fail, instead of sampling them. Every case runs with no person for several minutes, and again
 //! with a slow one.
 //!
-//! `make long-failures` also runs the pairs. `CASE=17 make long-failures` prints the trace of one case.
+//! `make test` runs a sample of the single failures. `make long-failures` runs all of them, and the pairs.
 
 mod cases;
 mod judge;
@@ -33,6 +33,11 @@ fn run_case(cases: &[Case], number: usize, is_shown: bool) -> Verdict {
 
 /// Runs the cases on all cores. Returns the number of cases in which every failure occurred.
 fn run_cases(cases: &[Case]) -> usize {
+    run_sample(cases, cases.len())
+}
+
+/// Like `run_cases`, for `count` of the cases. They are always the same, and keep their numbers.
+fn run_sample(cases: &[Case], count: usize) -> usize {
     if let Some(number) = std::env::var("CASE").ok().and_then(|text| text.parse::<usize>().ok()) {
         let verdict = run_case(cases, number, true);
         println!("{}\n{}", verdict.trace.join("\n"), cases[number]);
@@ -42,7 +47,7 @@ fn run_cases(cases: &[Case]) -> usize {
     let [next, reached, failed] = [0; 3].map(AtomicUsize::new);
     let work = || loop {
         let turn = next.fetch_add(1, Ordering::Relaxed);
-        if turn >= cases.len() {
+        if turn >= count {
             return;
         }
         let number = turn * STRIDE % cases.len();
@@ -56,12 +61,19 @@ fn run_cases(cases: &[Case]) -> usize {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
     let reached = reached.into_inner();
-    println!("{} cases; in {reached} of them, every failure occurred", cases.len());
+    println!("{count} cases; in {reached} of them, every failure occurred");
     assert_eq!(failed.into_inner(), 0, "the cases above have failed");
     reached
 }
 
 #[test]
+fn sample_of_single_failures_is_safe_without_person() {
+    let singles = list_singles();
+    run_sample(&singles, singles.len() / 4);
+}
+
+#[test]
+#[ignore = "takes eight minutes of processor time; `make long-failures` runs it"]
 fn every_single_failure_is_safe_without_person() {
     run_cases(&list_singles());
 }
