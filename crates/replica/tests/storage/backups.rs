@@ -9,7 +9,7 @@ use brigade_kitchen::{Command, NewOrder, OrderId, Reply, order};
 use brigade_replica::RaftNode;
 use brigade_replica::backup::{Error, Restored, of_directory, restore, verify};
 
-use super::support::{Cluster, wait_for};
+use super::support::{Cluster, wait_for, with_long_lease};
 
 fn id(name: &str) -> OrderId {
     name.parse().unwrap()
@@ -28,7 +28,10 @@ async fn propose(cluster: &Cluster, command: Command) -> u64 {
 
 /// Starts a kitchen with a menu, one cancelled order and one open order.
 async fn kitchen() -> Cluster {
-    let cluster = Cluster::start(3, |_| ()).await;
+    fill(Cluster::start(3, |_| ()).await).await
+}
+
+async fn fill(cluster: Cluster) -> Cluster {
     cluster.write().await;
     for recipe in built_in_menu() {
         propose(&cluster, Command::PutRecipe { recipe }).await;
@@ -152,20 +155,19 @@ async fn kitchen_is_restored_from_single_surviving_data_directory() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backup_of_directory_includes_unapplied_entries() {
-    let (dir, mut old) = (tempfile::tempdir().unwrap(), kitchen().await);
-    let (leader, follower) = (old.leader().await, old.follower().await.node_id());
-    for id in [1, 2, 3].into_iter().filter(|id| *id != leader.node_id() && *id != follower) {
+    let (dir, mut old) = (tempfile::tempdir().unwrap(), fill(Cluster::start_killable(3, with_long_lease).await).await);
+    let leader = old.leader().await;
+    let (node, applied) = (leader.node_id(), leader.applied_index());
+    for id in (1..=3).filter(|id| *id != node) {
         old.stop(id).await;
     }
-    old.stop(follower).await;
-    // The leader is now the only running replica. It will store the next entry, but no other replica will acknowledge it.
+    // The leader still has its lease, so it stores the next entry. No other replica will acknowledge it.
     let alone = leader.clone();
     let lost = tokio::spawn(async move { alone.propose(place("stored"), None).await });
-    let at = leader.status().last_log;
-    wait_for("the entry to be stored", || (leader.status().last_log > at).then_some(())).await;
-    let node = leader.node_id();
+    wait_for("the entry to be stored", || leader.status().last_log.filter(|last| *last > applied)).await;
+    assert_eq!(leader.applied_index(), applied);
     drop(leader);
-    old.stop(node).await;
+    old.stop_all().await;
     let _ = lost.await;
     let copy = dir.path().join("copy");
     of_directory(&old.dir(node), &copy).unwrap();

@@ -1,17 +1,13 @@
 //! Tests that when a leader's process dies, a new leader takes over before the old leader's lease expires. In these tests, the lease lasts
 //! longer than any wait, so an election can only be the result of the alarm.
 
-use brigade_replica::{Options, RaftNode};
+use brigade_replica::RaftNode;
 
-use crate::support::{Cluster, command, wait_for};
-
-fn slow(options: &mut Options) {
-    (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 40_000, 60_000);
-}
+use crate::support::{Cluster, command, wait_for, with_long_lease};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dead_leader_is_replaced_before_its_lease_expires() {
-    let mut cluster = Cluster::start_killable(3, slow).await;
+    let mut cluster = Cluster::start_killable(3, with_long_lease).await;
     let index = cluster.write().await.index;
     cluster.wait_until_applied(index).await;
     let (leader, next) = (cluster.leader().await, cluster.follower().await);
@@ -35,7 +31,7 @@ async fn dead_leader_is_replaced_before_its_lease_expires() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn false_alarm_by_one_replica_has_no_effect() {
-    let mut cluster = Cluster::start_killable(3, slow).await;
+    let mut cluster = Cluster::start_killable(3, with_long_lease).await;
     let leader = cluster.leader().await;
     let term = leader.status().term;
     let index = cluster.write().await.index;

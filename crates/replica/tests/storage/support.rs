@@ -186,6 +186,11 @@ impl Cluster {
     }
 }
 
+/// Makes the leader's lease last longer than any wait. Only `start_killable` elects the first leader in time with this setting.
+pub fn with_long_lease(options: &mut Options) {
+    (options.heartbeat_ms, options.election_min_ms, options.election_max_ms) = (100, 40_000, 60_000);
+}
+
 async fn count_watcher(State(watchers): State<Arc<AtomicU64>>, request: Request, next: Next) -> Response {
     let is_watching = request.uri().path() == "/raft/alive";
     let response = next.run(request).await;
