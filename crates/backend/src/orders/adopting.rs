@@ -149,6 +149,11 @@ async fn insert(
     };
     let mut row = OrderRow::new(recalled.order.clone(), body, owner, standing, placed_wall);
     row.amendment.number = recalled.answered;
+    if recalled.answered > 0 {
+        // The original is lost. The order must still count as edited, or a restored kitchen would not be sent its content again.
+        (row.amendment.placed, row.amendment.placed_details) =
+            (Some(row.body.items.clone()), Some(row.body.to_details(0)));
+    }
     row.reason = find_reason(recalled).unwrap_or_default();
     row.returned_by = row.standing.kitchen.is_none().then(|| kitchen.clone());
     let added = store::add_order(connection, row, format!("recovered from {kitchen}"), None, wall).await?;

@@ -102,11 +102,11 @@ pub(crate) async fn record_items(
     Ok(true)
 }
 
-/// Resends item changes to a kitchen that was restored from a backup, because the backup may be older than those changes. Returns the IDs
-/// of the affected orders.
+/// Resends edits to a kitchen that was restored from a backup, because the backup may be older than those edits. Returns the IDs of the
+/// affected orders.
 pub(crate) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wall: u64) -> Result<Vec<Id>, Error> {
     let mut open = store::list_open_orders(connection, kitchen).await?;
-    open.retain(|row| row.amendment.placed.is_some());
+    open.retain(|row| row.amendment.placed.is_some() || row.amendment.placed_details.is_some());
     let mut repeated = Vec::new();
     for listed in open {
         let row = store::lock_order(connection, &listed.id).await?;

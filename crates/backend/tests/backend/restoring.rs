@@ -198,6 +198,27 @@ scenes! {
         assert_eq!(scene.api().status("o1").await, "CANCELLED");
     }
 
+    async fn recovered_edits_are_sent_again_if_kitchen_is_restored_too(scene) {
+        scene.api().place("known").await;
+        scene.one.turn(0).await;
+        scene.one.turn(0).await;
+        scene.back_up().await;
+        scene.api().place("lost").await;
+        scene.one.turn(0).await;
+        scene.one.turn(0).await;
+        for order in scene.one.kitchen.orders.values_mut() {
+            (order.answered, order.details.note) = (7, "no nuts".to_owned());
+        }
+        scene.restore().await;
+        scene.check_in().await;
+
+        (scene.one.kitchen.series, scene.one.kitchen.next) = (id("restored"), 1);
+        let changes = scene.one.turn(0).await.changes;
+        let mut notes: Vec<_> = changes.iter().map(|sent| (sent.order.as_str(), sent.details.as_ref().map(|new| new.note.as_str()))).collect();
+        notes.sort();
+        assert_eq!(notes, [("known", Some("no nuts")), ("lost", Some("no nuts"))]);
+    }
+
     async fn open_order_of_older_kitchen_is_kept_for_shop_that_resends_it(scene) {
         scene.one.kitchen.revision = 0;
         scene.api().place("o1").await;
