@@ -34,7 +34,9 @@ fn judge_order(record: &Record, order: &GuestOrder, row: Option<&OrderRow>, pack
         Err(wrong) => wrong,
     };
     let kitchens = record.arrivals.keys().filter(|(arrived, _)| arrived == id).count();
-    let is_made_twice = packed.iter().any(|pizza| pizza.shop != packed[0].shop);
+    // A kitchen that stopped because of a cancellation has not made the order, whatever it had packed by then.
+    let is_cancelled = record.list_accepted(order).any(|(_, thought)| matches!(thought, Afterthought::Cancel));
+    let is_made_twice = !is_cancelled && packed.iter().any(|pizza| pizza.shop != packed[0].shop);
     let is_escalated = record.escalations.iter().any(|text| text.starts_with(&format!("Order {id} ")));
     let excuses = [
         (losses.forgotten_twice.contains(id), "lost: both sides forgot"),
