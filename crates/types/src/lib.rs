@@ -14,6 +14,7 @@ pub mod item;
 mod layout;
 mod photo;
 pub mod portions;
+mod prices;
 pub mod report;
 mod size;
 pub mod text;
