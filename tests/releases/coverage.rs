@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use brigade::kitchen::feed::News;
+use brigade::kitchen::journal::Series;
 use brigade::kitchen::recipe::NMinusOne;
 use brigade::kitchen::rows::{self, InMemory, decode};
 use brigade::kitchen::{
@@ -124,6 +125,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
             .iter()
             .flat_map(|row| &row.value)
             .any(|value| String::from_utf8_lossy(value).contains("PAST_HOLDING_LIMIT")),
+        "JOURNAL" => applied.archive.iter().any(|row| Series::Notes.read_wall(&row.key).is_some()),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),
     }
 }

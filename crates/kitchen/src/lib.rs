@@ -12,6 +12,7 @@ pub mod command;
 pub mod devices;
 pub mod enrolment;
 pub mod event;
+pub mod journal;
 pub mod leadership;
 mod legacy;
 pub mod menu;
@@ -108,6 +109,7 @@ struct Scratch {
     instructions: u32,
     /// None unless the entry has replaced a recipe.
     removed_allergens: Option<menu::Removals>,
+    journal: journal::Draft,
 }
 
 /// The state machine. Change it only through `apply`.
@@ -153,6 +155,9 @@ pub struct Kitchen {
     originals: backend::originals::Originals,
     webhooks: webhooks::Webhooks,
     enrolment: enrolment::Enrolment,
+    journal: journal::Journal,
+    availability: journal::LastAvailability,
+    waste: journal::Waste,
     scratch: Scratch,
 }
 
@@ -161,6 +166,7 @@ impl Eq for Kitchen {}
 impl Kitchen {
     /// Applies a committed entry. This never fails: a refused command changes nothing, and the reply contains the reason.
     pub fn apply(&mut self, index: u64, entry: &Entry, archive: &dyn Archive) -> Applied {
+        let before = self.clock;
         self.clock.advance(index, entry);
         self.scratch = Scratch::default();
         orders::count_outage(self);
@@ -173,6 +179,7 @@ impl Kitchen {
         let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));
         orders::apply_retention_limits(self, archive);
         schedule::settle(self);
+        journal::record_entry(self, entry, before, archive);
         let rows = self.drain_rows();
         let scratch = std::mem::take(&mut self.scratch);
         Applied { reply, events: scratch.events, rows, archive: scratch.archive }

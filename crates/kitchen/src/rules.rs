@@ -123,6 +123,8 @@ impl Rules {
     pub const LATE_HAND_OUTS: Self = Self(9);
     /// Staff are told when a dish no longer declares an allergen (`menu::allergens`).
     pub const REMOVED_ALLERGENS: Self = Self(9);
+    /// A journal records prices, the causes of waste, downtime and takeovers (`journal`).
+    pub const JOURNAL: Self = Self(9);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(9);
 }
@@ -318,6 +320,12 @@ predicates! {
     reports_removed_allergens: Self::REMOVED_ALLERGENS,
     /// A bake without a temperature of its own records that of the oven's chamber.
     records_chamber_temperatures: Self(9),
+    /// The kitchen writes a journal for reports and timelines.
+    keeps_journal: Self::JOURNAL,
+    /// A pizza that was never started does not count as discarded.
+    counts_started_discards: Self::JOURNAL,
+    /// A webhook names the daily number of an order that has no number of its shop.
+    sends_daily_numbers: Self(9),
 }
 
 impl Rules {

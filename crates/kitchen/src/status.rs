@@ -7,7 +7,7 @@ use super::feed::News;
 use super::settings::NMinusOne;
 use super::state::meta::keeps_in_meta;
 use super::{Action, Kitchen, Millis};
-use crate::{devices, schedule};
+use crate::{devices, journal, schedule};
 
 /// Capacity of a stage: how many of its devices are up. For ovens and cameras, lanes are counted instead of devices.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,7 +96,9 @@ impl StoredStatus {
 }
 
 pub(crate) fn refresh_status(kitchen: &mut Kitchen) {
-    let status = compute_status(kitchen);
+    let available: Vec<bool> = kitchen.devices.values().map(|device| kitchen.is_available(device)).collect();
+    let status = compute_status(kitchen, &available);
+    journal::note_availability(kitchen, &available, status);
     if status == kitchen.status.current {
         return;
     }
@@ -111,17 +113,18 @@ pub(crate) fn refresh_status(kitchen: &mut Kitchen) {
     kitchen.event(Event::KitchenChanged { status });
 }
 
-fn compute_status(kitchen: &Kitchen) -> KitchenStatus {
+/// `available` has one value for each device.
+fn compute_status(kitchen: &Kitchen, available: &[bool]) -> KitchenStatus {
     let mut status = KitchenStatus::default();
     let crew = devices::find_available_paths(kitchen).map(|paths| paths.gather_crew(paths.list_ovens()));
-    for device in kitchen.devices.values() {
+    for (device, is_available) in kitchen.devices.values().zip(available.iter().copied()) {
         let places = device
             .facts
             .conveyor
             .map_or(u32::MAX, |belt| belt.count_places() * u32::from(device.facts.layout.count_rows()));
         let lanes = places.min(device.lanes.len() as u32);
         // In a layout, a device helps only while it is on a complete path.
-        let helps = crew.as_ref().map_or_else(|| kitchen.is_available(device), |crew| crew.includes(&device.id));
+        let helps = crew.as_ref().map_or(is_available, |crew| crew.includes(&device.id));
         let can = |action| device.is_installed() && device.facts.can(action);
         let moves = |action| crew.is_some() && can(action);
         status.prep.count(can(Action::Prep) || moves(Action::Load), helps, 1);
@@ -130,7 +133,7 @@ fn compute_status(kitchen: &Kitchen) -> KitchenStatus {
             status.bake.up -= devices::count_unusable_lanes(kitchen, device).min(lanes);
         }
         status.finish.count(can(Action::Finish) || moves(Action::Shelve), helps, 1);
-        status.inspect.count(can(Action::Inspect), kitchen.is_available(device), lanes);
+        status.inspect.count(can(Action::Inspect), is_available, lanes);
     }
     let lacks_spare = crew.map_or(status.finish.up == 1, |crew| crew.lacks_spare());
     status.without_spare = lacks_spare && kitchen.settings().n_minus_one != NMinusOne::Off;

@@ -93,6 +93,12 @@ pub(crate) struct Deliveries {
 
 owns_rows!(Deliveries, DeliveryKey, Delivery);
 
+/// Returns the number that staff call out: the shop's own, or else the daily number.
+fn find_called_number(order: &Order, rules: Rules) -> String {
+    let is_daily = order.ticket.display_number.is_empty() && order.daily_number > 0 && rules.sends_daily_numbers();
+    if is_daily { order.daily_number.to_string() } else { order.ticket.display_number.clone() }
+}
+
 impl Webhooks {
     pub fn find(&self, id: &str) -> Result<&WebhookRow, Refusal> {
         self.rows.get(&id.to_owned()).ok_or_else(|| Refusal::UnknownWebhook { webhook: id.to_owned() })
@@ -126,7 +132,7 @@ impl Webhooks {
                 wall,
                 reason: order.reason.clone(),
                 kitchen: None,
-                display_number: order.ticket.display_number.clone(),
+                display_number: find_called_number(order, rules),
                 reference: order.ticket.reference.clone(),
             };
             self.last_delivery += 1;

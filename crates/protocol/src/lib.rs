@@ -21,6 +21,7 @@ pub mod recall;
 pub mod report_update;
 pub mod signature;
 mod state;
+pub mod statistics;
 mod topic;
 
 pub use cmd::{After, AllCmd, Attempt, Cmd, Event, Op, Setting, TaskStart, ZoneOp};

@@ -10,7 +10,7 @@ use crate::message::Denial;
 use crate::pizza::{Custody, DiscardReason, PizzaState};
 use crate::refusal::Refusal;
 use crate::report::Job;
-use crate::{Command, Kitchen, Rules, devices, orders, work};
+use crate::{Command, Kitchen, Rules, devices, journal, orders, work};
 
 /// The node in charge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,6 +86,9 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
     }
     let from = std::mem::replace(&mut kitchen.leadership.rules, to);
     kitchen.event(Event::RulesRaised { rules: to });
+    if !from.keeps_journal() && to.keeps_journal() {
+        journal::begin_journal(kitchen);
+    }
     if !from.has_shop_role() && to.keeps_order_rights() {
         kitchen.tokens.keep_order_rights();
     }

@@ -12,6 +12,7 @@ mod edits;
 mod invariants;
 mod marks;
 mod outlook;
+mod prices;
 mod recipes;
 mod refills;
 mod stock;

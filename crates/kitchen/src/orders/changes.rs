@@ -231,8 +231,10 @@ fn cancel_pizza(kitchen: &mut Kitchen, order: &Order, pizza: PizzaId, archive: &
 pub(super) fn edit_items(kitchen: &mut Kitchen, id: &OrderId, wanted: &[Item], removed: &[PizzaId], added: Vec<Item>) {
     let unstarted = removed.iter().filter(|pizza| !kitchen.pizzas.has_started(**pizza)).count();
     removed.iter().for_each(|pizza| lifecycle::discard(kitchen, *pizza, DiscardReason::Cancelled, false));
-    // Don't count unstarted pizzas as discarded, because no food was thrown away.
-    kitchen.pizzas.discarded -= unstarted as u64;
+    // Under older rules, `discard` also counts the pizzas that were never started.
+    if !kitchen.rules().counts_started_discards() {
+        kitchen.pizzas.discarded -= unstarted as u64;
+    }
     rewrite_items(kitchen, id, wanted, removed, added);
 }
 

@@ -19,7 +19,7 @@ const REVIEW_MS_MAX: Millis = 60_000;
 /// Maximum number of orders to consider in one review, earliest first. Each order may need a forecast.
 const REVIEWED_MAX: usize = 8;
 /// An order is considered on time if it is late by no more than this.
-pub(super) const LATE_MS_MAX: Millis = 120_000;
+const LATE_MS_MAX: Millis = 120_000;
 /// Upper limit on the safety margin used when choosing a scheduled order's start time. The margin allows for other orders jumping the
 /// queue. Normally, it is the difference between the quote's median and its 95th percentile. That is often more than necessary, because an
 /// order that is due is rarely overtaken. Without this limit, scheduled orders were ready a median of three minutes early.
@@ -27,6 +27,11 @@ const MARGIN_MS_MAX: Millis = 30_000;
 /// Maximum delay added to a scheduled order's planned finish time. If several orders are due at the same time, the plan has to finish some
 /// of them early. Delaying the whole group brings the first order closer to its due time, at the cost of making the last one slightly late.
 const SHARED_MS_MAX: Millis = 90_000;
+
+/// Returns true if an order has broken its promise. An order for later is planned close to its time, so it has some leeway.
+pub fn is_late(late_ms: i64, is_for_later: bool) -> bool {
+    late_ms > if is_for_later { LATE_MS_MAX as i64 } else { 0 }
+}
 
 /// Returns the time until a new order is due. For backend orders, the backend computes this value and sends it as `promise_ms`.
 pub(super) fn compute_due_in_ms(kitchen: &Kitchen, new: &NewOrder) -> Millis {

@@ -7,7 +7,7 @@ use crate::incident::Question;
 use crate::message::Ending;
 use crate::order::{DiscardedPizza, Order, Waiting};
 use crate::pizza::{Custody, DiscardReason, Input, Pizza, PizzaState, advance};
-use crate::{Kitchen, devices, menu, people, work};
+use crate::{Kitchen, devices, journal, menu, people, work};
 
 /// Number of recent intervals that are used to compute the current throughput. Each interval is the time from one packed pizza to the next.
 const PACKED_RECENT: usize = 16;
@@ -111,6 +111,7 @@ fn count_packed(kitchen: &mut Kitchen) {
 /// confirmed to have ended. The new pizza can be started in the meantime.
 pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason, remake: bool) {
     let Some(mut pizza) = take_pizza(kitchen, id) else { return };
+    journal::note_waste(kitchen, &pizza, reason);
     // A conveyor's exit is outside the heated area, so a pizza that is not picked up falls off instead of burning.
     let is_on_belt = pizza.oven.as_ref().is_some_and(|slot| kitchen.devices.conveyor(&slot.device).is_some());
     let reason = if is_on_belt && reason == DiscardReason::Burnt { DiscardReason::Dropped } else { reason };
@@ -118,7 +119,9 @@ pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason,
         kitchen.pizzas.packed -= 1;
         holding::forget_pizza(kitchen, &pizza.order, id, Ending::PizzaDiscarded);
     }
-    kitchen.pizzas.discarded += 1;
+    if pizza.state != PizzaState::Queued || !kitchen.rules().counts_started_discards() {
+        kitchen.pizzas.discarded += 1;
+    }
     work::record_overtaken(kitchen, &mut pizza);
     for attempt in kitchen.attempts.ids_of(id) {
         work::request_cancel(kitchen, attempt);

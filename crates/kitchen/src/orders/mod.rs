@@ -60,9 +60,11 @@ use crate::table::{Table, owns_rows};
 use crate::{Millis, OrderId, PizzaId, RecipeId};
 
 pub(crate) use identity::EarlyCancellations;
+pub use later::is_late;
 use order::{Order, Waiting};
 use pizza::{Pizza, PizzaState};
 pub(crate) use queue::Queue;
+pub use retention::{read_scheduled_row, scheduled_key};
 
 /// The open orders, and the counters of closed ones. `Meta` describes the counters.
 #[derive(Clone, Debug, Default, PartialEq)]

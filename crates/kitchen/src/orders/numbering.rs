@@ -20,6 +20,14 @@ pub struct BusinessDay {
     pub starts_minute: u16,
 }
 
+impl BusinessDay {
+    /// Returns the minute of the UTC day at which the business day begins, with the zone's offset at this time.
+    pub fn find_start_minute_utc(&self, wall: u64) -> u64 {
+        let offset_minutes = (self.zone.to_local(wall) as i64 - wall as i64) / 60_000;
+        (i64::from(self.starts_minute) - offset_minutes).rem_euclid(24 * 60).unsigned_abs()
+    }
+}
+
 /// The last number that was given, and its day.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DailyCount {

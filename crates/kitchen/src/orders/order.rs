@@ -241,6 +241,13 @@ pub struct ArchivedOrder {
     pub pizzas: Vec<Pizza>,
 }
 
+impl ArchivedOrder {
+    /// Decodes a row of the archive.
+    pub fn read(bytes: &[u8]) -> Result<Self, String> {
+        crate::rows::decode(bytes)
+    }
+}
+
 /// Returns the archive key of an order.
 pub fn archive_key(id: &OrderId) -> Vec<u8> {
     [b"o/", id.as_str().as_bytes()].concat()

@@ -12,7 +12,7 @@ use crate::orders::Orders;
 use crate::pizza::{DiscardReason, Pizza, PizzaState};
 use crate::refusal::Refusal;
 use crate::rows::{Archive, Row, decode, encode};
-use crate::{Kitchen, PizzaId, menu, people, schedule, work};
+use crate::{Kitchen, PizzaId, journal, menu, people, schedule, work};
 
 impl Orders {
     pub(super) fn find_known(&self, id: &OrderId, archive: &dyn Archive) -> Option<Order> {
@@ -278,6 +278,7 @@ pub(super) fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus
     kitchen.scratch.archive.push(Row { key: number_key, value: Some(id.as_str().as_bytes().to_vec()) });
     if order.reopened.is_none() {
         count_result(kitchen, &order);
+        journal::note_closing(kitchen, &order);
         retention::postpone_deletion(kitchen, &order);
     }
     let archived = ArchivedOrder { order, pizzas };
@@ -294,8 +295,8 @@ fn count_result(kitchen: &mut Kitchen, order: &Order) {
     };
     kitchen.orders.ended[slot] += 1;
     if order.status == OrderStatus::Ready {
-        let tolerance_ms = order.ready_wall.map_or(0, |_| super::later::LATE_MS_MAX);
-        kitchen.orders.promises[usize::from(order.measure_lateness(kitchen.now()) > tolerance_ms as i64)] += 1;
+        let is_late = later::is_late(order.measure_lateness(kitchen.now()), order.ready_wall.is_some());
+        kitchen.orders.promises[usize::from(is_late)] += 1;
         kitchen.outlook.calibrate(order, kitchen.now());
     }
 }

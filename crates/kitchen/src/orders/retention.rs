@@ -38,6 +38,16 @@ pub(super) fn postpone_deletion(kitchen: &mut Kitchen, order: &Order) {
     }
 }
 
+/// Returns a key that is just before the scheduled orders that were closed at this log index.
+pub fn scheduled_key(index: u64) -> Vec<u8> {
+    [POSTPONED, &index.to_be_bytes()].concat()
+}
+
+/// Returns the log index at which a scheduled order was closed, its number and its ID. None if the row is of another kind.
+pub fn read_scheduled_row(key: &[u8], value: &[u8]) -> Option<(u64, u64, OrderId)> {
+    key.starts_with(POSTPONED).then(|| decode(value).ok())?
+}
+
 fn has_too_many_orders(kitchen: &Kitchen) -> bool {
     let max = kitchen.settings().archive_orders_max;
     max > 0 && kitchen.orders.ended.iter().sum::<u64>() - kitchen.orders.deleted > u64::from(max)

@@ -9,7 +9,7 @@ use crate::order::RemakeRequest;
 use crate::pizza::{DiscardReason, Place};
 use crate::refusal::Refusal;
 use crate::vocabulary::Verdict;
-use crate::{Archive, Kitchen, Op, devices, leadership, orders, work};
+use crate::{Archive, Kitchen, Op, devices, journal, leadership, orders, work};
 
 /// Maximum number of closed incidents to retain.
 const CLOSED_MAX: usize = 200;
@@ -120,11 +120,12 @@ pub(crate) fn close_incident(kitchen: &mut Kitchen, id: u64, ending: Ending) {
 }
 
 pub(crate) fn record_answer(kitchen: &mut Kitchen, id: u64, ending: Ending, actor: &str, reason: &str) {
-    let (at, decision) = (kitchen.now(), kitchen.store_text(ending));
+    let (at, decision) = (kitchen.now(), kitchen.store_text(ending.clone()));
     let Some(incident) = kitchen.incidents.get_mut(&id).filter(|i| i.answer.is_none()) else { return };
     incident.answer =
         Some(Answer { decision: decision.clone(), actor: actor.to_owned(), reason: reason.to_owned(), at });
     kitchen.event(Event::IncidentClosed { incident: id, answer: decision });
+    journal::note_answer(kitchen, id, &ending);
     let decided: Vec<u64> = kitchen.incidents.values().filter(|i| i.answer.is_some()).map(|i| i.id).collect();
     let surplus = decided.len().saturating_sub(CLOSED_MAX);
     for old in decided.into_iter().take(surplus) {

@@ -82,7 +82,7 @@ pub struct Meta {
     pub packed_at: Vec<Millis>,
     /// Number of packed pizzas.
     pub packed: u64,
-    /// Number of discarded pizzas.
+    /// Number of discarded pizzas. Since rules version 9, only those that had been started are counted.
     pub discarded: u64,
     /// Head of the chain of food-safety records.
     #[serde(default)]

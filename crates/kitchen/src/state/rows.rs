@@ -109,10 +109,13 @@ enum RowKey {
     Lock,
     Escalated,
     Pause,
+    Journal,
+    Availability,
+    Waste,
 }
 
 impl RowKey {
-    const ALL: [Self; 36] = [
+    const ALL: [Self; 39] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -149,6 +152,9 @@ impl RowKey {
         Self::Lock,
         Self::Escalated,
         Self::Pause,
+        Self::Journal,
+        Self::Availability,
+        Self::Waste,
     ];
 
     fn byte(self) -> u8 {
@@ -189,6 +195,9 @@ impl RowKey {
             Self::Lock => b'L',
             Self::Escalated => b'E',
             Self::Pause => b'Z',
+            Self::Journal => b'J',
+            Self::Availability => b'A',
+            Self::Waste => b'W',
         }
     }
 }
@@ -276,6 +285,9 @@ macro_rules! each_table {
         $do!(Lock, locks);
         $do!(Escalated, escalated);
         $do!(Pause, pauses);
+        $do!(Journal, journal);
+        $do!(Availability, availability);
+        $do!(Waste, waste);
     };
 }
 

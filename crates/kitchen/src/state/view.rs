@@ -113,6 +113,11 @@ impl Kitchen {
         self.learned.find(device, action)
     }
 
+    /// Returns the pace that was measured on this device, or None if it has not completed the action yet.
+    pub fn find_own_pace(&self, device: &DeviceId, action: Action) -> Option<Pace> {
+        self.learned.get(&(Some(device.clone()), action)).map(|learned| learned.overall)
+    }
+
     /// Returns a device's expected pace for the given action and recipe.
     pub fn pace(&self, device: &DeviceId, action: Action, recipe: &RecipeId) -> Pace {
         self.learned.pace(device, action, recipe)

@@ -169,6 +169,7 @@ pub(super) fn reject(kitchen: &mut Kitchen, id: PizzaId, job: Job) {
     let culprit = pizza.history.iter().rev().find(|a| a.job == done_by).map(|a| a.device.clone());
     if let Some(culprit) = culprit {
         kitchen.pizzas.note_failure_on(id, &culprit);
+        crate::journal::blame_device(kitchen, &culprit);
         let fault = DeviceFault::JudgedBad { pizza: id, job: done_by };
         devices::record_failure(kitchen, &culprit, fault, Some((id.order, id.item)));
     }

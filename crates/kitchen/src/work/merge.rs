@@ -7,7 +7,7 @@ use crate::message::{DeviceFault, DeviceReason};
 use crate::outbox::Op;
 use crate::pizza::Place;
 use crate::report::{AttemptId, CommandResult, Job, Report, TaskReport, TaskState};
-use crate::{Kitchen, Question, devices, people};
+use crate::{Kitchen, Question, devices, journal, people};
 
 pub(crate) fn merge_tasks(kitchen: &mut Kitchen, id: &DeviceId, tasks: &[TaskReport]) {
     for task in tasks {
@@ -27,6 +27,7 @@ fn merge_task(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
         return handle_unknown_task(kitchen, id, task);
     }
     burning::note_times(kitchen, task);
+    journal::note_words(kitchen, task);
     let Some(attempt) = kitchen.attempts.get(&task.attempt) else { return };
     let (state, started) = (attempt.state, attempt.started_at.is_some());
     let fenced = !kitchen.pizzas.contains(&task.attempt.task.pizza) && task.attempt.task.job != Job::Discard;

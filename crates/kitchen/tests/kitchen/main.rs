@@ -21,6 +21,7 @@ mod golden;
 mod holding;
 mod holds;
 mod hours;
+mod journal;
 mod late_reports;
 mod late_sensors;
 mod layouts;

@@ -1,0 +1,139 @@
+//! The notes in the journal. The names of the variants and fields are stored, and must never change.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::dish::Price;
+use crate::message::Ending;
+use crate::state::clock::Clock;
+use crate::{
+    AttemptId, Command, Decision, DeviceId, Entry, Event, Incident, Item, Kitchen, NodeId, Order, OrderId, OrderStatus,
+    PizzaId, Question, TaskReport, TaskState,
+};
+
+/// Maximum length of a device's words, in characters.
+const WORDS_MAX: usize = 200;
+
+/// Something that happened at the time of the note's row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Note {
+    /// A node took charge.
+    TookCharge {
+        node: NodeId,
+        /// Wall-clock time of the previous entry. The former leader may have worked for longer.
+        last_wall: u64,
+        /// True if all nodes had stopped.
+        is_outage: bool,
+    },
+    /// An order was closed for the first time.
+    Closed {
+        order: OrderId,
+        number: u64,
+        /// Negative if the order was early. None unless it became READY.
+        late_ms: Option<i64>,
+        /// The menu's price for each different item that has one. The items have no notes.
+        prices: Vec<(Item, Price)>,
+    },
+    /// An order's items, time or note were changed.
+    Amended { order: OrderId, actor: String },
+    /// A pizza that had been started was discarded. `device` is None if no device caused that.
+    Wasted { order: OrderId, pizza: PizzaId, device: Option<DeviceId> },
+    /// A failure was counted against a device.
+    Failed { device: DeviceId },
+    /// A device explained a failure or a rejection in its own words.
+    Said { order: OrderId, attempt: AttemptId, words: String },
+    /// A question about an order or a pizza was closed. `decision` is None if no person answered it.
+    Answered { incident: Box<Incident>, decision: Option<Decision> },
+}
+
+impl Note {
+    /// Decodes a row of `Series::Notes`.
+    pub fn read(bytes: &[u8]) -> Result<Vec<Self>, String> {
+        crate::rows::decode(bytes)
+    }
+
+    pub(super) fn of_event(event: &Event, entry: &Entry, before: Clock, clock: Clock) -> Option<Self> {
+        match (event, &entry.command) {
+            (Event::InCharge { node, .. }, Command::TakeCharge { gap_measured, .. }) => {
+                // Kitchen time is exact, unlike the difference between two nodes' wall clocks.
+                let measured_wall = clock.wall().saturating_sub(clock.now() - before.now());
+                let last_wall = if *gap_measured { measured_wall } else { before.wall().min(clock.wall()) };
+                Some(Self::TookCharge { node: *node, last_wall, is_outage: !gap_measured })
+            }
+            (Event::DeviceFailed { device, .. }, _) => Some(Self::Failed { device: device.clone() }),
+            (Event::OrderAmended { order, .. }, _) => {
+                let actor = entry.asked.as_ref().map(|asked| asked.actor.clone()).unwrap_or_default();
+                Some(Self::Amended { order: order.clone(), actor })
+            }
+            _ => None,
+        }
+    }
+}
+
+pub(super) fn add_note(kitchen: &mut Kitchen, note: Note) {
+    kitchen.scratch.journal.notes.push(note);
+}
+
+pub(crate) fn note_closing(kitchen: &mut Kitchen, order: &Order) {
+    if !kitchen.rules().keeps_journal() {
+        return;
+    }
+    let late_ms = (order.status == OrderStatus::Ready).then(|| order.measure_lateness(kitchen.now()));
+    let sold = late_ms.map(|_| order.list_items()).unwrap_or_default();
+    let items: BTreeSet<Item> = sold.into_iter().map(|item| Item { note: String::new(), ..item }).collect();
+    let price = |item: Item| kitchen.recipes.get(&item.recipe)?.price_item(&item).map(|price| (item, price));
+    let prices = items.into_iter().filter_map(price).collect();
+    add_note(kitchen, Note::Closed { order: order.id.clone(), number: order.number, late_ms, prices });
+}
+
+/// Keeps the explanation of a task that has failed, or has rejected its pizza.
+pub(crate) fn note_words(kitchen: &mut Kitchen, task: &TaskReport) {
+    let is_bad = task.state == TaskState::Failed || (task.state == TaskState::Finished && task.code == "FAIL");
+    if is_bad
+        && !task.detail.is_empty()
+        && kitchen.rules().keeps_journal()
+        && let Some(pizza) = kitchen.pizzas.get(&task.attempt.task.pizza)
+    {
+        let (order, words) = (pizza.order.clone(), task.detail.chars().take(WORDS_MAX).collect());
+        add_note(kitchen, Note::Said { order, attempt: task.attempt, words });
+    }
+}
+
+pub(crate) fn note_answer(kitchen: &mut Kitchen, id: u64, ending: &Ending) {
+    let incident = kitchen.incidents.get(&id).filter(|incident| incident.question.find_concern() != (None, None));
+    if let Some(incident) = incident.filter(|_| kitchen.rules().keeps_journal()).cloned().map(Box::new) {
+        let decision = if let Ending::Decided(decision) = ending { Some(decision.clone()) } else { None };
+        add_note(kitchen, Note::Answered { incident, decision });
+    }
+}
+
+impl Question {
+    /// Returns the order and the pizza that the question names.
+    pub fn find_concern(&self) -> (Option<&OrderId>, Option<PizzaId>) {
+        match self {
+            Self::ItemFails { order, pizza, .. } => (Some(order), Some(*pizza)),
+            Self::OrderOverdue { order } | Self::HoldingLimit { order, .. } => (Some(order), None),
+            Self::WhereIsPizza { pizza }
+            | Self::JudgePizza { pizza, .. }
+            | Self::RemoveFromCounter { pizza }
+            | Self::SlotDisputed { pizza, .. }
+            | Self::RemoveFromOven { pizza, .. } => (None, Some(*pizza)),
+            Self::ClearLane { .. }
+            | Self::TwinDevices { .. }
+            | Self::ObeysAnotherController { .. }
+            | Self::DevicesUncontrolled { .. }
+            | Self::AnotherCluster { .. }
+            | Self::EmergencyStop { .. }
+            | Self::PizzaFell { .. }
+            | Self::Refill(_)
+            | Self::ColdOven { .. }
+            | Self::NoOven(_)
+            | Self::Cleaning { .. }
+            | Self::AllergenRemoved(_)
+            | Self::MenuRestored { .. } => (None, None),
+        }
+    }
+}
