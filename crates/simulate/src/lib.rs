@@ -11,6 +11,7 @@ pub mod compare;
 pub mod days;
 mod floor;
 mod machine;
+pub mod measured;
 mod merge;
 pub mod order_file;
 pub mod picture;

@@ -9,6 +9,8 @@ use brigade_kitchen::{
     InstructionId, Lane, Millis, Mode, Report, Task, TaskReport, TaskState,
 };
 
+use crate::measured::Timing;
+
 /// Typical duration of an action, as advertised by the device.
 const TYPICAL_MS: Millis = 200;
 
@@ -33,6 +35,8 @@ pub struct Machine {
     pub tasks: BTreeMap<AttemptId, Work>,
     pub results: Vec<(InstructionId, CommandResult)>,
     pub is_changed: bool,
+    /// The actions that don't take the time in their recipe.
+    pub timings: BTreeMap<Action, Timing>,
     rev: u64,
 }
 
@@ -63,6 +67,7 @@ impl Machine {
             tasks: BTreeMap::new(),
             results: Vec::new(),
             is_changed: true,
+            timings: BTreeMap::new(),
             rev: 0,
         }
     }

@@ -178,6 +178,10 @@ impl Tally {
         }
     }
 
+    pub fn into_orders(self) -> Vec<OrderResult> {
+        self.orders.into_values().collect()
+    }
+
     pub fn into_outcome(self, plan: &Plan, kitchen: &Kitchen, spans: Vec<Span>, now: Millis) -> Outcome {
         let recipes: BTreeMap<_, &Recipe> = plan.menu.iter().map(|r| (&r.id, r)).collect();
         let asked: Vec<Recipe> =

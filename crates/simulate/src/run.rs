@@ -2,16 +2,16 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use brigade_kitchen::rows::{self, InMemory};
 use brigade_kitchen::{
-    Applied, AttemptId, Command, Content, Decision, DeviceKind, Entry, Instruction, InstructionId, Kitchen, Life,
-    Millis, NewOrder, Op, PizzaId, Question, Reply, Report,
+    Applied, AttemptId, Command, Content, Decision, DeviceKind, Directive, Entry, Instruction, InstructionId, Kitchen,
+    Life, Millis, NewOrder, Op, PizzaId, Question, Reply, Report,
 };
 
 use super::plan::Plan;
-use super::result::{Outcome, Tally};
+use super::result::{OrderResult, Outcome, Tally};
 use super::world::World;
 
 /// A device that is silent for this long is considered lost.
@@ -37,6 +37,8 @@ enum Event {
     Silent(usize, u64),
     /// A device is repaired.
     Repaired(usize),
+    /// A person takes a device out of service, or puts it back.
+    Directive(usize, Directive),
     /// A person resolves an incident.
     Answer(u64),
     /// One of the kitchen's deadlines may be due.
@@ -136,6 +138,18 @@ impl<'a> Simulation<'a> {
         }
     }
 
+    pub fn plan_downtime(&mut self, machine: usize, time: &Range<Millis>) {
+        self.schedule(time.start, Event::Directive(machine, Directive::Drain));
+        self.schedule(time.end, Event::Directive(machine, Directive::Resume));
+    }
+
+    /// Runs until all orders are closed, or the run is cut off.
+    pub fn finish_orders(mut self) -> Vec<OrderResult> {
+        let last = self.plan.arrivals.last().map_or(0, |arrival| arrival.at);
+        while self.is_busy() && self.now < last + RUN_LIMIT_MS && self.step() {}
+        self.tally.into_orders()
+    }
+
     fn is_busy(&self) -> bool {
         self.orders_to_come > 0 || self.kitchen.orders().next().is_some()
     }
@@ -210,6 +224,10 @@ impl<'a> Simulation<'a> {
             Event::Repaired(machine) => {
                 self.world.machines[machine].restart();
                 self.schedule_failure(machine);
+            }
+            Event::Directive(machine, directive) => {
+                let device = self.world.machines[machine].id.clone();
+                self.apply(Command::DirectDevice { device, directive, actor: "person".to_owned() });
             }
             Event::Answer(incident) => self.answer_incident(incident),
             // Ignore this event if it has been superseded by an earlier deadline.

@@ -34,7 +34,10 @@ pub struct Started {
 impl World {
     /// Creates the devices listed in `plan`.
     pub fn new(plan: &Plan) -> Self {
-        let machines = create_machines(plan);
+        Self::with_machines(plan, create_machines(plan))
+    }
+
+    pub fn with_machines(plan: &Plan, machines: Vec<Machine>) -> Self {
         let by_id = machines.iter().enumerate().map(|(n, m)| (m.id.clone(), n)).collect();
         let chance = Chance::new(plan.seed);
         let (noise_permille, bad_permille) = (plan.noise_permille, plan.failures.bad_permille);
@@ -94,7 +97,9 @@ impl World {
         let takes_ms = {
             let task = &self.machines[number].tasks[&attempt].task;
             let timer_ms = (self.has_timed_bakes && task.action == Action::Bake).then_some(task.params.ms);
-            task.params.travel_ms.or(timer_ms).unwrap_or_else(|| self.chance.about(task.params.ms, self.noise_permille))
+            let timing = self.machines[number].timings.get(&task.action);
+            let usual_ms = timing.map_or(task.params.ms, |timing| timing.apply(task.params.ms));
+            task.params.travel_ms.or(timer_ms).unwrap_or_else(|| self.chance.about(usual_ms, self.noise_permille))
         };
         let machine = &mut self.machines[number];
         let work = machine.tasks.get_mut(&attempt).expect("the task was looked up above");
