@@ -22,7 +22,7 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 
 .PHONY: help help-all demo test verify fix build docs release deps \
 	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
-	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-page \
+	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
 
@@ -209,6 +209,9 @@ bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms
 
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
 	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
+
+bench-report: deps ## Cook the busiest day of an export in virtual time, and measure its report and its replay: FILE=orders.csv
+	DAY_FILE=$(abspath $(FILE)) $(TEST) --test simulation -- --ignored --nocapture busiest_day_of_export
 
 bench-page: deps ## Measure the pages' first paint, update delay and frame rate; needs an idle machine
 	$(BUILD_TESTED)

@@ -1,6 +1,7 @@
 //! The types of a kitchen's API. Durations are in milliseconds, and their field names end in `_ms`.
 
 pub mod audit;
+pub mod checklist;
 pub mod cluster;
 pub mod device;
 pub mod enrolment;
@@ -20,8 +21,11 @@ pub mod placing;
 pub mod production;
 pub mod quote;
 pub mod recipe;
+pub mod replay;
+pub mod report;
 pub mod status;
 pub mod stock;
+pub mod timeline;
 pub mod token;
 pub mod upkeep;
 pub mod words;

@@ -21,6 +21,7 @@ mod golden;
 mod hazards;
 mod honesty;
 mod layouts;
+mod looking_back;
 mod many;
 mod menu;
 mod node;

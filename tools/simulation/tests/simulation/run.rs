@@ -291,7 +291,8 @@ impl Simulation {
                 self.check_backend();
                 return self.judge();
             }
-            if self.now > STORM_MS + CALM_MS {
+            // A script has its own time limit.
+            if self.now > STORM_MS + CALM_MS && self.facts.is_none() {
                 self.judge();
                 self.fail("not all orders ended in time".to_owned());
             }

@@ -5,7 +5,7 @@
 
 mod cases;
 mod judge;
-mod person;
+pub mod person;
 mod trial;
 
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -55,7 +55,7 @@ fn repair_devices(sim: &mut Simulation) -> Vec<Command> {
     quarantined.map(|device| release(device.id.clone())).collect()
 }
 
-fn choose_step(sim: &mut Simulation) -> Option<Command> {
+pub fn choose_step(sim: &mut Simulation) -> Option<Command> {
     let kitchen = sim.read_kitchen();
     let hold = |held| Command::HoldZone { zone: String::new(), held, actor: "cook".to_owned() };
     let Some(incident) = kitchen.incidents().find(|incident| incident.answer.is_none()).cloned() else {

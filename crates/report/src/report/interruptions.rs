@@ -1,0 +1,87 @@
+//! Lists the changes of leader, the outages and the stops, and counts what happened to the orders of that time.
+
+use std::ops::Range;
+
+use brigade_api::kitchen::report::Interruption;
+use brigade_api::{Message, rfc3339};
+use brigade_kitchen::DiscardReason;
+use brigade_kitchen::journal::Note;
+
+use crate::Source;
+use crate::history::History;
+use crate::history::closed::{Cause, Closed, Waste};
+use crate::history::journal::{Notes, States};
+use crate::spans::{Spans, measure};
+
+/// The kitchen may need this long to learn that a pizza is spoilt.
+const AFTERMATH_MS: u64 = 60_000;
+
+/// A time in which the kitchen did not work normally.
+pub(crate) struct Break {
+    pub kind: &'static str,
+    pub span: Range<u64>,
+    pub message: Message,
+}
+
+/// Returns the breaks, oldest first.
+pub(crate) fn list_breaks(notes: &Notes, states: &States) -> Vec<Break> {
+    let takeovers = notes.iter().filter_map(|(wall, note)| {
+        let Note::TookCharge { node, last_wall, is_outage } = note else { return None };
+        let kind = if *is_outage { "outage" } else { "failover" };
+        Some(Break {
+            kind,
+            span: *last_wall..wall,
+            message: Message::new(&format!("interruption.{kind}")).with("node", node),
+        })
+    });
+    let stops = states.list_stops().into_iter().map(|(span, stop)| Break {
+        kind: "stop",
+        span,
+        message: Message::new(&format!("interruption.stop.{}", stop.as_str())),
+    });
+    let mut breaks: Vec<_> = takeovers.chain(stops).collect();
+    breaks.sort_by_key(|it| it.span.start);
+    breaks
+}
+
+/// Devices and nodes are switched off at night, so stops and outages count only between a day's first order and its last.
+pub(super) fn list_interruptions(source: &dyn Source, history: &History, states: &States) -> Vec<Interruption> {
+    let open = list_open_orders(source, history);
+    let service: Spans = history.find_service().iter().chain(open.iter().cloned()).collect();
+    let is_relevant = |it: &Break| it.kind == "failover" || service.clip(it.span.clone()).next().is_some();
+    let breaks = list_breaks(&history.notes, states).into_iter().filter(is_relevant);
+    breaks.map(|it| assess(it, history, &open)).collect()
+}
+
+/// Returns the times of the orders that are still open.
+fn list_open_orders(source: &dyn Source, history: &History) -> Vec<Range<u64>> {
+    source.read_kitchen(|kitchen| {
+        let waiting = kitchen.active_orders().filter(|order| order.ready_wall.is_none());
+        waiting.map(|order| order.placed_wall..history.period.now).collect()
+    })
+}
+
+fn assess(Break { kind, span, message }: Break, history: &History, still_open: &[Range<u64>]) -> Interruption {
+    let is_hit = |open: &Range<u64>| open.start <= span.end && span.start < open.end;
+    let hit: Vec<&Closed> =
+        history.orders.iter().filter(|order| order.find_span().is_some_and(|open| is_hit(&open))).collect();
+    let orders = (hit.len() + still_open.iter().filter(|open| is_hit(open)).count()) as u64;
+    let is_cost = |waste: &&Waste| {
+        let has_other_cause = matches!(waste.reason, DiscardReason::Cancelled | DiscardReason::JudgedBad)
+            || (kind == "failover" && matches!(waste.cause, Cause::Device(_)));
+        (span.start..=span.end + AFTERMATH_MS).contains(&waste.wall) && !has_other_cause
+    };
+    // An idle kitchen writes no entries, so the last one says nothing about the start of a failover.
+    let is_timed = kind != "failover" || orders > 0;
+    build!(Interruption {
+        kind: kind.to_owned(),
+        text: message.to_english(),
+        message,
+        at: rfc3339(if is_timed { span.start } else { span.end }),
+        duration_ms: is_timed.then(|| measure(&span)),
+        orders,
+        late_orders: hit.iter().filter_map(|order| order.find_delay_ms()).count() as u64,
+        late_ms: hit.iter().filter_map(|order| order.find_delay_ms()).sum(),
+        wasted_pizzas: hit.iter().flat_map(|order| &order.waste).filter(is_cost).count() as u64,
+    })
+}

@@ -1,0 +1,84 @@
+//! The questions that staff were asked about an order, and their answers.
+
+use std::ops::Range;
+
+use brigade_api::Message;
+use brigade_kitchen::journal::Note;
+use brigade_kitchen::{Decision, Incident, Order, PizzaId, Question};
+
+use super::entry::Entry;
+use super::{Context, Subject};
+
+/// A question, and the time for which it was open.
+pub(super) struct Asked<'a> {
+    incident: &'a Incident,
+    decision: Option<&'a Decision>,
+    pub span: Range<u64>,
+}
+
+pub(super) fn concerns(question: &Question, order: &Order) -> bool {
+    let (id, pizza) = question.find_concern();
+    let had = |pizza: PizzaId| pizza.order == order.number || order.discarded.iter().any(|old| old.pizza == pizza);
+    id == Some(&order.id) || pizza.is_some_and(had)
+}
+
+pub(super) fn list_questions<'a>(subject: &'a Subject, context: &'a Context) -> Vec<Asked<'a>> {
+    let ask = |incident: &'a Incident, decision, until| Asked { incident, decision, span: incident.raised_wall..until };
+    let answered = context.notes.iter().filter_map(|(wall, note)| match note {
+        Note::Answered { incident, decision } if concerns(&incident.question, &subject.order) => {
+            Some(ask(incident, decision.as_ref(), wall))
+        }
+        _ => None,
+    });
+    answered.chain(subject.open_incidents.iter().map(|incident| ask(incident, None, context.span.end))).collect()
+}
+
+impl Asked<'_> {
+    /// Returns true if the pizza had to wait for the answer.
+    pub fn holds_up(&self, pizza: PizzaId) -> bool {
+        self.incident.question.find_concern().1.is_none_or(|own| own == pizza)
+    }
+
+    pub fn describe(&self) -> Entry {
+        let (question, answer) = (name_question(&self.incident.question), self.incident.answer.as_ref());
+        let result = match (self.decision, answer) {
+            (Some(decision), _) => format!("decision.{}", name_decision(decision)),
+            (None, Some(_)) => "timeline.closed_itself".to_owned(),
+            (None, None) => "timeline.unanswered".to_owned(),
+        };
+        let signed = answer.filter(|answer| !answer.actor.is_empty());
+        Entry::during("decision", self.span.clone(), Message::new(&format!("timeline.question.{question}")))
+            .ending(Some(Message::new(&result)))
+            .quoting(signed.map(|answer| format!("{}: {}", answer.actor, answer.reason)))
+    }
+}
+
+fn name_question(question: &Question) -> &'static str {
+    match question {
+        Question::WhereIsPizza { .. } | Question::SlotDisputed { .. } => "where",
+        Question::JudgePizza { .. } => "judge",
+        Question::ItemFails { .. } => "item_fails",
+        Question::OrderOverdue { .. } => "overdue",
+        Question::HoldingLimit { .. } => "holding_limit",
+        Question::RemoveFromCounter { .. } | Question::RemoveFromOven { .. } => "remove",
+        _ => "other",
+    }
+}
+
+fn name_decision(decision: &Decision) -> &'static str {
+    match decision {
+        Decision::PizzaGone => "pizza_gone",
+        Decision::OnDevice { .. } => "on_device",
+        Decision::LaneClear => "lane_clear",
+        Decision::Good => "good",
+        Decision::Bad => "bad",
+        Decision::Retry => "retry",
+        Decision::GiveUp => "give_up",
+        Decision::Resolved => "resolved",
+        Decision::TakeOver => "take_over",
+        Decision::HandOut => "hand_out",
+        Decision::Remake => "remake",
+        Decision::WriteOff => "write_off",
+        Decision::Cleaned => "cleaned",
+    }
+}
