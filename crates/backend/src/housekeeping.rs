@@ -100,7 +100,7 @@ impl Housekeeping {
 }
 
 async fn prune_small_tables(connection: &mut Connection, logs_ms: u64, wall: u64) -> Result<(), Error> {
-    store::prune_tallies(connection, (wall / DAY_MS).saturating_sub(DAYS_MAX)).await?;
+    store::prune_tallies(connection, (wall / DAY_MS).saturating_sub(DAYS_MAX + 1)).await?;
     store::expire_deliveries(connection, wall).await?;
     store::prune_deliveries(connection, wall.saturating_sub(logs_ms)).await?;
     store::prune_bulletins(connection, wall.saturating_sub(BULLETINS_KEEP_MS)).await?;

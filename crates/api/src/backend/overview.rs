@@ -19,7 +19,7 @@ pub struct OverviewPage {
     pub counts: KitchenCounts,
     /// Names of the groups, at most 200.
     pub groups: Vec<String>,
-    /// Start of the period that `figures` cover. Present if the query has `days`.
+    /// Earliest start of the period that `figures` cover, which is in each kitchen's own business days. Present if the query has `days`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<String>,
 }
@@ -81,6 +81,6 @@ pub struct Figures {
     pub pizzas_discarded: u64,
     /// Share of the finished orders that were on time, in thousandths. Null if there were none.
     pub punctual_permille: Option<u64>,
-    /// Share of the pizzas that were discarded, in thousandths. Null if there were none.
+    /// Share of the started pizzas that were discarded, in thousandths. Null if there were none, or if a release before 0.4.0 counted them.
     pub waste_permille: Option<u64>,
 }

@@ -87,10 +87,9 @@ fn view(backend: &Backend, row: &OrderRow) -> GuestView {
         let offer = kitchen.and_then(|kitchen| kitchen.report.as_ref()?.menu.get(&protocol::Id::from(&item.recipe)));
         offer.map(|offer| offer.title.clone()).filter(|title| !title.is_empty()).unwrap_or(item.recipe.to_string())
     };
-    let own_number = Some(row.body.display_number.clone()).filter(|number| !number.is_empty());
     GuestView {
         kitchen: kitchen.map(|kitchen| kitchen.registration.name.clone()).unwrap_or_default(),
-        display_number: own_number.or(row.find_daily_number().map(|number| number.to_string())).unwrap_or_default(),
+        display_number: row.find_called_number().unwrap_or_default(),
         stage: match row.standing.state {
             Status::Waiting | Status::Assigned | Status::Accepted | Status::Starting => Stage::Accepted,
             Status::InProgress => match forecast.step {

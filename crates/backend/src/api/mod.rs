@@ -26,6 +26,7 @@ mod menu_document;
 mod orders;
 mod overview;
 mod page;
+mod priced;
 pub mod problems;
 mod refused_imports;
 mod requester;

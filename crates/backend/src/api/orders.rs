@@ -20,6 +20,7 @@ use brigade_protocol as protocol;
 use super::extract::{Client, Id, Json, MaybeJson, Operator, Query, key_of};
 use super::follow;
 use super::groups::check_kitchen;
+use super::priced::{PricedOrder, PricedQuote, compute_total};
 use super::problems::{Kind, Problem};
 use super::requester::Word;
 use super::views::{OrderView, RevisionView};
@@ -33,8 +34,8 @@ use super::views::{OrderView, RevisionView};
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client.")),
     request_body = NewOrder,
     responses(
-        (status = 201, body = OrderView),
-        (status = 200, body = OrderView),
+        (status = 201, body = PricedOrder),
+        (status = 200, body = PricedOrder),
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
@@ -55,7 +56,7 @@ pub async fn place(
     check_kitchen(&client, body.kitchen.as_ref())?;
     let (row, created) = backend.place(id, body, &client.holder.owner(), entry).await?;
     let status = if created { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = (status, JsonBody(OrderView::of(&row, &backend))).into_response();
+    let mut response = (status, JsonBody(PricedOrder::of(&row, &backend))).into_response();
     if let Some(location) = brigade_web::locate_order(&method, row.id.as_str()) {
         response.headers_mut().insert(header::LOCATION, location);
     }
@@ -71,8 +72,8 @@ pub async fn place(
     params(("Idempotency-Key" = protocol::Id, Header, description = "Order ID, chosen by the client. Retries must use the same ID.")),
     request_body = NewOrder,
     responses(
-        (status = 201, body = OrderView),
-        (status = 200, body = OrderView),
+        (status = 201, body = PricedOrder),
+        (status = 200, body = PricedOrder),
     ),
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused,
@@ -111,7 +112,7 @@ pub struct ShowQuery {
     operation_id = "show_order",
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client."), ShowQuery),
-    responses((status = 200, body = OrderView)),
+    responses((status = 200, body = PricedOrder)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::TooManyStreams]))),
 )]
 pub async fn show(
@@ -119,7 +120,7 @@ pub async fn show(
     Client(client): Client,
     Id(id): Id<protocol::Id>,
     Query(query): Query<ShowQuery>,
-) -> Result<JsonBody<OrderView>, Problem> {
+) -> Result<JsonBody<PricedOrder>, Problem> {
     let wait_s = query.wait.unwrap_or(0);
     if wait_s > follow::WAIT_S_MAX {
         return Err(Problem::new(Kind::BadQuery, format!("wait must be at most {} seconds", follow::WAIT_S_MAX)));
@@ -128,7 +129,7 @@ pub async fn show(
         Some(revision) => follow::wait_for(&backend, &client, &id, revision, wait_s).await?,
         None => find(&backend, &client, &id).await?,
     };
-    Ok(JsonBody(OrderView::of(&row, &backend)))
+    Ok(JsonBody(PricedOrder::of(&row, &backend)))
 }
 
 /// `POST /v1/orders/{id}/cancellation`: cancels an order.
@@ -259,7 +260,7 @@ fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
     operation_id = "quote_order",
     tag = "orders",
     request_body = NewOrder,
-    responses((status = 200, body = QuoteView)),
+    responses((status = 200, body = PricedQuote)),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen, Kind::NoSuchKitchen,
         Kind::OutOfReach, Kind::KitchenClosed,
@@ -269,7 +270,7 @@ pub async fn quote(
     State(backend): State<Backend>,
     Client(client): Client,
     Json(body): Json<NewOrder>,
-) -> Result<JsonBody<QuoteView>, Problem> {
+) -> Result<JsonBody<PricedQuote>, Problem> {
     if let Some(fault) = body.fault() {
         return Err(Problem::new(Kind::Invalid, fault));
     }
@@ -280,7 +281,7 @@ pub async fn quote(
     let due_in_ms = body.ready_wall().map_or(0, |ready_wall| ready_wall.saturating_sub(wall));
     (numbers.ready_p50_ms, numbers.ready_ms) = (numbers.ready_p50_ms.max(due_in_ms), numbers.ready_ms.max(due_in_ms));
     let from_now = |ms| brigade_web::rfc3339(wall.saturating_add(ms));
-    Ok(JsonBody(QuoteView {
+    let quote = QuoteView {
         kitchen: choice.kitchen.to_string(),
         ready_in_p50_ms: numbers.ready_p50_ms,
         ready_in_p95_ms: numbers.ready_ms,
@@ -290,7 +291,8 @@ pub async fn quote(
         there_in_ms: numbers.ready_ms.saturating_add(numbers.travel_ms),
         in_time: numbers.late_ms == 0,
         able: choice.why.able,
-    }))
+    };
+    Ok(JsonBody(PricedQuote { quote, total: compute_total(&backend, &choice.kitchen, &body.items) }))
 }
 
 /// Looks up an order. If the order belongs to another client, fails with the same 404 as if it did not exist.

@@ -7,6 +7,7 @@ use axum::extract::State;
 
 use brigade_api::backend::operation::StatisticsView;
 use brigade_api::backend::overview::OverviewPage;
+use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS};
 use brigade_web::page_limit;
 
 use super::extract::{Operator, Query};
@@ -55,7 +56,9 @@ pub async fn statistics(
     let mut sum: BTreeMap<String, u64> = BTreeMap::new();
     for row in backend.kitchens.directory().rows() {
         let counts = row.report.as_ref().map(|report| report.statistics.clone()).unwrap_or_default();
-        for (name, count) in &counts {
+        for (name, count) in
+            counts.iter().filter(|(name, _)| ![DAY_START_MINUTE, EARLIER_DISCARDS].contains(&name.as_str()))
+        {
             let total = sum.entry(name.clone()).or_default();
             *total = total.saturating_add(*count);
         }

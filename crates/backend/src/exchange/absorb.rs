@@ -5,10 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use brigade_protocol::exchange::{ExchangeRequest, Held};
+use brigade_protocol::exchange::{ExchangeRequest, Held, Report};
 use brigade_protocol::recall::Recall;
 use brigade_protocol::{Id, Millis};
-use brigade_types::hours::DAY_MS;
 
 use super::answer::{VERSION_STEP_MAX, as_held};
 use super::reports::{self, Weight};
@@ -138,7 +137,8 @@ async fn absorb(
         store::begin_recovery(connection, "it has gone back in time", Some(wall.saturating_sub(5_000)), wall).await?;
     }
     exchange.match_ledger(connection, &kitchen, &before).await?;
-    let counted = exchange.kitchens.directory().row(&kitchen).and_then(|row| row.report.as_ref().map(Tally::of));
+    let count = |report: &Report| (Tally::of(report), Tally::find_day(Some(report), exchange.core.now().wall));
+    let counted = exchange.kitchens.directory().row(&kitchen).and_then(|row| row.report.as_ref().map(count));
     let (ledger, orders, changed) = (before.clone(), BTreeMap::new(), BTreeSet::new());
     let (weight, is_held_back, wakes_keeper) = (Weight::Nothing, false, false);
     let mut intake =
@@ -168,12 +168,11 @@ impl Intake {
         store::add_logs(connection, &self.kitchen, lines.into_iter(), self.wall).await
     }
 
-    /// Records the kitchen's counters as they were before its first exchange of a day.
-    async fn tally_day(&mut self, connection: &mut Connection, counted: Option<Tally>) -> Result<(), Error> {
-        let day = self.wall / DAY_MS;
-        if let Some(tally) =
-            counted.or(self.request.report.as_ref().map(Tally::of)).filter(|_| self.ledger.tallied_day < day)
-        {
+    /// Records the kitchen's counters as they were before its first exchange of a business day. `counted` includes that day.
+    async fn tally_day(&mut self, connection: &mut Connection, counted: Option<(Tally, u64)>) -> Result<(), Error> {
+        let first =
+            self.request.report.as_ref().map(|report| (Tally::of(report), Tally::find_day(Some(report), self.wall)));
+        if let Some((tally, day)) = counted.or(first).filter(|(_, day)| self.ledger.tallied_day < *day) {
             store::add_tally(connection, &self.kitchen, day, tally).await?;
             self.ledger.tallied_day = day;
         }

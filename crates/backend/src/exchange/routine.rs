@@ -4,7 +4,6 @@
 
 use brigade_protocol::exchange::ExchangeRequest;
 use brigade_protocol::{Id, Millis};
-use brigade_types::hours::DAY_MS;
 
 use super::absorb::{Absorbed, STORE_PASSING_MS, prioritize};
 use super::reports::{self, Weight};
@@ -12,7 +11,7 @@ use super::{Exchange, ExchangeError};
 use crate::health::Priority;
 use crate::kitchens::session::Grant;
 use crate::signals::Subscription;
-use crate::store::{KitchenRow, Renewal};
+use crate::store::{KitchenRow, Renewal, Tally};
 
 impl Exchange {
     /// Returns None, and changes nothing, if the request must be compared with the database.
@@ -101,7 +100,7 @@ impl Exchange {
 /// Returns the weight of the request's report. Returns None if the request changes more than hints, or is the first of a day.
 fn weigh_hints(row: &KitchenRow, request: &ExchangeRequest, wall: u64) -> Option<Weight> {
     let refused = request.configuration_refused.as_deref().unwrap_or_default();
-    let is_tallied = row.report.is_none() || row.tallied_day >= wall / DAY_MS;
+    let is_tallied = row.report.is_none() || row.tallied_day >= Tally::find_day(row.report.as_ref(), wall);
     let has_same_configuration =
         (row.configuration, row.configuration_refused.as_str()) == (request.configuration, refused);
     Some(reports::weigh(row, request, true))

@@ -2,6 +2,7 @@
 
 pub(crate) mod area;
 pub(crate) mod directory;
+mod figures;
 mod nearby;
 pub(crate) mod overview;
 pub(crate) mod profile;

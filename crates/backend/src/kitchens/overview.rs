@@ -11,13 +11,13 @@ use brigade_api::fields::Extensible::Known;
 use brigade_api::kitchen::headline::Level;
 use brigade_protocol::Id;
 use brigade_protocol::overview::Overview;
-use brigade_types::hours::DAY_MS;
 use brigade_web::rfc3339;
 
 use super::Kitchens;
 use super::directory::Listing;
+use super::figures::Baseline;
 use crate::orders::routing::KitchenState;
-use crate::store::{Error, Tally};
+use crate::store::Error;
 
 /// Longest period that can be compared, in days.
 pub(crate) const DAYS_MAX: u64 = 31;
@@ -78,16 +78,19 @@ impl Kitchens {
         is_visible: impl Fn(&Id) -> bool,
     ) -> Result<OverviewPage, Error> {
         let (now, escalations) = (self.core.now(), self.core.store().open_escalations().await?);
-        let first_day = query.days.map(|days| (now.wall / DAY_MS + 1).saturating_sub(days));
-        let tallies = match first_day {
-            Some(day) => Some(self.core.store().tallies(day).await?),
+        let baseline = match query.days {
+            Some(days) => Some(Baseline::read(self.core.store(), days, now.wall).await?),
             None => None,
         };
         let directory = self.directory();
         let visible = directory.list(self.core.options(), now).filter(|kitchen| is_visible(kitchen.id()));
         let mut all: Vec<Ranked<'_>> =
-            visible.map(|k| Ranked::of(k, &escalations, tallies.as_ref(), now.wall)).collect();
+            visible.map(|k| Ranked::of(k, &escalations, baseline.as_ref(), now.wall)).collect();
         let (counts, groups) = (count_kitchens(&all), list_groups(&all));
+        let since = baseline.map(|baseline| {
+            let starts = all.iter().map(|ranked| baseline.find_start(Some(ranked.kitchen.report)));
+            rfc3339(starts.min().unwrap_or(baseline.find_start(None)))
+        });
         let search = query.search.to_lowercase();
         all.retain(|ranked| ranked.matches(query, &search));
         all.sort_by_cached_key(|ranked| {
@@ -95,27 +98,20 @@ impl Kitchens {
         });
         let page = all.iter().skip(query.offset).take(limit);
         let items = page.map(|ranked| ranked.summarize(directory.version_for(ranked.kitchen.id()))).collect();
-        Ok(OverviewPage { items, total: all.len(), counts, groups, since: first_day.map(|day| rfc3339(day * DAY_MS)) })
+        Ok(OverviewPage { items, total: all.len(), counts, groups, since })
     }
 }
 
 impl<'a> Ranked<'a> {
-    fn of(
-        kitchen: Listing<'a>,
-        escalations: &BTreeMap<Id, u64>,
-        tallies: Option<&BTreeMap<Id, Tally>>,
-        wall: u64,
-    ) -> Self {
+    fn of(kitchen: Listing<'a>, escalations: &BTreeMap<Id, u64>, baseline: Option<&Baseline>, wall: u64) -> Self {
         let (status, open_escalations) =
             (kitchen.find_status(wall), escalations.get(kitchen.id()).copied().unwrap_or(0));
         let level = match judge_level(&kitchen, status) {
             Level::Ok if open_escalations > 0 || !kitchen.row.configuration_refused.is_empty() => Level::Warning,
             level => level,
         };
-        let in_period = |tallies: &BTreeMap<Id, Tally>| {
-            tallies.get(kitchen.id()).map(|start| Tally::of(kitchen.report).since(*start)).unwrap_or_default()
-        };
-        Self { figures: tallies.map(in_period).map(compute_figures), kitchen, status, level, open_escalations }
+        let figures = baseline.map(|baseline| baseline.compute_figures(kitchen.id(), kitchen.report));
+        Self { figures, kitchen, status, level, open_escalations }
     }
 
     fn matches(&self, query: &OverviewQuery, search: &str) -> bool {
@@ -176,16 +172,6 @@ fn judge_level(kitchen: &Listing<'_>, status: KitchenState) -> Level {
             let is_short = status == KitchenState::Degraded && kitchen.report.capacity.values().any(|c| c.up < c.of);
             if is_short || kitchen.report.open_incidents > 0 { Level::Warning } else { Level::Ok }
         }
-    }
-}
-
-fn compute_figures(tally: Tally) -> Figures {
-    let share = |part: u64, rest: u64| (u128::from(part) * 1_000).checked_div(u128::from(part) + u128::from(rest));
-    Figures {
-        pizzas_packed: tally.packed,
-        pizzas_discarded: tally.discarded,
-        punctual_permille: share(tally.kept, tally.broken).map(|permille| permille as u64),
-        waste_permille: share(tally.discarded, tally.packed).map(|permille| permille as u64),
     }
 }
 

@@ -89,6 +89,12 @@ impl OrderRow {
         }
     }
 
+    /// Returns the number that staff call out: the shop's own, or else the daily number.
+    pub(crate) fn find_called_number(&self) -> Option<String> {
+        let own = Some(self.body.display_number.clone()).filter(|number| !number.is_empty());
+        own.or(self.find_daily_number().map(|number| number.to_string()))
+    }
+
     /// Returns the daily number from the order's present kitchen.
     pub(crate) fn find_daily_number(&self) -> Option<u32> {
         let (assignment, number) = self.amendment.daily_number?;

@@ -87,7 +87,10 @@ impl Revision<'_> {
             wall,
             reason: change.reason.clone().filter(|reason| !reason.is_empty()),
             kitchen: after.kitchen.as_ref().map(Id::to_string),
-            display_number: row.body.display_number.clone(),
+            display_number: row
+                .find_called_number()
+                .filter(|_| before.assignment == after.assignment)
+                .unwrap_or(row.body.display_number.clone()),
             reference: row.body.reference.clone(),
         })
     }

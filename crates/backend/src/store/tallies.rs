@@ -1,4 +1,4 @@
-//! Records each kitchen's counters once a day, so that kitchens of different ages can be compared over the same period.
+//! Records each kitchen's counters once each business day, so that kitchens of different ages can be compared over the same period.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +7,8 @@ use sqlx::any::AnyRow;
 
 use brigade_protocol::Id;
 use brigade_protocol::exchange::Report;
+use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS};
+use brigade_types::hours::DAY_MS;
 
 use super::{Error, Store, id, int, number, text};
 
@@ -26,6 +28,22 @@ impl Tally {
             ["pizzas_packed", "pizzas_discarded", "promises_kept", "promises_broken"]
                 .map(|name| report.statistics.get(name).copied().unwrap_or(0));
         Self { packed, discarded, kept, broken }
+    }
+
+    /// Returns the kitchen's business day, as the day of UTC on which it began. It is the day of UTC if the kitchen names none.
+    pub fn find_day(report: Option<&Report>, wall: u64) -> u64 {
+        wall.saturating_sub(Self::find_day_start_ms(report)) / DAY_MS
+    }
+
+    /// Returns the time of day in UTC at which the kitchen's business day begins.
+    pub fn find_day_start_ms(report: Option<&Report>) -> u64 {
+        let minute = report.and_then(|report| report.statistics.get(DAY_START_MINUTE));
+        minute.map_or(0, |minute| minute.saturating_mul(60_000) % DAY_MS)
+    }
+
+    /// Returns true if all discards since this tally were pizzas that had been started. Release 0.3.0 also counted the others.
+    pub fn precedes_only_waste(self, report: &Report) -> bool {
+        report.statistics.get(EARLIER_DISCARDS).copied().unwrap_or(Self::of(report).discarded) <= self.discarded
     }
 
     pub fn since(self, earlier: Self) -> Self {
@@ -71,4 +89,17 @@ pub(crate) async fn add_tally(
 pub(crate) async fn prune_tallies(connection: &mut AnyConnection, before_day: u64) -> Result<(), Error> {
     sqlx::query("DELETE FROM tallies WHERE day < $1").bind(int(before_day)).execute(connection).await?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn day_begins_at_kitchens_own_time() {
+        let report = Report { statistics: [(DAY_START_MINUTE.to_owned(), 180)].into(), ..Report::default() };
+        let days =
+            [DAY_MS - 1, DAY_MS + 179 * 60_000, DAY_MS + 180 * 60_000].map(|wall| Tally::find_day(Some(&report), wall));
+        assert_eq!((days, Tally::find_day(None, DAY_MS)), ([0, 0, 1], 1));
+    }
 }

@@ -17,7 +17,7 @@ both! {
         lines[1].kitchen.report.open_incidents = 1;
         lines[2].kitchen.report.state = "OUT_OF_ORDER".to_owned();
         for (line, [packed, discarded, kept, broken]) in lines.iter_mut().zip([[30, 10, 9, 1], [90, 0, 5, 5], [0; 4]]) {
-            let counts = [("pizzas_packed", packed), ("pizzas_discarded", discarded), ("promises_kept", kept), ("promises_broken", broken)];
+            let counts = [("pizzas_packed", packed), ("pizzas_discarded", discarded), ("promises_kept", kept), ("promises_broken", broken), ("earlier_discards", 0)];
             line.kitchen.report.statistics = counts.map(|(name, count)| (name.to_owned(), count)).into();
             line.turn(0).await;
         }
@@ -35,6 +35,19 @@ both! {
         }
         let figures = api.get("/v1/overview?search=k1&days=7").await["items"][0]["figures"].take();
         assert_eq!(figures, json!({ "pizzas_packed": 30, "pizzas_discarded": 10, "punctual_permille": 900, "waste_permille": 250 }));
+    }
+
+    async fn waste_is_unknown_if_it_may_include_pizzas_that_were_never_started(site: Site) {
+        let api = &site.first;
+        for (name, earlier) in [("old", None), ("upgraded", Some(("earlier_discards", 9))), ("whole", Some(("earlier_discards", 0)))] {
+            let mut line = api.open_kitchen(name, json!({})).await;
+            let counts = [("pizzas_packed", 10), ("pizzas_discarded", 10)].into_iter().chain(earlier);
+            line.kitchen.report.statistics = counts.map(|(name, count)| (name.to_owned(), count)).collect();
+            line.turn(0).await;
+        }
+        let shares: Vec<Value> = column(&api.get("/v1/overview?days=7").await, "figures").iter().map(|it| it["waste_permille"].clone()).collect();
+        assert_eq!(json!(shares), json!([null, null, 500]));
+        assert!(!api.get("/v1/statistics").await["total"].to_string().contains("earlier_discards"));
     }
 
     async fn token_for_a_group_sees_and_changes_only_its_kitchens(site: Site) {
