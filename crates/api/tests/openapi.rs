@@ -119,6 +119,14 @@ const KITCHEN_ONLY: &[Response] = &[
     ("TransferView", convert::<cluster::TransferView>),
 ];
 
+/// Responses that release 0.2.0 does not have.
+const KITCHEN_NEWER: &[Response] = &[
+    ("Checklist", convert::<checklist::Checklist>),
+    ("DayReplay", convert::<replay::DayReplay>),
+    ("KitchenReport", convert::<report::KitchenReport>),
+    ("OrderTimeline", convert::<timeline::OrderTimeline>),
+];
+
 const BACKEND_ONLY: &[Response] = &[
     ("AddedView", convert::<backend::token::AddedView>),
     ("AuditPage", convert::<backend::audit::AuditPage>),
@@ -145,7 +153,7 @@ fn read_samples(file: &str, responses: &[Response], content: Content) -> Vec<(Va
 }
 
 fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
-    let kitchen = read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY].concat(), content);
+    let kitchen = read_samples(KITCHEN, &[SHARED, KITCHEN_ONLY, KITCHEN_NEWER].concat(), content);
     [kitchen, read_samples(BACKEND, BACKEND_ONLY, content)].concat()
 }
 

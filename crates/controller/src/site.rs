@@ -27,6 +27,9 @@ pub struct SiteConfig {
     pub day_starts_at: String,
     /// URL of the `brigade demo` control API, such as `http://127.0.0.1:7409`. Not set in real kitchens.
     pub demo_url: Option<String>,
+    /// URL at which guests reach the kitchen's guest page, such as `https://pizza.example`. The counter's QR codes use it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub guest_url: Option<String>,
     /// Language of the labels. Default: English.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub language: Option<brigade_api::Language>,
@@ -45,6 +48,7 @@ impl Default for SiteConfig {
             time_zone: "UTC".to_owned(),
             day_starts_at: "00:00".to_owned(),
             demo_url: None,
+            guest_url: None,
             language: None,
             label_size: None,
             label_dpi: None,
@@ -65,12 +69,22 @@ impl SiteConfig {
         let demo_url = self.demo_url.as_deref().filter(|url| !is_loopback_url(url));
         let demo_url =
             demo_url.map(|_| "site.demo_url: use a loopback URL such as \"http://127.0.0.1:7409\"".to_owned());
+        let guest_url = self.guest_url.as_deref().filter(|url| !is_base_url(url));
+        let guest_url = guest_url
+            .map(|_| "site.guest_url: use a URL of at most 200 bytes, such as \"https://pizza.example\"".to_owned());
         let stock = crate::label::Stock::new(self.label_size.as_deref(), self.label_dpi)
             .err()
             .map(|why| format!("site.label_{why}"));
-        [title, demo_url, stock, load_zone(&self.time_zone).err(), parse_day_start(&self.day_starts_at).err()]
-            .into_iter()
-            .flatten()
+        [
+            title,
+            demo_url,
+            guest_url,
+            stock,
+            load_zone(&self.time_zone).err(),
+            parse_day_start(&self.day_starts_at).err(),
+        ]
+        .into_iter()
+        .flatten()
     }
 
     /// Parses the query parameter `name` into milliseconds since 1970. A date is interpreted as the start of that business day.
@@ -130,6 +144,12 @@ impl SiteConfig {
 fn is_loopback_url(url: &str) -> bool {
     let address = url.strip_prefix("http://").and_then(|address| address.parse::<SocketAddr>().ok());
     address.is_some_and(|address| address.ip().is_loopback())
+}
+
+fn is_base_url(text: &str) -> bool {
+    let is_plain =
+        |url: reqwest::Url| matches!(url.scheme(), "http" | "https") && url.query().or(url.fragment()).is_none();
+    text.len() <= 200 && reqwest::Url::parse(text).is_ok_and(is_plain)
 }
 
 fn is_title(text: &str) -> bool {

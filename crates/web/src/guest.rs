@@ -61,10 +61,18 @@ impl Signer {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub struct LinkQuery {
-    /// Base URL at which guests can reach this API, such as `https://pizza.example`. If omitted, `url` contains only a path.
+    /// Base URL at which guests can reach this API, such as `https://pizza.example`. Default: a kitchen's `site.guest_url`. Without either,
+    /// `url` contains only a path.
     #[serde(default)]
     #[param(max_length = 200)]
     base: String,
+}
+
+impl LinkQuery {
+    /// Uses this base URL if the request has none.
+    pub fn or_base(self, base: Option<&str>) -> Self {
+        Self { base: if self.base.is_empty() { base.unwrap_or_default().to_owned() } else { self.base } }
+    }
 }
 
 /// Query parameters of a guest's request.

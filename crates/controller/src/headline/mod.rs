@@ -12,6 +12,7 @@ mod observer;
 mod ovens;
 pub mod question;
 pub(crate) mod reach;
+pub(crate) mod setup;
 #[cfg(test)]
 mod tests;
 
@@ -81,6 +82,8 @@ struct Facts {
     devices_out: Vec<String>,
     /// True if the kitchen was made by `brigade init`, and has too few nodes to survive a failure.
     lacks_spare: bool,
+    /// True if such a kitchen is still being set up.
+    is_new: bool,
     /// True if such a kitchen has no dishes.
     is_menu_empty: bool,
     is_draining: bool,
@@ -223,6 +226,7 @@ impl Facts {
             nodes.fold((0, 0), |(nodes, boxes), member| (nodes + 1, boxes + usize::from(!member.is_witness())));
         Self {
             lacks_spare: nodes > 0 && (nodes < 3 || boxes < 2),
+            is_new: nodes > 0 && setup::is_being_set_up(kitchen),
             is_menu_empty: nodes > 0 && kitchen.recipes().next().is_none(),
             has_controller: has_controller(kitchen) && !replica.is_cut_off,
             has_yielded: meta.cluster.has_yielded,
@@ -262,7 +266,7 @@ impl Facts {
         let warning = || self.find_warning().map(|messages| (Level::Warning, messages));
         let found = interruption.or_else(alarm).or_else(warning);
         let (level, mut messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
-        // A new kitchen has no devices, so its headline is an alarm.
+        // An alarm can last for a whole day, and must not hide this.
         if level == Level::Alarm && !self.is_uncontrolled() {
             messages.extend(self.describe_missing_spare());
         }
@@ -310,7 +314,7 @@ impl Facts {
             return Some([describe_holds(holds)].into_iter().chain(question).chain(risk).chain(danger).collect());
         }
         let food = self.unattended.iter().map(Unattended::describe).chain(danger);
-        let causes: Vec<Message> = food.chain(self.describe_stall()).collect();
+        let causes: Vec<Message> = food.chain(self.describe_stall().filter(|_| !self.is_new)).collect();
         (!causes.is_empty() || self.is_question_overdue).then(|| causes.into_iter().chain(question()).collect())
     }
 
@@ -351,9 +355,10 @@ impl Facts {
         let warnings = [
             when(self.replica.is_disk_low, "headline.disk"),
             self.question.clone(),
+            when(self.is_new, "headline.setting_up"),
             when(self.replica.is_leader_slow, "headline.slow_control"),
             slower,
-            when(self.is_menu_empty, "headline.no_menu"),
+            when(self.is_menu_empty && !self.is_new, "headline.no_menu"),
             when(self.is_draining, "headline.draining"),
             late.or(delayed),
         ];

@@ -82,7 +82,7 @@ pub const OPEN: [Rule; 9] = [
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 100] = [
+pub const RULES: [Rule; 105] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -92,6 +92,8 @@ pub const RULES: [Rule; 100] = [
     ("PATCH", "/v1/orders/{id}", PLACE_ORDERS),
     ("DELETE", "/v1/orders/{id}", PLACE_ORDERS),
     ("GET", "/v1/orders/{id}/history", READ_ORDERS),
+    ("GET", "/v1/orders/{id}/timeline", READ_KITCHEN),
+    ("GET", "/v1/order-numbers/{id}", READ_KITCHEN),
     ("GET", "/v1/orders/{id}/guest-link", PLACE_ORDERS),
     ("POST", "/v1/orders/{id}/cancellation", PLACE_ORDERS),
     ("POST", "/v1/orders/{id}/collection", PLACE_ORDERS),
@@ -132,6 +134,9 @@ pub const RULES: [Rule; 100] = [
     ("DELETE", "/v1/kitchen/hours", ADMIN_ONLY),
     ("GET", "/v1/statistics", READ_KITCHEN),
     ("GET", "/v1/production", READ_KITCHEN),
+    ("GET", "/v1/report", READ_KITCHEN),
+    ("GET", "/v1/report/replay", READ_KITCHEN),
+    ("GET", "/v1/checklist", READ_KITCHEN),
     ("GET", "/v1/recipes", READ_ORDERS),
     ("GET", "/v1/recipes/{id}", READ_ORDERS),
     ("PUT", "/v1/recipes/{id}", ADMIN_ONLY),

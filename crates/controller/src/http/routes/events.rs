@@ -21,8 +21,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 use utoipa::IntoParams;
 
-use brigade_kitchen::OrderId;
+use brigade_kitchen::{DeviceId, OrderId};
 use brigade_replica::{EventsError, RaftNode};
+use brigade_web::timestamp::Moment;
 use brigade_web::{IDLE, event_stream, last_event_id};
 
 use super::event_filter::Filter;
@@ -69,6 +70,21 @@ pub struct EventsQuery {
     #[serde(default)]
     #[param(value_type = Option<brigade_protocol::Id>)]
     order: Option<OrderId>,
+    /// Return the events about the pizzas and attempts of the order with this `number`. With `order`, both sets are returned.
+    #[serde(default)]
+    order_number: Option<u64>,
+    /// Return only events for this device.
+    #[serde(default)]
+    #[param(value_type = Option<brigade_protocol::Id>)]
+    device: Option<DeviceId>,
+    /// Return only events at or after this time. A date means the start of that business day. To include past events, also set `after`.
+    #[serde(default)]
+    #[param(value_type = Option<Moment>, inline)]
+    from: Option<String>,
+    /// Return only events before this time.
+    #[serde(default)]
+    #[param(value_type = Option<Moment>, inline)]
+    to: Option<String>,
     /// Use `stale` to keep receiving events from a replica that has lost contact with the others. By default, such a replica returns 503 and
     /// closes its streams.
     #[serde(default)]
@@ -114,7 +130,9 @@ pub async fn events(
 ) -> Result<Response, Problem> {
     let after = last_event_id(&headers, "a log index")?.or(query.after);
     let after = after.unwrap_or_else(|| api.node().applied_index());
+    let period = api.sources().cluster.site.to_calendar().parse_period(query.from.as_deref(), query.to.as_deref())?;
     let filter = Filter::new(query.event.as_deref(), query.order.as_ref())?;
+    let filter = filter.with_steps(query.order_number).of_device(query.device.as_ref()).within(period);
     let tail =
         Tail::new(&api, after, filter, query.consistency, crate::http::state::shares::take(&api.0.shares, &caller)?);
     tail.check().await?;

@@ -48,6 +48,7 @@ pub async fn issue_link(
         Caller::Unrestricted | Caller::Unknown | Caller::Configured => "",
     };
     let signer = find_signer(&api, signer_id).ok_or_else(|| unknown(&id))?;
+    let query = query.or_base(api.sources().cluster.site.guest_url.as_deref());
     let link = signer.issue_link(Subject { id: id.as_str(), placed_wall: found.body }, &query)?;
     Ok(found.map(|_| link))
 }

@@ -2,7 +2,7 @@
 //! metrics recorder.
 
 use std::collections::BTreeMap;
-use std::fmt::Write;
+use std::fmt::{Display, Write};
 
 use axum::extract::State;
 use axum::http::header;
@@ -25,6 +25,7 @@ use crate::http::views::cluster::ClusterView;
 pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let mut page = Page::default();
     page.add_kitchen(&api.node().kitchen());
+    page.add_devices(&api.node().kitchen());
     page.add_cluster(&super::cluster::show(State(api.clone())).await.body, api.node().is_leading());
     page.add_headline(&super::headline::show(State(api.clone())).await.body);
     let is_suspect = api.node().clock_warning().is_some();
@@ -37,11 +38,17 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
 
 /// Buffer for the response body.
 #[derive(Default)]
-struct Page(String);
+pub(super) struct Page(String);
 
 impl Page {
     /// Adds a metric and its samples. Each sample consists of a label set and a value.
-    fn add(&mut self, name: &str, kind: &str, help: &str, samples: impl IntoIterator<Item = (String, u64)>) {
+    pub(super) fn add<V: Display>(
+        &mut self,
+        name: &str,
+        kind: &str,
+        help: &str,
+        samples: impl IntoIterator<Item = (String, V)>,
+    ) {
         // Writing to a String can't fail.
         let _ = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}");
         for (labels, value) in samples {
@@ -85,7 +92,7 @@ impl Page {
         self.gauge("brigade_pizzas_open", "Pizzas not yet packed.", meta.open_pizzas.into());
         self.add("brigade_pizzas", "gauge", "Pizzas in open orders, by state.", by_state(kitchen));
         self.counter("brigade_pizzas_packed_total", "Pizzas packed.", meta.packed);
-        self.counter("brigade_pizzas_discarded_total", "Pizzas discarded.", meta.discarded);
+        self.counter("brigade_pizzas_discarded_total", "Pizzas that were started and discarded.", meta.discarded);
         let promises = ["kept", "broken"].into_iter().zip(meta.promises);
         let promises = promises.map(|(word, count)| (labels(&[("promise", word)]), count));
         self.add(
@@ -196,7 +203,7 @@ impl Page {
             tenure.leases_answered,
         );
         self.counter("brigade_payloads_refused_total", "Invalid or excess MQTT payloads.", tenure.payloads_refused);
-        let brokers = tenure.brokers.iter().map(|b| (labels(&[("broker", &b.url)]), b.connected.into()));
+        let brokers = tenure.brokers.iter().map(|b| (labels(&[("broker", &b.url)]), u64::from(b.connected)));
         self.add(
             "brigade_broker_connected",
             "gauge",
@@ -232,7 +239,7 @@ fn capacity(kitchen: &Kitchen) -> impl Iterator<Item = (Sample, Sample)> + Clone
     stages.into_iter().map(move |(stage, c)| ((label(stage), c.up.into()), (label(stage), c.of.into())))
 }
 
-fn labels(pairs: &[(&str, &str)]) -> String {
+pub(super) fn labels(pairs: &[(&str, &str)]) -> String {
     let escape = |value: &str| value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
     let pairs: Vec<String> = pairs.iter().map(|(name, value)| format!("{name}=\"{}\"", escape(value))).collect();
     format!("{{{}}}", pairs.join(","))

@@ -6,10 +6,12 @@ mod audit;
 mod backend;
 mod backup;
 mod changes;
+mod checklist;
 mod cluster;
 #[cfg(test)]
 mod decoders;
 mod describe;
+mod device_metrics;
 mod devices;
 mod enrolment;
 mod event_filter;
@@ -37,6 +39,8 @@ mod photos;
 mod pizzas;
 mod quotes;
 mod recipes;
+mod report;
+mod timeline;
 mod tokens;
 mod upkeep;
 mod webhooks;
@@ -76,6 +80,8 @@ fn order_routes() -> OpenApiRouter<Api> {
         .routes(routes!(list::list, orders::create))
         .routes(routes!(orders::show, orders::place, order_changes::edit, orders::withdraw))
         .routes(routes!(history::show))
+        .routes(routes!(timeline::show))
+        .routes(routes!(timeline::find))
         .routes(routes!(guest::issue_link))
         .routes(routes!(guest::show))
         .routes(routes!(orders::cancel))
@@ -121,6 +127,9 @@ fn kitchen_routes() -> OpenApiRouter<Api> {
         .routes(routes!(hours::show, hours::put, hours::remove))
         .routes(routes!(kitchen::statistics))
         .routes(routes!(food_safety::production::show))
+        .routes(routes!(report::show))
+        .routes(routes!(report::replay))
+        .routes(routes!(checklist::show))
         .routes(routes!(recipes::list))
         .routes(routes!(recipes::show, recipes::put, menu::remove_recipe))
         .routes(routes!(menu::show))

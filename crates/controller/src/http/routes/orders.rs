@@ -24,6 +24,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::order::OrderView;
+use crate::http::views::priced::PricedOrder;
 
 brigade_api::define_new_order_body!();
 
@@ -72,13 +73,13 @@ pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Pro
     responses(
         (
             status = 201,
-            body = OrderView,
+            body = PricedOrder,
             description = "The order was accepted.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
         (
             status = 200,
-            body = OrderView,
+            body = PricedOrder,
             description = "The order already exists.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
@@ -109,7 +110,7 @@ pub async fn place(
     };
     let mut answer = api.find_order_on_replica(&id, open, |closed| api.describe_closed(closed)).await?;
     answer.status = if created { StatusCode::CREATED } else { StatusCode::OK };
-    let mut response = answer.into_response();
+    let mut response = answer.map(|order| api.add_total(order)).into_response();
     if let Some(location) = brigade_web::locate_order(&method, id.as_str()) {
         response.headers_mut().insert(header::LOCATION, location);
     }
@@ -135,13 +136,13 @@ pub async fn place(
     responses(
         (
             status = 201,
-            body = OrderView,
+            body = PricedOrder,
             description = "The order was accepted.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
         (
             status = 200,
-            body = OrderView,
+            body = PricedOrder,
             description = "The order already exists.",
             headers(("location" = String, description = "URL of the order, relative to the request.")),
         ),
@@ -170,7 +171,7 @@ pub async fn create(
     operation_id = "show_order",
     tag = "orders",
     params(("id" = IdText, Path, description = "Order ID, chosen by the client."), Plain),
-    responses((status = 200, body = OrderView)),
+    responses((status = 200, body = PricedOrder)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]
 pub async fn show(
@@ -178,11 +179,12 @@ pub async fn show(
     caller: Caller,
     Id(id): Id<OrderId>,
     Query(query): Query<Plain>,
-) -> Result<Answer<OrderView>, Problem> {
+) -> Result<Answer<PricedOrder>, Problem> {
     let open = |order: &Order, kitchen: &Kitchen, now| {
         OrderView::with_forecast(order, kitchen, now, Forecast::compute(order, kitchen))
     };
-    api.find(&caller, query.consistency, &id, open, |closed| api.describe_closed(closed)).await
+    let found = api.find(&caller, query.consistency, &id, open, |closed| api.describe_closed(closed)).await?;
+    Ok(found.map(|order| api.add_total(order)))
 }
 
 /// `DELETE /v1/orders/{id}`: cancels an order.
@@ -305,6 +307,10 @@ impl Api {
         let detail = "free up space on the leader's disk. The kitchen finishes accepted orders, but refuses new ones while the disk is nearly full";
         let problem = Problem::new(Kind::StorageLow, detail).retry_after(30);
         Err(problem.with("free_bytes", space.free_bytes).with("free_min_bytes", space.free_min_bytes))
+    }
+
+    fn add_total(&self, order: OrderView) -> PricedOrder {
+        PricedOrder { total: self.node().with_kitchen(|kitchen| kitchen.price_items(&order.items)), order }
     }
 
     /// Builds the view of a closed order. The caller must not hold the kitchen's lock.

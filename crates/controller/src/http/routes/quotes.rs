@@ -18,6 +18,7 @@ use crate::http::extract::{Consistency, Id, Json, PizzaPath, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 use crate::http::views::Items;
+use crate::http::views::priced::PricedQuote;
 use crate::http::views::quote::{QuoteView, WhyView};
 
 /// `POST /v1/quotes`: estimates when an order would be ready, without placing it.
@@ -29,10 +30,10 @@ use crate::http::views::quote::{QuoteView, WhyView};
     operation_id = "quote_order",
     tag = "orders",
     request_body = NewOrderBody,
-    responses((status = 200, body = QuoteView)),
+    responses((status = 200, body = PricedQuote)),
     extensions(("x-problems" = json!([Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::KitchenOutOfOrder, Kind::KitchenClosed]))),
 )]
-pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<QuoteView>, Problem> {
+pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Result<Answer<PricedQuote>, Problem> {
     body.check()?;
     if body.promise_ms.is_some_and(|ms| ms > PROMISE_MS_MAX) {
         return Err(Problem::new(
@@ -43,7 +44,7 @@ pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Re
     api.read(Consistency::Linearizable, |kitchen, now| quoted(&body, kitchen, now)).await?.transpose()
 }
 
-fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteView, Problem> {
+fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<PricedQuote, Problem> {
     let due_in_ms = body
         .ready_at
         .map(|time| check_time(time.0, wall_ms()))
@@ -63,7 +64,7 @@ fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<QuoteVi
     // An order for later is not made before its time.
     let delay = |ms: Millis| ms.max(due_in_ms.unwrap_or(0));
     let quote = Quote { p50_ms: delay(quote.p50_ms), p95_ms: delay(quote.p95_ms), ..quote };
-    Ok(QuoteView::of(quote, promise_ms, kitchen, now))
+    Ok(PricedQuote { quote: QuoteView::of(quote, promise_ms, kitchen, now), total: kitchen.price_items(&body.items) })
 }
 
 /// Returns the time that the slowest item needs on its own. It stands in for a forecast while the devices are off.

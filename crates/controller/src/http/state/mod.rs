@@ -2,6 +2,7 @@
 
 pub(crate) mod neighbours;
 pub mod observation;
+mod past;
 pub mod peers;
 pub mod recent;
 pub mod shares;
@@ -82,6 +83,8 @@ pub(super) struct Inner {
     pub recent: recent::Recent,
     /// Recent forecasts for open orders.
     pub forecasts: crate::forecasts::Forecasts,
+    /// Limits the readers of the history, and keeps the latest replay.
+    past: past::Past,
     /// Semaphore that limits the number of concurrent backups.
     pub backups: Arc<Semaphore>,
     /// Semaphore that limits the number of open event streams. A stream can stay open indefinitely.
@@ -123,6 +126,7 @@ impl Api {
             large_bodies: Arc::new(Semaphore::new(LARGE_BODIES_MAX)),
             backups: Arc::new(Semaphore::new(BACKUPS_MAX)),
             recent: recent::Recent::default(),
+            past: past::Past::default(),
             forecasts: crate::forecasts::Forecasts::default(),
             streams: Arc::new(Semaphore::new(STREAMS_MAX)),
             shares: brigade_web::shares::Shares::new(shares::SHARE_MAX),

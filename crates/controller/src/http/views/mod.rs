@@ -17,6 +17,7 @@ pub mod log;
 pub mod menu;
 pub mod order;
 pub mod pizza;
+pub(in crate::http) mod priced;
 pub mod quote;
 pub mod recipe;
 pub mod time;

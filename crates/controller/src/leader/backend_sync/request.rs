@@ -11,6 +11,7 @@ use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_REVISION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
     Progress, Report, UpOf,
 };
+use brigade_protocol::statistics::{DAY_START_MINUTE, EARLIER_DISCARDS};
 use brigade_protocol::{Id, Millis};
 
 /// Maximum total size of the outcomes in a request. The backend accepts up to 2 MiB, and a single outcome is at most about 64 KiB.
@@ -195,5 +196,8 @@ fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {
         ("outcomes_dropped", meta.backend.dropped),
         ("menu_revision", kitchen.menu_revision()),
     ];
-    counts.into_iter().map(|(name, count)| (name.to_owned(), count)).collect()
+    let day_start = kitchen.business_day().map(|day| day.find_start_minute_utc(kitchen.wall()));
+    let facts = [(DAY_START_MINUTE, day_start), (EARLIER_DISCARDS, kitchen.count_earlier_discards())];
+    let facts = facts.into_iter().filter_map(|(name, value)| Some((name, value?)));
+    counts.into_iter().chain(facts).map(|(name, count)| (name.to_owned(), count)).collect()
 }

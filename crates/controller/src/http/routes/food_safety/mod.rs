@@ -62,7 +62,7 @@ pub struct FoodQuery {
 /// Response format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-enum Format {
+pub(super) enum Format {
     /// A JSON page.
     Json,
     /// A CSV file.
@@ -116,7 +116,7 @@ pub async fn list(
     Ok(chain.map(|chain| page(&records, range, &chain)).into_response())
 }
 
-fn accepted(headers: &HeaderMap) -> Format {
+pub(super) fn accepted(headers: &HeaderMap) -> Format {
     let accept = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     if accept.contains("text/csv") { Format::Csv } else { Format::Json }
 }

@@ -1,0 +1,51 @@
+//! Handler for the checklist of a new kitchen. Each item is derived from the present state, so it ticks itself.
+
+use axum::extract::State;
+
+use brigade_api::kitchen::checklist::Checklist;
+use brigade_kitchen::{Kitchen, Role};
+use brigade_web::webhook::alerts::ALERTS;
+
+use super::{cluster, upkeep};
+use crate::headline::setup::has_whole_line;
+use crate::http::answer::Answer;
+use crate::http::state::Api;
+
+/// A kitchen that has packed this many pizzas is past its tests.
+const TEST_PIZZAS_MAX: u64 = 20;
+/// The smallest number of nodes that survives the loss of one.
+const NODES_MIN: usize = 3;
+
+/// `GET /v1/checklist`: lists the steps that set a kitchen up, and which of them are done.
+#[utoipa::path(
+    get,
+    path = "/v1/checklist",
+    operation_id = "show_checklist",
+    tag = "kitchen",
+    responses((status = 200, body = Checklist)),
+)]
+pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
+    let nodes = cluster::show(State(api.clone())).await.body.members.len();
+    let backups = upkeep::show_backups(State(api.clone())).await.body;
+    api.read_now(|kitchen, _| {
+        let packed = kitchen.meta().packed;
+        let steps = [
+            ("menu", kitchen.recipes().any(|recipe| recipe.kind.is_pizza())),
+            ("devices", has_whole_line(kitchen)),
+            ("hours", kitchen.hours().is_some()),
+            ("people", has_staff(kitchen)),
+            ("nodes", nodes >= NODES_MIN),
+            ("backups", backups.scheduled && !backups.copy_overdue),
+            ("alerts", kitchen.webhooks().values().any(|row| row.webhook.shop.as_deref() == Some(ALERTS))),
+            ("pizza", packed > 0),
+        ];
+        Checklist::new(packed < TEST_PIZZAS_MAX, &steps)
+    })
+}
+
+/// Returns true if someone besides the owner has access. The nodes' own tokens are added by their enrolment.
+fn has_staff(kitchen: &Kitchen) -> bool {
+    let roles = kitchen.tokens().filter(|token| token.added_by != "enrolment").map(|token| token.new.role);
+    let people: Vec<Role> = roles.filter(|role| matches!(role, Role::Viewer | Role::Operator | Role::Admin)).collect();
+    people.len() > 1 || people.iter().any(|role| *role != Role::Admin)
+}

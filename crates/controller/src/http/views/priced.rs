@@ -1,0 +1,29 @@
+//! An order or a quote with its total price. The released types can't gain a field.
+
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use brigade_kitchen::dish::Price;
+
+use super::order::OrderView;
+use super::quote::QuoteView;
+
+/// An order with its total.
+#[derive(Serialize, ToSchema)]
+pub(in crate::http) struct PricedOrder {
+    #[serde(flatten)]
+    pub order: OrderView,
+    /// Total at the menu's present prices. Omitted unless every item has a price in the same currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub total: Option<Price>,
+}
+
+/// A quote with its total.
+#[derive(Serialize, ToSchema)]
+pub(in crate::http) struct PricedQuote {
+    #[serde(flatten)]
+    pub quote: QuoteView,
+    /// Total at the menu's present prices. Omitted unless every item has a price in the same currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub total: Option<Price>,
+}
