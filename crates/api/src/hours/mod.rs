@@ -159,7 +159,12 @@ fn parse_period(text: &str) -> Option<Period> {
     let (opens, closes) = text.split_once(['-', '–'])?;
     let (opens, closes) = (parse_time(opens).filter(|opens| *opens < DAY_MINUTES)?, parse_time(closes)?);
     // Equal times could mean a whole day or none.
-    (opens != closes).then_some(Period { opens, closes: if closes < opens { closes + DAY_MINUTES } else { closes } })
+    if opens == closes {
+        return None;
+    }
+    // Many forms have no 24:00. The gap of one minute would count as a closing, and so refuse the orders before it.
+    let closes = if closes == DAY_MINUTES - 1 { DAY_MINUTES } else { closes };
+    Some(Period { opens, closes: if closes < opens { closes + DAY_MINUTES } else { closes } })
 }
 
 /// Parses `9:00`, `09:00` or `24:00` into minutes since midnight.
