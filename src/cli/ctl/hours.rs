@@ -10,10 +10,10 @@ use brigade_api::fields::Extensible;
 use brigade_api::hours::{HoursBody, HoursView};
 
 use super::table::pairs;
+use super::typed_hours::{ALL_DAY, WEEKDAYS, make_room_for_nights, read_periods, read_weekdays};
 use super::{Failure, Out, Session, parse, span, text, time};
 
 const PATH: &str = "/v1/kitchen/hours";
-const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 #[derive(Clone, Debug, Default, Subcommand)]
 pub enum Hours {
@@ -45,7 +45,7 @@ pub enum Hours {
 pub struct Day {
     /// Weekdays such as `mon-fri` or `sat,sun`, or a date such as 2027-12-25.
     days: String,
-    /// Periods such as 11:00-14:30 17:00-01:00, or `closed`.
+    /// Periods such as 11:00-14:30 5pm-1am, or `closed`.
     #[arg(required = true)]
     periods: Vec<String>,
 }
@@ -69,7 +69,7 @@ pub async fn run(session: &Session, hours: Hours, out: Out<'_>) -> Result<(), Fa
 /// Edits the present hours. A kitchen without hours starts from being open all day, so that setting one day closes no other.
 async fn change(session: &Session, edit: impl FnOnce(&mut Value)) -> Result<Value, Failure> {
     let view: HoursView = parse(&session.client.get(PATH).await?)?;
-    let weekly = WEEKDAYS.map(|day| (day.to_owned(), vec!["00:00-24:00".to_owned()])).into();
+    let weekly = WEEKDAYS.map(|day| (day.to_owned(), vec![ALL_DAY.to_owned()])).into();
     let mut hours = json!(view.hours.unwrap_or(Extensible::Known(HoursBody { weekly, ..HoursBody::default() })));
     edit(&mut hours);
     session.client.send(Method::PUT, PATH, hours).await
@@ -77,24 +77,16 @@ async fn change(session: &Session, edit: impl FnOnce(&mut Value)) -> Result<Valu
 
 impl Day {
     fn apply_to(self, hours: &mut Value) {
-        let periods = self.periods.iter().flat_map(|list| list.split(',')).filter(|period| *period != "closed");
-        let periods = json!(periods.collect::<Vec<_>>());
+        let (periods, warnings) = read_periods(&self.periods);
+        warnings.iter().for_each(|warning| eprintln!("Warning: {}", text(warning)));
         if self.days.starts_with(|c: char| c.is_ascii_digit()) {
-            hours["exceptions"][self.days] = periods;
+            hours["exceptions"][self.days] = json!(periods);
             return;
         }
-        for day in self.days.to_lowercase().split(',').flat_map(expand_range) {
-            hours["weekly"][day] = periods.clone();
+        for day in read_weekdays(&self.days) {
+            hours["weekly"][day] = json!(periods);
         }
-    }
-}
-
-/// Expands `fri-mon` into its weekdays. Any other text is returned as it is, and the kitchen checks it.
-fn expand_range(days: &str) -> Vec<&str> {
-    let find = |name| WEEKDAYS.iter().position(|day| *day == name);
-    match days.split_once('-').and_then(|(first, last)| find(first).zip(find(last))) {
-        Some((first, last)) => (0..=(last + 7 - first) % 7).map(|n| WEEKDAYS[(first + n) % 7]).collect(),
-        None => vec![days],
+        make_room_for_nights(&mut hours["weekly"]);
     }
 }
 
@@ -124,17 +116,5 @@ fn describe_present(view: &HoursView) -> String {
         (true, None, None) => "open".to_owned(),
         (false, Some(opens), _) => format!("closed until {}", time(opens)),
         (false, None, _) => "closed".to_owned(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn range_of_weekdays_can_wrap_around_sunday() {
-        assert_eq!(expand_range("fri-mon"), ["fri", "sat", "sun", "mon"]);
-        assert_eq!(expand_range("tue-tue"), ["tue"]);
-        assert_eq!(expand_range("monday"), ["monday"]);
     }
 }

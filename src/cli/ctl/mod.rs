@@ -44,6 +44,7 @@ mod time_argument;
 pub mod token;
 pub(super) mod tokens;
 mod top;
+mod typed_hours;
 mod upgrade;
 mod webhooks;
 
