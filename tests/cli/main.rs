@@ -15,7 +15,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 144] = [
+const COMMANDS: [&str; 146] = [
     "",
     "controller",
     "backend",
@@ -44,6 +44,7 @@ const COMMANDS: [&str; 144] = [
     "ctl orders",
     "ctl orders list",
     "ctl orders show",
+    "ctl orders timeline",
     "ctl orders place",
     "ctl orders cancel",
     "ctl orders edit",
@@ -61,6 +62,7 @@ const COMMANDS: [&str; 144] = [
     "ctl orders change",
     "ctl orders cancel-pizza",
     "ctl orders uncollect",
+    "ctl report",
     "ctl quote",
     "ctl explain",
     "ctl devices",

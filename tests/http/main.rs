@@ -27,6 +27,7 @@ mod origins;
 mod page;
 mod quotes;
 mod remake;
+mod report;
 mod shares;
 mod site;
 mod support;

@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use brigade_api::kitchen::audit::{AuditPage, AuditView};
 
+use super::order_names::resolve_order;
 use super::orders::escape;
 use super::table::table;
 use super::time_argument::parse_limit;
@@ -26,7 +27,7 @@ pub struct Audit {
     /// Show only this action: place_order, hold_device, …
     #[arg(long)]
     action: Option<String>,
-    /// Show only requests for this object: orders/web-8f3a61c2, devices/oven1, kitchen, …
+    /// Show only requests for this object: orders/web-8f3a61c2, orders/22, devices/oven1, kitchen, …
     #[arg(long)]
     object: Option<String>,
     /// Show only requests with this outcome.
@@ -76,7 +77,10 @@ impl Audit {
     }
 }
 
-pub async fn run(session: &Session, audit: Audit, out: Out<'_>) -> Result<(), Failure> {
+pub async fn run(session: &Session, mut audit: Audit, out: Out<'_>) -> Result<(), Failure> {
+    if let Some(name) = audit.object.as_ref().and_then(|object| object.strip_prefix("orders/")) {
+        audit.object = Some(format!("orders/{}", resolve_order(session, name).await?));
+    }
     let query = audit.query();
     let mut records = latest(session, &query, if audit.limit == 0 { u64::MAX } else { audit.limit }, 0).await?;
     records.reverse();

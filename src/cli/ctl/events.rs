@@ -7,7 +7,11 @@ use clap::Args;
 use serde_json::Value;
 
 use brigade_api::kitchen::event::{EntryView, EventPage, EventView};
+use brigade_api::kitchen::order::OrderView;
 
+use super::order_names::resolve_order;
+use super::orders::{escape, path};
+use super::time_argument::parse_limit;
 use super::{Failure, Out, Session, parse, raw_items, text, time};
 
 #[derive(Clone, Debug, Args)]
@@ -18,6 +22,37 @@ pub struct Events {
     /// Show only events after this log index; 0 shows all stored events. [default: 0, or the latest index with --follow]
     #[arg(long)]
     after: Option<u64>,
+    /// Show only this order and its steps: an ID, 22 or 22@yesterday.
+    #[arg(long)]
+    order: Option<String>,
+    /// Show only this device.
+    #[arg(long, value_name = "ID")]
+    device: Option<String>,
+    /// Start at this business day or time: 2026-07-28 or 18:30.
+    #[arg(long, value_parser = parse_limit)]
+    from: Option<String>,
+    /// End before this business day or time.
+    #[arg(long, value_parser = parse_limit)]
+    to: Option<String>,
+}
+
+impl Events {
+    /// Returns the filters as part of a query string.
+    async fn build_filter(&self, session: &Session) -> Result<String, Failure> {
+        let order = match &self.order {
+            Some(name) => Some(session.client.get_as::<OrderView>(&path(&resolve_order(session, name).await?)).await?),
+            None => None,
+        };
+        let (id, number) = order.map(|order| (order.id, order.number.map(|number| number.to_string()))).unzip();
+        let named = [
+            ("order", &id),
+            ("order_number", &number.flatten()),
+            ("device", &self.device),
+            ("from", &self.from),
+            ("to", &self.to),
+        ];
+        Ok(named.into_iter().filter_map(|(name, value)| Some(format!("&{name}={}", escape(value.as_ref()?)))).collect())
+    }
 }
 
 /// Maximum number of entries per poll.
@@ -28,14 +63,17 @@ const WAIT_S: u64 = 20;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), Failure> {
-    let mut after = match (events.after, events.follow) {
-        (Some(after), _) => after,
-        (None, false) => 0,
-        (None, true) => latest_index(session).await?,
+    let filter = events.build_filter(session).await?;
+    let mut after = match events.after {
+        Some(after) => after,
+        None if events.follow && events.from.is_none() => latest_index(session).await?,
+        None => 0,
     };
+    // A filter can leave a page empty, so only the position shows the end.
+    let end = if events.follow { u64::MAX } else { latest_index(session).await? };
     loop {
         let wait = if events.follow { WAIT_S } else { 0 };
-        let path = format!("/v1/events?after={after}&limit={PAGE}&wait={wait}");
+        let path = format!("/v1/events?after={after}&limit={PAGE}&wait={wait}{filter}");
         let answer = match session.client.get(&path).await {
             Err(failure @ Failure::Unreachable { .. }) if events.follow => {
                 eprintln!("brigade ctl: {failure}");
@@ -54,10 +92,10 @@ pub async fn run(session: &Session, events: Events, out: Out<'_>) -> Result<(), 
             print(session, out, entry, json)?;
         }
         out.flush()?;
-        after = page.next;
-        if !events.follow && page.items.len() < PAGE {
+        if !events.follow && (page.next >= end || page.next == after) {
             return Ok(());
         }
+        after = page.next;
     }
 }
 

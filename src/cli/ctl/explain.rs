@@ -13,6 +13,7 @@ use brigade_api::kitchen::pizza::PizzaView;
 use brigade_api::kitchen::quote::{QuoteView, WhyView};
 
 use super::item::Pizzas;
+use super::order_names::resolve_order;
 use super::orders::{self, escape};
 use super::table::{pairs, table};
 use super::{Failure, Out, Session, raw_items, span, text, time};
@@ -32,7 +33,7 @@ pub struct Quote {
 
 #[derive(Clone, Debug, Args)]
 pub struct Explain {
-    /// Order ID, device ID, or pizza ID such as 17.0.0. [default: all devices]
+    /// Order ID or number, device ID, or pizza ID such as 17.0.0. [default: all devices]
     id: Option<String>,
 }
 
@@ -88,7 +89,7 @@ async fn explain_any(session: &Session, id: &str) -> Result<Vec<Value>, Failure>
     if let Some(rows) = unless_unknown(fetch(session, "devices", id).await)? {
         return Ok(rows);
     }
-    let order = unless_unknown(session.client.get_as(&orders::path(id)).await)?;
+    let order = unless_unknown(session.client.get_as(&orders::path(&resolve_order(session, id).await?)).await)?;
     explain_order(session, &order.ok_or_else(|| Failure::UnknownId { id: id.to_owned() })?).await
 }
 

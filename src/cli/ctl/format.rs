@@ -28,6 +28,14 @@ pub fn span(duration: impl Milliseconds) -> String {
     }
 }
 
+/// Like `span`, but with tenths of a second below one minute.
+pub fn seconds(ms: Option<u64>) -> String {
+    match ms {
+        Some(ms @ ..60_000) => format!("{}.{}s", ms / 1_000, ms % 1_000 / 100),
+        _ => span(ms),
+    }
+}
+
 /// The type of a field whose name ends in `_ms`.
 pub trait Milliseconds {
     fn to_ms(self) -> Option<i64>;

@@ -33,14 +33,17 @@ mod json_file;
 mod label;
 mod menu;
 mod order_changes;
+mod order_names;
 mod orders;
 mod recipes;
+mod report;
 mod said;
 mod spreadsheet;
 mod status;
 mod table;
 mod time;
 mod time_argument;
+mod timeline;
 pub mod token;
 pub(super) mod tokens;
 mod top;
@@ -116,6 +119,8 @@ pub enum Action {
     },
     /// List open orders, or show, place, change, cancel or collect one.
     Orders(Noun<orders::Orders>),
+    /// Report a day's or a week's sales, lateness, waste and devices.
+    Report(report::Report),
     /// Estimate when an order would be ready, without placing it.
     Quote(explain::Quote),
     /// Download the label for a pizza's box.
@@ -224,6 +229,7 @@ pub async fn execute(command: Command, out: Out<'_>) -> Result<(), Failure> {
         Action::Hold(zone) => holds::hold(&session, zone, out).await,
         Action::Resume { zone, owners } => holds::resume(&session, zone, &owners, out).await,
         Action::Orders(noun) => orders::run(&session, noun.into_verb(), out).await,
+        Action::Report(report) => report::run(&session, report, out).await,
         Action::Quote(quote) => explain::quote(&session, quote, out).await,
         Action::Label(label) => label::run(&session, label, out).await,
         Action::Explain(explain) => explain::run(&session, explain, out).await,

@@ -8,6 +8,7 @@ use brigade_api::kitchen::order::OrderView;
 
 use super::confirm::Confirm;
 use super::item::Pizzas;
+use super::order_names::resolve_order;
 use super::orders::{escape, path};
 use super::{Failure, Session};
 
@@ -21,7 +22,7 @@ pub enum Change {
     /// Change the time or note of an order that has not started.
     #[command(group = clap::ArgGroup::new("edit").required(true).multiple(true))]
     Edit {
-        /// Order ID.
+        /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
         /// New time at which the order should be ready, such as 19:00 or 2027-03-14T19:00+01:00.
         #[arg(long, value_name = "TIME", group = "edit", value_parser = super::time_argument::parse_due_time)]
@@ -42,21 +43,28 @@ pub enum Change {
     },
     /// Undo `collect` within 10 minutes.
     Uncollect {
-        /// Order ID.
+        /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
     },
 }
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct Items {
-    /// Order ID.
+    /// Order ID or number, such as 22 or 22@yesterday.
     id: String,
     #[command(flatten)]
     pizzas: Pizzas,
 }
 
 /// Sends the change and returns the updated order.
-pub async fn send(session: &Session, change: Change) -> Result<Value, Failure> {
+pub async fn send(session: &Session, mut change: Change) -> Result<Value, Failure> {
+    if let Change::Add(Items { id, .. })
+    | Change::Replace(Items { id, .. })
+    | Change::Edit { id, .. }
+    | Change::Uncollect { id } = &mut change
+    {
+        *id = resolve_order(session, id).await?;
+    }
     let (method, path, body) = match change {
         Change::Add(Items { id, pizzas }) => {
             let previous = session.client.get_as::<OrderView>(&path(&id)).await?.items;

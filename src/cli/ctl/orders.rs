@@ -11,8 +11,9 @@ use brigade_api::kitchen::placing::RemakeBody;
 
 use super::confirm::Confirm;
 use super::item::Pizzas;
+use super::order_names::resolve_order;
 use super::table::{pairs, table};
-use super::{Failure, Out, Session, parse, span, text, time};
+use super::{Failure, Out, Session, parse, span, text, time, timeline};
 
 /// Default number of orders to list.
 const LIMIT: u32 = 50;
@@ -35,7 +36,12 @@ pub enum Orders {
     },
     /// Show an order, its pizzas and their job attempts.
     Show {
-        /// Order ID.
+        /// Order ID or number, such as 22 or 22@yesterday.
+        id: String,
+    },
+    /// Show an order's steps, waits, failures and decisions, with their times.
+    Timeline {
+        /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
     },
     /// Place an order.
@@ -61,14 +67,14 @@ pub enum Orders {
     Change(super::order_changes::Change),
     /// Cancel an order.
     Cancel {
-        /// Order ID.
+        /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
         #[command(flatten)]
         confirm: Confirm,
     },
     /// Mark an order as collected.
     Collect {
-        /// Order ID.
+        /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
     },
     /// Discard a bad pizza and remake it.
@@ -137,7 +143,8 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             let page = session.client.get(&path).await?;
             session.print(out, &page, list)
         }
-        Orders::Show { id } => show(session, &id, out).await,
+        Orders::Show { id } => show(session, &resolve_order(session, &id).await?, out).await,
+        Orders::Timeline { id } => timeline::run(session, &resolve_order(session, &id).await?, out).await,
         Orders::Place { pizzas, note, id, priority, within_s, details } => {
             let id = id.unwrap_or_else(|| format!("ctl-{:016x}", rand::random::<u64>()));
             let mut body = json!({ "items": pizzas.into_items(), "priority": priority });
@@ -156,13 +163,14 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
             session.print(out, &order, describe)
         }
         Orders::Cancel { id, confirm } => {
+            let id = resolve_order(session, &id).await?;
             confirm.ask(&format!("cancel order {id}, and throw away any pizzas that have been started"))?;
             let path = format!("{}/cancellation", path(&id));
             let order = session.client.send(Method::POST, &path, json!({})).await?;
             session.print(out, &order, describe)
         }
         Orders::Collect { id } => {
-            let path = format!("{}/collection", path(&id));
+            let path = format!("{}/collection", path(&resolve_order(session, &id).await?));
             let order = session.client.send(Method::POST, &path, json!({})).await?;
             session.print(out, &order, describe)
         }
@@ -193,7 +201,8 @@ async fn show(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> 
     // The main backend's history has another format, and contains no attempts.
     let attempts = attempts(&parse(&history).unwrap_or_default());
     answer["history"] = history;
-    session.print(out, &answer, |order| format!("{}\n{}\n{attempts}", describe(order), pizzas(&order.pizzas)))
+    let failures = if session.json { String::new() } else { timeline::describe_failures(session, id).await };
+    session.print(out, &answer, |order| format!("{}\n{}\n{attempts}{failures}", describe(order), pizzas(&order.pizzas)))
 }
 
 fn list(page: &OrderPage) -> String {
@@ -201,7 +210,7 @@ fn list(page: &OrderPage) -> String {
         let due = if o.promised_in_ms.is_none() { time(&o.ended_at) } else { span(o.promised_in_ms) };
         [
             text(&o.id),
-            text(o.number),
+            o.daily_number.map_or_else(|| text(o.number), text),
             describe_status(o),
             (o.items.len() - o.lines.iter().filter(|line| line.side).count().min(o.items.len())).to_string(),
             time(&o.placed_at),
