@@ -3,6 +3,7 @@
 //! According to the devices' own record, no pizza may be lost, made twice or burnt.
 
 mod control;
+mod endless;
 mod losses;
 mod replay;
 

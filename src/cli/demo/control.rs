@@ -80,6 +80,7 @@ async fn show_counts(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>,
     let mut counts = json!(kitchen.count_live().await.map_err(report_failure)?);
     counts["speed"] = kitchen.speed.into();
     counts["leaders_killed"] = kitchen.kills.lock().await.len().into();
+    counts["failover"] = json!(*kitchen.failover.lock());
     Ok(Json(counts))
 }
 

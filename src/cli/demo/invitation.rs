@@ -42,6 +42,7 @@ pub(super) fn suggest_commands(args: &Args, site: &Site) {
     say("The kitchen keeps running until you press Ctrl-C. In another terminal, try:");
     say(&format!("  {ctl} status"));
     say(&format!("  {ctl} orders place margherita"));
+    say(&format!("  {ctl} report"));
     if let Some(url) = site.demo_url() {
         say(&format!("  curl -X POST {url}/demo/kill-leader"));
     }

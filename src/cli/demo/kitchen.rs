@@ -7,14 +7,15 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use tokio::sync::Mutex;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::failovers::{Failover, announce_failovers};
 use super::losses::Losses;
 use super::robots::Robots;
 use super::tally::Tally;
-use super::{Args, control, say};
+use super::{Args, control, guests, say};
 use crate::cli::local::{Client, Processes, Record, Site};
 use crate::clock::boottime_ms;
 use crate::protocol::{Action, DeviceId};
@@ -25,6 +26,9 @@ const TICK: Duration = Duration::from_millis(100);
 /// Timeout for fetching the order list, which is used to compute the live counts. Kept short so that the counts keep updating during a
 /// failover.
 const LIST_TIMEOUT: Duration = Duration::from_secs(2);
+const LIST_TIME_PER_ORDER: Duration = Duration::from_millis(5);
+/// Up to this number of orders, every request gets a new count.
+const COUNTED_FREELY: usize = 100;
 
 pub struct Kitchen {
     pub client: Client,
@@ -34,6 +38,7 @@ pub struct Kitchen {
     pub losses: parking_lot::Mutex<Losses>,
     /// Times at which the leader was killed, in milliseconds since boot.
     pub kills: Mutex<Vec<u64>>,
+    pub failover: parking_lot::Mutex<Option<Failover>>,
     /// The kitchen's child processes. Acquire this lock after any others, and hold it only briefly.
     pub processes: Mutex<Processes>,
     pub robots: Mutex<Robots>,
@@ -53,6 +58,8 @@ struct Live {
     record: Record,
     offset: u64,
     tally: Tally,
+    /// The tally is kept until then.
+    kept_until: Option<Instant>,
 }
 
 impl Kitchen {
@@ -64,6 +71,7 @@ impl Kitchen {
             accepted: Default::default(),
             losses: Losses::new(site.dir()).into(),
             kills: Mutex::default(),
+            failover: Default::default(),
             processes: Mutex::new(processes),
             robots: Mutex::new(Robots::of(&site.devices()?)),
             unloaders: site.devices()?.into_iter().filter(|it| it.can(Action::Unload)).map(|it| it.id).collect(),
@@ -76,6 +84,12 @@ impl Kitchen {
         kitchen.spawn(control::serve(kitchen.clone(), site, kitchen.stop.clone())?);
         kitchen.spawn(kitchen.clone().keep_replicas_running());
         kitchen.spawn(kitchen.clone().keep_robots_running());
+        let own = kitchen.clone();
+        kitchen.spawn(async move { announce_failovers(&own, &own.record).await });
+        if args.is_endless() {
+            let own = kitchen.clone();
+            kitchen.spawn(async move { guests::collect_orders(&own).await });
+        }
         Ok(kitchen)
     }
 
@@ -134,9 +148,13 @@ impl Kitchen {
     pub async fn count_live(&self) -> Result<Tally> {
         // Read the accepted IDs before fetching the order list. Otherwise, an order accepted between the two reads would be missing from
         // the list and would appear to be lost.
-        let accepted = self.accepted.lock().clone();
-        let orders = timeout(LIST_TIMEOUT, self.client.list_orders("all")).await.ok().flatten();
-        let Live { record, offset, tally } = &mut *self.live.lock().await;
+        let (accepted, began) = (self.accepted.lock().clone(), Instant::now());
+        let Live { record, offset, tally, kept_until } = &mut *self.live.lock().await;
+        if kept_until.is_some_and(|until| began < until) {
+            return Ok(tally.clone());
+        }
+        let limit = LIST_TIMEOUT + LIST_TIME_PER_ORDER * accepted.len() as u32;
+        let orders = timeout(limit, self.client.list_orders("all")).await.ok().flatten();
         *offset = record.read_more(&self.record, *offset).context("can't read the devices' record")?;
         match orders {
             Some(orders) => {
@@ -145,6 +163,8 @@ impl Kitchen {
             }
             None => tally.burnt = record.burnt(),
         }
+        // A count reads every order, so it takes longer the longer the demo runs. It may use a tenth of the time.
+        *kept_until = (accepted.len() > COUNTED_FREELY).then(|| began + 10 * began.elapsed());
         Ok(tally.clone())
     }
 

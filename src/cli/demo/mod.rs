@@ -6,6 +6,8 @@
 mod control;
 mod cook;
 mod damage;
+mod failovers;
+mod guests;
 mod invitation;
 mod jams;
 mod kills;
@@ -40,9 +42,11 @@ use report::Report;
 
 #[derive(clap::Args, Clone, Debug)]
 pub struct Args {
-    /// Number of orders to place
-    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=100_000))]
-    orders: u32,
+    /// Number of orders to place [default: 20, and more until the demo is stopped]
+    ///
+    /// No more orders follow with --exit or --kitchens.
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    orders: Option<u32>,
     /// Pizzas per order, or 0 to cycle through 1, 2, 3, 4
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=100))]
     pizzas: u32,
@@ -135,6 +139,15 @@ pub struct Args {
 const GENERATED: [&str; 3] = ["orders", "pizzas", "kitchens"];
 
 impl Args {
+    fn count_orders(&self) -> u32 {
+        self.orders.unwrap_or(20)
+    }
+
+    /// Returns true if guests keep coming until the demo is stopped.
+    fn is_endless(&self) -> bool {
+        self.orders.is_none() && !self.exit && self.replay.is_none() && self.kitchens.is_none()
+    }
+
     fn plan(&self) -> Plan {
         let (brokers, line, keep) = (self.broker.iter().cloned().collect(), self.line.clone(), self.keep.clone());
         let (speed, closed, fixed_ports) = (self.speed, self.closed, !self.random_ports);
@@ -203,6 +216,9 @@ pub async fn run(args: Args) -> ExitCode {
 
 async fn run_demo(args: &Args, replay: Option<Replay>, stop: &CancellationToken) -> Result<Report> {
     let mut site = Site::prepare_files(&args.plan())?;
+    say(
+        "Brigade controls kitchens of pizza robots, and keeps cooking when a computer, a robot or a network link fails",
+    );
     say(&format!("Running a kitchen with three replicas and a line of devices at {}x speed", args.speed));
     invitation::warn_about_ports(args, &site);
     let result = run_kitchen(args, &mut site, replay, stop).await;
@@ -228,6 +244,9 @@ async fn run_kitchen(args: &Args, site: &mut Site, replay: Option<Replay>, stop:
         report.print(false);
         invitation::suggest_commands(args, site);
         invitation::print_page_url(&site.apis()[0]);
+        if args.is_endless() {
+            stop.run_until_cancelled(guests::keep_ordering(&kitchen, args.count_orders(), args.pizzas)).await;
+        }
         stop.cancelled().await;
     }
     kitchen.close().await;
@@ -278,7 +297,7 @@ async fn cook_orders(
 }
 
 async fn place_orders(args: &Args, kitchen: &Kitchen) -> Result<Vec<Placed>> {
-    let placed = kitchen.client.place_orders(args.orders, args.pizzas, args.speed).await?;
+    let placed = kitchen.client.place_orders(args.count_orders(), args.pizzas, args.speed).await?;
     let pizzas: usize = placed.iter().map(|order| order.items.len()).sum();
     say(&format!("The kitchen accepted {} orders with {pizzas} pizzas", placed.len()));
     kitchen.accepted.lock().extend(placed.iter().map(|order| order.id.clone()));

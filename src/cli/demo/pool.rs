@@ -203,7 +203,7 @@ async fn wait_for_menu(backend: &Backend) -> Result<Vec<String>> {
 async fn place(args: &Args, backend: &Backend, menu: &[String]) -> Result<Vec<Placed>> {
     let mut placed = Vec::new();
     let mut next = menu.iter().cycle().cloned();
-    for n in 0..args.orders {
+    for n in 0..args.count_orders() {
         let count = if args.pizzas == 0 { n % 4 + 1 } else { args.pizzas };
         let order = Placed { id: format!("demo-{n}"), items: next.by_ref().take(count as usize).collect() };
         backend.place(&order).await?;

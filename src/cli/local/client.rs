@@ -87,13 +87,28 @@ impl Client {
         for n in 0..orders {
             let count = if pizzas == 0 { n % 4 + 1 } else { pizzas };
             let items: Vec<String> = (0..count).filter_map(|_| next.next().cloned()).collect();
-            let order = Placed { id: format!("demo-{n}"), items };
-            for (path, body) in guests::list_requests(n, &order.id, wishes::build_order(n, &order.items), speed) {
-                self.put(&path, &body).await?;
-            }
-            placed.push(order);
+            placed.push(self.place_for_guest(n, items, speed).await?);
         }
         Ok(placed)
+    }
+
+    /// Places one more order after those of `place_orders`.
+    pub(crate) async fn place_next_order(&self, n: u32, pizzas: u32, speed: u64) -> Result<Placed> {
+        let (menu, count) = (self.menu().await?, if pizzas == 0 { n % 4 + 1 } else { pizzas });
+        self.place_for_guest(
+            n,
+            menu.iter().cycle().skip(n as usize % menu.len()).take(count as usize).cloned().collect(),
+            speed,
+        )
+        .await
+    }
+
+    async fn place_for_guest(&self, n: u32, items: Vec<String>, speed: u64) -> Result<Placed> {
+        let order = Placed { id: format!("demo-{n}"), items };
+        for (path, body) in guests::list_requests(n, &order.id, wishes::build_order(n, &order.items), speed) {
+            self.put(&path, &body).await?;
+        }
+        Ok(order)
     }
 
     /// Returns the recipes that at least one oven can bake.
