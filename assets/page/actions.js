@@ -62,7 +62,7 @@ export async function aboutDevice(d) {
   const fits = { adopt: stands("PENDING", "RETIRED"), release: d.quarantine, resume: d.held || stands("DRAINING", "MAINTENANCE"), hold: !stands("RETIRED"),
     drain: stands("ADOPTED"), cleaning: d.cleaning_due_in_ms !== undefined, maintenance: stands("ADOPTED", "DRAINING", "MAINTENANCE"), retire: !stands("RETIRED") };
   const choices = Object.keys(fits).filter(action => fits[action]).map(action => choice(action, `/v1/devices/${d.id}/${action}`, { danger: action === "retire", signed: action === "cleaning", reason: action === "cleaning" && t("decision.cleaned") }));
-  const facts = [t("device.facts", { ...d, state: capital(translate("state", d.state)) }), why, limit !== null && t("hold.limit", { time: clock(limit) }),
+  const facts = [t("device.facts", { ...d, state: capital(translate("state", d.state)) }), why, d.temperature_c !== undefined && t("device.temperature", d), limit !== null && t("hold.limit", { time: clock(limit) }),
     d.cleaning_due_in_ms > 0 && t("device.cleaning_at", { time: formatTime(Date.now() + d.cleaning_due_in_ms) }), ...d.holds.map(describeHold), d.errors.length > 0 && t("device.errors", { errors: d.errors.join(", ") })];
   confirm(d.id, choices, facts.filter(Boolean));
 }
@@ -98,17 +98,18 @@ function tap(o, path) {
 export const handOut = o => tap(o, `/v1/orders/${o.id}/collection`);
 export const undoHandOut = o => tap(o, `/v1/orders/${o.id}/collection/undo`);
 
-/** Returns one choice for each available recipe. It sets the order's items to `kept` plus that recipe. */
-const offerRecipes = (o, kept, key) => (store.menu?.items ?? []).filter(offer => o.scheduled || !offer.sold_out).map(({ recipe }) =>
-  ({ label: t(key, { dish: nameDish(recipe) }), method: "PUT", path: `/v1/orders/${o.id}/items`, body: { items: [...kept, recipe], previous_items: o.items } }));
+/** Opens an order in the counter's basket. */
+export function editOrder(order) {
+  store.edit = { order, close() { location.hash = "whole"; } };
+  location.hash = "counter";
+}
 
-export const addPizza = o => confirm(titleOrder(o), offerRecipes(o, o.items, "orders.add_dish"));
+export const showTimeline = o => import("./report/timeline.js").then(({ openTimeline }) => openTimeline(o.id, nameOrder(o)), () => confirm(titleOrder(o), [], [t("page.not_loaded")]));
 
 const titlePizza = (p, o) => `${nameDish(p.recipe)} · ${titleOrder(o)}`;
 
 export const changePizza = (p, o) => confirm(titlePizza(p, o), [
-  choice(o.items.length > 1 ? "cancel_pizza" : "cancel_last_pizza", `/v1/pizzas/${p.id}/cancellation`, { danger: true }),
-  ...(p.state === "QUEUED" ? offerRecipes(o, o.items.filter((_, n) => o.pizzas[n] !== p), "orders.replace_dish") : [])], listWishes(o), t("dialog.close"));
+  choice(o.items.length > 1 ? "cancel_pizza" : "cancel_last_pizza", `/v1/pizzas/${p.id}/cancellation`, { danger: true })], listWishes(o), t("dialog.close"));
 
 /** Reports a bad pizza, so that it is made again. The new pizza has a new ID, so repeating the request has no further effect. */
 export function remake(p, o) {

@@ -1,29 +1,27 @@
-// Today's output compared with yesterday's, and the statistics as CSV files. The data comes from the kitchen's record, so it survives a reload.
+// Today's output compared with yesterday's. The data comes from the kitchen's record, so it survives a reload.
 
-import { confirm, describeFailure } from "./dialog.js";
 import { h } from "./dom.js";
-import { link } from "./link.js";
+import { lazy } from "./lazy.js";
 import { store } from "./store.js";
 import { formatHour, t } from "./text.js";
-import { request } from "./token.js";
 
 const QUARTER_MS = 900_000, DAY = 96, HEIGHT = 100;
 /** Minimum width of the chart, in quarter hours. */
 const SPAN_MIN = 16;
-const CSV_DAYS = 31;
+
+const today = lazy(async () => (await import("./report/today.js")).drawToday);
 
 export function history() {
   if (!store.production || !store.kitchen) return [];
-  const start = Date.parse(store.production.today_starts_at), rate = store.kitchen.rate, promises = store.statistics?.promises;
+  const start = Date.parse(store.production.today_starts_at), rate = store.kitchen.rate;
   // `slot` counts quarter hours from the start of today, so it is negative for yesterday.
   const rows = store.production.items.map(row => ({ ...row, slot: Math.floor((Date.parse(row.group) - start) / QUARTER_MS) })).filter(row => row.slot >= -DAY);
   const sum = (name, isToday) => rows.filter(row => row.slot >= 0 === isToday).reduce((total, row) => total + row[name], 0);
   const total = name => figure(sum(name, true), t(`history.${name}`), t("history.yesterday", { count: sum(name, false) }));
   return [h("div.figures", {}, total("packed"), total("discarded"),
     rate && figure(Math.round(rate.pizzas_per_hour), t("history.rate"), t("history.limit", { count: Math.round(rate.limit_per_hour) })),
-    promises && figure(promises.kept, t("history.on_time"), t("history.late", { count: promises.broken }))),
-  chart(rows, start),
-  h("div.row", {}, h("small.soft", {}, t("history.csv", { count: CSV_DAYS })), ["day", "recipe", "device"].map(by => h("button.quiet", { onclick: () => download(by) }, t(`history.by_${by}`))))];
+    today("punctuality")),
+  h("div", {}, today("findings")), chart(rows, start)];
 }
 
 const figure = (n, what, note) => h("div.figure", {}, h("b", {}, String(n)), what, h("small.soft", {}, note));
@@ -38,15 +36,4 @@ function chart(rows, start) {
     h("svg", { viewBox: `0 0 ${span} ${HEIGHT}`, preserveAspectRatio: "none", role: "img", "aria-label": title },
       rows.map(row => (row.slot < 0 ? bar("yesterday", row, 0, row.packed) : [bar("today", row, 0, row.packed), bar("discarded", row, row.packed, row.discarded)]))),
     h("div.axis", {}, [0, 0.5, 1].map(share => h("small.soft", {}, formatHour(start + (first + share * span) * QUARTER_MS)))));
-}
-
-/** A plain link can't send the token, so the file is fetched first. */
-async function download(by) {
-  const from = new Date(Date.now() - CSV_DAYS * DAY * QUARTER_MS).toISOString().slice(0, 10);
-  try {
-    const file = await (await request(`${link.at}/v1/production?by=${by}&from=${from}&format=csv`, { limitMs: 20_000 })).blob();
-    Object.assign(document.createElement("a"), { href: URL.createObjectURL(file), download: `${store.kitchen.kitchen}-by-${by}.csv` }).click();
-  } catch (error) {
-    confirm(t("history.title"), [], [describeFailure(error)]);
-  }
 }

@@ -31,18 +31,21 @@ const counter = lazy(async () => (await import("./counter/form.js")).createCount
 const picture = lazy(async () => (await import("./picture/scene.js")).drawPicture);
 const editor = lazy(async () => (await import("./editor/view.js")).createEditor({ request: (path, options) => request(link.at + path, options), changed }));
 const setup = lazy(async () => (await import("./setup/view.js")).drawSetup);
+const report = lazy(async () => (await import("./report/view.js")).drawReport);
+const firstSteps = lazy(async () => (await import("./setup/checklist.js")).drawChecklist);
 const summary = () => (store.kitchen ? [t("orders.summary", store.kitchen)] : []);
 const TABLET = { checklist, incidents: questions, ready: tickets, undo: undoable, menu };
 
 /** For each view, the IDs of its elements, and the functions that return their content. */
 const VIEWS = {
-  whole: { ...TABLET, count, picture: () => picture("picture"), line, summary, orders, later, history, cluster, ended },
-  counter: { counter: () => counter(store.menu) }, tablet: TABLET, wall: { wall: () => wall(picture) },
+  whole: { ...TABLET, "first-steps": () => (store.checklist?.is_new ? firstSteps(true) : []), count, picture: () => picture("picture"), line, summary, orders, later, history, cluster, ended },
+  counter: { counter: () => counter(store.menu, store.edit) }, tablet: TABLET, wall: { wall: () => wall(picture) },
+  report: { report: () => (access.in ? report() : []) },
   menu: { editor: () => (access.in ? editor() : []) }, setup: { setup: () => (access.in ? setup() : []) }, people: { people },
 };
 
 /** Returns the current view. `?view=wall` is for screens that can't open an address with a #. */
-const view = () => [location.hash.slice(1), new URLSearchParams(location.search).get("view")].find(name => Object.hasOwn(VIEWS, name)) ?? "whole";
+const view = () => [location.hash.slice(1).split("/")[0], new URLSearchParams(location.search).get("view")].find(name => Object.hasOwn(VIEWS, name)) ?? "whole";
 
 let waits = false, drawn = -Infinity;
 
@@ -65,7 +68,7 @@ function draw() {
 }
 
 function drawTop() {
-  const permitted = { counter: may("/v1/orders"), menu: may("/v1/menu/document", "PUT"), setup: may("/v1/ingredients/counts"), people: !access.open && may("/v1/tokens", "GET") };
+  const permitted = { report: may("/v1/report", "GET"), counter: may("/v1/orders"), menu: may("/v1/menu/document", "PUT"), setup: may("/v1/ingredients/counts"), people: !access.open && may("/v1/tokens", "GET") };
   const views = Object.keys(VIEWS).filter(name => permitted[name] ?? true);
   patch(at("head"), header(store.kitchen?.title ?? "Brigade", views, view(), [linked(), who(), alertButton()]));
   drawHeadline(headline());
@@ -88,7 +91,7 @@ function controls(k) {
 
 await beginSession();
 listeners.changed = changed;
-addEventListener("hashchange", () => { changed(); if (location.hash !== "#line-title") scrollTo(0, 0); });
+addEventListener("hashchange", () => { if (view() !== "counter") store.edit = null; changed(); if (location.hash !== "#line-title") scrollTo(0, 0); });
 changed();
 setInterval(changed, 250);
 setInterval(pump, 50);

@@ -1,7 +1,7 @@
 // Open orders with the time at which they will be ready, orders for later, and recently closed orders.
 
 import { may } from "./access.js";
-import { addPizza, cancelOrder, changePizza, remake, removeSide } from "./actions.js";
+import { cancelOrder, changePizza, editOrder, remake, removeSide, showTimeline } from "./actions.js";
 import { h } from "./dom.js";
 import { isLate, isStopped } from "./headline.js";
 import { left, listItems, store, toDish } from "./store.js";
@@ -20,11 +20,11 @@ function order(o) {
   const [level, time] = describeTime(o);
   const remade = o.discarded.filter(d => d.reason !== "CANCELLED").map(d => (d.held_too_long ? t("spoiled.held") : translate("spoiled", d.reason)));
   return h("li.order", { key: o.id, "data-tone": level },
-    h("div.row", {}, h("b.one-line", { title: [o.id, o.reference].filter(Boolean).join(" · ") }, nameOrder(o)), o.priority > 0 && h("small.warn", {}, t("orders.urgent")),
+    h("div.row", {}, h("button.order-name.one-line", { title: [t("timeline.show"), o.id, o.reference].filter(Boolean).join(" · "), onclick: () => showTimeline(o) }, nameOrder(o)), o.priority > 0 && h("small.warn", {}, t("orders.urgent")),
       h("span.promise.end", { title: t("orders.promised", { time: formatTime(o.promised_at) }) }, time),
       may(`/v1/orders/${o.id}/cancellation`) && h("button.quiet", { onclick: () => cancelOrder(o) }, t("orders.cancel"))),
     h("ul.chips", {}, listItems(o).map((item, n) => (o.pizzas[n] ? chip(o.pizzas[n], item, o) : sideChip(item, n, o))),
-      may(`/v1/orders/${o.id}/items`, "PUT") && h("li.chip", { key: "add" }, h("button.edit", { onclick: () => addPizza(o) }, t("orders.add")))),
+      may(`/v1/orders/${o.id}/items`, "PUT") && h("li.chip", { key: "add" }, h("button.edit", { onclick: () => editOrder(o) }, t("orders.edit")))),
     o.note && drawNote("ticket.order_note", o.note),
     remade.length > 0 && h("small.warn", {}, t("orders.remade", { reasons: [...new Set(remade)].join(", ") })));
 }
@@ -57,7 +57,8 @@ export function later() {
 
 export function ended() {
   const isLate = o => o.classic_status === "completed" && o.late_ms > 0;
-  const row = o => h("tr", { key: o.id }, h("td.wish", { title: o.id }, nameOrder(o)), h("td", { class: tone(o.status), title: o.reason }, translate("order", o.status)),
+  const isRemade = o => o.classic_status === "completed" && o.discarded.some(d => d.reason !== "CANCELLED");
+  const row = o => h("tr", { key: o.id }, h("td.wish", {}, h("button.order-name", { title: `${t("timeline.show")} · ${o.id}`, onclick: () => showTimeline(o) }, nameOrder(o))), h("td", { class: tone(o.status), title: o.reason }, translate("order", o.status), isRemade(o) && h("small.warn", {}, ` · ${t("timeline.remake")}`)),
     h("td", { class: isLate(o) && "bad" }, formatTime(o.ended_at), isLate(o) && ` · ${t("orders.late", { time: minutes(o.late_ms) })}`));
   return store.ended?.length ? [table(["column.order", "column.status", "column.time"], store.ended.map(row))] : [];
 }

@@ -24,7 +24,7 @@ const READS = [
   { name: "ended", path: `/v1/orders?status=ended&limit=12&${STALE}`, gap: 1_000, idle: 10_000, wakes: /order/ },
   { name: "incidents", path: `/v1/incidents?open=true&${STALE}`, gap: 200, idle: 3_000, wakes: /incident/ },
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },
-  { name: "statistics", path: `/v1/statistics?${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
+  { name: "checklist", path: "/v1/checklist", gap: 2_000, idle: 10_000, wakes: /recipe|menu|device|token|order_changed/, whole: true },
   { name: "production", path: `/v1/production?by=quarter_hour&${STALE}`, gap: 10_000, idle: 60_000, wakes: /order_changed/, whole: true },
   { name: "recipes", path: `/v1/recipes?${STALE}`, gap: 500, idle: 60_000, wakes: /recipe|menu/, grows: true },
   { name: "settings", path: `/v1/kitchen/settings?${STALE}`, gap: 1_000, idle: 30_000, wakes: /$^/ },

@@ -118,15 +118,37 @@ def test_order_for_later_is_changed(kitchen, visit):
     order = {"items": ["funghi"], "ready_at": tomorrow, "display_number": "42", "guest_name": "<b>Zoë</b>"}
     kitchen.put("/v1/orders/later", order)
     page = visit(kitchen)
-    for choice, shown in [
-        ("Add Diavola", "42 · <b>Zoë.*Funghi.*Diavola"),
-        ("Replace with a plain Marinara", "Diavola.*Marinara"),
-        ("Cancel this pizza", "^(?!.*(Diavola|Funghi)).*Marinara"),
-    ]:
-        page.locator("#later .edit").nth(-1 if choice.startswith("Add") else 0).click()
-        confirm_dialog(page, choice, "the guest called")
-        expect(page.locator("#later")).to_contain_text(re.compile(shown))
+    page.locator("#later .edit", has_text="Change").click()
+    page.locator(".changing .cart select").first.select_option("large")
+    page.locator(".changing .wishes").click()
+    page.select_option(".changing [aria-label=Anchovies]", "1")
+    page.locator(".dish", has_text="Diavola").click()
+    page.fill(".changing [name=note]", "no garlic")
+    page.fill(".changing [name=time]", "23:59")
+    inspect(page, "order-change")
+    page.click(".changing .main")
+    expect(page.locator("#later")).to_contain_text(re.compile("42 · <b>Zoë.*Funghi.*Diavola"))
+    changed = kitchen.get("/v1/orders/later")
+    first = changed["items"][0]
+    assert (first["size"], first["options"][0]["id"], changed["note"]) == ("large", "anchovies", "no garlic")
+    assert changed["ready_at"][14:16] == "59"
+
+    page.locator("#later .edit").first.click()
+    confirm_dialog(page, "Cancel this pizza", "the guest called")
+    expect(page.locator("#later")).to_contain_text(re.compile("^(?!.*Funghi).*Diavola"))
     shoot(page, "order-changes")
+
+
+def test_basket_does_not_overwrite_note_from_elsewhere(kitchen, visit):
+    tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
+    kitchen.put("/v1/orders/later", {"items": ["funghi"], "ready_at": tomorrow})
+    page = visit(kitchen)
+    page.locator("#later .edit", has_text="Change").click()
+    page.fill(".changing [name=note]", "ring twice")
+    kitchen.ask("/v1/orders/later", {"note": "NUT ALLERGY"}, "PATCH")
+    page.click(".changing .main")
+    expect(page.locator(".changing [role=alert]")).to_contain_text("Someone else")
+    assert kitchen.get("/v1/orders/later")["note"] == "NUT ALLERGY"
 
 
 def test_hand_out_is_undone(kitchen, visit):

@@ -1,9 +1,8 @@
-"""The features that depend on the browser: installation, downloads, notifications and sound."""
+"""The features that depend on the browser: installation, notifications and sound."""
 
-import csv
 import re
 
-from pages import find_launch_options, shoot, wait_for, wait_until
+from pages import find_launch_options, shoot, wait_for
 from playwright.sync_api import expect
 from recipes import copy_recipe
 
@@ -26,17 +25,6 @@ def test_page_can_be_installed(kitchen, browser_type, tmp_path):
         page = context.new_page()
         page.goto(kitchen.apis[1])
         assert context.new_cdp_session(page).send("Page.getInstallabilityErrors")["installabilityErrors"] == []
-
-
-def test_each_download_counts_packed_pizzas(kitchen, visit):
-    wait_until("a packed pizza", lambda: any(row["packed"] for row in kitchen.get("/v1/production?by=day")["items"]))
-    page = visit(kitchen)
-    expect(page.locator("#history button")).to_have_count(3)
-    for button in page.locator("#history button").all():
-        with page.expect_download() as download:
-            button.click()
-        rows = csv.DictReader(download.value.path().read_text().splitlines())
-        assert sum(int(row["packed"]) for row in rows) > 0, download.value.suggested_filename
 
 
 def test_each_stop_alerts_staff_and_page_counts_down(kitchen, visit):

@@ -45,6 +45,7 @@ def add_kitchen(chain, number, report):
     counts = {
         "pizzas_packed": 900 + number,
         "pizzas_discarded": number % 41,
+        "earlier_discards": 0,
         "promises_kept": 400,
         "promises_broken": number % 53,
     }
@@ -208,3 +209,25 @@ def test_price_changes_without_loss_and_removed_allergen_reaches_staff(chain, of
     inspect(office, "office-loss")
     save()
     wait_until("staff are asked", lambda: "removed the allergen milk" in json.dumps(read("kitchen1")["overview"]))
+
+
+def test_refused_import_is_retried_and_removed(chain, office):
+    items = [{"plu": "PZ-9", "name": "Hawaii", "quantity": 2}]
+    order = {"_id": "a1", "status": 1, "items": items, "customer": {"name": HOSTILE_NAME}}
+    with pytest.raises(urllib.error.HTTPError):
+        chain.call("POST", "/v1/imports/deliverect", order)
+    card = office.locator(".refused")
+    expect(card).to_contain_text(re.compile(f"{re.escape(HOSTILE_NAME)}.*2 × Hawaii"))
+    card.locator("button").first.click()
+    expect(card.locator("[role=alert]")).to_be_visible()
+    inspect(office, "office-import")
+    card.locator("button").last.click()
+    card.locator("button.danger").click()
+    expect(card).to_have_count(0)
+    assert chain.call("GET", "/v1/refused-imports")["items"] == []
+
+
+def test_log_of_kitchen_reads_as_sentences(office):
+    show(office, "kitchen/kitchen1")
+    expect(office.locator("main")).to_contain_text(re.compile(r"Order \S+ arrived"))
+    assert not re.search(r"attempt_|pizza_changed|epoch \d", office.inner_text("main"))

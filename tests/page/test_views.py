@@ -13,6 +13,7 @@ KITCHEN_VIEWS = {
     "tablet": "#menu [data-id]",
     "counter": ".dish",
     "wall": "#wall .station",
+    "report": ".report [data-part=inspector]",
     "menu": ".editor .entry",
     "setup": "#setup [name=oven_cleaning_ms]",
     "people": "#people form",

@@ -1,16 +1,19 @@
 // The order form for the counter. The pages of kitchens and of the main backend both use it.
 
 /** @import { GuestLink, OfferView, OrderView } from "kitchen-api" */
+/** @import { Edit } from "./change.js" */
 
 import { h, loadStyles } from "../dom.js";
 import { describeProblem, t } from "../text.js";
 import { drawOrderId } from "../token.js";
-import { formatPrice, formatTime, nameOrder } from "../words.js";
+import { formatTime, nameOrder } from "../words.js";
+import { Change } from "./change.js";
 import { DishList } from "./dishes.js";
-import { Line } from "./line.js";
+import { Line, countItems, formatTotal } from "./line.js";
 
 await loadStyles("counter.css");
 
+const PRIVATE_HOST = /^(localhost|[^.]+|.*\.(local|lan|internal|home\.arpa)|(10|127|192\.168|172\.(1[6-9]|2\d|3[01]))(\.\d+)+)$/;
 const PENDING = `brigade-order${location.pathname}`;
 
 /** @typedef {(path: string, options?: any) => Promise<{ json: any }>} Ask */
@@ -19,19 +22,21 @@ const PENDING = `brigade-order${location.pathname}`;
 const startDraft = () => ({ id: sessionStorage.getItem(PENDING) ?? drawOrderId(), lines: /** @type {Line[]} */ ([]), time: "", isOpen: false, isBusy: false, fault: "" });
 
 /**
- * Returns a function that draws the form for a menu.
+ * Returns a function that draws the form for a menu. With an edit, the basket changes that order instead of placing a new one.
  * @param {Ask} ask Sends a request.
  * @param {() => void} changed Redraws the page.
  */
 export function createCounter(ask, changed) {
   const counter = new Counter(ask, changed);
-  return (/** @type {{ items: OfferView[], sold_out?: OfferView[] } | undefined} */ menu) => counter.draw(menu);
+  return (/** @type {{ items: OfferView[], sold_out?: OfferView[] } | undefined} */ menu, /** @type {Edit | null} */ edit = null) => counter.draw(menu, edit);
 }
 
 class Counter {
   draft = startDraft();
-  /** @type {{ order: OrderView, link?: GuestLink, total: string } | null} */
+  /** @type {{ order: OrderView, link?: GuestLink, isLocal: boolean, total: string } | null} */
   receipt = null;
+  /** @type {Change | null} */
+  change = null;
 
   /**
    * @param {Ask} ask
@@ -48,20 +53,24 @@ class Counter {
    * @param {OfferView} offer
    */
   add(offer) {
-    const same = offer.kind && this.draft.lines.find(line => line.offer.recipe === offer.recipe && line.isPlain);
+    const { lines } = this.change ?? this.draft, same = offer.kind && lines.find(line => line.offer.recipe === offer.recipe && line.isPlain);
     if (same) same.count += 1;
-    else this.draft.lines.push(new Line(offer));
+    else lines.push(new Line(offer));
     this.receipt = null;
     this.changed();
     if (!same) setTimeout(() => document.querySelector(".cart")?.scrollTo({ top: 1e6 }), 200);
   }
 
-  /** @param {{ items: OfferView[], sold_out?: OfferView[] } | undefined} menu */
-  draw(menu) {
-    const { lines, isBusy } = this.draft, top = document.querySelector(".counter")?.getBoundingClientRect().top ?? 0;
+  /**
+   * @param {{ items: OfferView[], sold_out?: OfferView[] } | undefined} menu
+   * @param {Edit | null} edit
+   */
+  draw(menu, edit) {
+    if (this.change?.edit !== edit) this.change = edit && menu ? new Change(edit, [...menu.items, ...menu.sold_out ?? []], this) : null;
+    const { lines, isBusy } = this.change ?? this.draft, top = document.querySelector(".counter")?.getBoundingClientRect().top ?? 0;
     const countChosen = (/** @type {string} */ recipe) => countItems(lines.filter(line => line.offer.recipe === recipe));
     return [h("div.counter", { style: { "--top": `${Math.round(top + scrollY)}px` } }, h("h2.unseen", {}, t("counter.menu")), this.dishes.draw(menu, countChosen, isBusy),
-      this.receipt ? drawReceipt(this.receipt, () => { this.receipt = null; this.changed(); }) : this.drawBasket())];
+      this.change?.draw() ?? (this.receipt ? drawReceipt(this.receipt, () => { this.receipt = null; this.changed(); }) : this.drawBasket()))];
   }
 
   drawBasket() {
@@ -95,12 +104,24 @@ class Counter {
       const body = { guest_name, note, ready_at: readyAt?.toISOString(), items: draft.lines.map(line => line.toItem()) };
       const { json: placed } = await this.ask(path, { method: "PUT", body, limitMs: 15_000 });
       sessionStorage.removeItem(PENDING);
-      const link = await this.ask(`${path}/guest-link?base=${encodeURIComponent(new URL(".", location.href).href)}`).catch(() => null);
-      [this.draft, this.receipt] = [startDraft(), { order: await this.awaitNumber(placed, path), link: link?.json, total: formatTotal(draft.lines) }];
+      const link = await this.fetchLink(path);
+      [this.draft, this.receipt] = [startDraft(), { order: await this.awaitNumber(placed, path), ...link, total: formatTotal(draft.lines) }];
     } catch (error) {
       Object.assign(draft, { fault: await this.explain(/** @type {any} */ (error), path), isBusy: false });
     }
     return this.changed();
+  }
+
+  /**
+   * A kitchen with `site.guest_url` returns a whole address. Otherwise, the link has this page's own, which guests may be unable to reach.
+   * @param {string} path
+   * @returns {Promise<{ link?: GuestLink, isLocal: boolean }>}
+   */
+  async fetchLink(path) {
+    const read = async (/** @type {string} */ query) => (await this.ask(`${path}/guest-link${query}`).catch(() => null))?.json;
+    const link = await read("");
+    if (!link?.url.startsWith("/")) return { link, isLocal: false };
+    return { link: await read(`?base=${encodeURIComponent(new URL(".", location.href).href)}`), isLocal: PRIVATE_HOST.test(location.hostname) };
   }
 
   /**
@@ -133,26 +154,13 @@ class Counter {
   }
 }
 
-/** @param {Line[]} lines */
-const countItems = lines => lines.reduce((sum, line) => sum + line.count, 0);
-
-/**
- * The total is empty unless all prices have the same currency.
- * @param {Line[]} lines
- * @returns {string}
- */
-function formatTotal(lines) {
-  const currency = lines[0]?.offer.price?.currency;
-  return currency && lines.every(line => line.offer.price?.currency === currency) ? formatPrice(lines.reduce((sum, line) => sum + line.sumPrice(), 0), currency) : "";
-}
-
 /**
  * @param {NonNullable<Counter["receipt"]>} receipt
  * @param {() => void} close
  */
-const drawReceipt = ({ order, link, total }, close) => h("div.panel.receipt", { key: order.id, role: "status" },
+const drawReceipt = ({ order, link, isLocal, total }, close) => h("div.panel.receipt", { key: order.id, role: "status" },
   h("p.good", {}, t("counter.placed", { count: order.items.length })), h("h3.wish", {}, nameOrder(order)), total && h("b", {}, total),
   h("p", {}, order.status === "READY" ? t("wall.ready") : order.ready_at_p50 && !order.ready_at ? t("orders.ready_at", { time: formatTime(order.ready_at_p50) }) : t("orders.promised", { time: formatTime(order.promised_at) })),
   link && [h("svg", { viewBox: `-4 -4 ${link.qr_size + 8} ${link.qr_size + 8}`, "shape-rendering": "crispEdges", role: "img", "aria-label": t("counter.link") }, h("path", { d: link.qr_path })),
-    h("a", { href: link.url, target: "_blank" }, t("counter.link"))],
+    h("a", { href: link.url, target: "_blank" }, t("counter.link")), isLocal && h("small.soft", {}, t("counter.local_link"))],
   h("button", { onclick: close }, t("counter.next")));

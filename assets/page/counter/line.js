@@ -86,3 +86,16 @@ export class Line {
         Array.from({ length: option.quantity_max ?? 0 }, (_, n) => offer(n + 1, `${n + 1} ×`)), offer(0, t("counter.none"))));
   }
 }
+
+/** @param {Line[]} lines */
+export const countItems = lines => lines.reduce((sum, line) => sum + line.count, 0);
+
+/**
+ * The total is empty unless all prices have the same currency.
+ * @param {Line[]} lines
+ * @returns {string}
+ */
+export function formatTotal(lines) {
+  const currency = lines[0]?.offer.price?.currency;
+  return currency && lines.every(line => line.offer.price?.currency === currency) ? formatPrice(lines.reduce((sum, line) => sum + line.sumPrice(), 0), currency) : "";
+}

@@ -10,7 +10,10 @@ export const page = { redraw: () => {}, reload: () => {} };
  * @param {string} path
  * @param {object} [options] See `request`.
  */
-export const ask = async (path, options) => ({ json: await (await request(`.${path}`, options)).json() });
+export async function ask(path, options) {
+  const answer = await request(`.${path}`, options);
+  return { json: answer.status === 204 ? {} : await answer.json() };
+}
 
 /**
  * @template T

@@ -4,14 +4,17 @@
 
 import { h } from "../dom.js";
 import { locale, t, translate } from "../text.js";
-import { formatTime, minutes, tone } from "../words.js";
+import { formatTime, minutes, nameBriefly, tone } from "../words.js";
 import { read } from "./api.js";
 import { drawArea } from "./area.js";
 import { drawCells, drawEscalations, drawList, drawOrders, drawStatus, say } from "./lists.js";
+import { sayLine } from "./log.js";
 
 const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: "long", timeZone: "UTC" });
 const DATE = new Intl.DateTimeFormat(locale, { dateStyle: "medium", timeZone: "UTC" });
+/** The page reads many more lines, because most are routine steps, which it omits. */
+const LINES_MAX = 30;
 const DAY_MS = 86_400_000;
 const FIRST_MONDAY_MS = 4 * DAY_MS;
 
@@ -28,7 +31,7 @@ export async function load(id) {
   const kitchen = await read(`/v1/kitchens/${name}`);
   /** @type {[{ items: EscalationView[] }, OrderPage, LogPage]} */
   const [escalations, orders, log] = await Promise.all([
-    read(`/v1/escalations?kitchen=${name}&limit=20`), read(`/v1/orders?kitchen=${name}&limit=10`), read(`/v1/logs?kitchen=${name}&latest=true&limit=30`)]);
+    read(`/v1/escalations?kitchen=${name}&limit=20`), read(`/v1/orders?kitchen=${name}&limit=10`), read(`/v1/logs?kitchen=${name}&latest=true&limit=400`)]);
   const report = /** @type {Partial<Stored<Report>> | null} */ (kitchen.report);
   return { kitchen, report, escalations: escalations.items, orders: orders.items, log: log.items };
 }
@@ -55,7 +58,8 @@ export function draw({ kitchen, report, escalations, orders, log }) {
   const version = report && (report.rules ? t("backend.version", report) : t("backend.old_version"));
   const facts = [report && t("orders.summary", report), version, t("office.configuration", kitchen), describeContact(kitchen)];
   const titles = new Map(Object.entries(report?.menu ?? {}).map(([recipe, offer]) => [recipe, offer.title]));
-  const lines = log.map(line => h("tr", { key: line.seq }, drawCells([formatTime(line.at), line.text]))).reverse();
+  const names = new Map(orders.map(order => [order.id, nameBriefly(order)])), sentences = log.map(line => ({ ...line, text: sayLine(line, names) })).filter(line => line.text);
+  const lines = sentences.slice(-LINES_MAX).map(line => h("tr", { key: line.seq }, drawCells([formatTime(line.at), line.text]))).reverse();
   return [
     h("div.row.title", {}, h("h2", {}, kitchen.name), drawStatus(kitchen.status, report?.overview?.level),
       h("a.end", { href: `#counter/${kitchen.id}` }, t("office.order_here"))),

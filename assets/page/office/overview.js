@@ -6,6 +6,7 @@ import { h } from "../dom.js";
 import { t } from "../text.js";
 import { formatTime } from "../words.js";
 import { read } from "./api.js";
+import { drawImports, loadImports } from "./imports.js";
 import { drawEscalations, drawOrders, drawStatus, linkKitchen, say } from "./lists.js";
 import { KitchenSearch } from "./search.js";
 
@@ -27,7 +28,7 @@ export async function load() {
     const { items, sold_out } = await read("/v1/menu");
     Object.assign(menu, { readAt: Date.now(), titles: new Map([...items, ...sold_out].map(offer => [offer.recipe, offer.title])) });
   }
-  return { kitchens, orders: orders.items, escalations: escalations.items };
+  return { kitchens, orders: orders.items, escalations: escalations.items, imports: await loadImports() };
 }
 
 /**
@@ -48,8 +49,8 @@ export function headline({ items, counts }, escalations = []) {
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
-export const draw = ({ kitchens, orders, escalations }) => [
-  drawEscalations(escalations), h("h2", { key: "title" }, t("view.kitchens")), search.draw(kitchens),
+export const draw = ({ kitchens, orders, escalations, imports }) => [
+  drawImports(imports), drawEscalations(escalations.filter(escalation => !escalation.detail || imports.length === 0)), h("h2", { key: "title" }, t("view.kitchens")), search.draw(kitchens),
   h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)), drawOrders(orders, menu.titles)];
 
 /** @param {KitchenSummary} kitchen */

@@ -104,9 +104,10 @@ function findTimer(oven, pizzas) {
 export function drawDevice(device, { level, text, action, timer }) {
   const width = measureDevice(device), note = timer ? h("tspan.timer", { class: timer[0].split(" ")[0] }, timer[1]) : h("tspan", {}, clip(text, width - 8));
   const body = device.conveyor ? drawBelt() : device.kind === "oven" ? drawOven(device, width) : device.layout?.interval_ms ? drawToppingLine(device, width) : drawWorker(device, action);
-  const program = device.program ?? (device.layout?.programs?.length === 1 && device.layout.programs[0]);
+  const heat = level && level !== "busy" && typeof device.temperature_c === "number" ? `${device.temperature_c}°C` : undefined;
+  const program = heat ?? device.program ?? (device.layout?.programs?.length === 1 && device.layout.programs[0]);
   return h("g.station", { "data-tone": level, "data-station": device.id, class: action && "working", onclick: () => aboutDevice(device) },
-    drawFrame(width, program ? clip(device.id, width - 58) : device.id, note, body, program && h("text.program", { x: width - 8, y: 18 }, clip(program, 42))),
+    drawFrame(width, program ? clip(device.id, width - 58) : device.id, note, body, program && h("text.program", { x: width - (level === "bad" ? 24 : 8), y: 18 }, clip(program, 42))),
     level === "bad" && h("g.fault", { transform: `translate(${width - 10} 10)` }, h("circle", { r: 12 }), h("text", { y: 6 }, "!")));
 }
 
@@ -117,7 +118,7 @@ export function drawDevice(device, { level, text, action, timer }) {
 function drawOven(oven, width) {
   const slots = oven.lanes.map(({ lane, attempts }) => {
     const { x, y, size } = findLaneSpot(oven, lane);
-    return h("circle.slot", { cx: x, cy: y, r: 21 * size, class: attempts.length > 0 && "hot" });
+    return [h("circle.slot", { cx: x, cy: y, r: 21 * size, class: attempts.length > 0 && "hot" }), oven.lanes.length > 1 && h("text.slot-number", { x, y: y + 4 }, lane)];
   });
   return [h("path.dome", { d: `M8 80V50q0-24 24-24H${width - 32}q24 0 24 24V80z` }), slots];
 }

@@ -6,13 +6,14 @@
 import { h } from "../dom.js";
 import { numberInput, textInput } from "../fields.js";
 import { nameIngredient } from "../menu.js";
-import { listeners } from "../store.js";
+import { listeners, store } from "../store.js";
 import { t } from "../text.js";
 import { compareNames, matches, table } from "../words.js";
 import { Form, send } from "./form.js";
 
 /** Number of rows, and of counts in one request. The search finds the other rows. */
 const ROWS_MAX = 300;
+const SMALL_UNITS = new Map([["kg", "g"], ["kilo", "g"], ["l", "ml"], ["liter", "ml"], ["litre", "ml"]]);
 let search = "";
 
 async function readStock() {
@@ -21,18 +22,42 @@ async function readStock() {
   return { items: items.sort((a, b) => compareNames(nameIngredient(a.id), nameIngredient(b.id))), counts: /** @type {Map<string, IngredientCount>} */ (new Map()) };
 }
 
-const form = new Form("stock.title", readStock, async ({ counts }) => {
-  const all = [...counts].filter(([, count]) => Object.values(count).some(value => value !== undefined));
+/**
+ * Returns the unit in which a count in kg or l is stored. Recipes have whole numbers, so one that uses several units must mean g or ml.
+ * @param {string} id
+ * @param {string} unit
+ */
+function findSmallUnit(id, unit) {
+  const recipes = /** @type {{ uses?: Record<string, number>, options?: Record<string, { uses?: Record<string, number> }> }[]} */ (/** @type {any} */ (store).recipes ?? []);
+  const small = SMALL_UNITS.get(unit.toLowerCase());
+  return small && recipes.some(recipe => [recipe, ...Object.values(recipe.options ?? {})].some(({ uses }) => (uses?.[id] ?? 0) > 1)) ? small : undefined;
+}
+
+/**
+ * @param {IngredientView} ingredient
+ * @param {IngredientCount} count
+ * @returns {IngredientCount}
+ */
+function convert({ id, unit: known = "" }, count) {
+  const unit = findSmallUnit(id, count.unit ?? known), scale = (/** @type {number | null | undefined} */ amount) => (typeof amount === "number" ? amount * 1_000 : undefined);
+  return unit ? { level: scale(count.level), low: scale(count.low), unit } : count;
+}
+
+const form = new Form("stock.title", readStock, async ({ items, counts }) => {
+  const isFilled = (/** @type {IngredientView} */ { id }) => Object.values(counts.get(id) ?? {}).some(value => value !== undefined);
+  const all = items.filter(isFilled).map(item => [item.id, convert(item, counts.get(item.id) ?? {})]);
   for (let start = 0; start < all.length; start += ROWS_MAX) await send("/v1/ingredients/counts", "POST", { counts: Object.fromEntries(all.slice(start, start + ROWS_MAX)) });
 });
 
 export const drawStock = () => form.draw(({ items, counts }) => {
   const found = items.filter(({ id }) => matches(search, nameIngredient(id)));
-  const row = (/** @type {IngredientView} */ { id, level, low, unit = "" }) => {
-    const name = nameIngredient(id), count = counts.get(id) ?? {}, label = (/** @type {string} */ key) => ({ "aria-label": `${name}: ${t(key)}` });
+  const row = (/** @type {IngredientView} */ item) => {
+    const { id, level, low, unit = "" } = item, name = nameIngredient(id), count = counts.get(id) ?? {}, stored = convert(item, count);
+    const label = (/** @type {string} */ key) => ({ "aria-label": `${name}: ${t(key)}` });
     const set = (/** @type {IngredientCount} */ change) => { counts.set(id, { ...counts.get(id), ...change }); form.noteEdit(); };
     return h("tr", { key: id }, h("th", { scope: "row" }, name), h("td.soft", {}, level === null ? t("menu.uncounted") : `${level} ${unit}`),
-      h("td", {}, numberInput(count.level, level => set({ level }), { "data-id": id, max: 1e9, required: level === null && (count.low !== undefined || Boolean(count.unit)), ...label("stock.counted") })),
+      h("td", {}, numberInput(count.level, level => set({ level }), { "data-id": id, max: 1e9, required: level === null && (count.low !== undefined || Boolean(count.unit)), ...label("stock.counted") }),
+        stored.level !== count.level && h("small.soft", {}, `= ${stored.level} ${stored.unit}`)),
       h("td", {}, textInput(count.unit ?? unit, own => set({ unit: own === unit ? undefined : own }), { maxlength: 16, size: 5, list: "units", ...label("stock.unit") })),
       h("td", {}, numberInput(count.low, low => set({ low }), { usual: low, max: 1e9, ...label("stock.low") })));
   };

@@ -1,0 +1,82 @@
+// The basket while it changes an existing order. It sends only what was changed, and never overwrites a change from elsewhere.
+
+/** @import { OfferView, OrderView } from "kitchen-api" */
+/** @import { Ask } from "./form.js" */
+
+import { h } from "../dom.js";
+import { describeProblem, t } from "../text.js";
+import { nameOrder } from "../words.js";
+import { KeptLine } from "./kept.js";
+import { countItems, formatTotal } from "./line.js";
+
+/** @typedef {{ order: OrderView, close: () => void }} Edit */
+
+/**
+ * Returns a time as the values of a date input and a time input.
+ * @param {string | number | null | undefined} time
+ */
+function splitTime(time) {
+  const date = new Date(time ?? Date.now()), local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString();
+  return { date: local.slice(0, 10), time: time ? local.slice(11, 16) : "" };
+}
+
+const isSame = (/** @type {unknown} */ a, /** @type {unknown} */ b) => JSON.stringify(a) === JSON.stringify(b);
+
+export class Change {
+  isBusy = false;
+  fault = "";
+
+  /**
+   * @param {Edit} edit
+   * @param {OfferView[]} offers
+   * @param {{ ask: Ask, changed: () => void }} page
+   */
+  constructor(edit, offers, page) {
+    const { order } = edit;
+    this.edit = edit;
+    this.page = page;
+    /** @type {import("./line.js").Line[]} */
+    this.lines = order.items.map((_, n) => new KeptLine(order, n, offers));
+    this.before = { note: order.note ?? "", ...splitTime(order.ready_at) };
+    this.fields = { ...this.before };
+  }
+
+  draw() {
+    const { lines, fields, edit: { order, close }, page: { changed } } = this, hasStarted = order.status !== "ACCEPTED";
+    const field = (/** @type {keyof typeof fields} */ name, /** @type {object} */ more) => h("label.field", { key: name }, t(`counter.${name}`), h("input", { name, autocomplete: "off",
+      value: this.before[name], disabled: hasStarted, oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { fields[name] = target.value.trim(); changed(); }, ...more }));
+    return h("form.panel.basket.open.changing", { key: `change ${order.id}`, inert: this.isBusy, onsubmit: (/** @type {SubmitEvent} */ event) => { event.preventDefault(); this.save(); } },
+      h("div.row", {}, h("h2", {}, t("counter.change", { order: nameOrder(order) })), h("button.quiet.end", { type: "button", onclick: close }, t("dialog.cancel"))),
+      h("ul.cart", { key: "cart" }, lines.map(line => line.draw(changed, () => lines.splice(lines.indexOf(line), 1)))),
+      h("div.guest-fields", { key: "fields" }, field("note", { maxlength: 3000 }), field("time", { type: "time" }), fields.time && field("date", { type: "date", required: true })),
+      hasStarted && h("small.soft", { key: "started" }, t("counter.order_started")),
+      this.fault && h("p.bad", { key: "fault", role: "alert" }, this.fault),
+      h("button.main", { key: "save", type: "submit", disabled: this.isBusy || countItems(lines) === 0 }, [t("counter.save"), formatTotal(lines)].filter(Boolean).join(" · ")));
+  }
+
+  async save() {
+    Object.assign(this, { isBusy: true, fault: "" });
+    this.page.changed();
+    this.fault = await this.#send().catch(({ status, problem }) => (problem && status < 500 ? describeProblem(problem) : t("dialog.no_response")));
+    this.isBusy = false;
+    if (!this.fault) this.edit.close();
+    this.page.changed();
+  }
+
+  /** Returns the reason why nothing was sent, or an empty text. */
+  async #send() {
+    const { fields, before, edit: { order }, page: { ask } } = this, path = `/v1/orders/${order.id}`, items = this.lines.map(line => line.toItem());
+    const isMoved = fields.time !== before.time || (Boolean(fields.time) && fields.date !== before.date), readyAt = fields.time ? new Date(`${fields.date}T${fields.time}`) : null;
+    if (isMoved && readyAt && !(readyAt.getTime() > Date.now())) return t("counter.time_passed");
+    const details = { ...(fields.note !== before.note && { note: fields.note }), ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }) };
+    if (isSame(details, {})) {
+      await ask(`${path}/items`, { method: "PUT", body: { items, previous_items: order.items }, limitMs: 15_000 });
+      return "";
+    }
+    // This route has no `previous_items`, and a note that was added elsewhere may name an allergy.
+    const { json: now } = await ask(path);
+    if (!isSame([now.items, now.note, now.ready_at], [order.items, order.note, order.ready_at])) return t("counter.changed_elsewhere");
+    await ask(path, { method: "PATCH", body: { items, ...details }, limitMs: 15_000 });
+    return "";
+  }
+}
