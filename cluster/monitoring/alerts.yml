@@ -40,6 +40,25 @@ groups:
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: quarantined devices of the kind {{ $labels.kind }}: {{ $value }}"
           action: "Run brigade ctl devices show ID to see what failed. After the repair, run brigade ctl devices release ID"
+      - alert: BrigadeDeviceSlower
+        # Each device is compared with its own last week. A bake takes as long as its timer says.
+        expr: |
+          max by (kitchen, device, action) (avg_over_time(brigade_device_pace_ratio{action!="bake"}[1h]))
+            > 1.15 * max by (kitchen, device, action) (quantile_over_time(0.5, brigade_device_pace_ratio[7d]))
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "Kitchen {{ $labels.kitchen }}: {{ $labels.device }} has become slower at the action {{ $labels.action }}"
+          action: "Run brigade ctl report to compare its step times with those of earlier weeks, and have it serviced"
+      - alert: BrigadeDeviceFailsOften
+        expr: |
+          max by (kitchen, device) (increase(brigade_device_failures_total[1d])) >= 3
+          and max by (kitchen, device) (increase(brigade_device_failures_total[1d]))
+            > 0.005 * max by (kitchen, device) (increase(brigade_device_steps_total[1d]))
+        labels: { severity: ticket }
+        annotations:
+          summary: "Kitchen {{ $labels.kitchen }}: {{ $labels.device }} has failed in more than one of 200 steps for a day"
+          action: "Run brigade ctl report to see what went wrong, and have it serviced"
       - alert: BrigadeIncidentWaits
         expr: max by (kitchen) (brigade_incidents_open) > 0
         for: 2m
@@ -64,7 +83,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: pizzas discarded in the last hour: {{ $value }}"
-          action: "Run brigade ctl events to see why each pizza was discarded"
+          action: "Run brigade ctl report to see why each pizza was discarded"
       - alert: BrigadeOrdersFailed
         expr: max by (kitchen) (increase(brigade_orders_total{status="failed"}[15m])) > 0
         labels: { severity: page }
