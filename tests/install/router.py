@@ -14,13 +14,24 @@ from opening import Shop
 from upkeep import check_finding
 
 
-def replace_router(network, subnet):
-    """Returns this process's new address. The machines get theirs in reverse order."""
+def move_switch(subnet):
+    """Returns this process's new address."""
     configure(f"address flush dev {SWITCH}")
     configure(f"address add {subnet}.1/24 dev {SWITCH}")
-    for number, machine in enumerate(network.machines.values()):
-        machine.set_address(f"{subnet}.{10 + len(network.machines) - number}")
     return f"{subnet}.1"
+
+
+def move_machines(network, subnet, names):
+    """The machines get their addresses in reverse order."""
+    for number, (name, machine) in enumerate(network.machines.items()):
+        if name in names:
+            machine.set_address(f"{subnet}.{10 + len(network.machines) - number}")
+
+
+def replace_router(network, subnet):
+    own = move_switch(subnet)
+    move_machines(network, subnet, network.machines)
+    return own
 
 
 def wait_until_recorded(nodes):
@@ -45,10 +56,14 @@ def new_router_needs_no_command_and_a_stranger_gets_nothing(network):
     token = read(box, "tokens add --name wall --role viewer")["token"]
     kitchen.cook(box, "before")
 
-    own, began = replace_router(network, "192.168.1"), time.monotonic()
-    # Devices try the lowest address first.
+    own = move_switch("192.168.1")
     configure(f"address add 192.168.1.10/24 dev {SWITCH}")
     stranger = Stranger(network.folder, "192.168.1.10")
+    # A device that finds a node first never calls the stranger, so the nodes move only after that call.
+    move_machines(network, "192.168.1", kitchen.DEVICES)
+    wait_for("a device to call the stranger", lambda: 8883 in stranger.callers)
+    move_machines(network, "192.168.1", network.machines.keys() - kitchen.DEVICES.keys())
+    began = time.monotonic()
     kitchen.cook(box, "after")
     print(f"an order was ready {time.monotonic() - began:.0f} s after the addresses had changed")
     wait_until_recorded(nodes)
