@@ -134,7 +134,7 @@ def test_order_for_later_is_changed(kitchen, visit):
     assert changed["ready_at"][14:16] == "59"
 
     page.locator("#later .edit").first.click()
-    confirm_dialog(page, "Cancel this pizza", "the guest called")
+    confirm_dialog(page, reason="the guest called")
     expect(page.locator("#later")).to_contain_text(re.compile("^(?!.*Funghi).*Diavola"))
     shoot(page, "order-changes")
 
