@@ -121,7 +121,7 @@ fn promtool_accepts_configuration_and_alerts() {
     // The token and the CAs that the example names are not on this machine.
     assert_promtool_accepts(&["check", "config", "--syntax-only", "prometheus.yml"], "");
     assert_promtool_accepts(&["check", "rules", "alerts.yml"], "");
-    assert_promtool_accepts(&["test", "rules", "alerts_test.yml"], "");
+    assert_promtool_accepts(&["test", "rules", "alerts_test.yml", "device_alerts_test.yml"], "");
 }
 
 #[test]
