@@ -1,4 +1,4 @@
-//! Percentiles and means. They are None if there are no values.
+//! Computes percentiles and means. Each function returns None for an empty input.
 
 /// Returns the smallest value that at least `percent` percent of the values don't exceed.
 pub(crate) fn find_percentile<T: Ord>(values: impl IntoIterator<Item = T>, percent: usize) -> Option<T> {

@@ -1,4 +1,4 @@
-//! Recognizes a kitchen that is still being set up. It can't cook, but nobody is waiting for it, so it needs no alarm.
+//! Recognizes a kitchen that is still being set up. Such a kitchen has no orders, so its missing devices don't raise an alarm.
 
 use brigade_kitchen::{Action, Kitchen, Standing};
 

@@ -54,7 +54,7 @@ impl Menu {
         devices
     }
 
-    /// Returns the largest deviation of an even distribution that has the steps' mean deviation, in thousandths.
+    /// Returns the simulation's noise, in thousandths. That noise is uniform, so its limit is twice the steps' mean deviation.
     pub fn measure_noise(&self, history: &History) -> u64 {
         let devices = self.measure_devices(history);
         let deviations =

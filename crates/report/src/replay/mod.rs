@@ -30,7 +30,7 @@ use variants::Line;
 
 /// The time of a replay grows with its pizzas.
 const PIZZAS_MAX: usize = 10_000;
-/// Chance changes the result of a short day by a tenth, which would hide the effect of a device. So each line cooks about this many pizzas.
+/// A short day is repeated until about this many pizzas are cooked. In a single run, chance could hide the effect of a device.
 const SAMPLE_PIZZAS: u64 = 200;
 const RUNS_MAX: u64 = 4;
 /// An order for later arrives at most this long before it is due. Otherwise, the run could begin weeks too early.

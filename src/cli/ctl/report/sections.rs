@@ -130,7 +130,7 @@ fn describe_interruptions(report: &KitchenReport) -> String {
     section(["INTERRUPTION", "AT MOST", "OPEN ORDERS", "LATE", "WASTED", "WHAT"], rows)
 }
 
-/// Returns a table, or an empty text if there are no rows.
+/// Formats a table. A table without rows is omitted.
 fn section<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
     let mut rows = rows.peekable();
     if rows.peek().is_some() { table(head, rows) } else { String::new() }
