@@ -27,7 +27,7 @@ mod statistics;
 mod timeline;
 
 pub use numbers::find_by_number;
-pub use period::{DAYS_MAX, Period};
+pub use period::Period;
 pub use replay::Replay;
 pub use report::{TABLES, build_report, write_csv};
 pub use source::Source;

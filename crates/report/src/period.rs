@@ -5,14 +5,13 @@ use std::ops::Range;
 use jiff::civil::Date;
 use jiff::{Timestamp, ToSpan};
 
+use brigade_simulate::time_of_day::HOUR_MS;
 use brigade_web::calendar::Calendar;
 
 use crate::Error;
 
 /// The longest period. A report reads every order of its period, and must stay within a request's time limit.
-pub const DAYS_MAX: u32 = 31;
-pub(crate) const HOUR_MS: u64 = 3_600_000;
-pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
+const DAYS_MAX: u32 = 31;
 /// Dates outside these years are refused, so that no arithmetic on a period can overflow.
 const YEARS: Range<i16> = 1971..9000;
 

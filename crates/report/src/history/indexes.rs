@@ -8,8 +8,8 @@ use std::ops::Range;
 use brigade_kitchen::order::{archive_number_key, number_of};
 use brigade_kitchen::orders::{read_scheduled_row, scheduled_key};
 use brigade_kitchen::{ArchivedOrder, Order, OrderId};
+use brigade_simulate::time_of_day::DAY_MS;
 
-use crate::period::DAY_MS;
 use crate::{Error, Source};
 
 type Visit<'a> = &'a mut dyn FnMut(ArchivedOrder) -> Result<(), Error>;

@@ -10,8 +10,8 @@ use std::ops::Range;
 
 use brigade_kitchen::ArchivedOrder;
 use brigade_kitchen::journal::Note;
+use brigade_simulate::time_of_day::DAY_MS;
 
-use crate::period::DAY_MS;
 use crate::spans::Spans;
 use crate::{Error, Period, Source};
 use closed::{Closed, Closing, Step};

@@ -14,6 +14,8 @@ use crate::statistics::compute_mean;
 /// A larger spread would come from a few extreme steps, which the simulation can't imitate.
 const NOISE_PERMILLE_MAX: u64 = 300;
 
+pub(super) type Timings = BTreeMap<DeviceId, BTreeMap<Action, Timing>>;
+
 /// One recipe for each dish and size.
 pub(super) struct Menu(BTreeMap<Dish, Recipe>);
 
@@ -39,10 +41,10 @@ impl Menu {
         self.0.get(&(item.recipe.clone(), item.size.clone())).map(|recipe| recipe.id.clone())
     }
 
-    pub fn measure_devices(&self, history: &History) -> BTreeMap<DeviceId, BTreeMap<Action, Timing>> {
+    pub fn measure_devices(&self, history: &History) -> Timings {
         let mut groups: BTreeMap<(&DeviceId, Action), Vec<&Step>> = BTreeMap::new();
         list_measured(history).for_each(|step| groups.entry((&step.device, step.job.action())).or_default().push(step));
-        let mut devices: BTreeMap<DeviceId, BTreeMap<Action, Timing>> = BTreeMap::new();
+        let mut devices = Timings::new();
         for ((device, action), steps) in groups {
             let took_ms: u64 = steps.iter().map(|step| step.duration_ms()).sum();
             let timing = match steps.iter().filter_map(|step| self.find_usual_ms(step)).sum::<u64>() {
@@ -55,8 +57,7 @@ impl Menu {
     }
 
     /// Returns the simulation's noise, in thousandths. That noise is uniform, so its limit is twice the steps' mean deviation.
-    pub fn measure_noise(&self, history: &History) -> u64 {
-        let devices = self.measure_devices(history);
+    pub fn measure_noise(&self, history: &History, devices: &Timings) -> u64 {
         let deviations =
             list_measured(history).filter(|step| matches!(step.job, Job::Prep | Job::Finish)).filter_map(|step| {
                 let Timing::Pace(permille) = devices[&step.device][&step.job.action()] else { return None };

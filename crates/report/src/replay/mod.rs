@@ -15,17 +15,17 @@ use brigade_kitchen::orders::is_late;
 use brigade_kitchen::{Job, Millis, Settings};
 use brigade_simulate::measured::{MeasuredDevice, replay};
 use brigade_simulate::plan::Arrival;
+use brigade_simulate::time_of_day::HOUR_MS;
 use brigade_simulate::{LinePlan, Plan};
 
 use crate::history::History;
 use crate::history::closed::Closed;
 use crate::history::groups::list_groups;
 use crate::history::journal::States;
-use crate::period::HOUR_MS;
 use crate::spans::{Spans, measure};
 use crate::statistics::{compute_mean, find_median};
 use crate::{Error, Period, Source};
-use menu::Menu;
+use menu::{Menu, Timings};
 use variants::Line;
 
 /// The time of a replay grows with its pizzas.
@@ -53,17 +53,18 @@ impl Replay {
         let orders: Vec<&Closed> = history.orders.iter().filter(|order| order.is_ready() && order.pizzas > 0).collect();
         let (menu, settings) =
             (Menu::measure(source, &history), source.read_kitchen(|kitchen| kitchen.settings().clone()));
+        let timings = menu.measure_devices(&history);
         let start = orders.iter().map(|order| find_arrival(order)).min().unwrap_or(0);
         let mut plan = Plan::new(LinePlan::EMPTY, menu.list_recipes());
         plan.arrivals = orders.iter().map(|order| to_arrival(order, &menu, start)).collect();
         plan.arrivals.sort_by_key(|arrival| arrival.at);
         (plan.noise_permille, plan.has_timed_bakes, plan.omits_idle_entries) =
-            (menu.measure_noise(&history), true, true);
+            (menu.measure_noise(&history, &timings), true, true);
         plan.link_ms = find_median(history.list_steps().filter(|step| step.job == Job::Prep).map(|step| step.lag_ms))
             .unwrap_or(0)
             / 2;
         plan.settings = remove_limits(settings);
-        let line = measure_line(source, &history, &menu, start)?;
+        let line = measure_line(source, &history, timings, start)?;
         let late = orders.iter().filter_map(|order| order.find_delay_ms()).collect();
         let actual = summarize(late, orders.iter().filter_map(|order| order.find_ready_ms()), 0);
         Ok(Self { day: period.first_day().to_string(), plan, line, actual })
@@ -171,9 +172,9 @@ fn remove_limits(settings: Settings) -> Settings {
 }
 
 /// `start` is the wall-clock time at which the run begins.
-fn measure_line(source: &dyn Source, history: &History, menu: &Menu, start: u64) -> Result<Line, Error> {
+fn measure_line(source: &dyn Source, history: &History, mut timings: Timings, start: u64) -> Result<Line, Error> {
     let end = history.orders.last().map_or(start, |order| order.closing.wall).max(start);
-    let (states, mut timings) = (States::read(source, start..end)?, menu.measure_devices(history));
+    let states = States::read(source, start..end)?;
     let to_run = |spans: Spans| -> Vec<Range<Millis>> {
         spans
             .iter()

@@ -5,13 +5,13 @@ use std::ops::Range;
 
 use brigade_api::kitchen::report::BusiestDevices;
 use brigade_kitchen::{DeviceKind, Facts, Job};
+use brigade_simulate::time_of_day::HOUR_MS;
 
 use crate::Source;
 use crate::history::History;
 use crate::history::closed::Step;
 use crate::history::groups::{Group, list_groups};
 use crate::history::journal::States;
-use crate::period::HOUR_MS;
 use crate::spans::{Spans, measure, overlap};
 
 pub(super) fn find_bottleneck(source: &dyn Source, history: &History, states: &States) -> Option<BusiestDevices> {
