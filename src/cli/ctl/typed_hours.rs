@@ -2,6 +2,8 @@
 
 use serde_json::{Value, json};
 
+use crate::kitchen::hours::DAY_MINUTES;
+
 pub(super) const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 pub(super) const ALL_DAY: &str = "00:00-24:00";
 const NAMES: [[&str; 2]; 7] = [
@@ -14,7 +16,6 @@ const NAMES: [[&str; 2]; 7] = [
     ["sunday", "sonntag"],
 ];
 const CLOSED: [&str; 4] = ["closed", "off", "geschlossen", "ruhetag"];
-const DAY_MINUTES: u32 = 24 * 60;
 
 /// Expands a list such as `Mo-Fr,Sunday` into the API's weekdays.
 pub(super) fn read_weekdays(text: &str) -> Vec<String> {
@@ -63,14 +64,14 @@ fn tidy(text: &str) -> String {
 }
 
 /// In `5-10pm`, the suffix applies to both times. In `11-2pm`, it can't.
-fn read_period(opens: &str, closes: &str) -> Option<(u32, u32)> {
+fn read_period(opens: &str, closes: &str) -> Option<(u16, u16)> {
     let (plain, end) = (read_time(opens)?, read_time(closes)?);
     let shared = read_time(&format!("{opens}pm")).filter(|start| closes.ends_with("pm") && *start < end);
     Some((shared.unwrap_or(plain), end))
 }
 
 /// Reads `9`, `9:30`, `9.30` or `9:30pm` as minutes since midnight.
-fn read_time(text: &str) -> Option<u32> {
+fn read_time(text: &str) -> Option<u16> {
     let (digits, suffix) = text.split_at(text.find(['a', 'p']).unwrap_or(text.len()));
     let (hours, minutes) = digits.split_once([':', '.']).unwrap_or((digits, "00"));
     let (hours, minutes) =
@@ -81,17 +82,17 @@ fn read_time(text: &str) -> Option<u32> {
         ("pm", 1..=12) => hours % 12 + 12,
         _ => return None,
     };
-    Some(u32::from(hours) * 60 + u32::from(minutes)).filter(|time| *time <= DAY_MINUTES)
+    Some(u16::from(hours) * 60 + u16::from(minutes)).filter(|time| *time <= DAY_MINUTES)
 }
 
 /// A leading zero or a suffix shows that the writer has thought of the difference.
-fn is_doubtful(typed: &str, (opens, closes): (u32, u32)) -> bool {
+fn is_doubtful(typed: &str, (opens, closes): (u16, u16)) -> bool {
     let is_explicit = typed.contains('m') || typed.split('-').any(|time| time.starts_with('0'));
     let is_very_long = closes < opens && closes + DAY_MINUTES - opens > 12 * 60;
     !is_explicit && (is_very_long || opens < 7 * 60)
 }
 
-fn format_time(minutes: u32) -> String {
+fn format_time(minutes: u16) -> String {
     format!("{:02}:{:02}", minutes / 60, minutes % 60)
 }
 
