@@ -61,6 +61,7 @@ REASONS = {
     "connect_backend": "the code is incomplete or mistyped",
     "put_hours": "overlaps|is not a period|use a date",
     "show_menu": "give both lat and lon",
+    "show_report": "week can't be combined",
     "edit_order": "but must have 1 to|at most 30 days|in the past",
     "retry_refused_import": "the platform's",
     "release_rollout": ROLLOUT_RULES,

@@ -8,6 +8,7 @@ mod backup;
 mod changes;
 mod checklist;
 mod cluster;
+mod day_schemas;
 #[cfg(test)]
 mod decoders;
 mod describe;

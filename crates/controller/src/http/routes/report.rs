@@ -11,6 +11,7 @@ use brigade_api::kitchen::report::KitchenReport;
 use brigade_net::clock::wall_ms;
 use brigade_report::{Period, build_report, write_csv};
 
+use super::day_schemas::{Day, Week};
 use super::food_safety::{Format, accepted};
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Query};
@@ -24,7 +25,7 @@ use crate::http::state::Api;
 pub struct ReportQuery {
     /// The last business day: `today`, `yesterday`, a weekday such as `friday`, or a date. Default: `today`.
     #[serde(default)]
-    #[param(example = "yesterday")]
+    #[param(value_type = Option<Day>, inline, example = "yesterday")]
     day: Option<String>,
     /// Number of days. Default: 1.
     #[serde(default)]
@@ -32,6 +33,7 @@ pub struct ReportQuery {
     days: Option<u32>,
     /// A week from Monday to Sunday: `this`, `last`, or one of its dates. Can't be combined with `day` or `days`.
     #[serde(default)]
+    #[param(value_type = Option<Week>, inline)]
     week: Option<String>,
     /// Response format. Default: CSV if the `Accept` header contains `text/csv`, otherwise JSON.
     #[serde(default)]
@@ -66,7 +68,7 @@ impl ToSchema for Table {}
 pub struct DayQuery {
     /// The business day: `today`, `yesterday`, a weekday such as `friday`, or a date. Default: `today`.
     #[serde(default)]
-    #[param(example = "yesterday")]
+    #[param(value_type = Option<Day>, inline, example = "yesterday")]
     day: Option<String>,
     /// Whether the response must be up to date. Default: `linearizable`.
     #[serde(default)]
