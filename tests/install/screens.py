@@ -11,6 +11,7 @@ from owner import ALLOW, Phone, extend_configuration
 from playwright.sync_api import expect, sync_playwright
 
 sys.path.append(str(Path(__file__).parents[1] / "page"))
+from inspection import PHONE, TABLET, inspect  # noqa: E402
 from pages import (  # noqa: E402
     IS_LIVE,
     confirm_dialog,
@@ -125,3 +126,60 @@ def screen_stays_signed_in_until_it_is_revoked(network):
         expect(screen.locator("#door")).to_be_visible()
     # The other boxes refuse the page of the replaced one, until it has moved.
     assert [fault for fault in faults if "CORS" not in fault] == []
+
+
+def list_first_steps(network, box, page):
+    """Returns the action that completes each item of the checklist."""
+
+    def add_menu():
+        (box.home / "menu.csv").write_text('Name,Allergens\nMargherita,"gluten, milk"\n')
+        box.run("brigade ctl menu import menu.csv --yes")
+
+    def add_nodes():
+        for name in ("box2", "box3"):
+            network[name].serve(f"brigade join {kitchen.invite(box, 'node')}")
+
+    def add_alerts():
+        extend_configuration(box, box.state / "node.toml", "", ALLOW)
+        kitchen.read(box, "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
+
+    def add_screen():
+        screen = open_page(page.context.browser.new_context(), [])
+        screen.goto(invite_screen(page))
+        wait_for(screen, IS_LIVE)
+        screen.close()
+        show(page, "whole")
+
+    copying = f"[backup]\ncopy_command = 'cp \"$BACKUP_FILE\" {network.folder}'"
+    return {
+        "menu": add_menu,
+        "devices": lambda: kitchen.pair_devices(network, box),
+        "pizza": lambda: kitchen.cook(box, "test"),
+        "hours": lambda: kitchen.read(box, "hours set Mo-Fr 11-22"),
+        "alerts": add_alerts,
+        "backups": lambda: extend_configuration(box, box.state / "node.toml", "[backup]", copying),
+        "nodes": add_nodes,
+        "people": add_screen,
+    }
+
+
+def new_kitchen_shows_checklist_until_it_is_set_up(network):
+    disable_ipv6()
+    (box,), faults = kitchen.open_boxes(network, count=1, options=""), []
+    trust_authority(box)
+    with sync_playwright() as playwright, playwright.chromium.launch(**find_launch_options()) as browser:
+        page = open_page(browser.new_context(locale="en-US"), faults)
+        page.goto(re.search(r"https://\S+#code=\w+", box.processes[0].output)[0])
+        expect(page.locator("#headline")).to_contain_text("follow the checklist")
+        assert kitchen.call(box, "/v1/headline")[1]["level"] == "warning"
+        expect(page.locator(".first-steps:visible h2")).to_contain_text("0 of 8")
+        inspect(page, "new-kitchen", sizes=(TABLET, PHONE))
+        for name, complete in list_first_steps(network, box, page).items():
+            open_item = page.locator(f".first-steps:visible [data-id={name}]:not([data-done])")
+            expect(open_item).to_have_count(1)
+            complete()
+            expect(open_item).to_have_count(0)
+        assert all(item["is_done"] for item in kitchen.call(box, "/v1/checklist")[1]["items"])
+        expect(page.locator(".first-steps:visible")).to_have_count(0)
+        expect(page.locator("#headline")).not_to_contain_text("checklist")
+    assert faults == []

@@ -52,7 +52,12 @@ def test_revoked_token_is_replaced(kitchen, page):
 
 @pytest.mark.skipif(os.geteuid() != 0 and not os.environ.get("BRIGADE_NEEDS_ROOT"), reason="namespaces need root")
 @pytest.mark.parametrize(
-    "scene", ["screen_stays_signed_in_until_it_is_revoked", "page_opened_by_name_tests_alerts_and_outlives_its_box"]
+    "scene",
+    [
+        "screen_stays_signed_in_until_it_is_revoked",
+        "page_opened_by_name_tests_alerts_and_outlives_its_box",
+        "new_kitchen_shows_checklist_until_it_is_set_up",
+    ],
 )
 def test_installed_kitchen(program, scene):
     isolated = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
