@@ -29,6 +29,7 @@ def run_chain(program):
     command = [program, "demo", "--random-ports", "--kitchens", "2", "--orders", "6", "--speed", "20"]
     # Kitchens that a test adds report only once.
     environment = {**os.environ, "BRIGADE_BACKEND_UNREACHABLE_MS": "600000"}
+    environment["BRIGADE_BACKEND_IMPORTS__DELIVERECT__LOCATIONS__CENTRE"] = "kitchen1"
     with subprocess.Popen(command, stderr=subprocess.PIPE, text=True, env=environment) as demo:
         try:
             found = (re.search(r"Open (\S+?)/?#token=(\S+) in your browser", line) for line in demo.stderr)

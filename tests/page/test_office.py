@@ -227,6 +227,22 @@ def test_refused_import_is_retried_and_removed(chain, office):
     assert chain.call("GET", "/v1/refused-imports")["items"] == []
 
 
+def test_refused_import_is_made_once_its_dish_is_on_the_menu(chain, office):
+    order = {"_id": "a1", "status": 1, "location": "centre", "items": [{"plu": "hawaii", "quantity": 1}]}
+    with pytest.raises(urllib.error.HTTPError):
+        chain.call("POST", "/v1/imports/deliverect", order)
+    (refused,) = chain.call("GET", "/v1/refused-imports")["items"]
+    assert "hawaii" in refused["reason"]
+    times = dict(prep_ms=2000, transfer_ms=400, bake_ms=8000, window_ms=3000, stale_ms=45000, finish_ms=1500)
+    recipe = {"title": "Hawaii", "allergens": ["gluten", "milk"], "oven_program": "funghi-320", **times}
+    chain.call("PUT", "/v1/kitchens/kitchen1/configuration", {"recipes": {"hawaii": recipe}})
+    wait_until("the dish is offered", lambda: "hawaii" in chain.call("GET", "/v1/kitchens/kitchen1")["report"]["menu"])
+    office.locator(".refused button.main").click()
+    expect(office.locator(".refused")).to_have_count(0)
+    wait_until("the order is ready", lambda: chain.call("GET", f"/v1/orders/{refused['id']}")["status"] == "READY")
+    wait_until("the escalation is closed", lambda: not chain.call("GET", "/v1/escalations?open=true")["items"])
+
+
 def test_log_of_kitchen_reads_as_sentences(office):
     show(office, "kitchen/kitchen1")
     expect(office.locator("main")).to_contain_text(re.compile(r"Order \S+ arrived"))
