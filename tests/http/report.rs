@@ -92,6 +92,7 @@ async fn checklist_ticks_itself() {
     assert_eq!(list_done().await, ["menu"]);
     run(&kitchen, "hours set Mo-Fr 11:30am-10pm").await.unwrap();
     run(&kitchen, "tokens add --name tablet --role operator").await.unwrap();
+    // This replica does not send webhooks, so the URL is never contacted.
     run(&kitchen, "webhooks put phone https://192.0.43.8/kitchen --alerts").await.unwrap();
     assert_eq!(list_done().await, ["menu", "hours", "people", "alerts"]);
 }

@@ -77,7 +77,8 @@ async fn secret_is_shown_once_and_shop_webhook_covers_only_its_own_orders() {
     for (user, path) in [(&shop, "/v1/orders/own"), (&admin, "/v1/orders/other")] {
         user.ask("PUT", path, json!({ "items": ["margherita"] })).await.expect(StatusCode::CREATED);
     }
-    assert_eq!(admin.read("/v1/webhooks/w/deliveries").await["items"][0]["message"]["data"]["id"], "own");
+    let notice = admin.read("/v1/webhooks/w/deliveries").await["items"][0]["message"]["data"].take();
+    assert_eq!([&notice["id"], &notice["display_number"]], ["own", "1"]);
     assert_eq!(admin.read("/v1/webhooks/w/deliveries?order=other").await["items"], json!([]));
     admin.post("/v1/webhooks/w/redelivery", json!({ "number": 99 })).await.problem(404, "unknown-delivery");
 }

@@ -46,6 +46,18 @@ def test_guest_follows_code_on_receipt_through_failover(kitchen, visit, new_page
     inspect(guest, "guest")
 
 
+def test_code_on_receipt_has_public_address(start_kitchen, visit, monkeypatch):
+    monkeypatch.setenv("BRIGADE_SITE__GUEST_URL", "https://pizza.example/")
+    page = visit(start_kitchen(orders=0), "counter")
+    page.locator(".dish", has_text="Margherita").click()
+    page.click(".counter .main")
+    expect(page.locator(".receipt a")).to_be_visible()
+    link = scan_code(shoot(page, "public-receipt"))
+    assert link.startswith("https://pizza.example/")
+    page.goto(link.replace("https://pizza.example", page.evaluate("location.origin")))
+    expect(page.locator("main")).to_contain_text("Margherita")
+
+
 def test_head_office_takes_order_that_guest_follows(chain, page):
     page.goto(chain.page_url)
     expect(page.locator("main .card")).to_have_count(2)

@@ -42,6 +42,21 @@ both! {
         assert_eq!(json!(new.turn(0).await.assignments[0].items), tuna);
     }
 
+    async fn order_and_quote_have_total_at_prices_of_their_kitchen(site: Site) {
+        let mut line = site.first.register("k1").await;
+        let price = |amount: u32| json!({ "amount": amount, "currency": "EUR" });
+        let sizes = json!({ "small": { "discount": 200 }, "large": { "surcharge": 300 } });
+        let options = json!({ "tuna": { "quantity_max": 2, "surcharge": 75 } });
+        offer(&mut line, json!({ "price": price(900), "sizes": sizes, "options": options })).await;
+        let large = json!({ "recipe": "funghi", "size": "large", "options": [{ "id": "tuna", "part": "left" }] });
+        let (order, total) = (json!({ "items": [{ "recipe": "funghi", "size": "small" }, large] }), price(700 + 1_200 + 38));
+        assert_eq!(site.first.post("/v1/quotes", &order).await.1["total"], total);
+        assert_eq!(site.first.put("/v1/orders/a", &order).await.1["total"], total);
+        assert_eq!(site.first.get("/v1/orders/a").await["total"], total);
+        offer(&mut line, json!({ "sizes": sizes, "options": options })).await;
+        assert_eq!(site.first.get("/v1/orders/a").await["total"], Value::Null);
+    }
+
     async fn orders_with_long_notes_are_spread_over_several_responses(site: Site) {
         let mut line = site.first.register("k1").await;
         line.kitchen.report.limit_milli_per_hour = Some(1_000_000_000);
