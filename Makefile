@@ -55,7 +55,7 @@ fix: ## Fix formatting and lints where possible
 	$(CARGO) fmt
 
 build: deps ## Build the program
-	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and all libraries. It takes 15 to 20 minutes on two cores."
+	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and all libraries. It takes 10 to 20 minutes on two cores."
 	$(CARGO) build
 
 docs: ## Build the documentation site in target/book
