@@ -6,6 +6,7 @@ import pytest
 from inspection import inspect
 from pages import shoot, show
 from playwright.sync_api import expect
+from recipes import copy_recipe
 
 SIZES = ["Mini", "Small", "Medium", "Large", "Family"]
 NAMES = ["Margherita", "Funghi", "Diavola", "Quattro Formaggi", "Tonno", "Prosciutto", "Bufala", "Verdure"]
@@ -89,6 +90,19 @@ def test_stock_settings_and_hours_are_saved(kitchen, page):
     inspect(page, "setup")
     save_form(page, "office.hours")
     assert kitchen.get("/v1/kitchen/hours")["hours"]["weekly"]
+
+
+@pytest.mark.parametrize(("typed", "grams"), [("8", 8000), ("2.5", 2500), ("1.001", 1001)])
+def test_kilograms_are_stored_in_grams_of_recipe(kitchen, visit, typed, grams):
+    copy_recipe(kitchen, "margherita", uses={"ricotta": 120})
+    page = visit(kitchen, "setup")
+    row = page.locator("#setup tr", has=page.locator("[data-id=ricotta]"))
+    row.get_by_label("Counted").fill(typed)
+    row.get_by_label("Unit").fill("kg")
+    expect(row).to_contain_text(f"= {grams} g")
+    save_form(page, "stock.title")
+    (stored,) = (item for item in kitchen.get("/v1/ingredients")["items"] if item["id"] == "ricotta")
+    assert (stored["level"], stored["unit"]) == (grams, "g")
 
 
 def test_order_from_long_menu_is_taken_and_handed_out(kitchen, page):

@@ -39,7 +39,7 @@ function findSmallUnit(id, unit) {
  * @returns {IngredientCount}
  */
 function convert({ id, unit: known = "" }, count) {
-  const unit = findSmallUnit(id, count.unit ?? known), scale = (/** @type {number | null | undefined} */ amount) => (typeof amount === "number" ? amount * 1_000 : undefined);
+  const unit = findSmallUnit(id, count.unit ?? known), scale = (/** @type {number | null | undefined} */ amount) => (typeof amount === "number" ? Math.round(amount * 1_000) : undefined);
   return unit ? { level: scale(count.level), low: scale(count.low), unit } : count;
 }
 
@@ -55,11 +55,15 @@ export const drawStock = () => form.draw(({ items, counts }) => {
     const { id, level, low, unit = "" } = item, name = nameIngredient(id), count = counts.get(id) ?? {}, stored = convert(item, count);
     const label = (/** @type {string} */ key) => ({ "aria-label": `${name}: ${t(key)}` });
     const set = (/** @type {IngredientCount} */ change) => { counts.set(id, { ...counts.get(id), ...change }); form.noteEdit(); };
+    // The field keeps three decimals, because the unit may be typed after the amount. Only kg and l allow them.
+    const step = findSmallUnit(id, count.unit ?? unit) ? 0.001 : 1;
+    const amountInput = (/** @type {"level" | "low"} */ field, /** @type {object} */ more) =>
+      numberInput(count[field] && count[field] * 1_000, typed => set({ [field]: typed && typed / 1_000 }), { scale: 1_000, step, max: 1e9, ...more });
     return h("tr", { key: id }, h("th", { scope: "row" }, name), h("td.soft", {}, level === null ? t("menu.uncounted") : `${level} ${unit}`),
-      h("td", {}, numberInput(count.level, level => set({ level }), { "data-id": id, max: 1e9, required: level === null && (count.low !== undefined || Boolean(count.unit)), ...label("stock.counted") }),
+      h("td", {}, amountInput("level", { "data-id": id, required: level === null && (count.low !== undefined || Boolean(count.unit)), ...label("stock.counted") }),
         stored.level !== count.level && h("small.soft", {}, `= ${stored.level} ${stored.unit}`)),
       h("td", {}, textInput(count.unit ?? unit, own => set({ unit: own === unit ? undefined : own }), { maxlength: 16, size: 5, list: "units", ...label("stock.unit") })),
-      h("td", {}, numberInput(count.low, low => set({ low }), { usual: low, max: 1e9, ...label("stock.low") })));
+      h("td", {}, amountInput("low", { usual: low && low * (step === 1 ? 1_000 : 1), ...label("stock.low") })));
   };
   return items.length === 0 ? h("p.soft", {}, t("stock.none")) : [h("p.soft", {}, t("stock.hint")),
     items.length > 20 && textInput(search, text => { search = text; listeners.changed(); }, { type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search") }),
