@@ -133,11 +133,15 @@ async fn record_progress(
         let what = reason.map_or(what.clone(), |reason| format!("{what}: {reason}"));
         let (reason, returned_by) = (reason.map(str::to_owned), returned.then(|| kitchen.clone()));
         let change = Change { standing, what, reason, returned_by, why: None };
+        // The change queues the webhooks' message, so the row needs its number first.
+        let new_number = daily_number.filter(|number| !returned && row.find_daily_number() != Some(*number));
+        if let Some(number) = new_number {
+            row.amendment.note_acceptance(assignment, number);
+        }
         if store::change_own_order(connection, &row, &change, intake.wall).await? {
             if returned {
                 count_return(connection, intake, &row).await?;
-            } else if let Some(number) = daily_number.filter(|number| row.find_daily_number() != Some(*number)) {
-                row.amendment.note_acceptance(assignment, number);
+            } else if new_number.is_some() {
                 store::save_amendment(connection, &row).await?;
             }
             metrics::counter!("brigade_backend_outcomes_total", "result" => "taken").increment(1);

@@ -3,7 +3,7 @@
 use brigade_backend::Options;
 use brigade_backend::store::{Store, expire_deliveries};
 use brigade_net::clock::wall_ms;
-use brigade_protocol::exchange::Progress;
+use brigade_protocol::exchange::{News, Progress};
 use brigade_testkit::receiver;
 use brigade_web::webhook::Queue;
 use reqwest::Method;
@@ -70,6 +70,21 @@ both! {
         assert!(last.is_signed_with(&old["secret"]) && last.is_signed_with(&new["secret"]));
         assert_eq!(last.header("x-login"), "shop");
         assert_eq!(put_webhook(api, "w", json!({ "url": receiver.url.clone() + "2" })).await["headers"], json!([]));
+    }
+
+    async fn message_has_daily_number_as_soon_as_kitchen_reports_it(site: Site) {
+        site.options = Options { webhooks: allow_loopback(), ..site.options };
+        site.first = site.another().await;
+        let (api, receiver) = (&site.first, Receiver::start(200).await);
+        put_webhook(api, "w", json!({ "url": receiver.url })).await;
+        let mut line = api.register("k1").await;
+        api.place("o1").await;
+        line.turn(0).await;
+        let (order, status, daily_number) = (id("o1"), Progress::Ready, Some(17));
+        line.kitchen.report_news(News::Order { order, assignment: 1, status, reason: None, change: None, daily_number, reopened: false });
+        line.turn(0).await;
+        let all = receiver.wait_until(|all| all.iter().any(|request| request.read_data("status") == "READY")).await;
+        assert_eq!(all.last().unwrap().read_data("display_number"), "17");
     }
 
     async fn changed_shop_drops_deliveries(site: Site) {
