@@ -42,8 +42,6 @@ problems! {
     UnknownDelivery = 404 "unknown-delivery" "Unknown delivery",
     /// No refused import has this ID.
     UnknownImport = 404 "unknown-import" "Unknown import",
-    /// The kitchen has not sent its present menu.
-    MenuUnknown = 404 "menu-unknown" "Menu unknown",
     /// The rollout does not exist.
     UnknownRollout = 404 "unknown-rollout" "Unknown rollout",
     /// The order is outside the opening hours of every kitchen that could serve it.
@@ -98,6 +96,8 @@ problems! {
     Stalled = 503 "stalled" "Background task stalled",
     /// The database is not responding, or is read-only.
     Storage = 503 "storage" "Database unavailable",
+    /// The kitchen has not sent its present menu.
+    MenuUnknown = 404 "menu-unknown" "Menu unknown",
 }
 
 impl Problem {
