@@ -21,6 +21,10 @@ use super::*;
 type Tape = Arc<Mutex<Vec<(Instant, u64, ExchangeRequest)>>>;
 
 async fn tap(State(tape): State<Tape>, request: Request, next: Next) -> Response {
+    // The kitchen also sends its menu, which is no part of an order's cost.
+    if request.uri().path().ends_with("/menu") {
+        return next.run(request).await;
+    }
     let (parts, body) = request.into_parts();
     let body = axum::body::to_bytes(body, usize::MAX).await.unwrap();
     let wait_ms = parts.uri.query().and_then(|query| query.strip_prefix("wait_ms=")?.parse().ok()).unwrap();
