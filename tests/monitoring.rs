@@ -9,7 +9,8 @@ use brigade_testkit::process;
 use process::Kitchen;
 use serde_json::{Value, json};
 
-const FILES: [&str; 3] = ["alerts.yml", "alerts_test.yml", "grafana-kitchen.json"];
+const FILES: [&str; 5] =
+    ["alerts.yml", "alerts_test.yml", "backup_alerts_test.yml", "device_alerts_test.yml", "grafana-kitchen.json"];
 
 fn directory() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster/monitoring")
@@ -121,7 +122,10 @@ fn promtool_accepts_configuration_and_alerts() {
     // The token and the CAs that the example names are not on this machine.
     assert_promtool_accepts(&["check", "config", "--syntax-only", "prometheus.yml"], "");
     assert_promtool_accepts(&["check", "rules", "alerts.yml"], "");
-    assert_promtool_accepts(&["test", "rules", "alerts_test.yml", "device_alerts_test.yml"], "");
+    assert_promtool_accepts(
+        &["test", "rules", "alerts_test.yml", "backup_alerts_test.yml", "device_alerts_test.yml"],
+        "",
+    );
 }
 
 #[test]
