@@ -34,9 +34,7 @@ fn judge_order(record: &Record, order: &GuestOrder, row: Option<&OrderRow>, pack
         Err(wrong) => wrong,
     };
     let kitchens = record.arrivals.keys().filter(|(arrived, _)| arrived == id).count();
-    // A kitchen that stopped because of a cancellation has not made the order, whatever it had packed by then.
-    let is_cancelled = record.list_accepted(order).any(|(_, thought)| matches!(thought, Afterthought::Cancel));
-    let is_made_twice = !is_cancelled && packed.iter().any(|pizza| pizza.shop != packed[0].shop);
+    let is_made_twice = count_makers(record, order, packed) > 1;
     let is_escalated = record.escalations.iter().any(|text| text.starts_with(&format!("Order {id} ")));
     let excuses = [
         (losses.forgotten_twice.contains(id), "lost: both sides forgot"),
@@ -45,6 +43,14 @@ fn judge_order(record: &Record, order: &GuestOrder, row: Option<&OrderRow>, pack
         (losses.cut_off.contains(id) && is_escalated, "lost: made twice, and escalated"),
     ];
     excuses.into_iter().find(|(applies, _)| *applies).map(|(_, name)| vec![name]).ok_or(wrong)
+}
+
+/// Counts the kitchens that have made the order. One that a cancellation stopped before its last pizza has not.
+fn count_makers(record: &Record, order: &GuestOrder, packed: &[Packed]) -> usize {
+    let is_cancelled = record.list_accepted(order).any(|(_, thought)| matches!(thought, Afterthought::Cancel));
+    let sizes = record.list_accepted(order).filter_map(|(_, thought)| thought.list_changes().0);
+    let needed = if is_cancelled { sizes.fold(order.wish.pizzas, usize::max) } else { 1 };
+    (0..SHOPS.len()).filter(|shop| packed.iter().filter(|pizza| pizza.shop == *shop).count() >= needed).count()
 }
 
 fn judge_row(record: &Record, order: &GuestOrder, row: &OrderRow, packed: &[Packed]) -> Finding {
