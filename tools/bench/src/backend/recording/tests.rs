@@ -21,7 +21,7 @@ use super::*;
 type Tape = Arc<Mutex<Vec<(Instant, u64, ExchangeRequest)>>>;
 
 async fn tap(State(tape): State<Tape>, request: Request, next: Next) -> Response {
-    // The kitchen also sends its menu, which is no part of an order's cost.
+    // The kitchen also sends its menu, which is not part of an order's cost.
     if request.uri().path().ends_with("/menu") {
         return next.run(request).await;
     }
@@ -66,7 +66,7 @@ async fn record() -> Recording {
     wait_until("a quote", async || backend.quote(&body).await.is_ok()).await;
     let idle = backend.store().kitchens().await.unwrap().remove(0).report.unwrap();
 
-    let (order, placed_at) = ("o1".parse().unwrap(), Instant::now());
+    let (order, placed_at, placed_wall) = ("o1".parse().unwrap(), Instant::now(), brigade_net::clock::wall_ms());
     backend.place("o1".parse().unwrap(), body, "shop", entry()).await.unwrap();
     let has_reached = async |state| backend.store().order(&order).await.unwrap().unwrap().standing.state == state;
     wait_until("the order", async || has_reached(OrderState::Ready).await).await;
@@ -82,6 +82,8 @@ async fn record() -> Recording {
     let mut tape = std::mem::take(&mut *tape.lock());
     let wait_ms = tape.iter().map(|(_, wait_ms, _)| *wait_ms).max().unwrap();
     tape.retain(|(at, wait_ms, _)| *at >= placed_at && *wait_ms == 0);
+    // News of the kitchen's start can still be on its way when the order is placed.
+    tape.iter_mut().for_each(|(.., request)| request.outcomes.retain(|outcome| outcome.wall >= placed_wall));
     let pushes = tape.into_iter().map(|(at, _, request)| ((at - placed_at).as_millis() as u64, request)).collect();
     Recording { idle, pushes, wait_ms }
 }
@@ -107,6 +109,7 @@ async fn recording_matches_real_kitchen() {
     processes::use_program(older.clone().unwrap_or_else(current));
     let real = record().await;
     println!("{:?} in {} s", summarize(&real), real.span_ms() / 1_000);
+    real.pushes.iter().flat_map(|(_, request)| &request.outcomes).for_each(|outcome| println!("{outcome:?}"));
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         let name = if older.is_some() { "0.2.0" } else { "current" };
         let file = std::fs::File::create(format!("{}/recordings/{name}.json.gz", env!("CARGO_MANIFEST_DIR"))).unwrap();
