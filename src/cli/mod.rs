@@ -55,7 +55,7 @@ enum Command {
     RotateKeys(setup::rotate::Args),
     /// Stop this node, and set its files aside
     Reset(setup::reset::Args),
-    /// Run one controller replica of a kitchen
+    /// Run the controller of one of a kitchen's nodes
     Controller(controller::Args),
     /// Run an instance of the main backend, which assigns orders to kitchens
     Backend(backend::Args),

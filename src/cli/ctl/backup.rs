@@ -23,14 +23,14 @@ pub struct Backup {
     /// Output file. [default: KITCHEN-TIME.backup in the current directory]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Back up a stopped replica from this data directory, or from its parent.
+    /// Back up a stopped node from this data directory, or from its parent.
     ///
-    /// The backup includes the replica's entire log. The directory is not modified.
+    /// The backup includes the node's entire log. The directory is not modified.
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
     /// Omit this log entry and all later ones.
     ///
-    /// Use this if an entry crashes every replica. Without this option, the backup fails and names that entry.
+    /// Use this if an entry crashes every node. Without this option, the backup fails and names that entry.
     #[arg(long, value_name = "INDEX", requires = "data_dir")]
     before_entry: Option<u64>,
 }

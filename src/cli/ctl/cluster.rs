@@ -24,60 +24,60 @@ pub enum Cluster {
     /// Show members, leader, log and brokers, as seen by the leader.
     #[command(visible_alias = "members")]
     Status {
-        /// Show the view of the first replica that responds; implied by --json.
+        /// Show the view of the first node that responds; implied by --json.
         #[arg(long)]
         local: bool,
     },
-    /// Add a replica, and wait until it can vote.
+    /// Add a node, and wait until it can vote.
     ///
-    /// The replica joins as a learner, and becomes a voter once it has caught up.
+    /// The node joins as a learner, and becomes a voter once it has caught up.
     #[command(visible_alias = "add")]
     Join {
-        /// Node ID of the new replica; must never have been used before.
+        /// ID of the new node; must never have been used before.
         #[arg(long)]
         node: u64,
-        /// Peer address of the new replica (host:port).
+        /// Peer address of the new node (host:port).
         #[arg(long)]
         peer: String,
-        /// Client API address of the new replica (host:port).
+        /// Client API address of the new node (host:port).
         #[arg(long)]
         node_api: String,
     },
-    /// Remove a replica permanently; its node ID can't be reused.
+    /// Remove a node permanently; its ID can't be reused.
     #[command(visible_alias = "remove")]
     Leave {
-        /// Node ID of the replica to remove.
+        /// ID of the node to remove.
         #[arg(long)]
         node: u64,
         #[command(flatten)]
         confirm: Confirm,
     },
-    /// Replace a dead, wiped or failing replica.
+    /// Replace a dead, wiped or failing node.
     ///
-    /// The new replica joins as a learner and catches up. It then replaces the old replica as a voter in a single membership change. The
+    /// The new node joins as a learner and catches up. It then replaces the old node as a voter in a single membership change. The
     /// command waits until this is done. It can safely be run again.
     Replace {
-        /// Node ID of the replica to replace.
+        /// ID of the node to replace.
         #[arg(long)]
         node: u64,
-        /// Node ID of the new replica; must never have been used before.
+        /// ID of the new node; must never have been used before.
         #[arg(long)]
         with: u64,
-        /// Peer address of the new replica (host:port).
+        /// Peer address of the new node (host:port).
         #[arg(long)]
         peer: String,
-        /// Client API address of the new replica (host:port).
+        /// Client API address of the new node (host:port).
         #[arg(long)]
         node_api: String,
         #[command(flatten)]
         confirm: Confirm,
     },
-    /// Change the addresses of a running replica, even without a majority.
+    /// Change the addresses of a running node, even without a majority.
     ///
-    /// Use this if the replica is no longer reachable at its configured address, and you can't restart it with a corrected configuration
+    /// Use this if the node is no longer reachable at its configured address, and you can't restart it with a corrected configuration
     /// file.
     Address {
-        /// Node ID of the replica.
+        /// ID of the node.
         #[arg(long)]
         node: u64,
         /// New peer address (host:port).
@@ -87,20 +87,20 @@ pub enum Cluster {
         #[arg(long)]
         node_api: String,
     },
-    /// Turn maintenance mode on or off for a replica.
+    /// Turn maintenance mode on or off for a node.
     ///
-    /// In maintenance mode, the replica still votes, but hands over leadership and never takes charge. The mode persists across
+    /// In maintenance mode, the node still votes, but hands over leadership and never takes charge. The mode persists across
     /// restarts.
     Maintenance {
-        /// Node ID of the replica.
+        /// ID of the node.
         #[arg(long)]
         node: u64,
         /// Start (on) or end (off) maintenance.
         switch: Switch,
     },
-    /// Transfer leadership to another replica.
+    /// Transfer leadership to another node.
     Transfer {
-        /// Node ID of the new leader. [default: the replica with the most complete log]
+        /// ID of the new leader. [default: the node with the most complete log]
         #[arg(long)]
         to: Option<u64>,
     },

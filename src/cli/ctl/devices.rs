@@ -89,9 +89,9 @@ pub enum Devices {
     /// Give a device access to the brokers.
     ///
     /// The command generates the device's key and configuration, along with the mosquitto files. It does not contact
-    /// any replica.
+    /// any node.
     Enrol(enrol::Enrol),
-    /// Revoke a device's access to the brokers, without contacting a replica.
+    /// Revoke a device's access to the brokers, without contacting a node.
     Unenrol(enrol::Unenrol),
 }
 

@@ -78,7 +78,7 @@ type Out<'a> = &'a mut (dyn Write + Send);
 /// Arguments of `brigade ctl`.
 #[derive(Clone, Debug, Args)]
 pub struct Command {
-    /// URL of a replica to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: this machine's node, or http://127.0.0.1:7400]
+    /// URL of a node to connect to; repeatable. [env: BRIGADE_API, separated by commas] [default: this machine's node, or http://127.0.0.1:7400]
     #[arg(long = "api", value_name = "URL", global = true, help_heading = "Connection")]
     pub api: Vec<String>,
     /// CA certificate (PEM) to trust for https. [env: BRIGADE_CA] [default: system trust store]
@@ -145,19 +145,19 @@ pub enum Action {
     FoodSafety(Noun<food_safety::FoodSafety>),
     /// List past events or follow new ones.
     Events(events::Events),
-    /// Show the replicas, change cluster membership, or transfer leadership.
+    /// Show the nodes, change cluster membership, or transfer leadership.
     Cluster(Noun<cluster::Cluster>),
     /// Back up the whole kitchen to one file.
     ///
-    /// The backup is read from a running replica or, with --data-dir, from a stopped one.
+    /// The backup is read from a running node or, with --data-dir, from a stopped one.
     Backup(backup::Backup),
-    /// Check a backup and summarize its contents, without contacting a replica.
+    /// Check a backup and summarize its contents, without contacting a node.
     Verify(backup::Verify),
     /// Restore a kitchen from a backup.
     ///
-    /// Run this command on the node with the lowest ID. It does not contact any replica.
+    /// Run this command on the node with the lowest ID. It does not contact any node.
     Restore(backup::Restore),
-    /// Show when each replica's certificates expire.
+    /// Show when each node's certificates expire.
     Certs,
     /// List the API tokens, or add or revoke one.
     Tokens(Noun<tokens::Tokens>),
@@ -174,9 +174,9 @@ pub enum Action {
     Imports(Noun<imports::Imports>),
     /// List audited requests with their actor, time, reason and outcome.
     Audit(audit::Audit),
-    /// Collect diagnostics from all replicas into one archive, with secrets removed.
+    /// Collect diagnostics from all nodes into one archive, with secrets removed.
     DebugBundle(bundle::DebugBundle),
-    /// Show a live dashboard of devices, orders, replicas and incidents.
+    /// Show a live dashboard of devices, orders, nodes and incidents.
     ///
     /// Press q to quit, or ? for a list of keys.
     Top(top::Top),

@@ -88,7 +88,7 @@ pub struct Args {
     kill_leader_every: Option<u64>,
     /// Kill the leader this many times, spread over the orders
     ///
-    /// Each kill waits until all replicas are ready and a pizza is baking, or until all orders are closed.
+    /// Each kill waits until all nodes are ready and a pizza is baking, or until all orders are closed.
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=1_000), conflicts_with_all = ["kill_leader_every", "kitchens"])]
     kill_leader_times: Option<u32>,
     /// Jam the robots that unload this many times, spread over the orders
@@ -104,7 +104,7 @@ pub struct Args {
     /// The admin token is written to a file.
     #[arg(long, conflicts_with_all = ["kitchens", "broker"])]
     closed: bool,
-    /// Use this broker instead of the replicas' embedded brokers
+    /// Use this broker instead of the nodes' embedded brokers
     #[arg(long, value_name = "URL")]
     broker: Option<String>,
     /// Exit once all orders are closed
@@ -125,7 +125,7 @@ pub struct Args {
     /// The default ports are 7400 to 7402 (API), 7409 (demo controls), 7410 to 7412 (brokers) and 7420 (backend).
     #[arg(long)]
     random_ports: bool,
-    /// Do not restart replicas that another program has killed
+    /// Do not restart nodes that another program has killed
     #[arg(long)]
     no_restart: bool,
     /// Keep configuration, data, logs and device history in this directory

@@ -84,7 +84,7 @@ pub struct Args {
     /// Number of pizzas ordered all at once when the simulation starts
     #[arg(long, value_name = "PIZZAS", group = "source", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub at_once: Option<u32>,
-    /// Replay a real kitchen's orders from a file or a replica's URL
+    /// Replay a real kitchen's orders from a file or a node's URL
     ///
     /// The file must contain the response to GET /v1/orders?status=all (JSON).
     #[arg(long, value_name = "FILE|URL", groups = ["source", "recorded"])]
