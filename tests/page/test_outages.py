@@ -34,7 +34,7 @@ def test_page_continues_without_reload_after_its_replica_is_killed(busy_kitchen,
     page.evaluate(WATCH_FOR_HANDS)
     busy_kitchen.kill(f"node{killed}.toml")
     wait_for(page, f"brigade.link.moves > 0 && {IS_LIVE}")
-    expect(page.locator("body")).to_contain_text(re.compile(f"Replica [^{killed}] is in charge"))
+    expect(page.locator("body")).to_contain_text(re.compile(f"Computer [^{killed}] is in charge"))
     wait_for(page, f"brigade.store.events > {page.evaluate('brigade.store.events')} + 5")
     assert page.evaluate("[globalThis.mark, location.origin]") == ["not reloaded", origin]
     assert page.evaluate("globalThis.hands") is None, "a failover must not send staff to the ovens"
