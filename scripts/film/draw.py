@@ -20,7 +20,7 @@ def draw_film(story):
     stages = (text(stage, x, 204, 16, GREY) for stage, x in [("Prepare", -165), ("Bake", 0), ("Slice and pack", 165)])
     footer = "A recorded demo with simulated robots: {failovers} leaders killed, {pizzas_delivered} pizzas, {lost} lost, {made_twice} made twice, {burnt} burnt"
     return element(
-        "svg", element("title", "The leader is killed, another replica takes over, and the robots keep cooking"), heat,
+        "svg", element("title", "The leader is killed, another node takes over, and the robots keep cooking"), heat,
         place(310j, box(960, 620, 20, NIGHT)), draw_headlines(story),
         *(place(complex(250 * (node - 2), 104), draw_replica(story, node)) for node in (1, 2, 3)),
         place(375j, box(920, 398, 16, FLOOR, stroke=EDGE)), *stages, place(388j, draw_kitchen(story)),
@@ -31,9 +31,9 @@ def draw_film(story):
 
 def draw_headlines(story):
     headlines = [
-        (0, KILL, WHITE, "One of three replicas leads the kitchen"),
+        (0, KILL, WHITE, "One of three nodes leads the kitchen"),
         (KILL, TAKEOVER, RED, "The leader is killed. The robots keep cooking"),
-        (TAKEOVER, END - 3.5, GREEN, f"Replica {story.successor} takes over after {story.failover_ms / 1000:.1f} seconds"),
+        (TAKEOVER, END - 3.5, GREEN, f"Node {story.successor} takes over after {story.failover_ms / 1000:.1f} seconds"),
         (END - 3.5, inf, WHITE, "No pizza is lost, burnt or made twice"),
     ]
     shown = (show(start, end, text(words, 0, 50, 28, colour, font_weight=700)) for start, end, colour, words in headlines)
@@ -52,7 +52,7 @@ def draw_replica(story, node):
 
 def draw_card(node, role, colour, edge, fill):
     icon = (place(complex(-65, y), box(34, 10, 3, colour), disc(2, fill, cx=-10)) for y in (-13, 0, 13))
-    label = group(text(f"Replica {node}", -32, -4, 18, WHITE, font_weight=600), text(role, -32, 18, 17, colour), text_anchor="start")
+    label = group(text(f"Node {node}", -32, -4, 18, WHITE, font_weight=600), text(role, -32, 18, 17, colour), text_anchor="start")
     return group(box(200, 62, 14, fill, stroke=edge, stroke_width=2), *icon, label)
 
 
