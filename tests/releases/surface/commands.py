@@ -34,9 +34,10 @@ def describe(program, words, script):
     for flag in [
         word for word in completions if word.startswith("--") and not re.search(rf"^ +(-., )?{word}\b", text, re.M)
     ]:
-        # A hidden flag that needs a value makes this command fail.
-        needs_value = subprocess.run([program, *words, flag, "--help"], capture_output=True).returncode != 0
-        yield f"flag {name} {flag} takes {'a value' if needs_value else 'no value'}"
+        # A hidden flag that needs a value makes this command fail. So does one that only the completions know.
+        tried = subprocess.run([program, *words, flag, "--help"], capture_output=True, text=True, env=ENVIRONMENT)
+        if f"unexpected argument '{flag}'" not in tried.stderr:
+            yield f"flag {name} {flag} takes {'a value' if tried.returncode else 'no value'}"
     yield from describe_usage(name, re.search(r"Usage: (.*)", text)[1])
     for entry in re.split(r"\n(?= {2,6}[-<\[])", text)[1:]:
         yield from describe_argument(name, entry.strip())
