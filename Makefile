@@ -130,7 +130,8 @@ long-fuzz: deps ## Mutate order files, menus, times, JSON, imports and device ou
 long-pooler: deps ## Run two backend instances behind PgBouncer in transaction mode
 	PGBOUNCER=$$(scripts/find-pgbouncer) && export PGBOUNCER && BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test backend pgbouncer -- --ignored
 
-long-recording: build ## Check that the backend benchmark's kitchens behave like a real one; UPDATE_GOLDEN=1 records it again
+long-recording: deps ## Check that the backend benchmark's kitchens behave like a real one; UPDATE_GOLDEN=1 records it again
+	$(BUILD_TESTED)
 	$(TEST) --bin brigade-bench -- --ignored --nocapture recording
 	old=$$(scripts/build-release $(RECORDED_RELEASE)) && BENCH_OLD_PROGRAM=$$old $(TEST) --bin brigade-bench -- --ignored --nocapture recording
 
@@ -164,7 +165,8 @@ long-page: deps ## Test the web pages in Chromium, and save screenshots in targe
 	$(BUILD_TESTED)
 	scripts/test-pages $(TARGET)/debug/brigade -k "$(ONLY)"
 
-long-camera: build ## Test the camera with its real model in a kitchen, and save screenshots in target/camera; installs PyTorch
+long-camera: deps ## Test the camera with its real model in a kitchen, and save screenshots in target/camera; installs PyTorch
+	$(BUILD_TESTED)
 	@scripts/install-deps page
 	tests/camera/run $(TARGET)/debug/brigade $(TARGET)/camera
 
@@ -178,10 +180,12 @@ long-mutants: deps ## Apply each deliberate defect and run the test that must ca
 examples: build ## Test the Python package, and the shell, Universal Robots, Modbus, camera and Square examples
 	scripts/test-examples $(TARGET)/debug/brigade light
 
-example-opcua: build ## Test the OPC UA example
+example-opcua: deps ## Test the OPC UA example
+	$(BUILD_TESTED)
 	scripts/test-examples $(TARGET)/debug/brigade opcua
 
-example-ros: build ## Test the ROS 2 example
+example-ros: deps ## Test the ROS 2 example
+	$(BUILD_TESTED)
 	scripts/test-examples $(TARGET)/debug/brigade ros2
 
 film: build ## Record a demo, and generate the README's animation from it
@@ -230,14 +234,16 @@ deb: release-build ## Build the Debian packages
 compose-test: release-build ## Run docker-compose.yml and kill its containers; needs root
 	python3 tests/compose/run.py $(TARGET)/release/brigade $(TARGET)/compose $(PROFILES)
 
-kubernetes-test: build ## Validate the Kubernetes manifests, and run their pods as processes; needs root
+kubernetes-test: deps ## Validate the Kubernetes manifests, and run their pods as processes; needs root
+	$(BUILD_TESTED)
 	scripts/kubernetes-test
 
 package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
 
+# The package and the tarball contain the optimised program. Without --debug, `cargo install` would spend as long on building it again.
 install-test: release ## Run the demo and `init` from the package, the tarball and `cargo install`
-	$(CARGO) install --locked --force --git file://$(CURDIR) --root $(TARGET)/installed brigade
+	$(CARGO) install --debug --locked --force --git file://$(CURDIR) --root $(TARGET)/installed brigade
 	python3 tests/package/programs.py $(ARTIFACTS)/brigade_*.deb $(ARTIFACTS)/brigade-*.tar.gz $(TARGET)/installed/bin/brigade
 
 deps:
