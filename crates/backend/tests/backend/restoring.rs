@@ -198,6 +198,28 @@ scenes! {
         assert_eq!(scene.api().status("o1").await, "CANCELLED");
     }
 
+    async fn edit_after_restore_follows_edit_that_database_has_lost(scene) {
+        let report = &mut scene.one.kitchen.report;
+        (report.bookings, report.rules) = (Some(Vec::new()), Some(brigade_kitchen::Rules::NEWEST.0));
+        scene.api().place("o1").await;
+        scene.one.turn(0).await;
+        scene.one.turn(0).await;
+        scene.back_up().await;
+        scene.api().patch("/v1/orders/o1", &json!({ "note": "thin" })).await;
+        let lost = scene.one.turn(0).await.changes[0].number;
+        let order = scene.one.kitchen.orders.get_mut(&id("o1")).unwrap();
+        (order.answered, order.details.note) = (lost, "thin".to_owned());
+        scene.restore().await;
+        scene.api().ahead_ms.fetch_add(1_000, std::sync::atomic::Ordering::Relaxed);
+        scene.api().patch("/v1/orders/o1", &json!({ "note": "no nuts" })).await;
+        scene.check_in().await;
+
+        let changes = scene.one.turn(0).await.changes;
+        let unanswered = changes.iter().filter(|sent| sent.number > lost);
+        let notes: Vec<_> = unanswered.map(|sent| sent.details.as_ref().map(|new| new.note.as_str())).collect();
+        assert_eq!(notes, [Some("no nuts")]);
+    }
+
     async fn recovered_edits_are_sent_again_if_kitchen_is_restored_too(scene) {
         scene.api().place("known").await;
         scene.one.turn(0).await;
