@@ -27,7 +27,8 @@ const SCRIPTS: [(&str, &str); 11] = [
 
 async fn expect_failure(rig: &Rig, code: &str) {
     let mut controller = rig.connect_controller().await;
-    let max_ms = Some(if code == "WATCHDOG" { 500 } else { 20_000 });
+    // The watchdog must not race the other failures: a flood takes seconds of processor time to read.
+    let max_ms = Some(if code == "WATCHDOG" { 500 } else { 120_000 });
     let line = controller.run_task("arm", TaskStart { max_ms, ..task("prep", Action::Prep, 1) }).await;
     assert_eq!((line.st, line.code.as_str()), (TaskState::Failed, code), "{}", line.detail);
     assert!(rig.read_file("log").contains(code) && rig.read_file("log").len() < 100_000);

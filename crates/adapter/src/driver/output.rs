@@ -1,5 +1,7 @@
 //! Reads a program's output line by line, with limits so that it can't exhaust the adapter's memory or flood the log.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, BufReader};
@@ -33,8 +35,13 @@ impl<R: AsyncRead + Unpin> Output<R> {
         loop {
             let mut line = Vec::new();
             let mut limited = (&mut self.reader).take(MESSAGE_BYTES_MAX as u64 + 1);
-            if limited.read_until(b'\n', &mut line).await.map_err(Failure::unreachable)? == 0 {
+            let (length, has_waited) = detect_wait(limited.read_until(b'\n', &mut line)).await;
+            if length.map_err(Failure::unreachable)? == 0 {
                 return Ok(None);
+            }
+            // A window lasts until the pipe is empty. Otherwise, a slow computer would never read enough of a flood to notice it.
+            if has_waited && self.window_start.elapsed() > WINDOW {
+                (self.window_start, self.bytes, self.logged_lines) = (Instant::now(), 0, 0);
             }
             self.count_bytes(line.len())?;
             tokio::task::consume_budget().await;
@@ -45,9 +52,6 @@ impl<R: AsyncRead + Unpin> Output<R> {
     }
 
     fn count_bytes(&mut self, length: usize) -> Result<(), Failure> {
-        if self.window_start.elapsed() > WINDOW {
-            (self.window_start, self.bytes, self.logged_lines) = (Instant::now(), 0, 0);
-        }
         self.bytes += length.max(LINE_BYTES_MIN);
         if length > MESSAGE_BYTES_MAX || self.bytes > WINDOW_BYTES_MAX {
             return Err(Failure::bad_output(
@@ -72,5 +76,48 @@ impl<R: AsyncRead + Unpin> Output<R> {
             *last = line;
         }
         Ok(())
+    }
+}
+
+/// Returns the result of a read, and whether it had to wait for data.
+async fn detect_wait<T>(read: impl Future<Output = T>) -> (T, bool) {
+    // Otherwise, Tokio would also suspend the read to let other tasks run.
+    let mut read = pin!(tokio::task::unconstrained(read));
+    let mut has_waited = false;
+    let result = poll_fn(|context| {
+        let poll = read.as_mut().poll(context);
+        has_waited |= poll.is_pending();
+        poll
+    });
+    (result.await, has_waited)
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncWriteExt, duplex};
+
+    use super::*;
+
+    const LINES_MAX: usize = WINDOW_BYTES_MAX / LINE_BYTES_MIN;
+
+    #[tokio::test]
+    async fn flood_fails_however_slowly_it_is_read() {
+        let flood = "y\n".repeat(LINES_MAX + 1);
+        let mut output = Output::new(Some(flood.as_bytes()));
+        for _ in 0..LINES_MAX {
+            assert!(output.read_line().await.is_ok());
+        }
+        output.window_start -= 2 * WINDOW;
+        assert!(output.read_line().await.is_err());
+    }
+
+    #[tokio::test]
+    async fn program_may_print_again_after_a_pause() {
+        let (mut program, pipe) = duplex(64);
+        let mut output = Output::new(Some(pipe));
+        output.bytes = WINDOW_BYTES_MAX;
+        output.window_start -= 2 * WINDOW;
+        let (line, _) = tokio::join!(biased; output.read_line(), program.write_all(b"y\n"));
+        assert_eq!(line.ok().flatten().as_deref(), Some("y"));
     }
 }
