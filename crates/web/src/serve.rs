@@ -8,6 +8,9 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use axum::Router;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::Response;
+use futures::TryFutureExt;
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -112,7 +115,7 @@ async fn connection(
         slot.assign_owner(Owner::Anonymous);
         request.extensions_mut().insert(Peer(slot.address()));
         request.extensions_mut().insert(slot.clone());
-        service.call(request)
+        service.call(request).map_ok(close_if_too_large)
     });
     let mut builder = http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(limits.header_read);
@@ -131,4 +134,12 @@ async fn connection(
     if let Err(error) = result {
         tracing::debug!(%error, "A connection ended with an error: {error}");
     }
+}
+
+/// A connection ends if part of a body stays unread. A client that is not told so would send its next request there, and lose it.
+fn close_if_too_large(mut response: Response) -> Response {
+    if response.status() == StatusCode::PAYLOAD_TOO_LARGE {
+        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    }
+    response
 }
