@@ -8,10 +8,11 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
 use crate::process::{Process, brigade, wait_for};
+use crate::running::RunningDemo;
 
 /// A running demo whose initial order is already closed. The demo is stopped on drop.
 struct Demo {
-    process: Process,
+    _process: RunningDemo,
     dir: tempfile::TempDir,
     runtime: tokio::runtime::Runtime,
     apis: Vec<String>,
@@ -28,7 +29,7 @@ impl Demo {
         let mut command = brigade(&["demo", "--random-ports", "--orders", "1", "--keep"]);
         command.arg(dir.path());
         let process = Process::start(command, &dir.path().join("output"));
-        let mut demo = Self { process, dir, runtime, apis: Vec::new(), control: String::new() };
+        let mut demo = Self { _process: RunningDemo(process), dir, runtime, apis: Vec::new(), control: String::new() };
         demo.cancel_own_order();
         let find_apis = || Some(demo.read("output").split_once(" --api ")?.1.split_once(' ')?.0.to_owned());
         demo.apis = wait_for("the suggested commands", find_apis).split(',').map(str::to_owned).collect();
@@ -107,13 +108,6 @@ impl Demo {
         let facts: Vec<Value> =
             self.read("record.jsonl").lines().filter_map(|l| serde_json::from_str(l).ok()).collect();
         facts.iter().filter(|fact| fact["device"] == device && fact["event"] == event).count()
-    }
-}
-
-impl Drop for Demo {
-    fn drop(&mut self) {
-        let _ = kill_process(Pid::from_raw(self.process.id().cast_signed()).unwrap(), Signal::TERM);
-        wait_for("the demo to exit", || (!self.process.is_running()).then_some(()));
     }
 }
 

@@ -1,6 +1,7 @@
 //! Tests the demo as `make demo` starts it.
 
 use crate::process::{Process, brigade, wait_for};
+use crate::running::RunningDemo;
 
 #[test]
 fn demo_explains_itself_announces_failover_and_keeps_cooking() {
@@ -9,7 +10,7 @@ fn demo_explains_itself_announces_failover_and_keeps_cooking() {
     let mut command =
         brigade(&["demo", "--random-ports", "--pizzas", "1", "--speed", "30", "--kill-leader-times", "1", "--keep"]);
     command.arg(dir.path().join("kitchen"));
-    let _demo = Process::start(command, &output);
+    let _demo = RunningDemo(Process::start(command, &output));
     let find = |words: &str| Some(std::fs::read_to_string(&output).ok()?.split_once(words)?.1.to_owned());
     wait_for("the introduction", || find("Brigade controls kitchens"));
     wait_for("the announcement", || find(" took over in "));

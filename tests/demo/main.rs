@@ -6,6 +6,7 @@ mod control;
 mod endless;
 mod losses;
 mod replay;
+mod running;
 
 use std::process::{Command, Output};
 
