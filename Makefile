@@ -217,9 +217,8 @@ bench-archive: deps ## Measure the restart and replacement of a replica with 1,0
 bench-report: deps ## Cook the busiest day of an export in virtual time, and measure its report and its replay: FILE=orders.csv
 	DAY_FILE=$(abspath $(FILE)) $(TEST) --test simulation -- --ignored --nocapture busiest_day_of_export
 
-bench-page: deps ## Measure the pages' first paint, update delay and frame rate; needs an idle machine
-	$(BUILD_TESTED)
-	scripts/test-pages $(TARGET)/debug/brigade -m speed --capture no
+bench-page: release-build ## Measure the pages' first paint, update delay and frame rate; needs an idle machine
+	scripts/test-pages $(TARGET)/release/brigade -m speed --capture no
 
 ## Packages
 release-build: deps ## Build the optimised programs
