@@ -240,7 +240,7 @@ kubernetes-test: deps ## Validate the Kubernetes manifests, and run their pods a
 package-test: deb ## Install, run and remove the Debian package in a separate Debian system; needs root
 	python3 tests/package/run.py $$(ls $(ARTIFACTS)/brigade_*.deb) $(TARGET)/package
 
-# The package and the tarball contain the optimised program. Without --debug, `cargo install` would spend as long on building it again.
+# --debug saves a second release build. The package and the tarball already test the optimised program.
 install-test: release ## Run the demo and `init` from the package, the tarball and `cargo install`
 	$(CARGO) install --debug --locked --force --git file://$(CURDIR) --root $(TARGET)/installed brigade
 	python3 tests/package/programs.py $(ARTIFACTS)/brigade_*.deb $(ARTIFACTS)/brigade-*.tar.gz $(TARGET)/installed/bin/brigade

@@ -74,8 +74,7 @@ pub enum Cluster {
     },
     /// Change the addresses of a running node, even without a majority.
     ///
-    /// Use this if the node is no longer reachable at its configured address, and you can't restart it with a corrected configuration
-    /// file.
+    /// Use this if the node's address has changed, and you can't restart it with a corrected configuration file.
     Address {
         /// ID of the node.
         #[arg(long)]
