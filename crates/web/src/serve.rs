@@ -3,14 +3,15 @@
 //! The server uses hyper directly, because `axum::serve` does not configure a timer, and hyper's header read timeout has no effect without
 //! one. It supports HTTP/1.1, with or without TLS. For HTTP/2, use a reverse proxy.
 
+mod keep_alive;
+
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use axum::Router;
-use axum::http::{HeaderValue, StatusCode, header};
-use axum::response::Response;
-use futures::TryFutureExt;
+use hyper::Request;
+use hyper::body::{Body, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -111,11 +112,11 @@ async fn connection(
     stop: CancellationToken,
 ) {
     let service = TowerToHyperService::new(router);
-    let service = service_fn(move |mut request| {
+    let service = service_fn(move |mut request: Request<Incoming>| {
         slot.assign_owner(Owner::Anonymous);
         request.extensions_mut().insert(Peer(slot.address()));
         request.extensions_mut().insert(slot.clone());
-        service.call(request).map_ok(close_if_too_large)
+        keep_alive::settle_body(!request.body().is_end_stream(), service.call(request))
     });
     let mut builder = http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(limits.header_read);
@@ -134,12 +135,4 @@ async fn connection(
     if let Err(error) = result {
         tracing::debug!(%error, "A connection ended with an error: {error}");
     }
-}
-
-/// A connection ends if part of a body stays unread. A client that is not told so would send its next request there, and lose it.
-fn close_if_too_large(mut response: Response) -> Response {
-    if response.status() == StatusCode::PAYLOAD_TOO_LARGE {
-        response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-    }
-    response
 }
