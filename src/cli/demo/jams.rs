@@ -6,9 +6,9 @@ use anyhow::Result;
 use tokio::time::Instant;
 
 use super::Args;
-use super::cook::{Cook, list_questions, needs_hands};
 use super::kitchen::Kitchen;
 use super::waiting::Progress;
+use crate::cli::local::cook::{Cook, list_questions, needs_hands};
 use crate::cli::mishap::Mishap;
 use crate::protocol::DeviceId;
 
@@ -42,7 +42,11 @@ impl Jams {
     /// Takes the next step if it is due, and returns what to tell the user.
     pub async fn advance(&mut self, kitchen: &Kitchen, progress: Progress) -> Result<Option<String>> {
         match self.stage {
-            Stage::Attended if self.times > 0 && self.cook.work(kitchen).await? && self.is_due(progress) => {
+            Stage::Attended
+                if self.times > 0
+                    && self.cook.work(&kitchen.client, &kitchen.processes).await?
+                    && self.is_due(progress) =>
+            {
                 self.stage = Stage::Armed;
                 Ok(None)
             }
@@ -67,7 +71,7 @@ impl Jams {
 }
 
 async fn waits_for_cook(kitchen: &Kitchen) -> bool {
-    list_questions(kitchen).await.is_some_and(|open| open.iter().any(needs_hands))
+    list_questions(&kitchen.client).await.is_some_and(|open| open.iter().any(needs_hands))
         && kitchen.client.get("/v1/kitchen").await.is_some_and(|view| view["state"] == "OUT_OF_ORDER")
 }
 

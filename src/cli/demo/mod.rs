@@ -4,7 +4,6 @@
 //! The final report relies as little as possible on data from the controllers; see `tally`.
 
 mod control;
-mod cook;
 mod damage;
 mod failovers;
 mod guests;

@@ -3,6 +3,7 @@
 
 pub mod backend;
 pub mod client;
+pub(crate) mod cook;
 pub mod files;
 mod guests;
 mod keys;
@@ -23,6 +24,7 @@ use crate::kitchen::limit::Line;
 
 pub use backend::Backend;
 pub use client::{Client, Placed};
+pub use cook::Cook;
 pub use files::{Plan, Site};
 pub use processes::Processes;
 pub use record::Record;

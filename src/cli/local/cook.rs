@@ -1,61 +1,71 @@
-//! The cook in a demo with jams. They follow the kitchen's instructions through its API, and reach into a station only while it is locked.
+//! The cook of a local kitchen. They follow the kitchen's instructions through its API, and reach into a station only while it is locked.
+
+use std::borrow::BorrowMut;
 
 use anyhow::Result;
 use serde_json::{Value, json};
+use tokio::sync::Mutex;
 
-use super::kitchen::Kitchen;
+use super::{Client, Processes};
 use crate::cli::mishap::Mishap;
 
 /// The cook takes the first of these decisions that a question offers.
 const DECISIONS: [&str; 7] = ["lane_clear", "pizza_gone", "retry", "bad", "remake", "cleaned", "resolved"];
 
+/// Answers the questions that would otherwise keep orders waiting.
 #[derive(Default)]
+#[non_exhaustive]
 pub struct Cook {
     has_held: bool,
 }
 
 impl Cook {
     /// Attends to the open questions. Returns true if nothing is left to do. A request that fails is repeated by the next call.
-    pub async fn work(&mut self, kitchen: &Kitchen) -> Result<bool> {
-        let Some(questions) = list_questions(kitchen).await else { return Ok(false) };
+    pub async fn work(&mut self, client: &Client, processes: &Mutex<impl BorrowMut<Processes>>) -> Result<bool> {
+        let Some(questions) = list_questions(client).await else { return Ok(false) };
         for question in &questions {
-            self.attend(kitchen, question).await?;
+            self.attend(client, processes, question).await?;
         }
         if self.has_held && !questions.iter().any(needs_hands) {
-            self.has_held = !kitchen.client.post("/v1/kitchen/resume", &json!({})).await;
+            self.has_held = !client.post("/v1/kitchen/resume", &json!({})).await;
         }
         Ok(questions.is_empty() && !self.has_held)
     }
 
-    async fn attend(&mut self, kitchen: &Kitchen, question: &Value) -> Result<()> {
+    async fn attend(
+        &mut self,
+        client: &Client,
+        processes: &Mutex<impl BorrowMut<Processes>>,
+        question: &Value,
+    ) -> Result<()> {
         match question["message"]["values"]["variant"].as_str() {
             Some("hold") => {
                 self.has_held = true;
-                kitchen.client.post("/v1/kitchen/hold", &json!({})).await;
+                client.post("/v1/kitchen/hold", &json!({})).await;
                 return Ok(());
             }
             Some("locked") if needs_hands(question) => {
                 let (device, lane) = serde_json::from_value(json!([question["device"], question["lane"]]))?;
-                kitchen.processes.lock().await.tell_devices(&Mishap::Clear(device, lane))?;
+                (*processes.lock().await).borrow_mut().tell_devices(&Mishap::Clear(device, lane))?;
             }
             _ if needs_hands(question) => return Ok(()),
             _ => {}
         }
         if let Some(decision) = DECISIONS.into_iter().find(|decision| offers(question, decision)) {
             let answer = json!({ "decision": decision, "actor": "cook", "reason": "came back" });
-            kitchen.client.post(&format!("/v1/incidents/{}/decision", question["id"]), &answer).await;
+            client.post(&format!("/v1/incidents/{}/decision", question["id"]), &answer).await;
         }
         Ok(())
     }
 }
 
 /// Returns None if no replica responds.
-pub async fn list_questions(kitchen: &Kitchen) -> Option<Vec<Value>> {
-    kitchen.client.get("/v1/incidents?open=true").await?["items"].as_array().cloned()
+pub(crate) async fn list_questions(client: &Client) -> Option<Vec<Value>> {
+    client.get("/v1/incidents?open=true").await?["items"].as_array().cloned()
 }
 
 /// Returns true if the question asks a person to empty a lane.
-pub fn needs_hands(question: &Value) -> bool {
+pub(crate) fn needs_hands(question: &Value) -> bool {
     offers(question, "lane_clear")
 }
 
