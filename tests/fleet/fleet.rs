@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use brigade::cli::local::{Backend, Client, Placed, Plan as SitePlan, Processes, Site, processes, wait_until_open};
+use brigade::cli::local::{
+    Backend, Client, Cook, Placed, Plan as SitePlan, Processes, Site, processes, wait_until_open,
+};
 use brigade::config::BackendConfig;
 use brigade_testkit::link::Link;
 use rand::Rng;
@@ -12,6 +14,7 @@ use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
+use crate::stalls::COOK_AWAY;
 use crate::verdict::Verdict;
 
 /// How long to wait for all orders to close after the last fault.
@@ -49,6 +52,7 @@ pub struct Kitchen {
     pub site: Site,
     pub client: Client,
     pub processes: Processes,
+    pub cook: Cook,
 }
 
 /// A backend with its kitchens.
@@ -61,7 +65,7 @@ pub struct Fleet {
     menu: Vec<String>,
     faults: BTreeMap<&'static str, usize>,
     backend_is_dead_until: Option<Instant>,
-    _dir: TempDir,
+    dir: TempDir,
 }
 
 /// Returns a kitchen's backend connection settings.
@@ -99,7 +103,7 @@ impl Fleet {
             let site = Site::prepare_files(&site).expect("the kitchen's files can be written");
             let processes = Processes::start(&site).expect("the kitchen can be started");
             let client = site.client();
-            kitchens.push(Kitchen { name, site, client, processes });
+            kitchens.push(Kitchen { name, site, client, processes, cook: Cook::default() });
         }
         let stop = CancellationToken::new();
         for kitchen in &mut kitchens {
@@ -114,7 +118,7 @@ impl Fleet {
         }
         let (placed, faults) = (Vec::new(), BTreeMap::new());
         let mut fleet =
-            Self { backend, kitchens, links, placed, menu: Vec::new(), faults, backend_is_dead_until: None, _dir: dir };
+            Self { backend, kitchens, links, placed, menu: Vec::new(), faults, backend_is_dead_until: None, dir };
         fleet.wait_for_quotes().await;
         fleet.menu = fleet.backend.menu().await.expect("the backend has a menu");
         fleet
@@ -261,7 +265,7 @@ impl Fleet {
 
     /// Waits until every order is closed.
     pub async fn wait_until_all_closed(&mut self) {
-        let limit = Instant::now() + TIMEOUT;
+        let began = Instant::now();
         let mut open: Vec<String> = self.placed.iter().map(|o| o.id.clone()).collect();
         while !open.is_empty() {
             self.run_for(Duration::from_millis(200)).await;
@@ -273,8 +277,15 @@ impl Fleet {
                 }
             }
             open = still;
-            if Instant::now() > limit {
-                let first = &open[0];
+            if began.elapsed() > COOK_AWAY {
+                futures::future::join_all(self.kitchens.iter_mut().map(Kitchen::send_cook)).await;
+            }
+            if let Some(first) = open.first().filter(|_| began.elapsed() > TIMEOUT) {
+                for kitchen in &self.kitchens {
+                    println!("{}", kitchen.describe_stall(first).await);
+                }
+                self.dir.disable_cleanup(true);
+                println!("The logs are in {}", self.dir.path().display());
                 let (order, history) = (self.backend.order(first).await, self.backend.history(first).await);
                 panic!(
                     "timed out: {} orders are still open. The first one is {first}: {order:?}\n{history:#?}",

@@ -12,6 +12,7 @@ mod killed;
 mod menus;
 mod pickup;
 mod serverless;
+mod stalls;
 mod upgrade;
 mod verdict;
 
