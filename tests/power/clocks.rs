@@ -47,8 +47,12 @@ impl ClockTest {
     /// Starts the nodes with their monotonic clocks set forward by the duration `lead`, so that a test can set the clocks back later. A
     /// shifted clock must never fall behind the kernel's clock, or timed waits would turn into busy loops.
     fn start(lead: Duration) -> Self {
+        Self::start_with(lead, "")
+    }
+
+    fn start_with(lead: Duration, settings: &str) -> Self {
         let shim = Shim::compile("clockshift.c", include_str!("clockshift.c"));
-        let mut kitchen = Kitchen::prepare_files("[menu]\nspeed = 40\n");
+        let mut kitchen = Kitchen::prepare_files(&format!("[menu]\nspeed = 40\n{settings}"));
         for node in kitchen.nodes.values_mut() {
             let file = node.data_dir.with_extension("clock");
             std::fs::write(&file, [0, lead.as_millis() as i64].map(i64::to_ne_bytes).concat())
@@ -149,7 +153,9 @@ impl ClockTest {
 
 #[test]
 fn wall_clock_jumps_affect_only_displayed_times() {
-    let mut test = ClockTest::start(Duration::ZERO);
+    // With the default timers, a busy machine can cause an election too. An hour still exceeds these.
+    let timers = "[raft]\nheartbeat_ms = 500\nelection_min_ms = 2000\nelection_max_ms = 4000\n";
+    let mut test = ClockTest::start_with(Duration::ZERO, timers);
     test.order(3);
     test.wait_for_fact("placed", 1);
     let leader = test.kitchen.leader();
