@@ -18,10 +18,13 @@ use process::wait_for;
 use python::Robot;
 use serde_json::Value;
 
+/// The speed for tests in which no pizza may burn. It leaves 6 s to unload one. At speed 30, a busy machine often misses the 2 s.
+const SPEED: &str = "10";
+
 /// Runs the demo. Returns the report from the last line of its standard output, and the complete output.
 fn run_demo(args: &[&str]) -> (Value, Output) {
     let output = Command::new(env!("CARGO_BIN_EXE_brigade"))
-        .args(["demo", "--random-ports", "--exit", "--json", "--timeout", "120"])
+        .args(["demo", "--random-ports", "--exit", "--json", "--timeout", "360"])
         .args(args)
         .output()
         .expect("the program was built with the tests");
@@ -42,7 +45,7 @@ fn assert_all_delivered_once(report: &Value, orders: u64, pizzas: u64) {
 
 #[test]
 fn orders_of_all_sizes_are_delivered_once() {
-    let (report, output) = run_demo(&["--orders", "4", "--speed", "30"]);
+    let (report, output) = run_demo(&["--orders", "4", "--speed", SPEED]);
     assert_all_delivered_once(&report, 4, 10);
     assert!(output.status.success());
     assert!(
@@ -54,7 +57,7 @@ fn orders_of_all_sizes_are_delivered_once() {
 #[test]
 fn orders_are_delivered_through_conveyor_oven() {
     let line = concat!(env!("CARGO_MANIFEST_DIR"), "/crates/device-sim/lines/conveyor.toml");
-    let (report, output) = run_demo(&["--orders", "2", "--speed", "30", "--line", line]);
+    let (report, output) = run_demo(&["--orders", "2", "--speed", SPEED, "--line", line]);
     assert_all_delivered_once(&report, 2, 3);
     assert!(output.status.success());
 }
@@ -62,7 +65,7 @@ fn orders_are_delivered_through_conveyor_oven() {
 #[test]
 fn orders_are_delivered_on_each_ready_made_line() {
     for (name, _) in brigade::device::line::READY_MADE {
-        let (report, output) = run_demo(&["--orders", "2", "--pizzas", "1", "--speed", "20", "--line", name]);
+        let (report, output) = run_demo(&["--orders", "2", "--pizzas", "1", "--speed", SPEED, "--line", name]);
         assert_all_delivered_once(&report, 2, 2);
         assert!(output.status.success(), "{name}");
     }
@@ -94,7 +97,19 @@ fn secured_demo_rejects_unknown_clients_and_completes_orders_across_failovers() 
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let keep = dir.path().to_string_lossy().into_owned();
     let demo = std::thread::spawn(move || {
-        run_demo(&["--closed", "--orders", "2", "--pizzas", "2", "--kill-leader-every", "4", "--keep", &keep])
+        run_demo(&[
+            "--closed",
+            "--orders",
+            "2",
+            "--pizzas",
+            "2",
+            "--speed",
+            SPEED,
+            "--kill-leader-every",
+            "4",
+            "--keep",
+            &keep,
+        ])
     });
     let line = wait_for("the line file", || Line::load(&dir.path().join("line-with-keys.toml")).ok());
     assert_eq!(line.controller_keys.len(), 1);
@@ -112,7 +127,7 @@ fn secured_demo_rejects_unknown_clients_and_completes_orders_across_failovers() 
 #[test]
 fn demo_works_with_real_mosquitto() {
     let broker = brigade::mqtt::broker::testing::Mosquitto::start().expect("mosquitto is installed by `make test`");
-    let (report, output) = run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "30", "--broker", &broker.url()]);
+    let (report, output) = run_demo(&["--orders", "2", "--pizzas", "2", "--speed", SPEED, "--broker", &broker.url()]);
     assert_all_delivered_once(&report, 2, 4);
     assert!(output.status.success());
 }
@@ -137,7 +152,7 @@ fn third_party_robots_work_in_demo() {
     let _robots = ["python1", "python2"].map(|id| Robot::start(&broker.url(), "demo", id));
     let line = line.to_string_lossy().into_owned();
     let (report, output) =
-        run_demo(&["--orders", "2", "--pizzas", "2", "--speed", "30", "--broker", &broker.url(), "--line", &line]);
+        run_demo(&["--orders", "2", "--pizzas", "2", "--speed", SPEED, "--broker", &broker.url(), "--line", &line]);
     assert_all_delivered_once(&report, 2, 4);
     assert!(output.status.success());
 }

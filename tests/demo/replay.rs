@@ -7,7 +7,7 @@ use brigade::simulate::chance::Chance;
 use brigade::simulate::order_file::{Options, OrderFile};
 use serde_json::Value;
 
-use crate::{assert_all_delivered_once, run_demo};
+use crate::{SPEED, assert_all_delivered_once, run_demo};
 
 #[test]
 fn busiest_day_is_cooked_without_its_idle_hours_while_leader_is_killed() {
@@ -17,7 +17,8 @@ fn busiest_day_is_cooked_without_its_idle_hours_while_leader_is_killed() {
                 14.01.2026;09:00;Thai Chicken;XL;2\n14.01.2026;23:00;Margherita;;1\n";
     std::fs::write(&file, rows).unwrap();
     // Without skipping, the 14 idle hours would far exceed the timeout.
-    let (report, output) = run_demo(&["--replay", &file, "--day", "busiest", "--kill-leader-times", "1"]);
+    let (report, output) =
+        run_demo(&["--replay", &file, "--day", "busiest", "--speed", SPEED, "--kill-leader-times", "1"]);
     assert_all_delivered_once(&report, 2, 3);
     assert_eq!((&report["failovers"], &report["unfit_handed_out"]), (&1.into(), &0.into()), "{report}");
     let said = String::from_utf8_lossy(&output.stderr);
