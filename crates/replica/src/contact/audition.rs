@@ -60,7 +60,7 @@ impl RaftNode {
         let mut results: FuturesUnordered<_> =
             candidates.map(|(node, peer)| self.ask_to_audition(node, peer)).collect();
         while let Some(result) = results.next().await {
-            if result.is_some() {
+            if result.is_some_and(|node| self.sideline_of(node).is_none()) {
                 self.contacts().slowness.lock().replaced_at = Some(Instant::now());
                 self.network().elections().abdicate(Instant::now());
                 return result;

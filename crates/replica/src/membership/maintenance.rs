@@ -12,6 +12,7 @@ use crate::node::RaftNode;
 impl RaftNode {
     /// Turns maintenance on or off for a member, which may be this node. Called on the leader. Idempotent.
     pub async fn set_maintenance(&self, node: NodeId, on: bool) -> Result<(), MemberError> {
+        let _changing = self.sidelines().changing.lock().await;
         if !self.is_leading() {
             return Err(MemberError::NotLeader);
         }

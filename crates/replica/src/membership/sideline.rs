@@ -50,13 +50,18 @@ pub(crate) struct Sidelines {
     maintenance: watch::Sender<bool>,
     dir: PathBuf,
     others: Mutex<BTreeMap<NodeId, Sideline>>,
+    /// For each node, the number of its responses that have changed its status in `others`.
+    revisions: Mutex<BTreeMap<NodeId, u64>>,
+    /// Held while the leader checks and carries out a request for maintenance. Two requests could otherwise each count on the other's node.
+    pub changing: tokio::sync::Mutex<()>,
 }
 
 impl Sidelines {
     /// Loads this node's sideline status. Maintenance mode persists across restarts.
     pub fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
         let maintenance = watch::Sender::new(dir.join(FILE).exists());
-        Self { node, witness, maintenance, dir, others: Mutex::default() }
+        let (others, revisions, changing) = Default::default();
+        Self { node, witness, maintenance, dir, others, revisions, changing }
     }
 
     /// Returns the reason why this node is sidelined, or None if the node may take charge.
@@ -95,14 +100,26 @@ impl Sidelines {
         if node == self.node { self.own_status() } else { self.others().get(&node).copied() }
     }
 
-    /// Records the sideline status that a node reported for itself in a response.
-    pub fn record_status(&self, node: NodeId, said: &str) {
+    /// Returns the value to pass to `record_status` for a request that is sent now.
+    pub fn revision_of(&self, node: NodeId) -> u64 {
+        self.revisions.lock().get(&node).copied().unwrap_or(0)
+    }
+
+    /// Records the sideline status that a node reported for itself in a response. Responses can overtake each other, so one is ignored if
+    /// the status has changed since its request was sent.
+    pub fn record_status(&self, node: NodeId, revision_at_request: u64, said: &str) {
+        let mut revisions = self.revisions.lock();
+        let revision = revisions.entry(node).or_default();
+        if *revision != revision_at_request {
+            return;
+        }
         let said = read(said).remove(&node);
         let mut others = self.others();
-        match said {
+        let before = match said {
             Some(sideline) => others.insert(node, sideline),
             None => others.remove(&node),
         };
+        *revision += u64::from(before != said);
     }
 
     /// Replaces the sideline statuses of all other nodes with those announced by the leader.
@@ -166,14 +183,14 @@ mod tests {
         let (leader, follower) =
             (Sidelines::load(1, false, dir.path().into()), Sidelines::load(2, false, dir.path().into()));
         let witness = Sidelines::load(3, true, dir.path().into());
-        leader.record_status(3, &witness.own_header_value());
+        leader.record_status(3, leader.revision_of(3), &witness.own_header_value());
         follower.set_maintenance(true).unwrap();
-        leader.record_status(2, &follower.own_header_value());
+        leader.record_status(2, leader.revision_of(2), &follower.own_header_value());
         assert_eq!(leader.full_header_value(), "2=maintenance,3=witness");
         witness.replace_statuses(&leader.full_header_value());
         assert_eq!((witness.of(1), witness.of(2), witness.of(3)), (None, leader.of(2), leader.of(3)));
         follower.set_maintenance(false).unwrap();
-        leader.record_status(2, &follower.own_header_value());
+        leader.record_status(2, leader.revision_of(2), &follower.own_header_value());
         witness.replace_statuses(&leader.full_header_value());
         assert_eq!(witness.of(2), None);
         for nonsense in ["", "x", "=", "2=", "2=chef", "-1=witness,,", "99999999999999999999=witness"] {

@@ -311,6 +311,7 @@ impl PeerClient {
 
     /// Sends a request and decodes the response. Rejects the response if the peer's disk ID has changed.
     async fn exchange<A: DeserializeOwned>(&self, request: RequestBuilder, body: Body) -> Result<A, PeerRequestError> {
+        let revision = self.sidelines.revision_of(self.target);
         let response = self.client.send(request, body).await.map_err(failed)?;
         let status = response.status();
         let says = |name| response.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
@@ -329,7 +330,7 @@ impl PeerClient {
         self.disks.check_response(self.target, &disk, edition).map_err(PeerRequestError::Refused)?;
         self.rules.record_rules(self.target, rules.as_deref());
         self.rules.record_release(self.target, release.as_deref());
-        self.sidelines.record_status(self.target, &sideline);
+        self.sidelines.record_status(self.target, revision, &sideline);
         codec::decode(&body).map_err(|e| PeerRequestError::Failed(e.to_string()))
     }
 

@@ -138,8 +138,6 @@ fn encoded<T: Serialize, E>(result: Result<T, E>) -> Result<Vec<u8>, Refused> {
 }
 
 async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    let said = headers.get(wire::SIDELINE_HEADER).and_then(|said| said.to_str().ok());
-    node.sidelines().replace_statuses(said.unwrap_or_default());
     let time = headers.get(wire::CLOCK_HEADER).and_then(|time| time.to_str().ok());
     if time.is_some() {
         node.replica().leader_sends_its_time();
@@ -148,6 +146,9 @@ async fn append(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) 
     let is_accepted = !matches!(response, Err(_) | Ok(AppendResponse::HigherVote(_)));
     if is_accepted {
         node.network().elections().note_leader(Instant::now());
+        // A former leader may not know of the latest maintenance.
+        let said = headers.get(wire::SIDELINE_HEADER).and_then(|said| said.to_str().ok());
+        node.sidelines().replace_statuses(said.unwrap_or_default());
     }
     if let Some(at) = time.and_then(|time| time.parse().ok()).filter(|_| is_accepted) {
         node.replica().follow_leader_time(at);

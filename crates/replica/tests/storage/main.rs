@@ -5,6 +5,8 @@ mod backups;
 mod cluster;
 mod crash;
 mod figures;
+mod gate;
+mod maintenance;
 mod members;
 mod refusals;
 mod snapshots;

@@ -20,9 +20,12 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use super::gate::{Gate, hold_back};
+
 /// A running replica.
 pub struct Member {
     pub node: RaftNode,
+    pub gate: Gate,
     /// Number of requests that wait for this replica's process to exit.
     watchers: Arc<AtomicU64>,
     stop: CancellationToken,
@@ -101,9 +104,11 @@ impl Cluster {
             let watchers = Arc::new(AtomicU64::new(0));
             let router =
                 server::router(node.clone(), stop.clone()).layer(from_fn_with_state(watchers.clone(), count_watcher));
+            let gate = Gate::default();
+            let router = router.layer(from_fn_with_state(gate.clone(), hold_back));
             let server = tokio::spawn(serve(listener, router, Limits::for_peers(), stop.clone()));
             node.bootstrap().await?;
-            Ok::<_, Error>(Member { node, watchers, stop, server })
+            Ok::<_, Error>(Member { node, gate, watchers, stop, server })
         });
         let member = member.await.unwrap()?;
         let node = member.node.clone();
