@@ -25,7 +25,7 @@ use brigade_kitchen::NodeId;
 
 use super::network::PeerExit;
 use crate::node::{Inner, RaftNode};
-use crate::types::Peer;
+use crate::types::{Peer, Vote};
 
 /// Delay before reconnecting to a leader that was unreachable or is shutting down.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
@@ -104,6 +104,11 @@ impl RaftNode {
     pub async fn replace_dead_leader(&self, dead: NodeId) {
         tracing::info!("The leader's process (node {dead}) has exited. Another replica is taking over");
         let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
+        self.campaign_in_turn(dead, vote).await;
+    }
+
+    /// Does the work of `replace_dead_leader`. Also used for a leader that has given up `vote`, and left a vacancy.
+    pub(super) async fn campaign_in_turn(&self, dead: NodeId, vote: Vote) {
         self.network().elections().note_alarm(Instant::now());
         // Expire the dead leader's lease by simulating a leadership transfer. The target is the dead node itself, so the transfer has no
         // other effect.

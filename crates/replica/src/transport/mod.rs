@@ -5,4 +5,5 @@ pub mod messages;
 pub mod network;
 pub mod server;
 mod timeout;
+mod vacancy;
 pub mod wire;

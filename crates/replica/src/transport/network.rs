@@ -158,6 +158,17 @@ impl Network {
         self.to(target, peer, &self.heartbeats).wait_for_peer_exit().await
     }
 
+    /// Sends a leadership transfer that does not come from openraft.
+    pub async fn send_transfer(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        request: TransferLeaderRequest<Types>,
+    ) -> Result<TransferLeaderResponse<Types>, PeerRequestError> {
+        let limit = self.elections.measure_request_limit();
+        self.to(target, peer, &self.heartbeats).call(wire::TRANSFER, &request, limit).await
+    }
+
     /// Turns maintenance on or off for another node.
     pub async fn set_maintenance(
         &self,

@@ -188,7 +188,7 @@ async fn alive(stop: CancellationToken) -> Body {
 }
 
 async fn transfer(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    encoded(node.raft().handle_transfer_leader(body(&bytes)?).await)
+    encoded(node.receive_transfer(body(&bytes)?).await)
 }
 
 async fn read_index(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {

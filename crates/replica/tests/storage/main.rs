@@ -11,4 +11,5 @@ mod members;
 mod refusals;
 mod snapshots;
 mod support;
+mod vacancy;
 mod witness;
