@@ -104,16 +104,16 @@ impl RaftNode {
     pub async fn replace_dead_leader(&self, dead: NodeId) {
         tracing::info!("The leader's process (node {dead}) has exited. Another replica is taking over");
         let Ok(vote) = self.raft().with_raft_state(|state| *state.vote_ref()).await else { return };
-        self.campaign_in_turn(dead, vote).await;
+        self.campaign_in_turn(dead, vote, self.turn_after(dead)).await;
     }
 
     /// Does the work of `replace_dead_leader`. Also used for a leader that has given up `vote`, and left a vacancy.
-    pub(super) async fn campaign_in_turn(&self, dead: NodeId, vote: Vote) {
+    pub(super) async fn campaign_in_turn(&self, dead: NodeId, vote: Vote, turn: Option<u32>) {
         self.network().elections().note_alarm(Instant::now());
         // Expire the dead leader's lease by simulating a leadership transfer. The target is the dead node itself, so the transfer has no
         // other effect.
         let _ = self.raft().handle_transfer_leader(TransferLeaderRequest::new(vote, dead, None)).await;
-        let Some(turn) = self.turn_after(dead) else { return };
+        let Some(turn) = turn else { return };
         tokio::select! {
             () = sleep(TURN_DELAY * turn) => {}
             () = self.candidate_rejected().notified() => {}
@@ -132,7 +132,7 @@ impl RaftNode {
     }
 
     /// Returns this node's position in the campaign order, or None if it is sidelined or not a voter.
-    fn turn_after(&self, dead: NodeId) -> Option<u32> {
+    pub(super) fn turn_after(&self, dead: NodeId) -> Option<u32> {
         let metrics = self.metrics();
         let eligible =
             metrics.membership_config.voter_ids().filter(|id| *id != dead && self.sideline_of(*id).is_none());

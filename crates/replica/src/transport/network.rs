@@ -290,7 +290,10 @@ impl PeerClient {
         body: &B,
         limit: Duration,
     ) -> Result<A, RPCError<Types>> {
-        let request = self.request(path).header(wire::CLOCK_HEADER, self.clock());
+        let mut request = self.request(path).header(wire::CLOCK_HEADER, self.clock());
+        if path == wire::TRANSFER && self.elections.has_abdicated(Instant::now()) {
+            request = request.header(wire::ABDICATED_HEADER, "true");
+        }
         let response = self.send(request, codec::encode(body).into(), limit).await;
         response.map_err(|why| match why {
             PeerRequestError::Late(timeout) => {

@@ -187,8 +187,8 @@ async fn alive(stop: CancellationToken) -> Body {
     Body::from_stream(goodbye)
 }
 
-async fn transfer(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
-    encoded(node.receive_transfer(body(&bytes)?).await)
+async fn transfer(State(node): State<RaftNode>, headers: HeaderMap, bytes: Bytes) -> Result<Vec<u8>, Refused> {
+    encoded(node.receive_transfer(body(&bytes)?, headers.contains_key(wire::ABDICATED_HEADER)).await)
 }
 
 async fn read_index(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {

@@ -15,18 +15,28 @@ impl RaftNode {
     pub(super) async fn receive_transfer(
         &self,
         request: TransferLeaderRequest<Types>,
+        has_abdicated: bool,
     ) -> Result<TransferLeaderResponse<Types>, Fatal<Types>> {
         let vote = *request.from_leader();
-        let is_announcement = *request.to_node_id() == vote.leader_id.node_id;
-        let response = self.raft().handle_transfer_leader(request).await?;
+        let (leader, target) = (vote.leader_id.node_id, *request.to_node_id());
+        let expected = request.last_log_id().copied();
+        let actual = self.raft().with_raft_state(|state| state.log_ids.last().copied()).await?;
+        // openraft would wait `election_min_ms` for the missing entries.
+        let response = if has_abdicated && target == self.node_id() && actual < expected {
+            Err(TransferLeaderError::LogNotFlushed { expected, actual })
+        } else {
+            self.raft().handle_transfer_leader(request).await?
+        };
         let is_behind = matches!(response, Err(TransferLeaderError::LogNotFlushed { .. }));
         if is_behind {
             self.announce_vacancy(vote);
         }
         // A late message must not disturb the next leader.
-        if (is_behind || is_announcement) && self.metrics().vote == vote {
+        if (is_behind || target == leader) && self.metrics().vote == vote {
+            // The leader's choice goes first. It wins unless another follower has a longer log.
+            let turn = self.turn_after(leader).map(|turn| if is_behind { 0 } else { turn + 1 });
             let node = self.clone();
-            tokio::spawn(async move { node.campaign_in_turn(vote.leader_id.node_id, vote).await });
+            tokio::spawn(async move { node.campaign_in_turn(leader, vote, turn).await });
         }
         Ok(response)
     }

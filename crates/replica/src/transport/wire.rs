@@ -39,6 +39,8 @@ pub(crate) const RELEASE_HEADER: &str = "x-brigade-release";
 /// The sidelined nodes. In a response, the header gives only the sender's own status. In a request, it lists every sidelined node that the
 /// sender knows of. Servers read this header only in append requests, which always come from a leader.
 pub(crate) const SIDELINE_HEADER: &str = "x-brigade-sideline";
+/// Present in a leadership transfer if the leader has abdicated, and so will send no more entries.
+pub(crate) const ABDICATED_HEADER: &str = "x-brigade-abdicated";
 /// The kitchen time according to the sender, in milliseconds. Empty if the cluster's clock may not have run continuously.
 pub(crate) const CLOCK_HEADER: &str = "x-brigade-clock";
 /// The sender's vote in JSON, sent with a snapshot.
