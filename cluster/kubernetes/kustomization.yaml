@@ -3,7 +3,7 @@ kind: Kustomization
 resources: [services.yaml, statefulset.yaml]
 
 images:
-  - { name: brigade, newName: registry.example/brigade, newTag: 0.4.0 }
+  - { name: brigade, newName: registry.example/brigade, newTag: 0.5.0 }
 
 # Changing the configuration changes the ConfigMap's name, which triggers a rolling restart of the pods.
 configMapGenerator:
