@@ -2,7 +2,7 @@
 
 use brigade_check_history::Need;
 
-use crate::harness::{Plan, TestKitchen};
+use crate::chaos::harness::{Plan, TestKitchen};
 
 /// Covers rows 23 and 24 of the failure catalogue, and invariant 7.
 #[test]

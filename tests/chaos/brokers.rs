@@ -2,7 +2,7 @@
 
 use brigade_check_history::Need;
 
-use crate::harness::{Brokers, Plan, TestKitchen};
+use crate::chaos::harness::{Brokers, Plan, TestKitchen};
 
 /// Row 21 of the failure catalogue.
 #[test]

@@ -4,7 +4,7 @@ use brigade_check_history::{Answer, Ask, History, Need};
 use reqwest::Method;
 use serde_json::json;
 
-use crate::harness::{Brokers, Party, Plan, TestKitchen, Wiring};
+use crate::chaos::harness::{Brokers, Party, Plan, TestKitchen, Wiring};
 
 fn plan() -> Plan {
     Plan { brokers: Brokers::Mosquitto(1), wiring: Wiring::Cuttable, ..Plan::default() }

@@ -1,6 +1,6 @@
 //! Tests devices that join, leave or misbehave.
 
-use crate::harness::{Plan, TestKitchen, line_with};
+use crate::chaos::harness::{Plan, TestKitchen, line_with};
 
 /// Rows 1, 15, 17 and 30 of the failure catalogue: robots and ovens get stuck, refuse work or are slow, but at least one device of each
 /// kind is healthy. The cameras report UNSURE for 30% of their inspections. Some reports are duplicated or lost.

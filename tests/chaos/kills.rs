@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use brigade_check_history::{Answer, Ask, Need};
 
-use crate::harness::{Brokers, Plan, TestKitchen};
+use crate::chaos::harness::{Brokers, Plan, TestKitchen};
 
 /// Rows 21 and 25 of the failure catalogue: the leader is killed together with its embedded broker.
 #[test]

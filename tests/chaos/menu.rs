@@ -4,7 +4,7 @@ use brigade_check_history::{Answer, Ask, MenuAsk, Need};
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::harness::{Plan, TestKitchen};
+use crate::chaos::harness::{Plan, TestKitchen};
 
 const DISH: &str = "special";
 

@@ -5,7 +5,7 @@ use brigade_check_history::{Answer, Ask, Need};
 use reqwest::Method;
 use serde_json::json;
 
-use crate::harness::{Plan, TestKitchen};
+use crate::chaos::harness::{Plan, TestKitchen};
 
 /// Row 68 of the failure catalogue. The disks become slow after the timers have been chosen. With 400 ms, a single sync outlasts the first election.
 #[test]

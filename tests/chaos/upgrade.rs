@@ -11,7 +11,7 @@ use brigade_check_history::{Answer, DeviceFact, History, Need, ReplicaEvent, cal
 use reqwest::Method;
 use serde_json::json;
 
-use crate::harness::{Brokers, Plan, TestKitchen};
+use crate::chaos::harness::{Brokers, Plan, TestKitchen};
 
 /// The second-newest rules version.
 const PREVIOUS: u32 = Rules::NEWEST.0 - 1;

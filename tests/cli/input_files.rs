@@ -80,7 +80,7 @@ fn recipe_file_is_read_in_every_form_and_errors_point_into_it() {
     let recipe = kitchen.ctl(&["--json", "recipes", "show", "funghi"]);
     let put = |id, bytes: &[u8]| {
         fs::write(&file, bytes).unwrap();
-        crate::ctl(&kitchen.api(), &["recipes", "put", id, file.path().to_str().unwrap()])
+        crate::cli::ctl(&kitchen.api(), &["recipes", "put", id, file.path().to_str().unwrap()])
     };
     assert_eq!(list_forms(&recipe).map(|bytes| put("x", &bytes).code()), [0; 3]);
     assert!(put("Funghi", recipe.as_bytes()).stderr.contains("beside funghi"));

@@ -11,7 +11,7 @@ use brigade::protocol::{
 use jsonschema::{Draft, Registry, Resource, Validator};
 use serde_json::{Value, json};
 
-use crate::mqtt::golden_by_name;
+use crate::decoders::mqtt::golden_by_name;
 
 fn document() -> Value {
     serde_json::from_str(include_str!("../../docs/devices/asyncapi.json")).expect("the document is JSON")

@@ -6,7 +6,7 @@ use brigade::config::Config;
 use brigade::device::line::Line;
 use proptest::prelude::*;
 
-use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
+use crate::decoders::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 const LINE: &str = r#"
 kitchen = "k1"

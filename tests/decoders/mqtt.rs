@@ -9,7 +9,7 @@ use brigade::leader::memory::Memory;
 use brigade::protocol::{Error, Leaf, Message, Payload, Topic, instruction_id_of};
 use proptest::prelude::*;
 
-use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
+use crate::decoders::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 const LEAVES: [Leaf; 9] =
     [Leaf::Conn, Leaf::Facts, Leaf::State, Leaf::Hb, Leaf::Obs, Leaf::Lease, Leaf::Cmd, Leaf::AllCmd, Leaf::Leader];

@@ -6,7 +6,7 @@ use brigade::device::sim::ForeignFact;
 use brigade::history::DeviceFact;
 use proptest::prelude::*;
 
-use crate::mutation::{cases, mutated, says_what_is_wrong, survives};
+use crate::decoders::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 const LINES: [&str; 8] = [
     r#"{"t_ms":1,"device":"robot1","boot":"00ab54a98ceb1f0a","event":"instructed","op":"task.start","epoch":5,"id":"7-0"}"#,

@@ -11,7 +11,7 @@ use brigade::protocol::{State, decode};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use crate::mutation::{cases, mutated, says_what_is_wrong};
+use crate::decoders::mutation::{cases, mutated, says_what_is_wrong};
 
 type Row = (Vec<u8>, Vec<u8>);
 

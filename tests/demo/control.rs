@@ -7,8 +7,8 @@ use reqwest::Method;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
-use crate::process::{Process, brigade, wait_for};
-use crate::running::RunningDemo;
+use crate::demo::process::{Process, brigade, wait_for};
+use crate::demo::running::RunningDemo;
 
 /// A running demo whose initial order is already closed. The demo is stopped on drop.
 struct Demo {

@@ -1,7 +1,7 @@
 //! Tests the demo as `make demo` starts it.
 
-use crate::process::{Process, brigade, wait_for};
-use crate::running::RunningDemo;
+use crate::demo::process::{Process, brigade, wait_for};
+use crate::demo::running::RunningDemo;
 
 #[test]
 fn demo_explains_itself_announces_failover_and_keeps_cooking() {
@@ -15,7 +15,7 @@ fn demo_explains_itself_announces_failover_and_keeps_cooking() {
     wait_for("the introduction", || find("Brigade controls kitchens"));
     wait_for("the announcement", || find(" took over in "));
     let page = wait_for("the address", || Some(find("  Open ")?.split_once(" in your browser")?.0.to_owned()));
-    let ctl = |words: &[&str]| crate::process::run(brigade(&[&["ctl", "--api", &page], words].concat())).stdout;
+    let ctl = |words: &[&str]| crate::demo::process::run(brigade(&[&["ctl", "--api", &page], words].concat())).stdout;
     // The orders end one by one, so that no single wait is long.
     for number in 0..=20 {
         let is_cooked = |text: &String| text.contains("ready") || text.contains("Ready");

@@ -4,7 +4,7 @@ use std::io::Write;
 
 use serde_json::{Value, json};
 
-use crate::process::{Process, brigade, wait_for};
+use crate::demo::process::{Process, brigade, wait_for};
 
 #[test]
 fn lost_order_is_named_and_its_data_is_kept() {

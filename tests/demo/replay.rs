@@ -7,7 +7,7 @@ use brigade::simulate::chance::Chance;
 use brigade::simulate::order_file::{Options, OrderFile};
 use serde_json::Value;
 
-use crate::{SPEED, assert_all_delivered_once, run_demo};
+use crate::demo::{SPEED, assert_all_delivered_once, run_demo};
 
 #[test]
 fn busiest_day_is_cooked_without_its_idle_hours_while_leader_is_killed() {

@@ -2,7 +2,7 @@
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::process::{Process, wait_for};
+use crate::demo::process::{Process, wait_for};
 
 /// Stops the demo with SIGTERM when dropped. After SIGKILL, its devices would run on, and call ports that later tests use.
 pub struct RunningDemo(pub Process);

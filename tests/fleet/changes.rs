@@ -6,7 +6,7 @@ use brigade::web::rfc3339;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::fleet::{Fleet, Plan};
+use crate::fleet::fleet::{Fleet, Plan};
 
 /// Polls the backend until a field of the order has this value.
 pub async fn wait_for_field(fleet: &Fleet, order: &str, field: &str, value: Value) {
@@ -26,7 +26,7 @@ pub async fn retry(what: &str, attempt: impl AsyncFn() -> bool) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn order_changes_propagate_between_backend_and_kitchen() {
-    let _alone = crate::ONE_FLEET.lock().await;
+    let _alone = crate::fleet::ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan::of(1)).await;
     fleet.order(1, 1).await;
     let kitchen = &fleet.kitchens[0].client;

@@ -7,8 +7,8 @@ use brigade::cli::local::Backend;
 use brigade_testkit::link::Link;
 use brigade_testkit::postgres_server::{Server, url_at};
 
-use crate::changes::retry;
-use crate::fleet::{Fleet, Plan};
+use crate::fleet::changes::retry;
+use crate::fleet::fleet::{Fleet, Plan};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restore_of_sqlite_backup_under_running_backend_loses_no_order() {
@@ -22,7 +22,7 @@ async fn polled_kitchens_bring_back_orders_after_restore() {
 }
 
 async fn restore_sqlite(polled: bool) {
-    let _alone = crate::ONE_FLEET.lock().await;
+    let _alone = crate::fleet::ONE_FLEET.lock().await;
     let dir = tempfile::tempdir().unwrap();
     let database = format!("sqlite://{}", dir.path().join("brigade.db").display());
     let run = |arguments: &[&str]| {
@@ -53,7 +53,7 @@ async fn order_and_lose(fleet: &mut Fleet, lose: impl FnOnce()) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes two minutes; `make long-fleet` runs it"]
 async fn postgres_faults_lose_no_order_and_ordering_resumes() {
-    let _alone = crate::ONE_FLEET.lock().await;
+    let _alone = crate::fleet::ONE_FLEET.lock().await;
     let Some(mut primary) = Server::start("") else { return };
     let (link, dir) = (Link::to(&primary.address()).await, tempfile::tempdir().unwrap());
     let mut fleet = Fleet::open(Plan { database: Some(url_at(link.port)), ..Plan::of(2) }).await;

@@ -14,8 +14,8 @@ use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use crate::stalls::COOK_AWAY;
-use crate::verdict::Verdict;
+use crate::fleet::stalls::COOK_AWAY;
+use crate::fleet::verdict::Verdict;
 
 /// How long to wait for all orders to close after the last fault.
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -165,7 +165,7 @@ impl Fleet {
         for order in &self.placed {
             let is_accepted =
                 async || self.backend.order(&order.id).await.is_ok_and(|shown| shown["status"] != "ASSIGNED");
-            crate::changes::retry("a kitchen to accept the order", is_accepted).await;
+            crate::fleet::changes::retry("a kitchen to accept the order", is_accepted).await;
         }
     }
 
@@ -176,7 +176,7 @@ impl Fleet {
             let path = format!("/v1/orders/{}", order.id);
             let body = serde_json::json!({ "items": order.items, "kitchen": self.kitchens[kitchen].name });
             let place = async || self.backend.request(reqwest::Method::PUT, &path, body.clone()).await.is_ok();
-            crate::changes::retry("the pickup to be accepted", place).await;
+            crate::fleet::changes::retry("the pickup to be accepted", place).await;
             self.placed.push(order);
         }
         self.placed[first..].iter().map(|order| order.id.clone()).collect()

@@ -3,12 +3,12 @@
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::changes::retry;
-use crate::fleet::{Fleet, Plan};
+use crate::fleet::changes::retry;
+use crate::fleet::fleet::{Fleet, Plan};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backend_follows_menu_of_pulling_and_of_polled_kitchen() {
-    let _alone = crate::ONE_FLEET.lock().await;
+    let _alone = crate::fleet::ONE_FLEET.lock().await;
     for polled in [false, true] {
         let fleet = Fleet::open(Plan { polled, ..Plan::of(1) }).await;
         for holding_ms in [600_000, 900_000] {

@@ -5,8 +5,8 @@ use brigade::web::rfc3339;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::changes::{retry, wait_for_field};
-use crate::fleet::{Fleet, Plan};
+use crate::fleet::changes::{retry, wait_for_field};
+use crate::fleet::fleet::{Fleet, Plan};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes a minute; `make long-fleet` runs it"]
@@ -23,7 +23,7 @@ async fn pickup_stays_and_closed_kitchen_takes_only_orders_for_later_on_postgres
 }
 
 async fn run(database: Option<String>) {
-    let _alone = crate::ONE_FLEET.lock().await;
+    let _alone = crate::fleet::ONE_FLEET.lock().await;
     let mut fleet = Fleet::open(Plan { short_leases: true, database, ..Plan::of(2) }).await;
     collect_from_disconnected_kitchen(&mut fleet).await;
     close_second_kitchen(&mut fleet).await;

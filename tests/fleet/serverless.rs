@@ -17,7 +17,7 @@ use reqwest::Method;
 use serde_json::Value;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::fleet::{Fleet, Plan, SHORT_LEASES};
+use crate::fleet::fleet::{Fleet, Plan, SHORT_LEASES};
 
 /// An instance is discarded after this many requests. It never lives as long as a lease.
 const REQUESTS_MAX: usize = 12;
@@ -67,7 +67,7 @@ async fn forward(State(platform): State<Arc<Platform>>, parts: Parts, body: Byte
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes a minute; `make long-fleet` runs it"]
 async fn kitchens_cook_and_leases_expire_while_instances_are_frozen_and_replaced() {
-    let _alone = crate::ONE_FLEET.lock().await;
+    let _alone = crate::fleet::ONE_FLEET.lock().await;
     let Some(database) = brigade_testkit::postgres::fresh() else { return };
     let dir = tempfile::tempdir().unwrap();
     let mut fleet =

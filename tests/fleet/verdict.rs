@@ -5,7 +5,7 @@ use std::fmt;
 
 use brigade::cli::local::{Backend, Placed, Record};
 
-use crate::fleet::Kitchen;
+use crate::fleet::fleet::Kitchen;
 
 /// Statuses of closed orders.
 const ENDS: [&str; 4] = ["READY", "COLLECTED", "CANCELLED", "FAILED"];

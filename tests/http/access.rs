@@ -9,8 +9,8 @@ use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use crate::doors::closed;
-use crate::support::{Answer, Kitchen, client, send, wait_for};
+use crate::http::doors::closed;
+use crate::http::support::{Answer, Kitchen, client, send, wait_for};
 
 const ADMIN: &str = "an-admins-token-of-the-configuration";
 

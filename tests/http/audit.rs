@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
-use crate::doors::{ADMIN, closed};
-use crate::support::{Kitchen, ask, sources};
+use crate::http::doors::{ADMIN, closed};
+use crate::http::support::{Kitchen, ask, sources};
 
 /// Returns a valid request body for a route.
 pub fn body(method: &str, path: &str, settings: &Value) -> Value {

@@ -4,8 +4,8 @@
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 
-use crate::events::Stream;
-use crate::support::{Kitchen, ask, wait_for};
+use crate::http::events::Stream;
+use crate::http::support::{Kitchen, ask, wait_for};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn write_to_follower_is_visible_on_every_replica() {
@@ -34,9 +34,9 @@ async fn write_to_follower_is_visible_on_every_replica() {
 async fn forwarded_write_is_not_forwarded_again() {
     let kitchen = Kitchen::open(3).await;
     let follower = kitchen.follower().await;
-    let request = crate::support::client().put(kitchen.url(follower, "/v1/orders/a"));
+    let request = crate::http::support::client().put(kitchen.url(follower, "/v1/orders/a"));
     let request = request.header("brigade-forwarded-by", "9").json(&json!({ "items": ["margherita"] }));
-    let answer = crate::support::send(request).await;
+    let answer = crate::http::support::send(request).await;
     assert_eq!(answer.header("brigade-not-applied"), "true");
     answer.problem(503, "no-leader");
 }
@@ -60,7 +60,7 @@ async fn writes_and_event_streams_survive_failover() {
     let mut stream = Stream::open(kitchen.url(follower, "/v1/events"), Some(seen.last().unwrap().0)).await;
     let rest = stream.until_accepted("after").await;
     assert!(rest[0].0 > seen.last().unwrap().0);
-    assert!(!rest.iter().any(|(_, entry)| crate::events::reports_acceptance(entry, "before")));
+    assert!(!rest.iter().any(|(_, entry)| crate::http::events::reports_acceptance(entry, "before")));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -188,7 +188,7 @@ async fn membership_change_rejects_address_without_port() {
     let kitchen = Kitchen::without_menu(1).await;
     for path in ["/v1/cluster/join", "/v1/cluster/replace", "/v1/cluster/address"] {
         for field in ["peer", "api"] {
-            let mut body = crate::audit::body("POST", path, &json!(null));
+            let mut body = crate::http::audit::body("POST", path, &json!(null));
             body[field] = "10.0.0.14".into();
             kitchen.post(path, body).await.problem(422, "invalid");
         }

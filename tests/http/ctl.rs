@@ -4,7 +4,7 @@ use brigade::cli::ctl::{Command, Failure, execute};
 use clap::Parser;
 use serde_json::Value;
 
-use crate::support::Kitchen;
+use crate::http::support::Kitchen;
 
 #[derive(Parser)]
 struct Program {

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use described::{Description, Got, operations};
 
-use crate::support::{Answer, Kitchen, ask, client, send};
+use crate::http::support::{Answer, Kitchen, ask, client, send};
 
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/openapi.json");
 
@@ -107,7 +107,7 @@ async fn responses_that_contradict_openapi_document_are_detected() {
         answer
     };
     assert!(is_rejected("GET", "/v1/kitchen", &other(|a| a.status = StatusCode::ACCEPTED)), "undescribed status");
-    let mut refused = Kitchen::with_access(1, crate::doors::closed()).await.get("/v1/kitchen").await;
+    let mut refused = Kitchen::with_access(1, crate::http::doors::closed()).await.get("/v1/kitchen").await;
     refused.headers.remove("www-authenticate");
     assert!(is_rejected("GET", "/v1/kitchen", &refused), "missing header");
     assert!(

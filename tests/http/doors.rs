@@ -14,7 +14,7 @@ use serde_json::json;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
-use crate::support::{Kitchen, send, sources};
+use crate::http::support::{Kitchen, send, sources};
 
 pub const ADMIN: &str = "an-admins-token-of-the-configuration";
 
@@ -84,7 +84,7 @@ impl ClosedApi {
 
 /// Creates a token and returns it. The request is authenticated with the configured admin token.
 pub async fn add(kitchen: &Kitchen, name: &str, role: &str) -> String {
-    let request = crate::support::client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(ADMIN);
+    let request = crate::http::support::client().post(kitchen.url(1, "/v1/tokens")).bearer_auth(ADMIN);
     let request = request.header("idempotency-key", name).json(&json!({ "name": name, "role": role }));
     let added = send(request).await.expect(StatusCode::CREATED);
     added["token"].as_str().expect("the response contains the token").to_owned()

@@ -13,10 +13,10 @@ use clap::Parser;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::audit::body;
-use crate::ctl::ctl;
-use crate::remake::facts;
-use crate::support::{Kitchen, client, send};
+use crate::http::audit::body;
+use crate::http::ctl::ctl;
+use crate::http::remake::facts;
+use crate::http::support::{Kitchen, client, send};
 
 #[test]
 fn dot_ids_are_rejected_in_cli_arguments_configuration_and_topics() {

@@ -11,9 +11,9 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use crate::audit::{body, call_as, id_in};
-use crate::doors::{ADMIN, add, closed};
-use crate::support::{Kitchen, sources};
+use crate::http::audit::{body, call_as, id_in};
+use crate::http::doors::{ADMIN, add, closed};
+use crate::http::support::{Kitchen, sources};
 
 /// Mutable resources and their GET paths.
 const RESOURCES: [(&str, &str); 5] = [

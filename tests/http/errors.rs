@@ -9,7 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
 
-use crate::support::{Kitchen, ask, client, send, sources};
+use crate::http::support::{Kitchen, ask, client, send, sources};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalid_bodies_get_specific_problem_types() {
@@ -48,7 +48,7 @@ async fn ten_megabyte_body_is_refused_with_reason() {
     let body = reqwest::Body::wrap_stream(futures::stream::iter(chunks));
     send(put().body(body)).await.problem(413, "too-large");
     // A body below the API's limit may still be too large for a log entry.
-    let mut recipe = crate::audit::body("PUT", "/v1/recipes/{id}", &json!(null));
+    let mut recipe = crate::http::audit::body("PUT", "/v1/recipes/{id}", &json!(null));
     recipe["title"] = "x".repeat(100_000).into();
     kitchen.put("/v1/recipes/a", recipe).await.problem(413, "too-large");
 }

@@ -6,7 +6,7 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
-use crate::support::{Kitchen, client};
+use crate::http::support::{Kitchen, client};
 
 /// A stream of server-sent events.
 pub struct Stream {
@@ -175,7 +175,7 @@ async fn log_lines_can_be_filtered_and_paged() {
 async fn invalid_index_is_refused() {
     let kitchen = Kitchen::without_menu(1).await;
     let request = client().get(kitchen.url(1, "/v1/events")).header("last-event-id", "yesterday");
-    crate::support::send(request).await.problem(400, "bad-query");
+    crate::http::support::send(request).await.problem(400, "bad-query");
     kitchen.get("/v1/events?after=-1").await.problem(400, "bad-query");
 }
 

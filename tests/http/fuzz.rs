@@ -8,7 +8,7 @@ use proptest::test_runner::TestRunner;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
-use crate::support::{Kitchen, sources};
+use crate::http::support::{Kitchen, sources};
 
 const METHODS: [&str; 7] = ["GET", "PUT", "POST", "DELETE", "PATCH", "HEAD", "OPTIONS"];
 const PATHS: [&str; 31] = [

@@ -3,8 +3,8 @@
 use reqwest::StatusCode;
 use serde_json::json;
 
-use crate::doors::{ADMIN, add, closed};
-use crate::support::{Answer, Kitchen, client, send};
+use crate::http::doors::{ADMIN, add, closed};
+use crate::http::support::{Answer, Kitchen, client, send};
 
 async fn place(kitchen: &Kitchen, token: &str, id: &str) {
     let body = json!({ "items": ["margherita"], "display_number": "7", "guest_name": "Ann" });

@@ -6,8 +6,8 @@ use reqwest::StatusCode;
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::doors::{add, closed};
-use crate::support::{Kitchen, client, send};
+use crate::http::doors::{add, closed};
+use crate::http::support::{Kitchen, client, send};
 
 /// Requests `path` from a replica until the body meets the condition, whatever the status is.
 async fn poll(kitchen: &Kitchen, node: u64, path: &str, holds: impl Fn(&Value) -> bool) -> Value {

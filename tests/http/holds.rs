@@ -6,10 +6,10 @@ use brigade::leader::memory::Memory;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::remake::{announce_devices, facts};
-use crate::site::{Site, User};
-use crate::support::Kitchen;
+use crate::http::ctl::ctl;
+use crate::http::remake::{announce_devices, facts};
+use crate::http::site::{Site, User};
+use crate::http::support::Kitchen;
 
 /// All the ways to stop work. Each tuple contains the resource's URL path, the action and the zone.
 const STOPS: [(&str, &str, Option<&str>); 4] = [

@@ -7,8 +7,8 @@ use brigade_controller::config::SiteConfig;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::support::{Kitchen, ask};
+use crate::http::ctl::ctl;
+use crate::http::support::{Kitchen, ask};
 
 const PATH: &str = "/v1/kitchen/hours";
 

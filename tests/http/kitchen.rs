@@ -3,7 +3,7 @@
 use reqwest::StatusCode;
 use serde_json::json;
 
-use crate::support::Kitchen;
+use crate::http::support::Kitchen;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn empty_kitchen_reports_missing_stages() {

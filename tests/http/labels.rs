@@ -5,9 +5,9 @@ use brigade_controller::label::{Label, Stock};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::site::Site;
-use crate::support::Kitchen;
+use crate::http::ctl::ctl;
+use crate::http::site::Site;
+use crate::http::support::Kitchen;
 
 fn build_example() -> Label {
     Label {
@@ -72,7 +72,7 @@ fn long_note_is_not_truncated_in_any_writing_system() {
 async fn label_shows_order_and_recipe_fields() {
     let (kitchen, example, file) =
         (Kitchen::without_menu(1).await, build_example(), tempfile::NamedTempFile::new().unwrap());
-    let mut recipe = crate::audit::body("PUT", "/v1/recipes/{id}", &Value::Null);
+    let mut recipe = crate::http::audit::body("PUT", "/v1/recipes/{id}", &Value::Null);
     (recipe["title"], recipe["allergens"]) = (json!(example.dish), json!(["gluten"]));
     (recipe["sizes"], recipe["options"]) = (
         json!({ "large": { "title": "Large", "uses_pct": 150 } }),

@@ -5,11 +5,11 @@ use brigade::kitchen::Rules;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::support::Kitchen;
+use crate::http::ctl::ctl;
+use crate::http::support::Kitchen;
 
 fn build_dish() -> Value {
-    let mut recipe = crate::audit::body("PUT", "/v1/recipes/{id}", &Value::Null);
+    let mut recipe = crate::http::audit::body("PUT", "/v1/recipes/{id}", &Value::Null);
     recipe["uses"] = json!({ "cheese": 100 });
     recipe["allergens"] = json!(["milk"]);
     recipe["sizes"] = json!({ "large": { "title": "Large", "uses_pct": 150 } });

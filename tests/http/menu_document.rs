@@ -3,8 +3,8 @@
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::support::{Kitchen, client, send};
+use crate::http::ctl::ctl;
+use crate::http::support::{Kitchen, client, send};
 
 const MENU: &str = "Name,Kind,Category,Price,Allergens,Bake\nSmall,size,,-1.50,,2 min\nOlives,topping,,1.20,,\n\
                     Quattro Formaggi,pizza,Pizzas,11,\"gluten, milk\",3 min\n=Cola,side,Drinks,2.50,,\n";

@@ -5,7 +5,7 @@ use brigade::kitchen::{Command, Rules};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::site::{Site, User};
+use crate::http::site::{Site, User};
 
 async fn order(user: &User, id: &str) -> StatusCode {
     let items = json!({ "items": [built_in_menu()[0].id] });

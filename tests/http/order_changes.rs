@@ -5,8 +5,8 @@ use brigade::web::rfc3339;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::support::Kitchen;
+use crate::http::ctl::ctl;
+use crate::http::support::Kitchen;
 
 fn in_days(days: u64) -> String {
     rfc3339(wall_ms() + days * 86_400_000)

@@ -4,8 +4,8 @@ use brigade::kitchen::{Command, Rules};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::support::Kitchen;
+use crate::http::ctl::ctl;
+use crate::http::support::Kitchen;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ordinary_form_is_retry_of_clean_order() {

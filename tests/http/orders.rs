@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
-use crate::support::{Kitchen, ask, client, send, sources};
+use crate::http::support::{Kitchen, ask, client, send, sources};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn placing_order_is_idempotent() {

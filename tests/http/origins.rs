@@ -3,8 +3,8 @@
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 
-use crate::doors::{ADMIN, closed};
-use crate::support::{Kitchen, client, send};
+use crate::http::doors::{ADMIN, closed};
+use crate::http::support::{Kitchen, client, send};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn page_served_by_another_replica_can_read_and_post() {

@@ -2,7 +2,7 @@
 
 use reqwest::{Method, StatusCode};
 
-use crate::support::{Answer, Kitchen, ask, client, send};
+use crate::http::support::{Answer, Kitchen, ask, client, send};
 
 /// Returns the page and all files that it references, each with its path.
 async fn files(kitchen: &Kitchen) -> Vec<(String, Answer)> {

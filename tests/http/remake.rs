@@ -7,7 +7,7 @@ use brigade::raft::RaftNode;
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::support::Kitchen;
+use crate::http::support::Kitchen;
 
 pub fn facts(kind: DeviceKind) -> Facts {
     let action = |action: &_| ActionFact { action: *action, typ_ms: 60_000, max_ms: 600_000 };
@@ -108,7 +108,8 @@ async fn bad_pizza_can_be_remade_from_command_line() {
     let bad = start_pizza(&kitchen).await;
     let pizza = bad.rsplit('/').next().unwrap();
     let api = &kitchen.members[&1].api;
-    let shown = crate::ctl::ctl(api, &["orders", "remake", pizza, "--yes", "--reason", "fell down"]).await.unwrap();
+    let shown =
+        crate::http::ctl::ctl(api, &["orders", "remake", pizza, "--yes", "--reason", "fell down"]).await.unwrap();
     assert!(shown.starts_with("PIZZA") && shown.contains(".0.1"), "{shown}");
     let bad = kitchen.get(&bad).await.expect(StatusCode::OK);
     assert_eq!(bad["word"], json!({ "actor": "ctl", "reason": "fell down" }));

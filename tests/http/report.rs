@@ -3,8 +3,8 @@
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::support::Kitchen;
+use crate::http::ctl::ctl;
+use crate::http::support::Kitchen;
 
 async fn run(kitchen: &Kitchen, line: &str) -> Result<String, String> {
     let api = &kitchen.members.values().next().unwrap().api;

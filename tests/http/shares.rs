@@ -11,8 +11,8 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use crate::doors::{ADMIN, closed};
-use crate::support::{Kitchen, client, send, sources};
+use crate::http::doors::{ADMIN, closed};
+use crate::http::support::{Kitchen, client, send, sources};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const CONNECTIONS_MAX: usize = 16;

@@ -6,9 +6,9 @@ use brigade::raft::RaftNode;
 use reqwest::StatusCode;
 use serde_json::Value;
 
-use crate::doors::{ADMIN, add, closed};
-use crate::remake::announce_devices;
-use crate::support::{Answer, Kitchen, client, send};
+use crate::http::doors::{ADMIN, add, closed};
+use crate::http::remake::announce_devices;
+use crate::http::support::{Answer, Kitchen, client, send};
 
 pub struct Site {
     pub kitchen: Kitchen,

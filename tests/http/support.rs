@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::description;
+use crate::http::description;
 
 /// A running replica.
 pub struct Member {

@@ -10,7 +10,7 @@ use tokio::io::AsyncReadExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
 
-use crate::support::{Kitchen, wait_for};
+use crate::http::support::{Kitchen, wait_for};
 
 async fn accept(server: &TcpListener) -> TcpStream {
     tokio::time::timeout(Duration::from_secs(30), server.accept()).await.expect("the leader connects").unwrap().0

@@ -4,10 +4,10 @@ use brigade::kitchen::{AuditContext, Command, DeviceKind, Epoch, Facts};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::audit::body;
-use crate::ctl::ctl;
-use crate::remake::facts;
-use crate::support::{Kitchen, client, send};
+use crate::http::audit::body;
+use crate::http::ctl::ctl;
+use crate::http::remake::facts;
+use crate::http::support::{Kitchen, client, send};
 
 const CONTROLS: [char; 10] =
     ['\n', '\r', '\0', '\u{1b}', '\u{7f}', '\u{85}', '\u{9b}', '\u{2028}', '\u{202e}', '\u{2066}'];

@@ -6,8 +6,8 @@ use brigade::kitchen::{Command, Op, Role};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::audit::{body, id_in};
-use crate::site::{Site, User};
+use crate::http::audit::{body, id_in};
+use crate::http::site::{Site, User};
 
 const EXCHANGE: &str = "/v1/backend/exchange";
 

@@ -10,8 +10,8 @@ use brigade_web::webhook::{Job, Options, Sender, sign_message};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::ctl::ctl;
-use crate::site::Site;
+use crate::http::ctl::ctl;
+use crate::http::site::Site;
 use process::{PATIENCE, Process, brigade, free_address};
 use receiver::{Receiver, STALL, allow_loopback, list_statuses};
 

@@ -7,7 +7,7 @@ use brigade::mqtt::broker::password;
 use brigade::mqtt::broker::{Access, Broker, Options};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-use crate::process::PATIENCE;
+use crate::input::process::PATIENCE;
 
 fn connect(broker: &Broker) -> TcpStream {
     let stream = TcpStream::connect(broker.address()).unwrap();

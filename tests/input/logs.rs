@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::process::{Kitchen, wait_for};
-use crate::{TestClient, facts};
+use crate::input::process::{Kitchen, wait_for};
+use crate::input::{TestClient, facts};
 
 #[test]
 fn control_characters_from_network_are_escaped_in_logs() {

@@ -7,8 +7,8 @@ use brigade::mqtt::{Publication, Qos};
 use brigade::protocol::{Leaf, Topic};
 use serde_json::json;
 
-use crate::process::{Kitchen, wait_for};
-use crate::{TestClient, facts};
+use crate::input::process::{Kitchen, wait_for};
+use crate::input::{TestClient, facts};
 
 #[test]
 fn throttle_limits_each_topic_separately_and_releases_latest_message() {

@@ -4,7 +4,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use brigade::device::line::Line;
 
-use crate::process::{Node, brigade, run};
+use crate::input::process::{Node, brigade, run};
 
 #[test]
 fn configuration_errors_do_not_show_secrets() {

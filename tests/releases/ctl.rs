@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use crate::process::{Ended, Kitchen, brigade, run};
+use crate::releases::process::{Ended, Kitchen, brigade, run};
 
 /// Commands that change nothing. Each runs with and without `--json`.
 const READS: &str = "status; orders list; orders show ready; quote margherita; explain; devices list; devices show oven1; menu show; \

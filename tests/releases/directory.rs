@@ -7,8 +7,8 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 
-use crate::process::{Kitchen, wait_for};
-use crate::releases;
+use crate::releases::process::{Kitchen, wait_for};
+use crate::releases::releases;
 
 /// Orders that were ready when the data directory was archived.
 const READY: [&str; 3] = ["table-1", "table-2", "table-3"];

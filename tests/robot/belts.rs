@@ -1,6 +1,6 @@
 //! Tests a conveyor oven in a real kitchen.
 
-use crate::process::{Kitchen, Process, brigade, wait_for};
+use crate::robot::process::{Kitchen, Process, brigade, wait_for};
 
 const CELL: &str = "
 [[device]]

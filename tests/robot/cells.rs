@@ -2,8 +2,8 @@
 
 use brigade::protocol::{Action, After, Mode, TaskStart, TaskState};
 
-use crate::rig::Rig;
-use crate::session_controller::{Controller, task};
+use crate::robot::rig::Rig;
+use crate::robot::session_controller::{Controller, task};
 
 const CELL: &str = "device = [
     { id = 'arm', kind = 'robot.before_oven', exec = 'sh machine.sh' },

@@ -2,8 +2,8 @@
 
 use brigade::protocol::{Action, Cmd, CommandResult, InstructionId, Leaf, Op, Topic};
 
-use crate::process::{Kitchen, Process, brigade, run, wait_for};
-use crate::rig::{ROBOT, Rig};
+use crate::robot::process::{Kitchen, Process, brigade, run, wait_for};
+use crate::robot::rig::{ROBOT, Rig};
 
 #[test]
 fn resolving_incident_marks_sensorless_gripper_empty() {

@@ -5,8 +5,8 @@ use brigade::tls::Dialer;
 use brigade_conform::{Finding, Hand, Hands, Options, Report};
 use futures::future::join_all;
 
-use crate::arm::{Arm, FORMS};
-use crate::rig::Rig;
+use crate::robot::arm::{Arm, FORMS};
+use crate::robot::rig::Rig;
 
 const STANDSTILL_RULES: [&str; 3] = ["R1.4", "R9.2", "R10.1"];
 

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::process::{Kitchen, Process, brigade, run, wait_for};
+use crate::robot::process::{Kitchen, Process, brigade, run, wait_for};
 
 /// A running demo. When dropped, it is stopped with SIGTERM, so that it can shut down its own child processes.
 struct Demo(Process);

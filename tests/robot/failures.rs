@@ -6,10 +6,10 @@ use std::sync::mpsc;
 use brigade::protocol::{Action, Condition, Mode, Op, TaskStart, TaskState};
 use futures::future::join_all;
 
-use crate::arm::serve_http;
-use crate::process::free_address;
-use crate::rig::{ROBOT, Rig};
-use crate::session_controller::task;
+use crate::robot::arm::serve_http;
+use crate::robot::process::free_address;
+use crate::robot::rig::{ROBOT, Rig};
+use crate::robot::session_controller::task;
 
 const SCRIPTS: [(&str, &str); 11] = [
     ("exit 3", "EXIT_3"),

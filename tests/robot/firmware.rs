@@ -9,7 +9,7 @@ use brigade::mqtt::broker::{self, Broker};
 use brigade::protocol::Action;
 use tokio_util::sync::CancellationToken;
 
-use crate::session_controller::{Controller, task};
+use crate::robot::session_controller::{Controller, task};
 
 #[tokio::test]
 async fn example_camera_reads_verdict_from_pin() {

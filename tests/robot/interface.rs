@@ -2,9 +2,9 @@
 
 use brigade::protocol::{Action, Condition, Mode, Op, TaskStart, TaskState};
 
-use crate::process::{brigade, run};
-use crate::rig::{ROBOT, Rig};
-use crate::session_controller::task;
+use crate::robot::process::{brigade, run};
+use crate::robot::rig::{ROBOT, Rig};
+use crate::robot::session_controller::task;
 
 #[tokio::test]
 async fn camera_script_receives_parameters_and_returns_verdict() {

@@ -6,10 +6,10 @@ use brigade::protocol::{Action, Mode, Op, TaskState};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use crate::arm::{Arm, FORMS};
-use crate::process::wait_for;
-use crate::rig::{ROBOT, Rig};
-use crate::session_controller::{Controller, task};
+use crate::robot::arm::{Arm, FORMS};
+use crate::robot::process::wait_for;
+use crate::robot::rig::{ROBOT, Rig};
+use crate::robot::session_controller::{Controller, task};
 
 /// A motion duration that is longer than any test timeout, so that the motion ends only if the machine is told to stop.
 const ENDLESS_MS: u64 = 120_000;

@@ -3,7 +3,7 @@
 use brigade::protocol::{dish, item};
 use serde_json::{Value, json};
 
-use crate::process::{Kitchen, Process, brigade, run, wait_for};
+use crate::robot::process::{Kitchen, Process, brigade, run, wait_for};
 
 /// A deliberately unsafe script that evaluates the guest's notes.
 const SCRIPT: &str = r#"[ "$1" = prep ] || exit 0

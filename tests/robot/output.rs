@@ -4,8 +4,8 @@ use std::io::Write;
 
 use brigade::protocol::{Action, TaskState};
 
-use crate::arm::serve_http;
-use crate::rig::{ROBOT, Rig};
+use crate::robot::arm::serve_http;
+use crate::robot::rig::{ROBOT, Rig};
 
 const CAMERA: &str = "[[device]]\nid = 'arm'\nkind = 'camera'\n";
 
@@ -21,7 +21,7 @@ async fn check_outputs(rig: &Rig, action: Action, cases: &[(&[u8], &str)], set_o
     let mut controller = rig.connect_controller().await;
     for (n, (output, code)) in cases.iter().enumerate() {
         set_output(output);
-        let mut task = crate::session_controller::task(&action.to_string(), action, 1);
+        let mut task = crate::robot::session_controller::task(&action.to_string(), action, 1);
         task.attempt.att += n as u32;
         let line = controller.run_task("arm", task).await;
         let is_success = ["", "PASS", "UNSURE"].contains(code) || (action == Action::Inspect && *code == "FAIL");
@@ -102,7 +102,7 @@ async fn misspelt_emergency_stop_is_obeyed_and_warned_about_once() {
     let script = r#"echo '{"eStop": true, "colour": "red"}'; echo >>calls"#;
     let rig = Rig::start(&format!("{ROBOT}exec = 'true'\nstatus = 'sh machine.sh'"), script);
     rig.connect_controller().await.wait_for_state("arm", |state| state.estop).await;
-    crate::process::wait_for("more polls", || (rig.read_file("calls").len() > 2).then_some(()));
+    crate::robot::process::wait_for("more polls", || (rig.read_file("calls").len() > 2).then_some(()));
     let log = rig.read_file("log");
     assert_eq!([r#""eStop""#, r#""colour""#].map(|field| log.matches(field).count()), [1, 1], "{log}");
 }

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use brigade::mqtt::broker::{Broker, Options};
 
-use crate::process::{Process, brigade};
-use crate::session_controller::Controller;
+use crate::robot::process::{Process, brigade};
+use crate::robot::session_controller::Controller;
 
 /// The first lines of the TOML table for the device `arm`.
 pub const ROBOT: &str = "[[device]]\nid = 'arm'\nkind = 'robot.before_oven'\n";

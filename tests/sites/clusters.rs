@@ -7,7 +7,7 @@ use brigade::mqtt::{Client, Event, Options, Publication, Qos};
 use brigade::protocol::signature::SigningKey;
 use serde_json::{Value, json};
 
-use crate::process::{Kitchen, PATIENCE, wait_for};
+use crate::sites::process::{Kitchen, PATIENCE, wait_for};
 
 /// The steps that these tests share.
 trait ClusterSteps {

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::process::{Kitchen, wait_for};
+use crate::sites::process::{Kitchen, wait_for};
 
 #[test]
 fn cold_oven_is_shown_as_preheating_and_then_raises_incident() {

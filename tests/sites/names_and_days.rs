@@ -3,7 +3,7 @@
 use brigade::config::SiteConfig;
 use brigade::web::{parse_rfc3339, rfc3339};
 
-use crate::process::{Kitchen, Node, brigade, run};
+use crate::sites::process::{Kitchen, Node, brigade, run};
 
 #[test]
 fn changing_title_preserves_data() {

@@ -1,6 +1,6 @@
 //! Tests retired devices that reconnect.
 
-use crate::process::{Kitchen, wait_for};
+use crate::sites::process::{Kitchen, wait_for};
 
 const X1: &str = "/v1/devices/x1";
 

@@ -12,8 +12,8 @@ use tokio::time::timeout;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-use crate::process::{PATIENCE, brigade, run, wait_for};
-use crate::{Kitchen, issue, write};
+use crate::tls::process::{PATIENCE, brigade, run, wait_for};
+use crate::tls::{Kitchen, issue, write};
 
 /// Issues certificates for three nodes, without starting the nodes.
 fn create_site() -> tempfile::TempDir {

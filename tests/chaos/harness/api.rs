@@ -91,7 +91,7 @@ impl Api {
     async fn ask(&self, node: u64, ask: &Ask) -> Answer {
         let reply = match ask {
             Ask::Menu { recipe, ask } => {
-                let (method, path, body) = crate::menu::build_request(recipe, ask);
+                let (method, path, body) = crate::chaos::menu::build_request(recipe, ask);
                 self.send(method, node, &path, &body).await
             }
             Ask::Place { order, items } => {
@@ -139,7 +139,7 @@ fn meaning(ask: &Ask, reply: &Reply) -> Answer {
     let number = reply.body["number"].as_u64().unwrap_or(0);
     let status = reply.body["status"].as_str().unwrap_or_default().to_owned();
     match (reply.status, ask) {
-        (200, Ask::Menu { recipe, ask }) => crate::menu::read_answer(recipe, ask, &reply.body),
+        (200, Ask::Menu { recipe, ask }) => crate::chaos::menu::read_answer(recipe, ask, &reply.body),
         (200 | 201, Ask::Place { .. }) => Answer::Placed { number, created: reply.status == 201 },
         (200, Ask::Show { .. }) => Answer::Shown { number, status, items: list_items(&reply.body) },
         (200, _) => Answer::Done,

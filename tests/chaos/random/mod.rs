@@ -12,7 +12,7 @@ use brigade_check_history::Need;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use crate::harness::{Brokers, Plan, TestKitchen, Wiring};
+use crate::chaos::harness::{Brokers, Plan, TestKitchen, Wiring};
 use report::Report;
 use schedule::Step;
 

@@ -7,8 +7,8 @@ use std::ops::Range;
 use brigade_check_history::{DeviceFact, Need};
 
 use super::schedule::FaultKind;
-use crate::harness::Verdict;
-use crate::harness::measure_idle_ms;
+use crate::chaos::harness::Verdict;
+use crate::chaos::harness::measure_idle_ms;
 
 /// Statistics for a run, summed over all rounds.
 #[derive(Default)]

@@ -8,7 +8,7 @@ use rand::Rng;
 use rand::rngs::StdRng;
 
 use super::report::Report;
-use crate::harness::{Brokers, Party, TestKitchen};
+use crate::chaos::harness::{Brokers, Party, TestKitchen};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultKind {

@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::files::{BOXES, HISTORY, list_brokers, locate_api};
-use crate::harness::{Api, Guests, Recorder, decide_incidents, describe_quick_recipe};
+use crate::chaos::harness::{Api, Guests, Recorder, decide_incidents, describe_quick_recipe};
 
 /// The clients create this file once the kitchen is cooking.
 pub const COOKING: &str = "cooking";

@@ -11,7 +11,7 @@ use brigade_controller::enrolment::timers::choose_timers;
 use brigade_testkit::shim::Shim;
 
 use super::scenario::Site;
-use crate::harness::{KITCHEN, TOKEN, line_with, program};
+use crate::chaos::harness::{KITCHEN, TOKEN, line_with, program};
 
 /// Machines have numbers. A box runs the node with its number, until that is replaced by `NEW_NODE`.
 pub const BOXES: [u64; 3] = [1, 2, 3];
@@ -101,7 +101,7 @@ impl Programs<'_> {
     /// The clients are a part of this test program.
     pub fn prepare_clients(&self) -> Command {
         let mut command = self.prepare(std::env::current_exe().unwrap().to_str().unwrap(), "clients");
-        command.args(["--exact", "simulated::clients::run_clients", "--ignored", "--nocapture"]);
+        command.args(["--exact", "chaos::simulated::clients::run_clients", "--ignored", "--nocapture"]);
         command
     }
 

@@ -9,7 +9,7 @@ use brigade_check_history::{Answer, Ask, History, calls};
 use super::clients::PROBE_PREFIX;
 use super::effects::Injected;
 use super::files::BOXES;
-use crate::harness::measure_idle_ms;
+use crate::chaos::harness::measure_idle_ms;
 
 /// An order that was sent to one box until that box accepted it.
 struct Probe {

@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use brigade_check_history::ReplicaEvent;
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
-use crate::harness::program;
+use crate::chaos::harness::program;
 use scenario::{Fault, Kind, Scenario, Target};
 use verdict::simulate;
 

@@ -20,6 +20,7 @@ mod fleet;
 mod golden;
 mod hazards;
 mod honesty;
+mod later;
 mod layouts;
 mod looking_back;
 mod many;

@@ -1,9 +1,9 @@
 //! Measures the difference between the requested and the actual ready times of scheduled orders, at 80% load. Uses the real state machine,
 //! scheduler and recipe times.
 
-use brigade::kitchen::recipe::built_in_menu;
-use brigade::simulate::arrivals::{Rate, at_rate};
-use brigade::simulate::{Plan, run};
+use brigade_kitchen::recipe::built_in_menu;
+use brigade_simulate::arrivals::{Rate, at_rate};
+use brigade_simulate::{Plan, run};
 
 const HOUR: u64 = 3_600_000;
 
