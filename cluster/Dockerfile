@@ -1,6 +1,6 @@
 # The image for all Brigade services in docker-compose.yml.
 #
-#   docker build -f cluster/Dockerfile -t brigade .    # builds the program from source; takes 20 to 30 minutes, mostly for RocksDB
+#   docker build -f cluster/Dockerfile -t brigade .    # builds the program from source; see "Build times" in docs/develop/performance.md
 #   make image                                         # builds the program on this machine, and copies it into the image
 #
 # Both images consist of the stage `base` and the program. `make compose-test` tests only the image from `make image`.

@@ -1,6 +1,6 @@
 //! The permission table, with one row per method and path. Only admins may use routes that are not listed.
 //!
-//! Tests compare this table with docs/operate/access.md and with the router.
+//! Tests compare this table with docs/reference/roles.md and with the router.
 
 use axum::http::Method;
 
@@ -221,12 +221,12 @@ mod tests {
 
     #[test]
     fn access_docs_list_every_route() {
-        let docs = include_str!("../../../../../docs/operate/access.md");
+        let docs = include_str!("../../../../../docs/reference/roles.md");
         let rows =
             OPEN.iter().chain(&RULES).map(|(method, path, who)| format!("| `{method} {path}` | {} |", who.words()));
         let wanted: Vec<String> = rows.collect();
         let shown: Vec<&str> = docs.lines().filter(|line| line.starts_with("| `") && line.contains(" /")).collect();
-        assert_eq!(shown, wanted, "docs/operate/access.md has a different table");
+        assert_eq!(shown, wanted, "docs/reference/roles.md has a different table");
     }
 
     #[test]
