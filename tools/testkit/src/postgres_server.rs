@@ -4,8 +4,9 @@
 //! process holds open, and stops the server when the pipe closes.
 
 use std::io::{BufRead, BufReader};
+use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, ChildStdin, Command, Stdio};
 
 use brigade_net::loopback::Claim;
 
@@ -19,7 +20,8 @@ const SUPERVISOR: &str = r#"
     eval "$1" >log 2>&1
     eval "exec $2" >>log 2>&1 &
     server=$!
-    echo "$dir"
+    # If the test has been interrupted meanwhile, only the subshell gets SIGPIPE.
+    (echo "$dir") || true
     cat >/dev/null
     kill -QUIT $server || true
     wait $server || true
@@ -35,8 +37,11 @@ pub struct Server {
     pub dir: PathBuf,
     pub port: u16,
     programs: PathBuf,
-    shell: Child,
-    _claim: Claim,
+    /// The database that client programs use.
+    database: String,
+    /// None if another value or process stops the server.
+    shell: Option<Child>,
+    _claim: Option<Claim>,
 }
 
 impl Server {
@@ -86,17 +91,42 @@ impl Server {
         }
         command.arg(format!("PATH={}:/usr/bin:/bin", programs.display())).arg(format!("PORT={port}"));
         command.args(["sh", "-c", SUPERVISOR, "sh", prepare, serve]).current_dir("/tmp");
+        // The server may outlive this test. Nextest waits for a test's output to close, and kills its process group after a timeout.
+        command.stderr(Stdio::null()).process_group(0);
         let mut shell = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("a shell can be started");
         let mut dir = String::new();
         BufReader::new(shell.stdout.take().expect("the pipe is set up"))
             .read_line(&mut dir)
             .expect("the shell can be read");
         assert!(!dir.is_empty(), "the server's directory could not be prepared: see /tmp/brigade-pg-*/log");
-        let server = Self { dir: dir.trim().into(), port, programs, shell, _claim: claim };
+        let server = Self {
+            dir: dir.trim().into(),
+            port,
+            programs,
+            database: "postgres".to_owned(),
+            shell: Some(shell),
+            _claim: Some(claim),
+        };
         wait_for("the database server", || {
             server.command("psql").args(["-c", "SELECT 1"]).output().ok().filter(|done| done.status.success())
         });
         server
+    }
+
+    /// Returns a handle for a database on a running server. Dropping it stops nothing.
+    pub(crate) fn attach(dir: &Path, port: u16, database: &str) -> Option<Self> {
+        let programs = find_programs()?;
+        Some(Self { dir: dir.to_owned(), port, programs, database: database.to_owned(), shell: None, _claim: None })
+    }
+
+    /// Returns the pipe that keeps the server running. The server then stops when that pipe closes, instead of on drop.
+    pub(crate) fn take_lifeline(&mut self) -> ChildStdin {
+        self.shell.take().and_then(|shell| shell.stdin).expect("this value has started the server")
+    }
+
+    /// Returns the URL of the database, through the server's Unix socket.
+    pub fn url(&self) -> String {
+        format!("postgres:///{}?host={}&port={}&user=postgres", self.database, self.dir.display(), self.port)
     }
 
     pub fn address(&self) -> String {
@@ -110,7 +140,7 @@ impl Server {
             .env("PGHOST", &self.dir)
             .env("PGPORT", self.port.to_string())
             .env("PGUSER", "postgres")
-            .env("PGDATABASE", "postgres");
+            .env("PGDATABASE", &self.database);
         command
     }
 
@@ -132,7 +162,7 @@ impl Server {
 
     /// Restores a backup while backends are running. A deadlock with one of them changes nothing, and is retried.
     pub fn restore(&self, file: &Path) {
-        let arguments = ["--clean", "--if-exists", "--single-transaction", "--dbname=postgres"];
+        let arguments = ["--clean", "--if-exists", "--single-transaction", "--dbname", &self.database];
         wait_for("pg_restore", || {
             self.command("pg_restore").args(arguments).arg(file).status().ok().filter(|status| status.success())
         });
@@ -140,8 +170,10 @@ impl Server {
 
     /// Stops the server at once, as a crash would.
     pub fn stop(&mut self) {
-        drop(self.shell.stdin.take());
-        let _ = self.shell.wait();
+        if let Some(mut shell) = self.shell.take() {
+            drop(shell.stdin.take());
+            let _ = shell.wait();
+        }
     }
 }
 

@@ -4,7 +4,7 @@ use brigade_backend::Options;
 use brigade_backend::store::{self, BackupError};
 use brigade_protocol::exchange::{EXCHANGE_REVISION, Held, LogLine, News, Progress};
 use brigade_protocol::recall::RecallPage;
-use brigade_testkit::postgres_server::{Server, url_at};
+use brigade_testkit::postgres_server::Server;
 use serde_json::json;
 
 use super::kitchen::id;
@@ -29,8 +29,8 @@ macro_rules! scenes {
             }
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             async fn postgres() {
-                let Some(server) = Server::start("") else { return };
-                check(Scene::open(Site::on(url_at(server.port), Options::default()).await, Some(server)).await).await;
+                let Some(server) = brigade_testkit::postgres::create_database() else { return };
+                check(Scene::open(Site::on(server.url(), Options::default()).await, Some(server)).await).await;
             }
         }
     )*};
@@ -64,7 +64,8 @@ impl Scene {
                 // The instance can only miss changes that it has seen.
                 let now = server.query("SELECT now()");
                 let reads = format!(
-                    "SELECT 1 FROM pg_stat_activity WHERE state = 'idle' AND query LIKE '%FROM changes WHERE seq >=%' AND query_start > '{now}'"
+                    "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND state = 'idle' \
+                     AND query LIKE '%FROM changes WHERE seq >=%' AND query_start > '{now}'"
                 );
                 wait_for("the feed", async || !server.query(&reads).is_empty()).await;
                 server.restore(&self.site.path("backup"));
