@@ -57,7 +57,7 @@ async fn read_cluster(fleet: &Fleet) -> Option<Value> {
 
 fn count_upgraded(cluster: &Value) -> usize {
     let members = cluster["members"].as_array().into_iter().flatten();
-    members.filter(|member| member["rules"] == Rules::NEWEST.0).count()
+    members.filter(|member| member["version"] == env!("CARGO_PKG_VERSION")).count()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -71,7 +71,7 @@ async fn upgrade_from_last_release_loses_and_repeats_nothing() {
     let mut fleet = Fleet::open(Plan::of(1)).await;
     fleet.order(ORDERS_PER_STEP, 2).await;
     let before = wait_for_cluster(&mut fleet, "three old nodes", |_| true).await;
-    assert!(before["rules"].as_u64() < Some(Rules::NEWEST.0.into()), "{old} is not an older release");
+    assert_eq!(count_upgraded(&before), 0, "{old} is not an older release");
 
     install(NEW, &installed);
     fleet.backend.stop().await;

@@ -38,9 +38,9 @@ fn ctl_of_last_release_works_with_this_kitchen() {
     assert_eq!(Vec::from_iter(failed), [""; 0]);
     assert_eq!(kitchen.get("/v1/orders/new").body["status"], "CANCELLED");
 
-    // Releases up to 0.3.0 fail here, but the upgrade steps promise that the file is whole.
-    let name = if call("backup --out old.backup").code() == 0 { "old.backup" } else { "old.backup.part" };
-    let verified = run(brigade(&["ctl", "verify", &kitchen.dir.path().join(name).to_string_lossy()]));
+    let backup = call("backup --out old.backup");
+    assert_eq!(backup.code(), 0, "{}", backup.stderr);
+    let verified = run(brigade(&["ctl", "verify", &kitchen.dir.path().join("old.backup").to_string_lossy()]));
     assert_eq!(verified.code(), 0, "{}", verified.stderr);
     kitchen.assert_well();
 }
