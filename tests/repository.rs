@@ -4,3 +4,4 @@ mod cluster;
 mod docs;
 mod layers;
 mod monitoring;
+mod suites;
