@@ -38,7 +38,7 @@ fn every_failover_ends_in_time() {
             match simulate(seed, &scenario) {
                 Ok(outcome) => waits_ms.lock().entry(scenario.goal).or_default().push((outcome.waited_ms, seed)),
                 Err(error) => {
-                    let command = format!("SEED={seed} cargo test --workspace --test chaos every_failover_ends");
+                    let command = format!("SEED={seed} cargo test --workspace --test system every_failover_ends");
                     println!("seed {seed} failed: {error}\nTo repeat it: CHAOS_PROGRAM={} {command}\n", program());
                     has_failed.store(true, Relaxed);
                 }
@@ -47,6 +47,16 @@ fn every_failover_ends_in_time() {
     });
     print_waits(waits_ms.into_inner());
     assert!(!has_failed.into_inner(), "some seeds failed");
+}
+
+/// The sample for `make test`. These seeds follow those of the sweep, and are the first two rows of the table of faults.
+#[test]
+fn a_few_failovers_end_in_time() {
+    run_on_processors(1, || {
+        for seed in [32, 33] {
+            simulate(seed, &Scenario::draw(seed)).unwrap_or_else(|error| panic!("seed {seed} failed: {error}"));
+        }
+    });
 }
 
 #[test]

@@ -32,6 +32,7 @@ mod proofs;
 mod raft;
 mod run;
 mod seen;
+mod smoke;
 mod stations;
 mod storm;
 mod tenure;

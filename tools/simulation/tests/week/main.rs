@@ -31,8 +31,22 @@ async fn every_order_of_a_week_is_made_once_where_it_can_be_or_ends_with_a_reaso
 
 #[tokio::test]
 async fn restores_change_no_order() {
-    let (from, mut total) = (read_number("RUSH_FROM", 0), judge::Verdict::default());
-    for seed in from..from + read_number("RUSH_SEEDS", 20) {
+    let from = read_number("RUSH_FROM", 0);
+    let total = check_rushes(from..from + read_number("RUSH_SEEDS", 20)).await;
+    let missing: Vec<_> = accounts::EXPECTED.iter().filter(|outcome| !total.counts.contains_key(*outcome)).collect();
+    assert!(missing.is_empty(), "these seeds prove too little, because no order was: {missing:?}");
+}
+
+#[tokio::test]
+async fn a_few_rushes_end_right() {
+    let total = check_rushes(20..22).await;
+    assert!(!total.counts.is_empty(), "no order was judged");
+}
+
+/// Panics if an order ends wrong.
+async fn check_rushes(seeds: std::ops::Range<u64>) -> judge::Verdict {
+    let mut total = judge::Verdict::default();
+    for seed in seeds {
         let story = rush::draw_rush(seed);
         let verdict = accounts::compare_records(&story, &chain::play(&story).await);
         verdict.counts.into_iter().for_each(|(outcome, count)| *total.counts.entry(outcome).or_default() += count);
@@ -41,8 +55,7 @@ async fn restores_change_no_order() {
     }
     println!("{:?}", total.counts);
     assert!(total.faults.is_empty(), "{} orders ended wrong:\n{}", total.faults.len(), total.faults.join("\n"));
-    let missing: Vec<_> = accounts::EXPECTED.iter().filter(|outcome| !total.counts.contains_key(*outcome)).collect();
-    assert!(missing.is_empty(), "these seeds prove too little, because no order was: {missing:?}");
+    total
 }
 
 fn read_number(variable: &str, default: u64) -> u64 {

@@ -1,13 +1,14 @@
 //! Enumerates the ways in which devices can fail, instead of sampling them. Every case runs with no person for several minutes, and again
 //! with a slow one.
 //!
-//! `make test` runs a sample of the single failures. `make long-failures` runs all of them, and the pairs.
+//! `make test-all` runs a sample of the single failures. `make long-failures` runs all of them, and the pairs.
 
 mod cases;
 mod judge;
 pub mod person;
 mod trial;
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use cases::{Case, list_late_sensors, list_pairs, list_singles};
@@ -15,6 +16,9 @@ use trial::{Trial, Verdict};
 
 /// Mixes the cases, so that a fault on any line shows early. This prime exceeds the number of cases, so each runs exactly once.
 const STRIDE: usize = 1_000_003;
+
+/// The number of single failures that `make test` runs.
+const SMOKE_CASES: usize = 4;
 
 /// Runs a case. The scheduler may have no need for the second of two robots, so a single failure that does not occur gets another run, in
 /// which the other robots are slow.
@@ -33,21 +37,21 @@ fn run_case(cases: &[Case], number: usize, is_shown: bool) -> Verdict {
 
 /// Runs the cases on all cores. Returns the number of cases in which every failure occurred.
 fn run_cases(cases: &[Case]) -> usize {
-    run_sample(cases, cases.len())
+    run_sample(cases, 0..cases.len())
 }
 
-/// Like `run_cases`, for `count` of the cases. They are always the same, and keep their numbers.
-fn run_sample(cases: &[Case], count: usize) -> usize {
+/// Like `run_cases`, for some turns of the mixed order. These cases are always the same, and keep their numbers.
+fn run_sample(cases: &[Case], turns: Range<usize>) -> usize {
     if let Some(number) = std::env::var("CASE").ok().and_then(|text| text.parse::<usize>().ok()) {
         let verdict = run_case(cases, number, true);
         println!("{}\n{}", verdict.trace.join("\n"), cases[number]);
         assert_eq!(verdict.failure, None);
         return cases.len();
     }
-    let [next, reached, failed] = [0; 3].map(AtomicUsize::new);
+    let [next, reached, failed] = [turns.start, 0, 0].map(AtomicUsize::new);
     let work = || loop {
         let turn = next.fetch_add(1, Ordering::Relaxed);
-        if turn >= count {
+        if turn >= turns.end {
             return;
         }
         let number = turn * STRIDE % cases.len();
@@ -61,15 +65,20 @@ fn run_sample(cases: &[Case], count: usize) -> usize {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
     let reached = reached.into_inner();
-    println!("{count} cases; in {reached} of them, every failure occurred");
+    println!("{} cases; in {reached} of them, every failure occurred", turns.len());
     assert_eq!(failed.into_inner(), 0, "the cases above have failed");
     reached
 }
 
 #[test]
+fn a_few_single_failures_are_safe_without_person() {
+    run_sample(&list_singles(), 0..SMOKE_CASES);
+}
+
+#[test]
 fn sample_of_single_failures_is_safe_without_person() {
     let singles = list_singles();
-    run_sample(&singles, singles.len() / 4);
+    run_sample(&singles, SMOKE_CASES..singles.len() / 4);
 }
 
 #[test]
