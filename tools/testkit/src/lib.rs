@@ -1,5 +1,6 @@
 //! Support for the tests of all packages: processes, waiting, and stand-ins for the other side of a protocol. Only tests depend on it.
 
+pub mod cluster;
 pub mod described;
 pub mod fake_kitchen;
 pub mod fuzz;

@@ -5,9 +5,13 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use brigade_net::loopback::Claim;
-use brigade_net::tls::Dialer;
+use rustix::io::retry_on_intr;
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use serde_json::{Value, json};
 
+use crate::cluster::{Addresses, Client, Member, Plan};
+
+pub use crate::cluster::Answer;
 pub use crate::patience::{PATIENCE, wait_for};
 
 /// Returns a command that runs `brigade`. Backtraces are enabled, so that tests can detect a panic in the output.
@@ -65,7 +69,28 @@ impl Process {
     pub fn start(mut command: Command, log: &Path) -> Self {
         let log =
             || std::fs::OpenOptions::new().create(true).append(true).open(log).expect("the directory is writable");
-        Self(command.stdout(log()).stderr(log()).spawn().expect("the program was built"))
+        Self::spawn(command.stdout(log()).stderr(log()))
+    }
+
+    /// Starts a command whose output the caller has directed.
+    pub fn spawn(command: &mut Command) -> Self {
+        Self(command.spawn().unwrap_or_else(|error| panic!("can't start {:?}: {error}", command.get_program())))
+    }
+
+    pub fn signal(&self, signal: Signal) {
+        kill_process(Pid::from_child(&self.0), signal).expect("the process can receive signals");
+    }
+
+    /// Returns once every thread has stopped. On a busy machine, some keep working for a while after the signal has been sent.
+    pub fn suspend(&self) {
+        self.signal(Signal::STOP);
+        let changes = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        let _ = retry_on_intr(|| waitid(WaitId::Pid(Pid::from_child(&self.0)), changes));
+    }
+
+    /// Returns the exit code, or -1 if the process was terminated by a signal. Returns None if it is still running.
+    pub fn exit_code(&mut self) -> Option<i32> {
+        self.0.try_wait().expect("the child's status can be read").map(|status| status.code().unwrap_or(-1))
     }
 
     pub fn kill(&mut self) {
@@ -88,7 +113,17 @@ impl Drop for Process {
     }
 }
 
-/// Configuration for a node. Tests can change the fields before they write the file.
+pub(crate) fn read_log_end(log: &Path) -> String {
+    let text = std::fs::read_to_string(log).unwrap_or_default();
+    let lines: Vec<&str> = text.lines().collect();
+    lines[lines.len().saturating_sub(15)..].join("\n")
+}
+
+fn start_controller(config: PathBuf, log: &Path) -> Process {
+    Member { config, log: log.to_owned(), ..Member::default() }.spawn(brigade(&[]))
+}
+
+/// Configuration for a kitchen's only node. Tests can change the fields before they write the file.
 #[derive(Clone)]
 pub struct Node {
     pub kitchen: String,
@@ -108,27 +143,24 @@ impl Node {
     /// Creates the configuration for a node with an embedded broker and free ports.
     pub fn new(data_dir: PathBuf) -> Self {
         let broker = free_address();
+        let Plan { kitchen, access, more, .. } = Plan::default();
         Self {
-            kitchen: "k1".to_owned(),
+            kitchen,
             id: 1,
             data_dir,
             peer: free_address(),
             api: free_address(),
             broker: format!("mqtt://{broker}"),
             embedded_broker: Some(broker),
-            access: "mode = \"open\"".to_owned(),
-            more: "[menu]\nspeed = 60\n".to_owned(),
+            access,
+            more,
         }
     }
 
     pub fn text(&self) -> String {
-        let (kitchen, id, peer, api, broker) = (&self.kitchen, self.id, &self.peer, &self.api, &self.broker);
-        let embedded = self.embedded_broker.as_ref().map_or(String::new(), |a| format!("embedded_broker = {a:?}\n"));
-        format!(
-            "kitchen = {kitchen:?}\nnode = {id}\ndata_dir = {:?}\nbrokers = [{broker:?}]\n{embedded}\
-             nodes = [{{ id = {id}, peer = {peer:?}, api = {api:?} }}]\naccess = {{ {} }}\n{}",
-            self.data_dir, self.access, self.more
-        )
+        let Self { kitchen, id, data_dir, peer, api, broker, embedded_broker, access, more } = self.clone();
+        let node = Member { id, addresses: Addresses { peer, api }, embedded_broker, data_dir, ..Member::default() };
+        Plan { kitchen, brokers: vec![broker], access, more }.render(&node, &[&node])
     }
 
     /// Waits for the first admin token and returns it, or returns None if the kitchen requires no tokens.
@@ -168,24 +200,9 @@ pub struct Kitchen {
     pub process: Process,
     pub log: PathBuf,
     others: Vec<Process>,
-    http: reqwest::Client,
-    runtime: tokio::runtime::Runtime,
+    client: Client,
     /// Token for the requests, if the kitchen requires one.
     pub token: Option<String>,
-}
-
-/// A response from the API.
-#[derive(Debug)]
-pub struct Answer {
-    pub status: u16,
-    pub body: Value,
-}
-
-impl Answer {
-    /// Returns the problem type without its prefix.
-    pub fn problem(&self) -> &str {
-        self.body["type"].as_str().and_then(|t| t.strip_prefix("urn:brigade:problem:")).unwrap_or("none")
-    }
 }
 
 impl Kitchen {
@@ -208,14 +225,10 @@ impl Kitchen {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let mut node = Node::new(dir.path().join("data"));
         change(&mut node);
-        let (config, log) = (node.write("node.toml"), dir.path().join("node.log"));
-        let process = Process::start(brigade(&["controller", "--config", &config.to_string_lossy()]), &log);
-        let http =
-            Dialer::plain().http().timeout(Duration::from_secs(10)).build().expect("the HTTP client can be built");
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let runtime = runtime.expect("the runtime can be created");
+        let log = dir.path().join("node.log");
+        let process = start_controller(node.write("node.toml"), &log);
         let token = node.token();
-        let kitchen = Self { node, dir, process, log, others: Vec::new(), http, runtime, token };
+        let kitchen = Self { node, dir, process, log, others: Vec::new(), client: Client::default(), token };
         wait_for("the kitchen to be ready", || (kitchen.get("/readyz").status == 200).then_some(()));
         wait_for("the menu and the connection to the broker", || {
             let menu = kitchen.get("/v1/recipes").body["items"].as_array().is_some_and(|items| !items.is_empty());
@@ -238,7 +251,7 @@ impl Kitchen {
     pub fn restart(&mut self) {
         let config = self.dir.path().join("node.toml");
         self.process.kill();
-        self.process = Process::start(brigade(&["controller", "--config", &config.to_string_lossy()]), &self.log);
+        self.process = start_controller(config, &self.log);
         wait_for("the kitchen to be ready", || (self.get("/readyz").status == 200).then_some(()));
     }
 
@@ -248,20 +261,20 @@ impl Kitchen {
     }
 
     pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
-        self.runtime.block_on(future)
+        self.client.runtime.block_on(future)
     }
 
     pub fn get(&self, path: &str) -> Answer {
-        self.send(self.http.get(format!("{}{path}", self.api())))
+        self.send(self.client.http.get(format!("{}{path}", self.api())))
     }
 
     pub fn put(&self, path: &str, body: impl Into<reqwest::Body>) -> Answer {
-        let request = self.http.put(format!("{}{path}", self.api())).header("content-type", "application/json");
+        let request = self.client.http.put(format!("{}{path}", self.api())).header("content-type", "application/json");
         self.send(request.body(body))
     }
 
     pub fn post(&self, path: &str, body: impl Into<reqwest::Body>) -> Answer {
-        let request = self.http.post(format!("{}{path}", self.api())).header("content-type", "application/json");
+        let request = self.client.http.post(format!("{}{path}", self.api())).header("content-type", "application/json");
         self.send(request.body(body))
     }
 
@@ -271,16 +284,7 @@ impl Kitchen {
             Some(token) => request.bearer_auth(token),
             None => request,
         };
-        self.block_on(async {
-            match request.send().await {
-                Ok(answer) => {
-                    let status = answer.status().as_u16();
-                    let text = answer.text().await.unwrap_or_default();
-                    Answer { status, body: serde_json::from_str(&text).unwrap_or(Value::String(text)) }
-                }
-                Err(error) => Answer { status: 0, body: Value::String(format!("{error:?}")) },
-            }
-        })
+        self.client.send(request)
     }
 
     /// Orders one margherita. Panics if the order is not accepted.
@@ -317,8 +321,7 @@ impl Kitchen {
     }
 
     pub fn log_end(&self) -> String {
-        let text = self.log_text();
-        text.lines().rev().take(15).collect::<Vec<_>>().into_iter().rev().collect::<Vec<_>>().join("\n")
+        read_log_end(&self.log)
     }
 
     /// Asserts that the controller is running, is still in its first tenure, and has not panicked.
