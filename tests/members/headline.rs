@@ -30,8 +30,8 @@ fn replica_without_majority_reports_election_first_and_names_no_dead_leader() {
     let leader = wait_for("a leader", || site.in_charge());
     let [survivor, other] = [1, 2].map(|step| (leader + step - 1) % 3 + 1);
     site.wait_for_headline(survivor, "All well");
-    site.kill(other);
-    site.kill(leader);
+    site.cluster.kill(other);
+    site.cluster.kill(leader);
     // A replica can't tell an outage from an election at first.
     let mut said = Vec::new();
     wait_for("the alarm", || {
@@ -47,8 +47,8 @@ fn replica_without_majority_reports_election_first_and_names_no_dead_leader() {
     let cluster = site.get(survivor, "/v1/cluster");
     assert!(cluster["leader"].is_null() && !cluster["members"].to_string().contains("leader"), "{cluster}");
     assert_eq!(site.get(survivor, "/v1/kitchen?consistency=stale").get("in_charge"), Some(&Value::Null));
-    let url = format!("http://{}/v1/cluster", site.addresses[&survivor].api);
-    let response = site.runtime.block_on(async { site.http.get(url).send().await }).unwrap();
+    let url = site.cluster.url(survivor, "/v1/cluster");
+    let response = site.cluster.block_on(async { site.cluster.client.http.get(url).send().await }).unwrap();
     assert_eq!(response.headers()["brigade-leader"], "none");
     assert!(site.ctl(&["status"]).stderr.contains(alarm));
 }
@@ -58,46 +58,47 @@ fn kitchen_held_on_old_rules_names_member_until_it_is_upgraded() {
     let mut site = Site::without_devices(3, None);
     let old = brigade::kitchen::Rules::NEWEST.0 - 1;
     // Start afresh with the old rules. Then upgrade every node but node 3, which stays down.
-    ALL.into_iter().for_each(|node| site.kill(node));
-    ALL.into_iter().for_each(|node| std::fs::remove_dir_all(site.data_dir(node)).unwrap());
+    site.cluster.kill_all();
+    ALL.into_iter().for_each(|node| std::fs::remove_dir_all(&site.cluster.nodes[&node].data_dir).unwrap());
     let limit = vec![("BRIGADE_RULES_MAX".to_owned(), old.to_string().into())];
-    site.environment = ALL.map(|node| (node, limit.clone())).into();
-    ALL.into_iter().for_each(|node| site.start(node, &ALL));
+    site.cluster.nodes.values_mut().for_each(|node| node.environment = limit.clone());
+    site.cluster.start(&ALL);
     wait_for("the old rules", || ALL.iter().all(|node| site.get(*node, "/v1/cluster")["rules"] == old).then_some(()));
     site.start_devices();
-    site.kill(3);
+    site.cluster.kill(3);
     for node in [1, 2] {
-        site.kill(node);
-        site.environment.remove(&node);
-        site.start(node, &ALL);
+        site.cluster.kill(node);
+        site.cluster.node(node).environment.clear();
+        site.cluster.start(&[node]);
     }
     for node in [1, 2] {
         site.wait_for_headline(node, "old rules because of control computer 3");
         site.wait_for_warning(node, "because node 3 has not reported");
     }
-    site.start(3, &ALL);
+    site.cluster.start(&[3]);
     site.wait_for_warning(1, &format!("because node 3 supports only version {old}"));
-    site.kill(3);
-    site.environment.clear();
-    site.start(3, &ALL);
+    site.cluster.kill(3);
+    site.cluster.node(3).environment.clear();
+    site.cluster.start(&[3]);
     site.wait_for_headline(1, "All well");
 }
 
 #[test]
 fn every_replica_reports_rejecting_backend_but_not_idle_one() {
     let mut site = Site::open(3, None);
-    let (address, dir) = (free_address(), site.dir.path().to_owned());
+    let (address, dir) = (free_address(), site.cluster.dir().to_owned());
     let backend = |words: &[&str]| {
         let mut command = brigade(&[&["backend"], words].concat());
         command.current_dir(&dir).env("BRIGADE_BACKEND_LEASE_MS", "5000");
         command
     };
-    site.others.push(Process::start(backend(&["--listen", &address]), &dir.join("backend.log")));
+    site.cluster.start_other(backend(&["--listen", &address]), "backend.log");
     let token = "0123456789abcdef".repeat(4);
     std::fs::write(dir.join("token"), &token).unwrap();
-    site.more = format!("[backend]\nurls = [\"http://{address}\"]\ntoken = {token:?}\nlease_margin_ms = 100\n");
-    ALL.into_iter().for_each(|node| site.kill(node));
-    ALL.into_iter().for_each(|node| site.start(node, &ALL));
+    site.cluster.plan.more +=
+        &format!("[backend]\nurls = [\"http://{address}\"]\ntoken = {token:?}\nlease_margin_ms = 100\n");
+    site.cluster.kill_all();
+    site.cluster.start(&ALL);
     for node in ALL {
         site.wait_for_headline(node, "the main backend rejects this kitchen");
         site.wait_for_warning(node, "the main backend rejects this kitchen");

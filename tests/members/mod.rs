@@ -5,37 +5,18 @@ mod headline;
 mod reports;
 mod variables;
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use brigade_testkit::cluster::{Addresses, Cluster};
 use brigade_testkit::process;
 use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
 
 const ALL: [u64; 3] = [1, 2, 3];
 
-/// The addresses of a node.
-#[derive(Clone)]
-struct Addresses {
-    peer: String,
-    api: String,
-}
-
 /// A kitchen whose controllers can be killed and restarted. The broker and the devices run in their own processes.
 struct Site {
-    dir: tempfile::TempDir,
-    broker: String,
-    addresses: BTreeMap<u64, Addresses>,
-    witness: Option<u64>,
-    /// Environment variables to set the next time each node starts.
-    environment: BTreeMap<u64, Vec<(String, PathBuf)>>,
-    /// Tables to append to the configuration of each node that starts.
-    more: String,
-    controllers: BTreeMap<u64, Process>,
-    others: Vec<Process>,
-    http: reqwest::Client,
-    runtime: tokio::runtime::Runtime,
+    cluster: Cluster,
 }
 
 impl Site {
@@ -47,8 +28,9 @@ impl Site {
     }
 
     fn start_devices(&mut self) {
-        let broker = self.broker.clone();
-        self.start_other(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"], "devices.log");
+        let broker = self.cluster.plan.brokers[0].clone();
+        let devices = brigade(&["device", "--kitchen", "k1", "--broker", &broker, "--speed-pct", "6000"]);
+        self.cluster.start_other(devices, "devices.log");
         wait_for("the kitchen to be NORMAL", || {
             let at = self.in_charge()?;
             (self.get(at, "/v1/kitchen")["state"] == "NORMAL").then_some(())
@@ -56,80 +38,28 @@ impl Site {
     }
 
     fn without_devices(nodes: u64, witness: Option<u64>) -> Self {
-        let dir = tempfile::tempdir().expect("a temporary directory can be created");
-        let own_addresses = |n| (n, Addresses { peer: free_address(), api: free_address() });
-        let address = free_address();
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let mut site = Self {
-            broker: format!("mqtt://{address}"),
-            addresses: (1..=nodes).map(own_addresses).collect(),
-            witness,
-            environment: BTreeMap::new(),
-            more: String::new(),
-            controllers: BTreeMap::new(),
-            others: Vec::new(),
-            http: brigade::tls::Dialer::plain()
-                .http()
-                .timeout(Duration::from_secs(10))
-                .build()
-                .expect("the HTTP client can be built"),
-            runtime: runtime.expect("the runtime can be created"),
-            dir,
-        };
-        site.start_other(&["broker", "--listen", &address], "broker.log");
-        let members: Vec<u64> = site.addresses.keys().copied().collect();
-        members.iter().for_each(|n| site.start(*n, &members));
+        let mut cluster = Cluster::describe("members", nodes);
+        let broker = free_address();
+        cluster.plan.brokers = vec![format!("mqtt://{broker}")];
+        cluster.nodes.values_mut().for_each(|node| node.is_witness = witness == Some(node.id));
+        cluster.start_other(brigade(&["broker", "--listen", &broker]), "broker.log");
+        cluster.start(&Vec::from_iter(1..=nodes));
+        let site = Self { cluster };
         wait_for("a node to take charge", || site.in_charge());
         site
     }
 
-    fn start_other(&mut self, args: &[&str], log: &str) {
-        self.others.push(Process::start(brigade(args), &self.dir.path().join(log)));
-    }
-
-    fn data_dir(&self, node: u64) -> PathBuf {
-        self.dir.path().join(format!("data{node}"))
-    }
-
-    /// Starts `node`. Its configuration lists the nodes in `named` as the cluster's members.
-    fn start(&mut self, node: u64, named: &[u64]) {
-        let entry = |n: &u64| {
-            let (Addresses { peer, api }, witness) = (&self.addresses[n], self.witness == Some(*n));
-            format!("{{ id = {n}, peer = {peer:?}, api = {api:?}, witness = {witness} }}")
-        };
-        let nodes = named.iter().map(entry).collect::<Vec<_>>().join(", ");
-        let text = format!(
-            "kitchen = \"k1\"\nnode = {node}\ndata_dir = {:?}\nbrokers = [{:?}]\nnodes = [{nodes}]\n\
-             access = {{ mode = \"open\" }}\n[menu]\nspeed = 60\n{}",
-            self.data_dir(node),
-            self.broker,
-            self.more,
-        );
-        let config = self.dir.path().join(format!("node{node}.toml"));
-        std::fs::write(&config, text).expect("the directory is writable");
-        let log = self.dir.path().join(format!("node{node}.log"));
-        let mut command = brigade(&["controller", "--config", &config.to_string_lossy()]);
-        command.envs(self.environment.get(&node).cloned().unwrap_or_default());
-        self.controllers.insert(node, Process::start(command, &log));
+    fn locate(&self, node: u64) -> &Addresses {
+        &self.cluster.nodes[&node].addresses
     }
 
     fn read_log(&self, node: u64) -> String {
-        std::fs::read_to_string(self.dir.path().join(format!("node{node}.log"))).expect("the node has been started")
+        self.cluster.nodes[&node].log_text()
     }
 
-    /// Kills a controller (SIGKILL).
-    fn kill(&mut self, node: u64) {
-        self.controllers.remove(&node).expect("the controller is running").kill();
-    }
-
-    /// Returns a node's response, or null if there is none.
+    /// Returns the body of a node's response. If there is no response, every field reads as null.
     fn get(&self, node: u64, path: &str) -> Value {
-        self.runtime
-            .block_on(async {
-                let answer = self.http.get(format!("http://{}{path}", self.addresses[&node].api)).send().await.ok()?;
-                answer.json().await.ok()
-            })
-            .unwrap_or_default()
+        self.cluster.get(node, path).body
     }
 
     /// Returns the node that claims to be in charge.
@@ -138,11 +68,11 @@ impl Site {
             let cluster = self.get(*node, "/v1/cluster");
             cluster["tenure"]["in_charge"] == true && cluster["quorum_age_ms"].as_u64().is_some_and(|age| age < 500)
         };
-        self.controllers.keys().copied().find(|node| says(node))
+        self.cluster.list_started().into_iter().find(says)
     }
 
     fn apis(&self) -> String {
-        let runs = self.controllers.keys().map(|node| format!("http://{}", self.addresses[node].api));
+        let runs = self.cluster.list_started().into_iter().map(|node| self.cluster.url(node, ""));
         runs.collect::<Vec<_>>().join(",")
     }
 
@@ -158,21 +88,15 @@ impl Site {
 
     /// Places an order. Retries until a node accepts it.
     fn order(&self, id: &str) {
-        let body = json!({ "items": ["margherita"] }).to_string();
-        wait_for(&format!("order {id} to be accepted"), || {
-            let node = self.controllers.keys().next_back()?;
-            let request = self.http.put(format!("http://{}/v1/orders/{id}", self.addresses[node].api));
-            let request = request.header("content-type", "application/json").body(body.clone());
-            let answer = self.runtime.block_on(async { request.send().await }).ok()?;
-            answer.status().is_success().then_some(())
-        });
+        self.cluster.order(*self.cluster.list_started().last().expect("a node is running"), id);
     }
 
     /// Waits until the given orders are READY.
     fn wait_until_ready(&self, ids: &[String]) {
         for id in ids {
             wait_for(&format!("order {id} to be READY"), || {
-                let status = self.get(*self.controllers.keys().next()?, &format!("/v1/orders/{id}"))["status"].clone();
+                let status =
+                    self.get(*self.cluster.list_started().first()?, &format!("/v1/orders/{id}"))["status"].clone();
                 assert!(status != "FAILED" && status != "CANCELLED", "order {id} is {status}");
                 (status == "READY").then_some(())
             });
@@ -194,7 +118,7 @@ fn kitchen_with_witness_tolerates_loss_of_any_node() {
     assert!(first < 3, "the witness must not be in charge");
     let ids: Vec<String> = (1..=6).map(|n| format!("load-{n}")).collect();
     ids.iter().for_each(|id| site.order(id));
-    site.kill(first);
+    site.cluster.kill(first);
     let killed = Instant::now();
     let second = wait_for("another node to take charge", || site.in_charge());
     println!("killed the node in charge; the other one took charge {} ms later", killed.elapsed().as_millis());
@@ -203,19 +127,19 @@ fn kitchen_with_witness_tolerates_loss_of_any_node() {
     let witness = site.get(3, "/v1/cluster");
     assert_eq!(witness["tenure"]["tenures"], 0, "{witness}");
     assert_eq!(witness["tenure"]["brokers"], json!([]), "the witness must not connect to a broker");
-    site.start(first, &[1, 2, 3]);
+    site.cluster.start(&[first]);
     wait_for("all three nodes to respond", || {
         (site.get(site.in_charge()?, "/v1/cluster")["tolerates"] == 1).then_some(())
     });
     let shown = site.ctl_done(&["cluster", "status"]);
     assert!(shown.contains("(witness)"), "{shown}");
-    site.kill(3);
+    site.cluster.kill(3);
     site.cook("without-witness");
-    site.start(3, &[1, 2, 3]);
+    site.cluster.start(&[3]);
     wait_for("all three nodes to respond", || {
         (site.get(site.in_charge()?, "/v1/cluster")["tolerates"] == 1).then_some(())
     });
-    site.kill(second);
+    site.cluster.kill(second);
     assert_eq!(wait_for("the first node to take charge again", || site.in_charge()), first);
     site.cook("last");
 }
@@ -226,11 +150,11 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
     site.cook("before");
     let leader = site.in_charge().expect("a node is in charge of a NORMAL kitchen");
     let lost = if leader == 3 { 2 } else { 3 };
-    site.kill(lost);
-    std::fs::remove_dir_all(site.data_dir(lost)).expect("the data directory can be removed");
+    site.cluster.kill(lost);
+    std::fs::remove_dir_all(&site.cluster.nodes[&lost].data_dir).expect("the data directory can be removed");
     // The new node runs on the same machine, with a new node ID.
-    let own_addresses = Addresses { peer: free_address(), api: site.addresses[&lost].api.clone() };
-    site.addresses.insert(4, own_addresses.clone());
+    let own_addresses = Addresses::new(free_address(), &site.locate(lost).api);
+    site.cluster.add(4, own_addresses.clone());
     let (old, apis) = (lost.to_string(), site.apis());
     let args = [
         "cluster",
@@ -246,12 +170,12 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
         &own_addresses.api,
     ];
     let mut killed =
-        Process::start(brigade(&[&["ctl", "--api", &apis], &args[..]].concat()), &site.dir.path().join("ctl.log"));
+        Process::start(brigade(&[&["ctl", "--api", &apis], &args[..]].concat()), &site.cluster.dir().join("ctl.log"));
     let learns = |site: &Site| site.get(leader, "/v1/cluster")["members"].as_array().is_some_and(|m| m.len() == 4);
     wait_for("the new node to be added as a learner", || learns(&site).then_some(()));
     killed.kill();
     let named: Vec<u64> = (1..=4).filter(|n| *n != lost).collect();
-    site.start(4, &named);
+    site.cluster.start_among(4, &named);
     let began = Instant::now();
     let shown = site.ctl_done(&args);
     println!("replaced in {} ms", began.elapsed().as_millis());
@@ -267,7 +191,7 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
     site.cook("after");
     // Kill the third voter, so that only the leader and the new node are left. These two form a majority only if the new node can vote.
     let other = named.into_iter().find(|n| ![leader, 4].contains(n)).expect("there is a third node");
-    site.kill(other);
+    site.cluster.kill(other);
     site.cook("with-the-new-one");
     wait_for("a refusal that lists the missing node", || {
         // Try to remove whichever running node is not in charge. Look that node up on every try, because leadership can change on a busy
@@ -282,19 +206,19 @@ fn interrupted_replacement_of_wiped_node_can_be_retried() {
 #[test]
 fn two_node_kitchen_stops_while_one_node_is_down() {
     let mut site = Site::open(2, None);
-    let config = site.dir.path().join("node1.toml");
+    let config = site.cluster.dir().join("node1.toml");
     let checked = run(brigade(&["controller", "--check", "--config", &config.to_string_lossy()]));
     assert!(checked.stdout.contains("if either fails, the kitchen stops"), "{}", checked.stdout);
     site.order("open");
     let leader = site.in_charge().expect("a node is in charge of a NORMAL kitchen");
     assert_eq!(site.get(leader, "/v1/cluster")["tolerates"], 0);
-    site.kill(leader);
+    site.cluster.kill(leader);
     let left = 3 - leader;
     wait_for("the remaining node to become unready", || (site.get(left, "/readyz")["ready"] == false).then_some(()));
     let refused = site.ctl(&["orders", "place", "--recipe", "margherita"]);
     assert_ne!(refused.code(), 0, "{}", refused.stdout);
     assert_eq!(site.in_charge(), None);
-    site.start(leader, &[1, 2]);
+    site.cluster.start(&[leader]);
     site.wait_until_ready(&["open".to_owned()]);
     site.cook("after");
 }
@@ -324,8 +248,8 @@ fn node_in_maintenance_is_never_in_charge() {
     let (node, nodes) = (first.to_string(), [1, 2, 3]);
     site.ctl_done(&["cluster", "maintenance", "--node", &node, "on"]);
     let second = wait_for("another node to take charge", || site.in_charge().filter(|now| *now != first));
-    site.kill(first);
-    site.start(first, &nodes);
+    site.cluster.kill(first);
+    site.cluster.start_among(first, &nodes);
     site.cook("meanwhile");
     wait_for("the status to show the node in maintenance", || {
         let shown = site.ctl_done(&["cluster", "status"]);

@@ -5,41 +5,31 @@
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use brigade::cli::local::Record;
 use brigade::protocol::Epoch;
 use brigade::web::{parse_rfc3339, rfc3339};
 use brigade_net::clock::wall_ms;
+use brigade_testkit::cluster::Cluster;
+use brigade_testkit::process::{brigade, wait_for};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::ears::MessageRecorder;
 use super::shim::Shim;
-use super::site::{Kitchen, Node, wait_for};
+use super::site::describe_kitchen;
 
 const HOUR_MS: i64 = 3_600_000;
 
 /// How long the leader's machine sleeps. This is longer than any lease between the replicas, but short enough for the devices to tolerate.
 const SLEEP: Duration = Duration::from_secs(3);
 
-/// A process that is killed on drop.
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
 /// A kitchen with devices. The clocks of each node can be shifted.
 struct ClockTest {
-    kitchen: Kitchen,
+    kitchen: Cluster,
     orders: Vec<String>,
     record: PathBuf,
-    _devices: Process,
     _shim: Shim,
 }
 
@@ -52,7 +42,7 @@ impl ClockTest {
 
     fn start_with(lead: Duration, settings: &str) -> Self {
         let shim = Shim::compile("clockshift.c", include_str!("clockshift.c"));
-        let mut kitchen = Kitchen::prepare_files(&format!("[menu]\nspeed = 40\n{settings}"));
+        let mut kitchen = describe_kitchen(&format!("[menu]\nspeed = 40\n{settings}"));
         for node in kitchen.nodes.values_mut() {
             let file = node.data_dir.with_extension("clock");
             std::fs::write(&file, [0, lead.as_millis() as i64].map(i64::to_ne_bytes).concat())
@@ -62,16 +52,10 @@ impl ClockTest {
         kitchen.start(&[1, 2, 3]);
         kitchen.wait_until_ready(&[1, 2, 3]);
         let record = kitchen.dir().join("record.jsonl");
-        let mut devices = Command::new(env!("CARGO_BIN_EXE_brigade"));
+        let mut devices = brigade(&[]);
         devices.args(["device", "--kitchen", "power", "--speed-pct", "4000", "--record"]).arg(&record);
-        devices.args(kitchen.brokers().iter().flat_map(|url| ["--broker", url.as_str()]));
-        let log = File::create(kitchen.dir().join("devices.log")).expect("the directory is writable");
-        let devices = devices
-            .stdin(Stdio::null())
-            .stdout(log.try_clone().expect("the file handle can be cloned"))
-            .stderr(log)
-            .spawn();
-        let devices = Process(devices.expect("the program was built"));
+        devices.args(kitchen.list_brokers().iter().flat_map(|url| ["--broker", url.as_str()]));
+        kitchen.start_other(devices, "devices.log");
         wait_for("the kitchen to be NORMAL", || {
             let there = kitchen.get(1, "/v1/devices").body["items"].as_array().is_some_and(|all| all.len() == 11);
             (there && kitchen.get(1, "/v1/kitchen").body["state"] == "NORMAL").then_some(())
@@ -79,7 +63,7 @@ impl ClockTest {
         let recipe = json!({ "title": "Quick", "prep_ms": 800, "transfer_ms": 200, "bake_ms": 3_000, "window_ms": 20_000,
             "stale_ms": 60_000, "finish_ms": 600, "oven_program": "hot" });
         wait_for("the recipe", || (kitchen.put(1, "/v1/recipes/quick", recipe.clone()).status < 300).then_some(()));
-        Self { kitchen, orders: Vec::new(), record, _devices: devices, _shim: shim }
+        Self { kitchen, orders: Vec::new(), record, _shim: shim }
     }
 
     fn order(&mut self, count: usize) {
@@ -98,7 +82,7 @@ impl ClockTest {
 
     /// Kills all nodes, and starts them again with their wall clocks shifted.
     fn restart_all(&mut self, wall_ms: impl Fn(u64) -> i64) {
-        self.kitchen.nodes.values_mut().for_each(Node::kill);
+        self.kitchen.kill_all();
         (1..=3).for_each(|node| self.shift(node, wall_ms(node), 0));
         self.kitchen.start(&[1, 2, 3]);
         self.kitchen.wait_until_ready(&[1, 2, 3]);
@@ -228,14 +212,14 @@ fn order_from_before_night_without_power_waits_for_decision_and_shows_true_times
 #[test]
 fn leader_does_not_grant_leases_after_sleep() {
     let mut test = ClockTest::start(SLEEP);
-    let recorder = MessageRecorder::start(&test.kitchen.brokers(), "power");
+    let recorder = MessageRecorder::start(&test.kitchen.list_brokers(), "power");
     test.order(4);
     test.wait_for_fact("placed", 1);
     let leader = test.kitchen.leader();
     let epoch = test.kitchen.get(leader, "/v1/cluster").body["tenure"]["epoch"].as_u64();
     let epoch = Epoch(epoch.expect("the leader is in charge"));
     wait_for("a lease from the current tenure", || (recorder.recorded().leases_with(epoch) > 0).then_some(()));
-    test.kitchen.nodes[&leader].signal(Signal::STOP);
+    test.kitchen.nodes[&leader].process().signal(Signal::STOP);
     let asleep = Instant::now();
     let others: Vec<u64> = (1..=3).filter(|id| *id != leader).collect();
     wait_for("another node to take charge", || {
@@ -245,7 +229,7 @@ fn leader_does_not_grant_leases_after_sleep() {
     wait_for("the machine to wake up", || (asleep.elapsed() >= SLEEP).then_some(()));
     // Set the monotonic clock back by the length of the sleep, as if the clock had stopped during that time.
     test.shift(leader, 0, 0);
-    test.kitchen.nodes[&leader].signal(Signal::CONT);
+    test.kitchen.nodes[&leader].process().signal(Signal::CONT);
     wait_for("the former leader to become a follower", || {
         let own = test.kitchen.get(leader, "/v1/cluster").body;
         (own["leader"].as_u64().is_some_and(|now| now != leader) && own["tenure"]["in_charge"] == false).then_some(())

@@ -5,8 +5,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use brigade_testkit::cluster::{Addresses, Cluster};
+use brigade_testkit::process::wait_for;
+
 use super::ledger::{Ledger, Load, assert_nothing_lost, orders_at, wait_for_orders};
-use super::site::{Kitchen, wait_for};
+use super::site::{add_node, describe_kitchen};
 
 /// Settings that trigger snapshots and log purging after only a few dozen orders.
 const CONFIG: &str = "[raft]\nsnapshot_every = 60\nlog_keep = 10\n";
@@ -75,7 +78,7 @@ fn zero_second_half(manifest: &Path) {
 /// A kitchen that has some orders, and in which one replica has been killed. That replica's data directory contains every kind of file that
 /// a replica writes. A copy of the directory is kept so that tests can restore it.
 struct Damaged {
-    kitchen: Kitchen,
+    kitchen: Cluster,
     ledger: Ledger,
     victim: u64,
     dir: PathBuf,
@@ -84,7 +87,9 @@ struct Damaged {
 
 impl Damaged {
     fn new() -> Self {
-        let kitchen = Kitchen::open(CONFIG);
+        let mut kitchen = describe_kitchen(CONFIG);
+        kitchen.start(&[1, 2, 3]);
+        kitchen.wait_until_ready(&[1, 2, 3]);
         let (ledger, victim) = (Ledger::default(), kitchen.follower());
         let (dir, copy) = (kitchen.nodes[&victim].data_dir.clone(), kitchen.dir().join("copy"));
         let mut test = Self { kitchen, ledger, victim, dir, copy };
@@ -128,11 +133,24 @@ impl Damaged {
     fn assert_refused(&mut self, what: &str, words: &[&str], damage: impl Fn(&Path)) {
         self.restore();
         damage(&self.dir);
-        let error = self.kitchen.node(self.victim).refusal();
+        let error = self.expect_refusal();
         println!("{what}: {error}");
         for word in words {
             assert!(error.contains(word), "{what}: {word:?} in: {error}");
         }
+    }
+
+    /// Starts the victim, and asserts that it exits with code 70 and a clear error message. Returns the message.
+    #[track_caller]
+    fn expect_refusal(&mut self) -> String {
+        let node = self.kitchen.node(self.victim);
+        node.start();
+        let (code, said) = node.wait_for_exit();
+        assert_eq!(code, 70, "{said}\n{}", node.log_end());
+        for word in ["panicked", "backtrace", "Error {", "Os {", "src/"] {
+            assert!(!said.contains(word), "{word:?} in: {said}");
+        }
+        said
     }
 
     /// Runs `brigade ctl` against the other replicas.
@@ -140,7 +158,7 @@ impl Damaged {
         let mut command = Command::new(env!("CARGO_BIN_EXE_brigade"));
         command.arg("ctl");
         for node in self.kitchen.nodes.values().filter(|n| n.id != self.victim) {
-            command.args(["--api", &format!("http://{}", node.api)]);
+            command.args(["--api", &self.kitchen.url(node.id, "")]);
         }
         let done = command.args(words).output().expect("the program was built");
         assert!(done.status.success(), "{words:?}: {}", String::from_utf8_lossy(&done.stderr));
@@ -151,9 +169,9 @@ impl Damaged {
     fn replace_replica(&mut self) {
         let (old, new) = (self.victim, 4);
         fs::remove_dir_all(&self.dir).expect("the directory can be removed");
-        self.kitchen.add(new);
+        add_node(&mut self.kitchen, new);
         self.kitchen.start(&[new]);
-        let (peer, api) = (self.kitchen.nodes[&new].peer.clone(), self.kitchen.nodes[&new].api.clone());
+        let Addresses { peer, api, .. } = self.kitchen.nodes[&new].addresses.clone();
         let (old_id, new_id) = (old.to_string(), new.to_string());
         let who = ["--node", &old_id, "--with", &new_id, "--peer", &peer, "--node-api", &api];
         self.ctl(&[&["cluster", "replace", "--yes"], &who[..]].concat());
@@ -246,10 +264,11 @@ fn bit_flip_in_table_file_never_yields_corrupt_data() {
         flip_bit(&test.dir.join("db").join(name), |_| 20);
         test.kitchen.start(&[test.victim]);
         let (victim, kitchen) = (test.victim, &mut test.kitchen);
-        let ended = wait_for("the replica to stop or to return all orders", || match kitchen.node(victim).ended() {
-            Some(code) => Some(Some(code)),
-            None => orders_at(kitchen, victim).filter(|o| test.ledger.missing_in(o).is_empty()).map(|_| None),
-        });
+        let ended =
+            wait_for("the replica to stop or to return all orders", || match kitchen.node(victim).exit_code() {
+                Some(code) => Some(Some(code)),
+                None => orders_at(kitchen, victim).filter(|o| test.ledger.missing_in(o).is_empty()).map(|_| None),
+            });
         let log = kitchen.nodes[&victim].log_text();
         match ended {
             Some(code) => assert!(code == 70 && log.contains("Corruption"), "{name:?}: {code}, {log}"),
@@ -276,11 +295,11 @@ fn outdated_data_directory_or_database_is_refused() {
     // Only the database is stale. The replica detects this from the identity file.
     fs::remove_dir_all(test.dir.join("db")).expect("the database can be removed");
     copy_dir(&test.copy.join("db"), &test.dir.join("db"));
-    let error = test.kitchen.node(victim).refusal();
+    let error = test.expect_refusal();
     assert!(error.contains("old copy") && error.contains(NEXT_STEP), "{error}");
     // The whole directory is stale. The other replicas detect this because they have newer entries.
     test.restore();
-    let error = test.kitchen.node(victim).refusal();
+    let error = test.expect_refusal();
     assert!(error.contains("old copy") && error.contains(NEXT_STEP), "{error}");
     // The latest copy must be accepted.
     fs::remove_dir_all(&test.dir).expect("the directory can be removed");

@@ -1,9 +1,10 @@
 //! Tests a new kitchen whose three nodes don't start together.
 
 use brigade::kitchen::Rules;
+use brigade_testkit::process::wait_for;
 use serde_json::json;
 
-use super::site::{Kitchen, wait_for};
+use super::site::describe_kitchen;
 
 const CONFIG: &str = r#"
 [settings]
@@ -24,7 +25,7 @@ price = { amount = 950, currency = "EUR" }
 
 #[test]
 fn kitchen_founded_by_two_of_three_nodes_has_newest_rules_and_whole_configuration() {
-    let mut kitchen = Kitchen::prepare_files(CONFIG);
+    let mut kitchen = describe_kitchen(CONFIG);
     kitchen.start(&[1, 2]);
     kitchen.wait_until_ready(&[1, 2]);
     kitchen.order(1, "first");
@@ -46,7 +47,7 @@ fn kitchen_founded_by_two_of_three_nodes_has_newest_rules_and_whole_configuratio
 
 #[test]
 fn recipe_that_waits_for_pinned_founder_is_added_by_any_leader() {
-    let mut kitchen = Kitchen::prepare_files(CONFIG);
+    let mut kitchen = describe_kitchen(CONFIG);
     let pin = ("BRIGADE_RULES_MAX".to_owned(), "5".into());
     kitchen.nodes.values_mut().for_each(|node| node.environment.push(pin.clone()));
     kitchen.start(&[1, 2, 3]);

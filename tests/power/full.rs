@@ -6,8 +6,11 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use brigade_testkit::cluster::Cluster;
+use brigade_testkit::process::wait_for;
+
 use super::ledger::{Ledger, Load, assert_nothing_lost, wait_for_orders};
-use super::site::{Kitchen, wait_for};
+use super::site::describe_kitchen;
 
 /// Size of the disk in MB. Nodes report low disk space if fewer than `free_min_mb` MB are free.
 const DISK_MB: u64 = 48;
@@ -65,15 +68,15 @@ impl Drop for SmallDisk {
 }
 
 /// Starts a kitchen with three nodes. Node 1 has a small disk.
-fn open() -> Option<(Kitchen, SmallDisk)> {
-    let mut kitchen = Kitchen::prepare_files(CONFIG);
+fn open() -> Option<(Cluster, SmallDisk)> {
+    let mut kitchen = describe_kitchen(CONFIG);
     let disk = SmallDisk::mount(&kitchen.node(1).data_dir)?;
     kitchen.start(&[1, 2, 3]);
     kitchen.wait_until_ready(&[1, 2, 3]);
     Some((kitchen, disk))
 }
 
-fn make_leader(kitchen: &Kitchen, node: u64) {
+fn make_leader(kitchen: &Cluster, node: u64) {
     wait_for(&format!("node {node} to take charge"), || {
         let answer = kitchen.post(node, "/v1/cluster/transfer", serde_json::json!({ "to": node }));
         (answer.status == 200 && kitchen.leader() == node).then_some(())
@@ -87,12 +90,12 @@ fn replica_with_full_disk_stops_and_catches_up_later() {
     let load = Load::start(&kitchen, &ledger, 4);
     wait_for_orders(&ledger, 20);
     disk.fill_until_free(0);
-    let wait_for_exit = |kitchen: &mut Kitchen| {
+    let wait_for_exit = |kitchen: &mut Cluster| {
         wait_for("node 1 to exit", || {
             disk.top_up();
-            kitchen.node(1).ended()
+            kitchen.node(1).exit_code()
         });
-        kitchen.node(1).end()
+        kitchen.node(1).wait_for_exit()
     };
     let (code, message) = wait_for_exit(&mut kitchen);
     println!("{code}: {message}");
@@ -133,7 +136,7 @@ fn leader_with_nearly_full_disk_hands_over_leadership() {
     kitchen.order(1, "forwarded");
     disk.make_room();
     wait_for("free space", || (kitchen.get(1, "/v1/cluster").body["storage"]["low"] == false).then_some(()));
-    assert!(kitchen.node(1).ended().is_none());
+    assert!(kitchen.node(1).exit_code().is_none());
 }
 
 /// Uses a single node, so that the leader can't react to low disk space by transferring leadership.
@@ -158,8 +161,8 @@ fn kitchen_low_on_disk_space_refuses_only_new_orders() {
 }
 
 /// Starts a kitchen with a single node, which has a small disk.
-fn open_single_node() -> Option<(Kitchen, SmallDisk)> {
-    let mut kitchen = Kitchen::prepare_files(CONFIG);
+fn open_single_node() -> Option<(Cluster, SmallDisk)> {
+    let mut kitchen = describe_kitchen(CONFIG);
     kitchen.nodes.retain(|id, _| *id == 1);
     let disk = SmallDisk::mount(&kitchen.node(1).data_dir)?;
     kitchen.start(&[1]);

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
+use brigade_testkit::cluster::Cluster;
+use brigade_testkit::process::wait_for;
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
-
-use super::site::{Kitchen, wait_for};
 
 /// IDs of all acknowledged orders.
 #[derive(Clone, Default)]
@@ -39,14 +39,15 @@ static NUMBER: AtomicU64 = AtomicU64::new(0);
 
 impl Load {
     /// Starts `clients` clients, each sending requests to the nodes round-robin.
-    pub fn start(kitchen: &Kitchen, ledger: &Ledger, clients: usize) -> Self {
+    pub fn start(kitchen: &Cluster, ledger: &Ledger, clients: usize) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let urls: Vec<String> = kitchen.nodes.keys().map(|id| kitchen.url(*id, "/v1/orders")).collect();
         let client = |n: usize| {
-            let (stop, ledger, http, mut urls) = (stop.clone(), ledger.clone(), kitchen.http.clone(), urls.clone());
+            let (stop, ledger, http, mut urls) =
+                (stop.clone(), ledger.clone(), kitchen.client.http.clone(), urls.clone());
             let nodes = urls.len();
             urls.rotate_left(n % nodes);
-            kitchen.runtime.spawn(async move {
+            kitchen.client.runtime.spawn(async move {
                 for url in urls.iter().cycle() {
                     if stop.load(Relaxed) {
                         return;
@@ -65,10 +66,10 @@ impl Load {
     }
 
     /// Stops the clients, and waits until they have finished.
-    pub fn end(self, kitchen: &Kitchen) {
+    pub fn end(self, kitchen: &Cluster) {
         self.stop.store(true, Relaxed);
         for client in self.clients {
-            kitchen.runtime.block_on(client).expect("the client has not panicked");
+            kitchen.block_on(client).expect("the client has not panicked");
         }
     }
 }
@@ -79,7 +80,7 @@ pub fn wait_for_orders(ledger: &Ledger, count: usize) {
 }
 
 /// Returns each order's number, status and items as seen by one node, keyed by order ID. Returns None if the node does not respond.
-pub fn orders_at(kitchen: &Kitchen, id: u64) -> Option<BTreeMap<String, Value>> {
+pub fn orders_at(kitchen: &Cluster, id: u64) -> Option<BTreeMap<String, Value>> {
     let (mut orders, mut cursor) = (BTreeMap::new(), String::new());
     loop {
         let page = kitchen.get(id, &format!("/v1/orders?status=all&limit=500&consistency=stale{cursor}"));
@@ -98,14 +99,14 @@ pub fn orders_at(kitchen: &Kitchen, id: u64) -> Option<BTreeMap<String, Value>> 
 }
 
 /// Waits until the given nodes converge on the same applied index and orders. Asserts that no acknowledged order is missing.
-pub fn assert_nothing_lost(kitchen: &Kitchen, ids: &[u64], ledger: &Ledger) {
+pub fn assert_nothing_lost(kitchen: &Cluster, ids: &[u64], ledger: &Ledger) {
     let lost = lost_orders(kitchen, ids, ledger);
     let logs: Vec<String> = ids.iter().map(|id| kitchen.nodes[id].log_end()).collect();
     assert!(lost.is_empty(), "lost acknowledged orders: {lost:?}\n{}", logs.join("\n--\n"));
 }
 
 /// Waits until the given nodes converge on the same applied index and orders. Returns any acknowledged orders that are missing.
-pub fn lost_orders(kitchen: &Kitchen, ids: &[u64], ledger: &Ledger) -> Vec<String> {
+pub fn lost_orders(kitchen: &Cluster, ids: &[u64], ledger: &Ledger) -> Vec<String> {
     let orders = wait_for("the replicas to have the same orders", || {
         let all: Vec<_> = ids.iter().map(|id| orders_at(kitchen, *id)).collect::<Option<_>>()?;
         let applied = |id: &u64| kitchen.get(*id, "/v1/cluster").body["log"]["applied"].as_u64();

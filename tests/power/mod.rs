@@ -14,4 +14,4 @@ mod ledger;
 mod rounds;
 mod site;
 
-use brigade_testkit::{patience, shim};
+use brigade_testkit::shim;

@@ -4,6 +4,8 @@
 //! the number of acknowledged orders before the cut, and what happens to unsynced data. After the cut, the `image` module rebuilds the
 //! nodes' files from the journal, and the nodes restart.
 
+use brigade_testkit::cluster::Cluster;
+use brigade_testkit::process::wait_for;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use rustix::process::Signal;
@@ -11,14 +13,14 @@ use rustix::process::Signal;
 use super::image::{Lost, SimulatedDisk, Tail};
 use super::ledger::{Ledger, Load, assert_nothing_lost, wait_for_orders};
 use super::shim::Shim;
-use super::site::{Kitchen, wait_for};
+use super::site::describe_kitchen;
 
 /// Configures frequent snapshots and a short log, so that some power cuts happen during a snapshot or a log purge.
 const CONFIG: &str = "[raft]\nsnapshot_every = 400\nlog_keep = 100\n";
 
 /// A kitchen that supports simulated power cuts.
 pub struct PowerTest {
-    pub kitchen: Kitchen,
+    pub kitchen: Cluster,
     pub ledger: Ledger,
     pub lost: Lost,
     disks: Vec<(u64, SimulatedDisk)>,
@@ -49,7 +51,7 @@ impl PowerTest {
     /// with that suffix appears to succeed but has no effect.
     pub fn open(lie: Option<&str>) -> Self {
         let shim = Shim::compile("powerloss.c", include_str!("powerloss.c"));
-        let mut kitchen = Kitchen::prepare_files(CONFIG);
+        let mut kitchen = describe_kitchen(CONFIG);
         let mut disks = Vec::new();
         for (id, node) in &mut kitchen.nodes {
             let disk = SimulatedDisk::new(node.data_dir.clone());
@@ -69,7 +71,7 @@ impl PowerTest {
         wait_for_orders(&self.ledger, self.ledger.len() + round.orders);
         let victims: Vec<u64> = round.victim.map_or(vec![1, 2, 3], |victim| vec![victim]);
         // Suspend all affected nodes before killing any, so that none of them can respond after another has been killed.
-        victims.iter().for_each(|id| self.kitchen.nodes[id].signal(Signal::STOP));
+        victims.iter().for_each(|id| self.kitchen.nodes[id].process().signal(Signal::STOP));
         victims.iter().for_each(|id| self.kitchen.node(*id).kill());
         load.end(&self.kitchen);
         for (_, disk) in self.disks.iter().filter(|(id, _)| victims.contains(id)) {
@@ -131,7 +133,7 @@ fn data_loss_is_detected_if_disk_ignores_syncs() {
     test.cut(&round, &mut StdRng::seed_from_u64(1));
     test.kitchen.start(&[1, 2, 3]);
     let refused = wait_for("a replica to detect the loss", || {
-        let ended = [1, 2, 3].map(|id| test.kitchen.node(id).ended());
+        let ended = [1, 2, 3].map(|id| test.kitchen.node(id).exit_code());
         ended.contains(&Some(70)).then_some(ended)
     });
     let said = [1, 2, 3].map(|id| test.kitchen.nodes[&id].log_text());
