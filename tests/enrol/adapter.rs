@@ -12,7 +12,7 @@ fn enrolled_cell_without_sensors_completes_order() {
         site.enrol_successfully(&[id, "--kind", kind]);
     }
     let _broker = site.broker(BrokerKind::Embedded);
-    let _node = site.start(&["controller", "--config", &site.path("node.toml")], "node.log");
+    let _node = site.start_node();
     let [arm1, arm2, oven] = ["arm1", "arm2", "oven1"].map(|id| std::fs::read_to_string(site.device_file(id)).unwrap());
     let [arm2, oven] = [&arm2, &oven].map(|text| &text[text.find("[[device]]").unwrap()..]);
     let exec = "exec = 'sleep $DEVICE_SECONDS; echo'\n";

@@ -4,11 +4,11 @@ use super::*;
 
 impl Site {
     fn check_node(&self) -> Ended {
-        run(brigade(&["controller", "--check", "--config", &self.path("node.toml")]))
+        run(brigade(&["controller", "--check", "--config", &self.path("node1.toml")]))
     }
 
     pub fn start_node(&self) -> Process {
-        self.start(&["controller", "--config", &self.path("node.toml")], "node.log")
+        self.cluster.nodes[&1].spawn(brigade(&[]))
     }
 
     fn start_device(&self, id: &str) -> Process {
@@ -47,7 +47,7 @@ fn unsigned_device_joins_only_if_allowed_and_survives_upgrade() {
     assert!(!site.check_node().stdout.contains("UNSAFE"));
     let (node, _late) = (site.start_node(), site.start_device("late"));
     site.wait_for_fence("old", epoch);
-    site.wait_for_log("node.log", "Device late was refused");
+    site.wait_for_log("node1.log", "Device late was refused");
     assert_eq!(site.device_ids(), ["old"]);
 
     drop(node);
@@ -72,9 +72,9 @@ fn key_rotation_keeps_updated_device_working_and_reports_outdated_device() {
     assert!(site.check_node().stdout.contains(&site.public_key().to_string()));
     let _node = site.start_node();
     site.wait_for_fence("updated", epoch);
-    site.wait_for_log("node.log", "signing_key_file differs between the nodes");
+    site.wait_for_log("node1.log", "signing_key_file differs between the nodes");
     let _outdated = site.start_device("outdated");
-    site.wait_for_log("node.log", "Device outdated will ignore this node");
+    site.wait_for_log("node1.log", "Device outdated will ignore this node");
     site.wait_for_log("outdated.log", "matches no trusted key");
 }
 

@@ -14,6 +14,7 @@ use std::process::Command;
 use brigade::mqtt::{Client, Event, Options, Publication, Qos};
 use brigade::protocol::signature::{PublicKey, SigningKey};
 use brigade::tls::Dialer;
+use brigade_testkit::cluster::Cluster;
 use brigade_testkit::process;
 use process::{Ended, Process, brigade, free_address, run, wait_for};
 use serde_json::{Value, json};
@@ -21,39 +22,32 @@ use tokio::runtime::Runtime;
 
 /// A site that has not been started yet. It consists of a configuration, certificates, and a directory for the enrolment files.
 struct Site {
-    dir: tempfile::TempDir,
-    api: String,
+    cluster: Cluster,
     broker: String,
-    runtime: Runtime,
 }
 
 impl Site {
     fn new() -> Self {
-        let dir = tempfile::tempdir().expect("a temporary directory can be created");
-        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-        let (api, broker) = (free_address(), free_address());
-        let site = Self { dir, api, broker, runtime: runtime.expect("the runtime can be created") };
-        let text = format!(
-            "kitchen = \"k1\"\nnode = 1\ndata_dir = {:?}\nbrokers = [\"mqtts://{}\"]\n\
-             nodes = [{{ id = 1, peer = {:?}, api = {:?} }}]\naccess = {{ admin_token_file = {:?} }}\n\
-             signing_key_file = {:?}\nbroker_user = {{ password_file = {:?} }}\n[tls]\ndir = {:?}\n[menu]\nspeed = 60\n",
-            site.path("data"),
-            site.broker,
-            free_address(),
-            site.api,
-            site.write("admin-token", "0123456789abcdef0123456789abcdef"),
+        let mut site = Self { cluster: Cluster::describe("enrol", 1), broker: free_address() };
+        let token_file = site.write("admin-token", "0123456789abcdef0123456789abcdef");
+        site.cluster.scheme = "https";
+        site.cluster.plan.brokers = vec![format!("mqtts://{}", site.broker)];
+        site.cluster.plan.access = format!("admin_token_file = {token_file:?}");
+        site.cluster.plan.more = format!(
+            "signing_key_file = {:?}\nbroker_user = {{ password_file = {:?} }}\n[tls]\ndir = {:?}\n[menu]\nspeed = 60\n",
             site.path("mosquitto/nodes/signing-key"),
             site.path("mosquitto/nodes/password-1"),
             site.path("certs/node-1"),
         );
-        let config = site.write("node.toml", &text);
+        site.cluster.configure(1);
+        let config = site.path("node1.toml");
         let certs = run(brigade(&["certs", "issue", "--config", &config, "--out", &site.path("certs")]));
         assert_eq!(certs.code(), 0, "{}", certs.stderr);
         site
     }
 
     fn path(&self, name: &str) -> String {
-        self.dir.path().join(name).to_string_lossy().into_owned()
+        self.cluster.dir().join(name).to_string_lossy().into_owned()
     }
 
     fn write(&self, name: &str, text: &str) -> String {
@@ -66,7 +60,7 @@ impl Site {
     }
 
     fn ctl(&self, words: &[&str]) -> Ended {
-        let (api, ca, token) = (format!("https://{}", self.api), self.path("certs/ca.pem"), self.path("admin-token"));
+        let (api, ca, token) = (self.cluster.url(1, ""), self.path("certs/ca.pem"), self.path("admin-token"));
         run(brigade(&[&["ctl", "--api", &api, "--ca", &ca, "--token-file", &token], words].concat()))
     }
 
@@ -77,7 +71,7 @@ impl Site {
 
     /// Runs `brigade ctl devices enrol`.
     fn enrol(&self, words: &[&str]) -> Ended {
-        let (config, dir) = (self.path("node.toml"), self.path("mosquitto"));
+        let (config, dir) = (self.path("node1.toml"), self.path("mosquitto"));
         let files = ["devices", "enrol", "--config", &config, "--dir", &dir, "--broker-dir", &dir];
         self.ctl(&[&files, words].concat())
     }
@@ -109,8 +103,8 @@ impl Site {
 
     /// Replaces text in the node's configuration.
     fn configure(&self, from: &str, to: &str) {
-        assert!(self.read("node.toml").contains(from), "{from}");
-        self.write("node.toml", &self.read("node.toml").replace(from, to));
+        assert!(self.read("node1.toml").contains(from), "{from}");
+        self.write("node1.toml", &self.read("node1.toml").replace(from, to));
     }
 
     /// Enrols node 2, which never runs, and returns its password.
@@ -170,19 +164,19 @@ impl Site {
         let dialer =
             Dialer::trusting(&PathBuf::from(self.path("certs/ca.pem"))).expect("`certs issue` has created the CA");
         let options = Options::new(format!("mqtts://{}", self.broker), id);
-        self.runtime
+        self.cluster
             .block_on(async { Client::connect(Options { credentials, dialer, ..options }).expect("the URL is valid") })
     }
 
     /// Returns true if the broker accepts this client.
     fn accepts(&self, client: &mut Client) -> bool {
-        self.runtime.block_on(async { matches!(client.events.next().await, Some(Event::Connected { .. })) })
+        self.cluster.block_on(async { matches!(client.events.next().await, Some(Event::Connected { .. })) })
     }
 
     /// Waits until the broker has closed the client's connection.
     fn wait_until_ended(&self, client: &mut Client) {
         let ended = async { while !matches!(client.events.next().await, Some(Event::Ended(_)) | None) {} };
-        self.runtime
+        self.cluster
             .block_on(async { tokio::time::timeout(process::PATIENCE, ended).await })
             .expect("the broker closes the connection");
     }
@@ -195,10 +189,10 @@ impl Site {
         let subscriptions = leaves.iter().map(|leaf| (format!("brigade/v1/k1/{leaf}"), Qos::AtLeastOnce)).collect();
         let options = Options::new(format!("mqtts://{}", self.broker), id);
         let options = Options { credentials, dialer, subscriptions, ..options };
-        let mut client = self.runtime.block_on(async { Client::connect(options).expect("the URL is valid") });
+        let mut client = self.cluster.block_on(async { Client::connect(options).expect("the URL is valid") });
         assert!(self.accepts(&mut client), "{id}");
         if !leaves.is_empty() {
-            let next = self.runtime.block_on(client.events.next());
+            let next = self.cluster.block_on(client.events.next());
             assert!(matches!(next, Some(Event::Subscribed | Event::Ended(_))), "{id}: {next:?}");
         }
         client
@@ -207,7 +201,7 @@ impl Site {
     fn publish(&self, from: &Client, leaf: &str) {
         let publication = Publication::new(format!("brigade/v1/k1/{leaf}"), "{}", Qos::AtLeastOnce);
         // Ignore the error that an MQTT 5 broker returns for a forbidden topic. The test checks only what other clients receive.
-        let _ = self.runtime.block_on(from.publisher.publish_acknowledged(publication));
+        let _ = self.cluster.block_on(from.publisher.publish_acknowledged(publication));
     }
 
     /// Returns the topics of the next `count` messages, or fewer if the broker closes the connection.
@@ -223,7 +217,7 @@ impl Site {
             }
             received
         };
-        self.runtime
+        self.cluster
             .block_on(async { tokio::time::timeout(process::PATIENCE, receive).await })
             .expect("the messages arrive within the time limit")
     }
@@ -233,7 +227,7 @@ impl Site {
         let facts = json!({ "v": 1, "kind": "oven", "fw": "1", "proto": 1, "lanes": [0], "actions": [], "controller_keys": keys }).to_string();
         let publication = Publication::new(format!("brigade/v1/k1/{device}/facts"), facts, Qos::AtLeastOnce);
         // Ignore the error that an MQTT 5 broker returns for a forbidden topic. The test checks only what the kitchen receives.
-        let _ = self.runtime.block_on(from.publisher.publish_acknowledged(publication));
+        let _ = self.cluster.block_on(from.publisher.publish_acknowledged(publication));
     }
 
     fn device_ids(&self) -> Vec<String> {
@@ -281,7 +275,7 @@ fn assert_enrolled_devices_complete_order(kind: BrokerKind) {
     site.enrol_successfully(&["camera1", "--kind", "camera", "--stage", "prep"]);
     site.enrol_successfully(&["spare", "--kind", "oven"]);
     let broker = site.broker(kind);
-    let _node = site.start(&["controller", "--config", &site.path("node.toml")], "node.log");
+    let _node = site.start_node();
     // Simulated pizzas can't move between processes, so the two robots and the oven must run in one process. Merge their line files, and
     // increase the simulation speed. The camera's file is used unchanged.
     let line =
@@ -461,7 +455,7 @@ fn enrolling_again_preserves_keys_and_edited_files() {
     assert_eq!(site.unenrol("oven1").code(), 0);
     assert!(site.unenrol("oven1").stderr.contains("nothing was changed"));
     assert_eq!(site.read("mosquitto/brigade.passwd").lines().count(), 2);
-    let (config, dir) = (site.path("node.toml"), site.path("mosquitto"));
+    let (config, dir) = (site.path("node1.toml"), site.path("mosquitto"));
     let without =
         run(brigade(&["ctl", "devices", "enrol", "robot1", "--kind", "oven", "--config", &config, "--dir", &dir]));
     assert!(without.stderr.contains("--ca certs/ca.pem"), "{}", without.stderr);

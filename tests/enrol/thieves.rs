@@ -31,7 +31,7 @@ impl Site {
         let files = DEVICES.map(|(id, _)| Line::load(Path::new(&self.device_file(id))).unwrap());
         let devices = files.iter().flat_map(|file| file.devices.clone()).collect();
         let line = Line { devices, speed_pct: 6_000, ..files[0].clone() };
-        let line = self.runtime.block_on(async { line::start(line, CancellationToken::new()).unwrap() });
+        let line = self.cluster.block_on(async { line::start(line, CancellationToken::new()).unwrap() });
         for (id, _) in DEVICES {
             wait_for("the device to be idle", || (self.ask(&["devices", "show", id])["state"] == "IDLE").then_some(()));
         }
@@ -45,8 +45,8 @@ impl Site {
     fn direct_kitchen(&self, action: &str) {
         let http = Dialer::trusting(Path::new(&self.path("certs/ca.pem"))).unwrap().http().build().unwrap();
         let request =
-            http.post(format!("https://{}/v1/kitchen/{action}", self.api)).bearer_auth(self.read("admin-token"));
-        self.runtime
+            http.post(self.cluster.url(1, &format!("/v1/kitchen/{action}"))).bearer_auth(self.read("admin-token"));
+        self.cluster
             .block_on(async { request.json(&json!({ "reason": "test" })).send().await })
             .unwrap()
             .error_for_status()
@@ -68,7 +68,7 @@ impl Site {
     /// Publishes a message, and returns true if the broker accepts it.
     pub fn send(&self, from: &Client, leaf: &str, payload: impl Into<bytes::Bytes>) -> bool {
         let publication = Publication::new(format!("brigade/v1/k1/{leaf}"), payload, Qos::AtLeastOnce);
-        self.runtime.block_on(from.publisher.publish_acknowledged(publication.retained(leaf == "ctl/leader"))).is_ok()
+        self.cluster.block_on(from.publisher.publish_acknowledged(publication.retained(leaf == "ctl/leader"))).is_ok()
     }
 
     /// Returns the next message that matches `wanted`, both parsed and as raw bytes.
@@ -83,7 +83,7 @@ impl Site {
                 }
             }
         };
-        self.runtime.block_on(async { tokio::time::timeout(process::PATIENCE, find).await }).expect("a message arrives")
+        self.cluster.block_on(async { tokio::time::timeout(process::PATIENCE, find).await }).expect("a message arrives")
     }
 
     /// Asserts that forged messages can't make robot1 start a task while it is on hold, and can't lock out the controllers. `thief` must be
@@ -115,7 +115,7 @@ impl Site {
         }
         // This message exceeds the clients' maximum packet size, but must not cause them to disconnect.
         self.send(thief, "ctl/leader", vec![b' '; 100_000]);
-        self.wait_for_log("node.log", "Ignored a ctl/leader message");
+        self.wait_for_log("node1.log", "Ignored a ctl/leader message");
         self.direct_kitchen("resume");
         self.complete_order();
         assert!(line.world().record().kept().iter().all(|fact| fact.task.as_deref() != Some("forged")));
@@ -204,7 +204,7 @@ fn stolen_broker_cannot_end_hold_by_replay_after_reboot() {
         site.direct_kitchen(op);
         site.wait_for_message(&mut thief, |m| m["op"] == op)
     });
-    assert!(site.runtime.block_on(async { line.crash(&"robot1".parse().unwrap()) }));
+    assert!(site.cluster.block_on(async { line.crash(&"robot1".parse().unwrap()) }));
     site.wait_for_message(&mut thief, |m| m["cond"] == "HELD" && m["boot"] != state["boot"]);
     assert!(site.send(&thief, "all/cmd", replay));
     // Announce a new epoch with a valid signature. By the time the robot adopts that epoch, it must also have processed the replayed

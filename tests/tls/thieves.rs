@@ -71,8 +71,8 @@ async fn connect_both_ways(one: &Node, other: &Node) -> [bool; 2] {
 fn stolen_certificate_cannot_use_raft_port() {
     let kitchen = Kitchen::open();
     kitchen.wait_until_normal();
-    let site = kitchen.dir.path();
-    for peer in &kitchen.peers {
+    let site = kitchen.cluster.dir();
+    for peer in kitchen.cluster.nodes.values().map(|node| &node.addresses.peer) {
         wait_for("the peer to accept a replica", || {
             kitchen.serves_peer(&load_replica(site, 3).peers, peer).then_some(())
         });
@@ -226,12 +226,12 @@ async fn damaged_or_foreign_revocation_list_is_rejected() {
 fn running_kitchen_loads_revocation_and_accepts_new_certificate() {
     let mut kitchen = Kitchen::open();
     kitchen.wait_until_normal();
-    let thief = load_replica(kitchen.dir.path(), 3);
-    revoke(kitchen.dir.path(), "3");
-    for peer in &kitchen.peers {
+    let thief = load_replica(kitchen.cluster.dir(), 3);
+    revoke(kitchen.cluster.dir(), "3");
+    for peer in kitchen.cluster.nodes.values().map(|node| &node.addresses.peer) {
         wait_for("the thief to be rejected", || (!kitchen.serves_peer(&thief.peers, peer)).then_some(()));
     }
     // With node 1 down, node 3 is needed for a majority.
-    drop(kitchen.nodes.remove(&0));
+    kitchen.cluster.kill(1);
     kitchen.cook("first");
 }
