@@ -1,10 +1,12 @@
 //! The simulated devices. They run in a separate process, or in the test process if the test controls individual devices.
 
+use std::process::Stdio;
+
 use brigade::device::line::{self, Line, LineHandle};
+use brigade_testkit::process::Process;
 use tokio_util::sync::CancellationToken;
 
 use super::net::Party;
-use super::process::Running;
 use super::site::KITCHEN;
 use super::{TestKitchen, program};
 
@@ -12,7 +14,7 @@ use super::{TestKitchen, program};
 pub(super) enum Devices {
     Process {
         /// The process is killed when this value is dropped.
-        _running: Running,
+        _running: Process,
     },
     Here(Box<LineHandle>),
     Off,
@@ -52,8 +54,9 @@ impl TestKitchen {
         let mut command = self.net.command(Party::Devices, &program());
         command.arg("device").arg("--line").arg(self.site.line()).arg("--record").arg(self.site.history());
         command.args(self.site.broker_urls().iter().flat_map(|url| ["--broker", url]));
-        let devices = self.spawn(command, "devices");
-        self.net.register_process(Party::Devices, devices.0.id());
+        command.stdin(Stdio::null());
+        let devices = Process::start(command, &self.site.dir().join("devices.log"));
+        self.net.register_process(Party::Devices, devices.id());
         Devices::Process { _running: devices }
     }
 

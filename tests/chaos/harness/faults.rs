@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use brigade::clock::boottime_ms;
 use brigade_check_history::{Answer, Ask, BrokerEvent, Fault, Need};
+use brigade_testkit::patience::poll;
 use rustix::process::Signal;
 
 use super::{Devices, Party, TestKitchen};
@@ -18,7 +19,7 @@ impl TestKitchen {
         let writes = self.begin_writes(nodes);
         let at = self.recorder.fault(Fault::Kill, nodes, leads, "");
         for node in nodes {
-            self.controllers.remove(node);
+            self.site.cluster.node(*node).kill();
             self.paused.retain(|paused| paused != node);
         }
         self.runtime.block_on(async {
@@ -73,34 +74,28 @@ impl TestKitchen {
         self.stop(node);
         self.site.limit_rules(node, Some(rules_max));
         self.launch(node);
-        let mut controller = self.controllers.remove(&node).expect("the controller was just started");
-        let code = self.wait_for("the controller has exited", |_| controller.exit_code());
-        let log = std::fs::read_to_string(self.site.log(&format!("node{node}"))).unwrap_or_default();
-        (code, log.lines().last().unwrap_or_default().to_owned())
+        let code = self.site.cluster.node(node).wait_for_exit().0;
+        (code, self.read_log(node).lines().last().unwrap_or_default().to_owned())
     }
 
     /// Stops a node with SIGTERM, and waits until it has exited.
     fn stop(&mut self, node: u64) {
-        let Some(mut controller) = self.controllers.remove(&node) else { return };
-        controller.signal(Signal::TERM);
-        let code = self.wait_for("the controller has exited", |_| controller.exit_code());
+        if !self.site.cluster.list_started().contains(&node) {
+            return;
+        }
+        let controller = self.site.cluster.node(node);
+        controller.process().signal(Signal::TERM);
+        let code = controller.wait_for_exit().0;
         assert_eq!(code, 0, "controller {node} did not exit with code 0");
     }
 
     /// Restarts controllers that exited with a transient error (such as a port in use), as a service manager would. Panics if the exit code
     /// indicates any other error.
     pub fn restart_failed_controllers(&mut self) {
-        let ended: Vec<(u64, i32)> =
-            self.controllers.iter_mut().filter_map(|(n, c)| Some((*n, c.exit_code()?))).collect();
-        for (node, code) in ended {
-            let log = std::fs::read_to_string(self.site.log(&format!("node{node}"))).unwrap_or_default();
-            let last: Vec<&str> = log.lines().rev().take(5).collect();
-            assert_eq!(
-                code,
-                1,
-                "controller {node} exited unexpectedly. End of its log, latest line first:\n{}",
-                last.join("\n")
-            );
+        for node in self.site.cluster.list_started() {
+            let controller = self.site.cluster.node(node);
+            let Some(code) = controller.exit_code() else { continue };
+            assert_eq!(code, 1, "controller {node} exited unexpectedly. End of its log:\n{}", controller.log_end());
             self.launch(node);
         }
     }
@@ -131,26 +126,27 @@ impl TestKitchen {
 
     /// Waits until the given nodes are ready.
     pub fn wait_until_ready(&mut self, nodes: &[u64]) {
-        let ready = |d: &Self| nodes.iter().all(|n| d.get_from(*n, "/readyz").status == 200);
-        let limit = std::time::Instant::now() + super::PATIENCE;
-        while !ready(self) {
-            assert!(std::time::Instant::now() < limit, "nodes {nodes:?} are not ready");
+        let ready = poll(super::POLL_PAUSE, || {
+            if nodes.iter().all(|node| self.get_from(*node, "/readyz").status == 200) {
+                return Some(());
+            }
             self.restart_failed_controllers();
-            std::thread::sleep(Duration::from_millis(50));
-        }
+            None
+        });
+        assert!(ready.is_some(), "nodes {nodes:?} are not ready");
     }
 
     /// Suspends a node (SIGSTOP). Returns the time of the fault.
     pub fn pause(&mut self, node: u64) -> u64 {
         let at = self.mark(Fault::Pause, &[node], "");
-        self.controllers[&node].suspend();
+        self.site.cluster.nodes[&node].process().suspend();
         self.paused.push(node);
         at
     }
 
     /// Resumes a node (SIGCONT). Returns the time of the repair.
     pub fn resume(&mut self, node: u64) -> u64 {
-        self.controllers[&node].signal(Signal::CONT);
+        self.site.cluster.nodes[&node].process().signal(Signal::CONT);
         self.paused.retain(|paused| *paused != node);
         self.mark(Fault::Resume, &[node], "");
         boottime_ms()

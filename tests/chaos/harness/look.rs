@@ -14,8 +14,8 @@ impl TestKitchen {
             let tenure = &cluster["tenure"];
             Some((tenure["in_charge"].as_bool()?.then_some(tenure["epoch"].as_u64()?)?, node))
         };
-        let awake = self.controllers.keys().filter(|n| !self.paused.contains(n));
-        awake.filter_map(|node| says(*node)).max().map(|(_, node)| node)
+        let awake = self.site.cluster.list_started().into_iter().filter(|n| !self.paused.contains(n));
+        awake.filter_map(says).max().map(|(_, node)| node)
     }
 
     /// Waits until a node is in charge, and returns it.

@@ -17,7 +17,6 @@ mod mosquitto;
 mod namespaces;
 mod net;
 mod person;
-mod process;
 mod proxies;
 mod rabbitmq;
 mod site;
@@ -25,12 +24,11 @@ mod slowness;
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::process::{Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use brigade_check_history::{Answer, Ask, BrokerEvent, Fault};
+use brigade_testkit::patience::{PATIENCE, poll};
 use reqwest::Method;
 use serde_json::json;
 use tokio::runtime::Runtime;
@@ -40,7 +38,6 @@ use devices::Devices;
 use late::Replayer;
 use mosquitto::Mosquitto;
 use net::Net;
-use process::Running;
 use rabbitmq::RabbitMq;
 use site::Site;
 
@@ -54,12 +51,11 @@ pub use person::decide_incidents;
 pub use site::{Brokers, KITCHEN, Plan, TOKEN};
 pub use verdict::Verdict;
 
-/// Timeout for each wait. It is generous because the machine may be busy.
-const PATIENCE: Duration = Duration::from_secs(90);
+/// Pause between two checks of a condition.
+const POLL_PAUSE: Duration = Duration::from_millis(50);
 
 /// A running kitchen. Field order matters: processes must be dropped before the resources they use.
 pub struct TestKitchen {
-    controllers: BTreeMap<u64, Running>,
     /// Nodes that are still running the previous release.
     old: BTreeSet<u64>,
     /// Nodes that are suspended (SIGSTOP).
@@ -80,6 +76,13 @@ pub struct TestKitchen {
     net: Net,
     site: Site,
     slow_sync: Option<brigade_testkit::shim::Shim>,
+}
+
+impl Drop for TestKitchen {
+    /// Kills the controllers while their network still exists.
+    fn drop(&mut self) {
+        self.site.cluster.kill_all();
+    }
 }
 
 /// Returns the path of the program under test. Set `CHAOS_PROGRAM` to use another build, for example to check that the tests detect a known
@@ -104,7 +107,7 @@ impl TestKitchen {
     /// Starts a kitchen without the devices in `missing`, and waits until it is NORMAL.
     pub fn open_without_devices(plan: &Plan, missing: &[&str]) -> Self {
         let net = Net::wire(plan.wiring);
-        let site = Site::prepare_files(plan, &net);
+        let mut site = Site::prepare_files(plan, &net);
         let recorder = Arc::new(Recorder::begin(&site.history()));
         // Create the runtime after the network, so that its threads belong to the kitchen's network namespace.
         let runtime = Runtime::new().expect("the runtime can be created");
@@ -113,13 +116,12 @@ impl TestKitchen {
         let api = Arc::new(Api::new(site.apis(), recorder.clone()));
         let rabbitmq = matches!(plan.brokers, Brokers::RabbitMq(_)).then(|| RabbitMq::start(&site.brokers, site.dir()));
         let replayer = Replayer::listen(&runtime, site.own_broker_urls());
-        let (controllers, mosquittos) = (BTreeMap::new(), BTreeMap::new());
+        let mosquittos = BTreeMap::new();
         let line_length = plan.line.matches("[[device]]").count() - missing.len();
         let devices = Devices::Off;
         let (paused, placed, guests) = (Vec::new(), Vec::new(), None);
         let old = if plan.rules_max.is_some() { BTreeSet::from([1, 2, 3]) } else { BTreeSet::new() };
         let mut kitchen = Self {
-            controllers,
             old,
             paused,
             devices,
@@ -213,24 +215,17 @@ impl TestKitchen {
 
     /// Returns what a controller has logged.
     pub fn read_log(&self, node: u64) -> String {
-        std::fs::read_to_string(self.site.log(&format!("node{node}"))).expect("the node has been started")
-    }
-
-    fn spawn(&self, mut command: Command, log: &str) -> Running {
-        let log =
-            File::options().create(true).append(true).open(self.site.log(log)).expect("the log file can be opened");
-        command.stdin(Stdio::null()).stdout(log.try_clone().expect("the file handle can be cloned")).stderr(log);
-        Running(command.spawn().expect("the program was built with the tests"))
+        self.site.cluster.nodes[&node].log_text()
     }
 
     fn launch(&mut self, node: u64) {
         let program = if self.old.contains(&node) { old_program() } else { program() };
         let mut command = self.net.command(Party::Node(node), &program);
-        command.args(["controller", "--config"]).arg(self.site.node_config(node));
         self.preload_slow_sync(node, &mut command);
-        let controller = self.spawn(command, &format!("node{node}"));
-        self.net.register_process(Party::Node(node), controller.0.id());
-        self.controllers.insert(node, controller);
+        self.site.cluster.configure(node);
+        let controller = self.site.cluster.node(node);
+        controller.start_with(command);
+        self.net.register_process(Party::Node(node), controller.process().id());
     }
 
     fn start_mosquitto(&mut self, number: u64) {
@@ -246,12 +241,8 @@ impl TestKitchen {
 
     /// Waits until `find` returns a value. `what` describes the expected state, for use in the error message.
     pub fn wait_for<T>(&self, what: &str, mut find: impl FnMut(&Self) -> Option<T>) -> T {
-        let limit = Instant::now() + PATIENCE;
-        while Instant::now() < limit {
-            if let Some(found) = find(self) {
-                return found;
-            }
-            std::thread::sleep(Duration::from_millis(50));
+        if let Some(found) = poll(POLL_PAUSE, || find(self)) {
+            return found;
         }
         let history = std::fs::read_to_string(self.site.history()).unwrap_or_default();
         let is_of_device = |line: &&str| line.contains("\"device\"");

@@ -3,14 +3,14 @@
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::time::{Duration, Instant};
+
+use brigade_testkit::process::{Process, wait_for};
 
 use super::net::{Address, Net, Party};
-use super::process::Running;
 
 /// A mosquitto broker. Its process is killed on drop.
 pub struct Mosquitto {
-    process: Option<Running>,
+    process: Option<Process>,
     party: Party,
     own: SocketAddr,
     dir: PathBuf,
@@ -51,13 +51,9 @@ impl Mosquitto {
         let mut command = net.command(self.party, "/usr/sbin/mosquitto");
         command.arg("-c").arg(self.dir.join("mosquitto.conf"));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let process = Running(command.spawn().expect("mosquitto is installed by `make test`"));
-        net.register_process(self.party, process.0.id());
+        let process = Process::spawn(&mut command);
+        net.register_process(self.party, process.id());
         self.process = Some(process);
-        let limit = Instant::now() + Duration::from_secs(20);
-        while TcpStream::connect(self.own).is_err() {
-            assert!(Instant::now() < limit, "timed out waiting for mosquitto to accept connections");
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        wait_for("mosquitto to accept connections", || TcpStream::connect(self.own).ok());
     }
 }

@@ -5,18 +5,17 @@ use std::fs::{self, File};
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 use brigade::files;
 use brigade::loopback::Claim;
+use brigade_testkit::process::{Process, wait_for};
 
 use super::net::Address;
-use super::process::Running;
 
 /// The nodes of a cluster. Their processes are killed on drop.
 pub struct RabbitMq {
-    pub nodes: BTreeMap<u64, Running>,
-    _mapper: Running,
+    pub nodes: BTreeMap<u64, Process>,
+    _mapper: Process,
     _ports: Claim,
 }
 
@@ -26,12 +25,12 @@ impl RabbitMq {
         let ports = Claim::of(addresses.len() + 1).unwrap();
         let port = |n: u64| ports.addresses()[n as usize].port().to_string();
         files::replace(&dir.join(".erlang.cookie"), brigade::secret::draw("c"), files::PRIVATE).unwrap();
-        let mapper = Running(create_command("epmd", dir, &port(0)).spawn().unwrap());
+        let mapper = Process::spawn(&mut create_command("epmd", dir, &port(0)));
         let start_node = |(n, address): (&u64, &Address)| {
             let mut command = create_command("rabbitmq-server", dir, &port(0));
             command.env("RABBITMQ_NODENAME", format!("n{n}@localhost")).env("RABBITMQ_DIST_PORT", port(*n));
             configure_node(&mut command, &dir.join(format!("rabbitmq{n}")), address.own, *n);
-            (*n, wait_until_listening(Running(command.spawn().unwrap()), address.own))
+            (*n, wait_until_listening(Process::spawn(&mut command), address.own))
         };
         Self { nodes: addresses.iter().map(start_node).collect(), _mapper: mapper, _ports: ports }
     }
@@ -71,11 +70,10 @@ fn configure_node(command: &mut Command, dir: &Path, address: SocketAddr, number
     command.env("RUNNING_UNDER_SYSTEMD", "true");
 }
 
-fn wait_until_listening(mut node: Running, address: SocketAddr) -> Running {
-    let limit = Instant::now() + super::PATIENCE;
-    while TcpStream::connect(address).is_err() {
-        assert!(node.exit_code().is_none() && Instant::now() < limit, "RabbitMQ did not start: see rabbitmq.log");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+fn wait_until_listening(mut node: Process, address: SocketAddr) -> Process {
+    wait_for("RabbitMQ to accept connections", || {
+        assert!(node.exit_code().is_none(), "RabbitMQ did not start: see rabbitmq.log");
+        TcpStream::connect(address).ok()
+    });
     node
 }

@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use brigade::config::{AccessConfig, BackendConfig, Config, MenuConfig, NodeConfig, RaftConfig, StorageConfig};
-use brigade::kitchen::ceiling::BAKE_MS_MAX;
+use brigade::config::BackendConfig;
 use brigade::kitchen::{Rules, Settings};
-use brigade::telemetry;
+use brigade_testkit::cluster::{Addresses, Cluster};
 
 use super::net::{Address, Net, Party, Wiring};
 
@@ -64,8 +63,7 @@ impl Default for Plan {
 
 /// The files and addresses of a kitchen.
 pub struct Site {
-    dir: Option<tempfile::TempDir>,
-    peers: BTreeMap<u64, Address>,
+    pub cluster: Cluster,
     apis: BTreeMap<u64, Address>,
     /// Addresses of the brokers, by node ID or mosquitto number.
     pub brokers: BTreeMap<u64, Address>,
@@ -74,8 +72,6 @@ pub struct Site {
 impl Site {
     /// Chooses the addresses, and writes the admin token and the line file.
     pub fn prepare_files(plan: &Plan, net: &Net) -> Self {
-        let dir =
-            tempfile::Builder::new().prefix("brigade-chaos-").tempdir().expect("a temporary directory can be created");
         let of = |port: u16| (1..=3).map(|n| (n, net.address(Party::Node(n), port))).collect();
         let brokers = match plan.brokers {
             Brokers::Embedded => of(1883),
@@ -83,76 +79,58 @@ impl Site {
                 (1..=count).map(|n| (n, net.address(Party::Broker(n), 1883))).collect()
             }
         };
-        let site = Self { dir: Some(dir), peers: of(7001), apis: of(7401), brokers };
+        let mut site = Self { cluster: Cluster::describe("chaos", 0), apis: of(7401), brokers };
+        (1..=3).for_each(|node| site.add_node(node, net.address(Party::Node(node), 7001), plan));
+        if std::env::var_os("CHAOS_KEEP").is_some() {
+            eprintln!("The test's files are in {}", site.cluster.keep().display());
+        }
         std::fs::write(site.admin_token(), TOKEN).expect("the directory is writable");
         std::fs::write(site.line(), &plan.line).expect("the directory is writable");
         site
     }
 
-    /// Writes each node's configuration, including the main backend settings if there is a backend.
-    pub fn configure(&self, plan: &Plan, backend: Option<String>) {
-        let backend = backend.map(|url| BackendConfig::pull(vec![url], TOKEN.to_owned()));
-        for node in 1..=3 {
-            let config = Config { backend: backend.clone(), ..self.config(node, plan) };
-            let config = toml::to_string(&config).expect("the configuration can be converted to and from TOML");
-            std::fs::write(self.node_config(node), config).expect("the directory is writable");
-        }
+    fn add_node(&mut self, id: u64, peer: Address, plan: &Plan) {
+        let api = self.apis[&id];
+        let node = self.cluster.add(id, Addresses::new(peer.seen, api.seen));
+        node.keys.insert("listen_peer", format!("'{}'", peer.own));
+        node.keys.insert("listen_api", format!("'{}'", api.own));
+        node.embedded_broker = (plan.brokers == Brokers::Embedded).then(|| self.brokers[&id].own.to_string());
+        self.limit_rules(id, plan.rules_max);
     }
 
-    fn config(&self, node: u64, plan: &Plan) -> Config {
-        let entry = |n: u64| NodeConfig {
-            id: n,
-            peer: self.peers[&n].seen.to_string(),
-            api: self.apis[&n].seen.to_string(),
-            witness: false,
+    /// Chooses the settings that all nodes share. `backend` is the URL of the main backend, if there is one.
+    pub fn configure(&mut self, plan: &Plan, backend: Option<String>) {
+        let history = self.history().display().to_string();
+        let snapshot_every = plan.snapshot_every;
+        let log_keep = snapshot_every / 4;
+        let settings = Settings::default().under(plan.rules_max.map_or(Rules::NEWEST, Rules));
+        let mut more = toml::toml! {
+            peers_trust_network = true
+            history = history
+            raft = { snapshot_every = snapshot_every, log_keep = log_keep }
+            menu = { speed = 40 }
         };
-        let embedded_broker = (plan.brokers == Brokers::Embedded).then(|| self.brokers[&node].own);
-        Config {
-            kitchen: KITCHEN.parse().expect("the kitchen ID is valid"),
-            node,
-            nodes: (1..=3).map(entry).collect(),
-            data_dir: self.dir().join(format!("node{node}")),
-            brokers: self.broker_urls(),
-            listen_peer: Some(self.peers[&node].own),
-            listen_api: Some(self.apis[&node].own),
-            embedded_broker,
-            embedded_broker_access: None,
-            broker_user: matches!(plan.brokers, Brokers::RabbitMq(_))
-                .then(|| toml::from_str("name = 'guest'\npassword = 'guest'").unwrap()),
-            signing_key_file: None,
-            allow_unsigned_devices: false,
-            peers_trust_network: true,
-            tls: None,
-            bake_ms_max: BAKE_MS_MAX,
-            traces: None,
-            webhooks: Default::default(),
-            access: AccessConfig::closed(self.admin_token()),
-            backend: None,
-            enrolment: None,
-            incarnation: 1,
-            site: Default::default(),
-            rules_max: plan.rules_max,
-            backup: None,
-            history: Some(self.history()),
-            raft: RaftConfig {
-                snapshot_every: plan.snapshot_every,
-                log_keep: plan.snapshot_every / 4,
-                ..RaftConfig::default()
-            },
-            storage: StorageConfig::default(),
-            menu: MenuConfig { speed: 40, ..MenuConfig::default() },
-            settings: Settings::default().under(plan.rules_max.map_or(Rules::NEWEST, Rules)),
-            log: telemetry::Options::default(),
+        more.insert("settings".to_owned(), toml::Value::try_from(settings).expect("TOML can hold the settings"));
+        if let Some(url) = backend {
+            let backend = BackendConfig::pull(vec![url], TOKEN.to_owned());
+            more.insert("backend".to_owned(), toml::Value::try_from(backend).expect("TOML can hold the settings"));
         }
+        if matches!(plan.brokers, Brokers::RabbitMq(_)) {
+            more.extend(toml::toml! { broker_user = { name = "guest", password = "guest" } });
+        }
+        self.cluster.plan.kitchen = KITCHEN.to_owned();
+        self.cluster.plan.brokers = self.broker_urls();
+        self.cluster.plan.access = format!("admin_token_file = {:?}", self.admin_token());
+        self.cluster.plan.more = more.to_string();
     }
 
-    /// Sets the newest rules version that a node may use, or removes the limit.
-    pub fn limit_rules(&self, node: u64, rules_max: Option<u32>) {
-        let text = std::fs::read_to_string(self.node_config(node)).expect("the configuration exists");
-        let mut config: Config = toml::from_str(&text).expect("the configuration can be converted to and from TOML");
-        config.rules_max = rules_max;
-        let text = toml::to_string(&config).expect("the configuration can be converted to and from TOML");
-        std::fs::write(self.node_config(node), text).expect("the directory is writable");
+    /// Sets the newest rules version that a node may use from its next start, or removes the limit.
+    pub fn limit_rules(&mut self, node: u64, rules_max: Option<u32>) {
+        let keys = &mut self.cluster.node(node).keys;
+        match rules_max {
+            Some(version) => keys.insert("rules_max", version.to_string()),
+            None => keys.remove("rules_max"),
+        };
     }
 
     /// Returns the broker URLs for nodes and devices.
@@ -170,19 +148,8 @@ impl Site {
         self.apis.iter().map(|(n, address)| (*n, format!("http://{}", address.own))).collect()
     }
 
-    /// Prevents the directory from being deleted when the test ends, so that it can be used for debugging. Returns its path.
-    pub fn keep(&mut self) -> &Path {
-        self.dir.as_mut().expect("the directory exists until the value is dropped").disable_cleanup(true);
-        self.dir()
-    }
-
     pub fn dir(&self) -> &Path {
-        self.dir.as_ref().expect("the directory exists until the value is dropped").path()
-    }
-
-    /// Returns the path of a node's configuration.
-    pub fn node_config(&self, node: u64) -> PathBuf {
-        self.dir().join(format!("node{node}.toml"))
+        self.cluster.dir()
     }
 
     /// Returns the path of the admin token file.
@@ -198,20 +165,5 @@ impl Site {
     /// Returns the path of the history. All processes append to it.
     pub fn history(&self) -> PathBuf {
         self.dir().join("history.jsonl")
-    }
-
-    /// Returns the path of a process's log.
-    pub fn log(&self, name: &str) -> PathBuf {
-        self.dir().join(format!("{name}.log"))
-    }
-}
-
-impl Drop for Site {
-    /// Keeps the directory for debugging if the test failed or `CHAOS_KEEP` is set.
-    fn drop(&mut self) {
-        let is_wanted = std::thread::panicking() || std::env::var_os("CHAOS_KEEP").is_some();
-        if is_wanted && let Some(dir) = self.dir.take() {
-            eprintln!("The test's files are in {}", dir.keep().display());
-        }
     }
 }

@@ -23,7 +23,7 @@ impl TestKitchen {
 
     /// Lets the nodes run for only 30 ms in every 200 ms, as on an overcommitted machine, until `watch` returns.
     pub fn starve<T>(&self, nodes: &[u64], watch: impl FnOnce() -> T) -> T {
-        let processes: Vec<_> = nodes.iter().map(|node| &self.controllers[node]).collect();
+        let processes: Vec<_> = nodes.iter().map(|node| self.site.cluster.nodes[node].process()).collect();
         let (watching, ended) = channel::<()>();
         std::thread::scope(|scope| {
             scope.spawn(move || {

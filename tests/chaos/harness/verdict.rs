@@ -43,7 +43,7 @@ impl TestKitchen {
 
     /// Prevents the directory that contains the history and logs from being deleted. Returns its path.
     pub fn keep(&mut self) -> &std::path::Path {
-        self.site.keep()
+        self.site.cluster.keep()
     }
 
     /// Waits until all orders are closed, reads each order one last time, and checks the history.

@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 
 use brigade::config::RaftConfig;
 use brigade_controller::enrolment::timers::choose_timers;
+use brigade_testkit::cluster::{Addresses, Member, Plan};
 use brigade_testkit::shim::Shim;
 
 use super::scenario::Site;
@@ -63,31 +64,35 @@ impl Programs<'_> {
     /// `replaced` is the box that runs `NEW_NODE`. As in the manual, only that box's configuration says so.
     pub fn prepare_controller(&self, machine: u64, replaced: Option<u64>) -> Command {
         let name_node = |other: u64| if replaced == Some(machine) && other == machine { NEW_NODE } else { other };
-        let is_witness = |other: u64| self.site.witness_ms.is_some() && other == WITNESS;
-        let describe = |other: u64| {
-            let (id, host, witness) = (name_node(other), locate_machine(other).to_string(), is_witness(other));
-            let (peer, api) = (format!("{host}:7300"), format!("{host}:7400"));
-            toml::toml! { id = id peer = peer api = api witness = witness }
-        };
-        let (node, nodes, data_dir) = (name_node(machine), BOXES.map(describe).to_vec(), name_data_dir(machine));
-        let (brokers, raft) = (self.list_brokers(), toml::Table::try_from(choose_raft(&self.site)).unwrap());
-        let mut config = toml::toml! {
-            kitchen = KITCHEN node = node nodes = nodes data_dir = data_dir brokers = brokers history = HISTORY
-            peers_trust_network = true raft = raft
-            access = { mode = "tokens", admin_token_file = "admin-token" }
-            menu = { speed = 40 }
-        };
-        if !is_witness(machine) {
-            // Only a broker on loopback may go without passwords. Other simulated machines can reach it all the same.
-            config.insert("embedded_broker".to_owned(), "127.0.0.1:1883".into());
-        }
-        let file = format!("node{node}.toml");
-        std::fs::write(self.dir.join(&file), config.to_string()).unwrap();
+        let members = BOXES.map(|other| self.describe_node(other, name_node(other)));
+        let node = name_node(machine);
+        let own = members.iter().find(|member| member.id == node).expect("the machine is a box");
+        self.describe_kitchen().write(own, &members.each_ref());
         std::fs::write(self.dir.join("admin-token"), TOKEN).unwrap();
         let mut command = self.prepare(&program(), &format!("node{node}"));
-        command.args(["controller", "--config", &file]);
+        command.args(["controller", "--config", &format!("node{node}.toml")]);
         command.env("TOKIO_WORKER_THREADS", self.site.worker_threads.to_string());
         command
+    }
+
+    fn describe_node(&self, machine: u64, id: u64) -> Member {
+        let host = locate_machine(machine);
+        let mut node = Member::new(self.dir, id, Addresses::new(format!("{host}:7300"), format!("{host}:7400")));
+        node.data_dir = name_data_dir(machine).into();
+        node.is_witness = self.site.witness_ms.is_some() && machine == WITNESS;
+        // Only a broker on loopback may go without passwords. Other simulated machines can reach it all the same.
+        node.embedded_broker = (!node.is_witness).then(|| "127.0.0.1:1883".to_owned());
+        node
+    }
+
+    fn describe_kitchen(&self) -> Plan {
+        let raft = toml::to_string(&choose_raft(&self.site)).unwrap();
+        let mut plan = Plan::default();
+        plan.kitchen = KITCHEN.to_owned();
+        plan.brokers = self.list_brokers();
+        plan.access = "mode = 'tokens', admin_token_file = 'admin-token'".to_owned();
+        plan.more = format!("history = {HISTORY:?}\npeers_trust_network = true\n[menu]\nspeed = 40\n[raft]\n{raft}");
+        plan
     }
 
     pub fn prepare_devices(&self) -> Command {
