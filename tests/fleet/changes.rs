@@ -1,8 +1,11 @@
 //! Tests a scheduled order end to end, from the backend to the counter. The test changes the order through both the backend and the
 //! kitchen.
 
+use std::time::Duration;
+
 use brigade::clock::wall_ms;
 use brigade::web::rfc3339;
+use brigade_testkit::patience::wait_within;
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -14,14 +17,8 @@ pub async fn wait_for_field(fleet: &Fleet, order: &str, field: &str, value: Valu
 }
 
 pub async fn retry(what: &str, attempt: impl AsyncFn() -> bool) {
-    let mut ticks = tokio::time::interval(std::time::Duration::from_millis(100));
-    for _ in 0..1_200 {
-        ticks.tick().await;
-        if attempt().await {
-            return;
-        }
-    }
-    panic!("timed out waiting for {what}");
+    let ask = async || attempt().await.then_some(());
+    wait_within(Duration::from_secs(120), Duration::from_millis(100), what, ask).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

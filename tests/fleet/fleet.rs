@@ -8,6 +8,7 @@ use brigade::cli::local::{
 };
 use brigade::config::BackendConfig;
 use brigade_testkit::link::Link;
+use brigade_testkit::patience::wait_within;
 use rand::Rng;
 use rand::rngs::StdRng;
 use tempfile::TempDir;
@@ -126,16 +127,12 @@ impl Fleet {
 
     /// Waits until every kitchen has reported its quotes. The backend assigns orders only to kitchens with quotes.
     async fn wait_for_quotes(&self) {
-        let limit = Instant::now() + TIMEOUT;
         for kitchen in &self.kitchens {
             let quotes = async || {
                 let shown = self.backend.kitchen(&kitchen.name).await.unwrap_or_default();
-                shown["report"]["quotes"].as_object().is_some_and(|quotes| !quotes.is_empty())
+                shown["report"]["quotes"].as_object().is_some_and(|quotes| !quotes.is_empty()).then_some(())
             };
-            while !quotes().await {
-                assert!(Instant::now() < limit, "{} has not reported its quotes to the backend", kitchen.name);
-                sleep(Duration::from_millis(50)).await;
-            }
+            wait_within(TIMEOUT, Duration::from_millis(50), &format!("the quotes of {}", kitchen.name), quotes).await;
         }
     }
 

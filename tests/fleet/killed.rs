@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
-use std::process::{Child, Command, Stdio};
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
@@ -12,26 +12,21 @@ use serde_json::{Value, json};
 use super::kitchen::FakeKitchen;
 use super::patience::wait_for;
 use brigade_net::tls::Dialer;
+use brigade_testkit::process::Process;
 
-/// A backend process and its URL. Dropping this kills the process.
-struct Process(Child, String);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-fn start(database: &str) -> Process {
+/// Starts a backend. Returns its process and its URL.
+fn start(database: &str) -> (Process, String) {
+    let (output, stdout) = std::io::pipe().expect("a pipe can be created");
     let mut command = Command::new(env!("CARGO_BIN_EXE_brigade"));
     command.args(["backend", "--listen", "127.0.0.1:0", "--database", database]);
-    command.env("BRIGADE_BACKEND_OPERATOR_TOKEN", "op").env("RUST_LOG", "error").stdout(Stdio::piped());
-    let mut child = command.spawn().expect("the program can be started");
+    command.env("BRIGADE_BACKEND_OPERATOR_TOKEN", "op").env("RUST_LOG", "error").stdout(stdout);
+    let process = Process::spawn(&mut command);
+    // The command holds the pipe open, which would block the read if the backend exited.
+    drop(command);
     let mut line = String::new();
-    BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
+    BufReader::new(output).read_line(&mut line).unwrap();
     let url = line.trim().strip_prefix("listens at ").expect("the first line contains the address").to_owned();
-    Process(child, url)
+    (process, url)
 }
 
 /// Places orders until the backend stops responding. Returns the acknowledged ones.
@@ -84,7 +79,7 @@ async fn no_acknowledged_orders_are_lost_if_backend_is_killed() {
         let client = |n| tokio::spawn(place(running.1.clone(), round, n, count.clone()));
         let clients: Vec<_> = (0..8).map(client).collect();
         wait_for("enough orders", || (count.load(Relaxed) > 40 + 13 * round).then_some(()));
-        running.0.kill().unwrap();
+        running.0.kill();
         for client in clients {
             acknowledged.extend(client.await.unwrap());
         }

@@ -1,7 +1,7 @@
 //! Runs the replicas of a kitchen and their APIs in the test process, and provides a client that checks every response.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use brigade::http::{Api, ClusterInfo, Limits, Sources, access, serve};
 use brigade::kitchen::recipe::built_in_menu;
@@ -10,6 +10,7 @@ use brigade::leader;
 use brigade::leader::backend_sync::ChangeLimits;
 use brigade::raft::{Options, Peer, RaftNode, server};
 use brigade::tls::Dialer;
+use brigade_testkit::patience::wait_within;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -278,12 +279,5 @@ pub async fn send(request: reqwest::RequestBuilder) -> Answer {
 
 /// Polls `condition` until it returns a value. Panics after 30 s; `what` completes the message "timed out waiting for …".
 pub async fn wait_for<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    loop {
-        if let Some(value) = condition() {
-            return value;
-        }
-        assert!(Instant::now() < deadline, "timed out waiting for {what}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    wait_within(Duration::from_secs(30), Duration::from_millis(5), what, async || condition()).await
 }
