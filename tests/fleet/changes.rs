@@ -9,7 +9,7 @@ use brigade_testkit::patience::wait_within;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::fleet::fleet::{Fleet, Plan};
+use crate::fleet::harness::{Fleet, Plan};
 
 /// Polls the backend until a field of the order has this value.
 pub async fn wait_for_field(fleet: &Fleet, order: &str, field: &str, value: Value) {

@@ -8,7 +8,7 @@ use brigade_testkit::link::Link;
 use brigade_testkit::postgres_server::{Server, url_at};
 
 use crate::fleet::changes::retry;
-use crate::fleet::fleet::{Fleet, Plan};
+use crate::fleet::harness::{Fleet, Plan};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restore_of_sqlite_backup_under_running_backend_loses_no_order() {

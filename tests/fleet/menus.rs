@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::fleet::changes::retry;
-use crate::fleet::fleet::{Fleet, Plan};
+use crate::fleet::harness::{Fleet, Plan};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backend_follows_menu_of_pulling_and_of_polled_kitchen() {

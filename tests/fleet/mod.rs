@@ -7,7 +7,7 @@
 
 mod changes;
 mod database;
-mod fleet;
+mod harness;
 mod killed;
 mod menus;
 mod pickup;
@@ -23,7 +23,7 @@ use brigade_testkit::patience;
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
-use fleet::{Fleet, Plan};
+use harness::{Fleet, Plan};
 
 fn setting<T: std::str::FromStr>(name: &str) -> Option<T> {
     let text = std::env::var(name).ok().filter(|text| !text.is_empty())?;

@@ -6,7 +6,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::fleet::changes::{retry, wait_for_field};
-use crate::fleet::fleet::{Fleet, Plan};
+use crate::fleet::harness::{Fleet, Plan};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes a minute; `make long-fleet` runs it"]

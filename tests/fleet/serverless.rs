@@ -17,7 +17,7 @@ use reqwest::Method;
 use serde_json::Value;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::fleet::fleet::{Fleet, Plan, SHORT_LEASES};
+use crate::fleet::harness::{Fleet, Plan, SHORT_LEASES};
 
 /// An instance is discarded after this many requests. It never lives as long as a lease.
 const REQUESTS_MAX: usize = 12;

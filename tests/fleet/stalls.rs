@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::sync::Mutex;
 
-use crate::fleet::fleet::Kitchen;
+use crate::fleet::harness::Kitchen;
 
 /// At the fleet's speed, a busy machine can spoil a step so that only a person can help. The cook comes after this time.
 pub const COOK_AWAY: Duration = Duration::from_secs(30);

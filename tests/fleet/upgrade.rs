@@ -11,7 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use crate::fleet::fleet::{Fleet, Plan};
+use crate::fleet::harness::{Fleet, Plan};
 
 const NEW: &str = env!("CARGO_BIN_EXE_brigade");
 const ORDERS_PER_STEP: usize = 4;

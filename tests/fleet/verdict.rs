@@ -5,7 +5,7 @@ use std::fmt;
 
 use brigade::cli::local::{Backend, Placed, Record};
 
-use crate::fleet::fleet::Kitchen;
+use crate::fleet::harness::Kitchen;
 
 /// Statuses of closed orders.
 const ENDS: [&str; 4] = ["READY", "COLLECTED", "CANCELLED", "FAILED"];
