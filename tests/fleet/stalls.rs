@@ -1,17 +1,44 @@
-//! Attends to kitchens whose orders take long, and says what they are waiting for.
+//! Attends to kitchens whose orders take long, and says what they are waiting for. The cook must never hide a needless question.
 
 use std::time::Duration;
 
+use serde_json::{Value, json};
 use tokio::sync::Mutex;
 
-use crate::fleet::harness::Kitchen;
+use crate::fleet::harness::{Fleet, Kitchen, Plan};
 
 /// At the fleet's speed, a busy machine can spoil a step so that only a person can help. The cook comes after this time.
 pub const COOK_AWAY: Duration = Duration::from_secs(30);
 
+/// The kinds of question that killed or starved processes can raise. The fleet's devices, menu and settings give no cause for others.
+const EXPECTED_QUESTIONS: [&str; 6] = [
+    // An item has missed its deadlines on several devices.
+    "item_fails",
+    // A device seemed lost while it held a pizza.
+    "where_is_pizza",
+    // An oven has reported a loaded pizza too late.
+    "slot_disputed",
+    // A discarded pizza was left in a lane, in an oven or on the counter.
+    "clear_lane",
+    "remove_from_oven",
+    "remove_from_counter",
+];
+
 impl Kitchen {
+    /// Answers the open questions. Panics if one is unexpected, so the test's own task must await this.
     pub async fn send_cook(&mut self) {
         self.cook.work(&self.client, &Mutex::new(&mut self.processes)).await.expect("the devices are running");
+        self.assert_questions_are_expected().await;
+    }
+
+    /// Checks the questions that are open or that the cook has answered. Those that the kitchen closed itself needed nobody.
+    pub async fn assert_questions_are_expected(&self) {
+        let questions = self.client.get("/v1/incidents").await.unwrap_or_default();
+        let needed_person = |question: &&Value| question["answer"]["actor"] != "";
+        for question in questions["items"].as_array().into_iter().flatten().filter(needed_person) {
+            let kind = question["kind"].as_str().expect("a question has a kind");
+            assert!(EXPECTED_QUESTIONS.contains(&kind), "unexpected question {kind} in {}: {question}", self.name);
+        }
     }
 
     /// Returns the kitchen's own account, which tells a stalled kitchen from a backend that has missed an outcome.
@@ -22,4 +49,17 @@ impl Kitchen {
         }
         lines.join("\n")
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[should_panic(expected = "unexpected question allergen_removed")]
+async fn cook_fails_test_on_unexpected_question() {
+    let _alone = crate::fleet::ONE_FLEET.lock().await;
+    let mut fleet = Fleet::open(Plan::of(1)).await;
+    let kitchen = &mut fleet.kitchens[0];
+    for allergens in [json!(["gluten", "milk"]), json!(["gluten"])] {
+        let salad = json!({ "kind": "side", "title": "Salad", "allergens": allergens });
+        kitchen.client.put("/v1/recipes/salad", &salad).await.expect("the recipe is valid");
+    }
+    kitchen.send_cook().await;
 }
