@@ -21,7 +21,10 @@ static uint64_t convert_deadline(clockid_t clock, const struct timespec *deadlin
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
-    if (self && ++clock_reads > SPIN_READS) sleep_for(SPIN_PAUSE);
+    if (self) {
+        clock_reads++;
+        if (clock_reads > SPIN_READS) sleep_for(SPIN_PAUSE);
+    }
     uint64_t now = turn.now + find_offset(clock);
     *time = (struct timespec){now / SECOND, now % SECOND};
     return 0;
@@ -35,7 +38,8 @@ int gettimeofday(struct timeval *time, void *zone) {
 
 time_t time(time_t *result) {
     time_t now = (turn.now + WALL_OFFSET) / SECOND;
-    return result ? *result = now : now;
+    if (result) *result = now;
+    return now;
 }
 
 int clock_nanosleep(clockid_t clock, int flags, const struct timespec *time, struct timespec *left) {
@@ -46,7 +50,10 @@ int clock_nanosleep(clockid_t clock, int flags, const struct timespec *time, str
 
 int nanosleep(const struct timespec *span, struct timespec *left) { return clock_nanosleep(CLOCK_MONOTONIC, 0, span, left); }
 
-int usleep(useconds_t span) { return sleep_for(span * US), 0; }
+int usleep(useconds_t span) {
+    sleep_for(span * US);
+    return 0;
+}
 
 // Callers yield in a loop, and need time to pass.
 int sched_yield(void) {

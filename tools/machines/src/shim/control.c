@@ -55,6 +55,12 @@ static void wait_for_turn(void) {
     if (recv(control, &turn, sizeof turn, MSG_WAITALL) != sizeof turn) _exit(1);
 }
 
+// Returns -1, as a failed system call does.
+static int set_errno(int error) {
+    errno = error;
+    return -1;
+}
+
 // Knuth's generator for MMIX. Only the upper bits are random enough.
 static uint32_t draw_random(void) {
     random_state = random_state * 6364136223846793005ull + 1442695040888963407ull;

@@ -35,8 +35,13 @@ static void wait_for_processor(struct thread *thread) {
 
 static struct thread *find_runnable(void) {
     struct thread *chosen = NULL;
-    for (int n = 0, found = 0; n < thread_count; n++)
-        if ((threads[n]->is_woken || threads[n]->deadline <= turn.now) && draw_random() % ++found == 0) chosen = threads[n];
+    int found = 0;
+    for (int n = 0; n < thread_count; n++) {
+        if (!threads[n]->is_woken && threads[n]->deadline > turn.now) continue;
+        found++;
+        // Reservoir sampling gives each runnable thread the same chance.
+        if (draw_random() % found == 0) chosen = threads[n];
+    }
     return chosen;
 }
 
@@ -48,9 +53,10 @@ static void wake_pollers(void) {
 }
 
 static struct thread *wait_for_runnable(void) {
-    for (struct thread *next;;) {
+    for (;;) {
         wake_pollers();
-        if ((next = find_runnable())) return next;
+        struct thread *next = find_runnable();
+        if (next) return next;
         uint64_t deadline = NEVER;
         for (int n = 0; n < thread_count; n++)
             if (threads[n]->deadline < deadline) deadline = threads[n]->deadline;
@@ -62,10 +68,18 @@ static struct thread *wait_for_runnable(void) {
 // Returns false if the deadline has passed without a wake-up.
 static bool block(const void *address, int epoll, uint64_t deadline) {
     int error = errno;
-    self->address = address, self->epoll = epoll, self->deadline = deadline, self->is_woken = false;
+    self->address = address;
+    self->epoll = epoll;
+    self->deadline = deadline;
+    self->is_woken = false;
     struct thread *next = wait_for_runnable();
-    if (next != self) hand_over(next), wait_for_processor(self);
-    self->address = NULL, clock_reads = 0, errno = error;
+    if (next != self) {
+        hand_over(next);
+        wait_for_processor(self);
+    }
+    self->address = NULL;
+    clock_reads = 0;
+    errno = error;
     return self->is_woken;
 }
 
@@ -73,27 +87,41 @@ static void sleep_for(uint64_t span) { block(NULL, -1, turn.now + span); }
 
 static int wake(const void *address, int limit) {
     int woken = 0;
-    for (int n = 0; n < thread_count && woken < limit; n++)
-        if (threads[n]->address == address && !threads[n]->is_woken) threads[n]->is_woken = true, woken++;
+    for (int n = 0; n < thread_count && woken < limit; n++) {
+        if (threads[n]->address != address || threads[n]->is_woken) continue;
+        threads[n]->is_woken = true;
+        woken++;
+    }
     return woken;
 }
 
 static struct thread *add_thread(void) {
     struct thread *thread = calloc(1, sizeof *thread);
     if (!thread || thread_count == THREADS_MAX) abort();
-    thread->epoll = -1, thread->is_woken = true;
-    return threads[thread_count++] = thread;
+    thread->epoll = -1;
+    thread->is_woken = true;
+    threads[thread_count] = thread;
+    thread_count++;
+    return thread;
 }
 
 static pthread_key_t exit_key;
 
 // Other destructors of the thread may still take locks, so this one postpones itself until the third round.
 static void end_thread(void *round) {
-    if ((intptr_t)round < 3) return (void)pthread_setspecific(exit_key, (char *)round + 1);
-    for (int n = 0; n < thread_count; n++)
-        if (threads[n] == self) threads[n] = threads[--thread_count];
+    if ((intptr_t)round < 3) {
+        pthread_setspecific(exit_key, (char *)round + 1);
+        return;
+    }
+    for (int n = 0; n < thread_count; n++) {
+        if (threads[n] != self) continue;
+        thread_count--;
+        threads[n] = threads[thread_count];
+        break;
+    }
     wake(self, THREADS_MAX);
-    free(self), self = NULL;
+    free(self);
+    self = NULL;
     hand_over(wait_for_runnable());
 }
 
@@ -106,15 +134,19 @@ static void *begin_thread(void *thread) {
 
 int pthread_create(pthread_t *id, const pthread_attr_t *attributes, void *(*start)(void *), void *argument) {
     struct thread *thread = add_thread();
-    thread->start = start, thread->argument = argument;
+    thread->start = start;
+    thread->argument = argument;
     if (REAL(pthread_create)(&thread->id, attributes, begin_thread, thread)) abort();
     *id = thread->id;
     return 0;
 }
 
 int pthread_join(pthread_t id, void **result) {
-    for (int n = 0; n < thread_count; n++)
-        if (threads[n]->id == id) block(threads[n], -1, NEVER), n = thread_count;
+    for (int n = 0; n < thread_count; n++) {
+        if (threads[n]->id != id) continue;
+        block(threads[n], -1, NEVER);
+        break;
+    }
     return REAL(pthread_join)(id, result);
 }
 

@@ -19,13 +19,16 @@ static struct sockaddr_in resolve(const struct sockaddr *address) {
 }
 
 static int copy_address(const struct sockaddr_in *from, struct sockaddr *to, socklen_t *length) {
-    if (to) *(struct sockaddr_in *)to = *from, *length = sizeof *from;
+    if (to) {
+        *(struct sockaddr_in *)to = *from;
+        *length = sizeof *from;
+    }
     return 0;
 }
 
 int socket(int family, int type, int protocol) {
     (void)protocol;
-    if (family != AF_INET || (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM) return errno = EAFNOSUPPORT, -1;
+    if (family != AF_INET || (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM) return set_errno(EAFNOSUPPORT);
     int made = REAL(socket)(AF_UNIX, type, 0);
     if (made >= DESCRIPTORS_MAX) abort();
     if (made >= 0) sockets[made] = (struct endpoints){.local.sin_family = AF_INET};
@@ -35,7 +38,10 @@ int socket(int family, int type, int protocol) {
 int bind(int socket, __CONST_SOCKADDR_ARG address, socklen_t length) {
     static uint16_t free_port = 20000;
     struct sockaddr_in local = resolve(address.__sockaddr__);
-    if (!local.sin_port) local.sin_port = htons(free_port++);
+    if (!local.sin_port) {
+        local.sin_port = htons(free_port);
+        free_port++;
+    }
     struct sockaddr_un file = {.sun_family = AF_UNIX};
     length = sizeof file;
     sprintf(file.sun_path, "%s:%d", inet_ntoa(local.sin_addr), ntohs(local.sin_port));
@@ -45,7 +51,10 @@ int bind(int socket, __CONST_SOCKADDR_ARG address, socklen_t length) {
 }
 
 // The simulator would block on a full queue.
-int listen(int socket, int backlog) { return (void)backlog, REAL(listen)(socket, SOMAXCONN); }
+int listen(int socket, int backlog) {
+    (void)backlog;
+    return REAL(listen)(socket, SOMAXCONN);
+}
 
 // The simulator starts each connection with the client's address and port.
 int accept4(int listener, __SOCKADDR_ARG address, socklen_t *length, int flags) {
@@ -64,9 +73,10 @@ int connect(int socket, __CONST_SOCKADDR_ARG address, socklen_t length) {
     length = sizeof door;
     if (!(fcntl(socket, F_GETFL) & O_NONBLOCK) || REAL(connect)(socket, (struct sockaddr *)&door, length)) abort();
     if (write(socket, padding, sizeof padding) != sizeof padding) abort();
-    struct sockaddr_in remote = sockets[socket].remote = resolve(address.__sockaddr__);
+    struct sockaddr_in remote = resolve(address.__sockaddr__);
+    sockets[socket].remote = remote;
     report(CONNECTING, ntohl(remote.sin_addr.s_addr), ntohs(remote.sin_port), 0);
-    return errno = EINPROGRESS, -1;
+    return set_errno(EINPROGRESS);
 }
 
 int getsockname(int socket, __SOCKADDR_ARG address, socklen_t *length) {

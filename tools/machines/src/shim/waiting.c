@@ -4,10 +4,10 @@ static long use_futex(uint32_t *futex, int operation, uint32_t value, const stru
     int command = operation & FUTEX_CMD_MASK;
     if (command == FUTEX_WAKE) return wake(futex, value);
     if (command != FUTEX_WAIT && command != FUTEX_WAIT_BITSET) abort();
-    if (*futex != value) return errno = EAGAIN, -1;
+    if (*futex != value) return set_errno(EAGAIN);
     clockid_t clock = operation & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
     uint64_t deadline = timeout && command == FUTEX_WAIT ? turn.now + convert_span(timeout) : convert_deadline(clock, timeout);
-    return block(futex, -1, deadline) ? 0 : (errno = ETIMEDOUT, -1);
+    return block(futex, -1, deadline) ? 0 : set_errno(ETIMEDOUT);
 }
 
 long syscall(long number, ...) {
@@ -54,6 +54,12 @@ int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mutex, cl
     return wait_for_signal(condition, mutex, convert_deadline(clock, deadline));
 }
 
-int pthread_cond_signal(pthread_cond_t *condition) { return wake(condition, 1), 0; }
+int pthread_cond_signal(pthread_cond_t *condition) {
+    wake(condition, 1);
+    return 0;
+}
 
-int pthread_cond_broadcast(pthread_cond_t *condition) { return wake(condition, THREADS_MAX), 0; }
+int pthread_cond_broadcast(pthread_cond_t *condition) {
+    wake(condition, THREADS_MAX);
+    return 0;
+}
