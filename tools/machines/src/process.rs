@@ -15,15 +15,19 @@ const TURN_LIMIT: Duration = Duration::from_secs(120);
 
 /// Returns the C source of the library that every simulated process must preload.
 pub fn assemble_shim_source() -> String {
-    let parts = [
-        include_str!("shim/control.c"),
-        include_str!("shim/scheduler.c"),
-        include_str!("shim/clock.c"),
-        include_str!("shim/waiting.c"),
-        include_str!("shim/disk.c"),
-        include_str!("shim/sockets.c"),
+    let files = [
+        ("shim.h", include_str!("shim/shim.h")),
+        ("control.c", include_str!("shim/control.c")),
+        ("scheduler.c", include_str!("shim/scheduler.c")),
+        ("clock.c", include_str!("shim/clock.c")),
+        ("waiting.c", include_str!("shim/waiting.c")),
+        ("disk.c", include_str!("shim/disk.c")),
+        ("sockets.c", include_str!("shim/sockets.c")),
     ];
-    format!("#define PADDING_BYTES {PADDING_BYTES}\n{}", parts.concat())
+    // With `#line`, the compiler's messages name the original file and line.
+    let parts = files.map(|(name, text)| format!("#line 1 \"{name}\"\n{}", text.replace("#include \"shim.h\"", "")));
+    let check = format!("_Static_assert(PADDING_BYTES == {PADDING_BYTES}, \"shim.h and connection.rs must agree\");\n");
+    parts.concat() + &check
 }
 
 /// The process is killed when this value is dropped.

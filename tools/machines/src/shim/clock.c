@@ -1,5 +1,7 @@
 // Simulated clocks and random numbers.
 
+#include "shim.h"
+
 // The wall clock's reading when the boot clock reads zero: noon on 2030-01-01.
 #define WALL_OFFSET (1893499200 * SECOND)
 
@@ -11,11 +13,11 @@ static uint64_t find_offset(clockid_t clock) {
     return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ? WALL_OFFSET : 0;
 }
 
-static uint64_t convert_span(const struct timespec *span) {
+uint64_t convert_span(const struct timespec *span) {
     return (uint64_t)span->tv_sec >= NEVER / SECOND / 2 ? NEVER / 2 : span->tv_sec * SECOND + span->tv_nsec;
 }
 
-static uint64_t convert_deadline(clockid_t clock, const struct timespec *deadline) {
+uint64_t convert_deadline(clockid_t clock, const struct timespec *deadline) {
     if (!deadline) return NEVER;
     return convert_span(deadline) > find_offset(clock) ? convert_span(deadline) - find_offset(clock) : 0;
 }

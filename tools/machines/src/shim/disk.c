@@ -1,5 +1,7 @@
 // Simulated syncs. Each one takes its own time, and then tells the simulator how much of the file would survive a power cut.
 
+#include "shim.h"
+
 #define HANG_CHECK (20 * MS)
 
 int fsync(int file) {

@@ -1,7 +1,7 @@
 // Runs one thread at a time. A thread keeps the processor until it blocks, and the seed then chooses the next one. When all threads are
 // blocked, the process ends its turn. Code therefore takes no simulated time.
 
-#define THREADS_MAX 1024
+#include "shim.h"
 
 struct thread {
     pthread_t id;
@@ -18,10 +18,8 @@ struct thread {
 
 static struct thread *threads[THREADS_MAX];
 static int thread_count;
-// Null before the shim has started, and after the thread has ended. The real functions are used then.
-static __thread struct thread *self __attribute__((tls_model("initial-exec")));
-// Number of times that the running thread has read the clock since it last blocked.
-static unsigned clock_reads;
+__thread struct thread *self __attribute__((tls_model("initial-exec")));
+unsigned clock_reads;
 
 static void hand_over(struct thread *next) {
     __atomic_store_n(&next->may_run, 1, __ATOMIC_RELEASE);
@@ -66,7 +64,7 @@ static struct thread *wait_for_runnable(void) {
 }
 
 // Returns false if the deadline has passed without a wake-up.
-static bool block(const void *address, int epoll, uint64_t deadline) {
+bool block(const void *address, int epoll, uint64_t deadline) {
     int error = errno;
     self->address = address;
     self->epoll = epoll;
@@ -83,9 +81,9 @@ static bool block(const void *address, int epoll, uint64_t deadline) {
     return self->is_woken;
 }
 
-static void sleep_for(uint64_t span) { block(NULL, -1, turn.now + span); }
+void sleep_for(uint64_t span) { block(NULL, -1, turn.now + span); }
 
-static int wake(const void *address, int limit) {
+int wake(const void *address, int limit) {
     int woken = 0;
     for (int n = 0; n < thread_count && woken < limit; n++) {
         if (threads[n]->address != address || threads[n]->is_woken) continue;

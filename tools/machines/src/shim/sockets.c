@@ -1,6 +1,8 @@
 // Replaces each TCP socket with a Unix socket, whose other end belongs to the simulator (connection.rs). No packet reaches a real network.
 // The sockets' files are in the working directory.
 
+#include "shim.h"
+
 #define DESCRIPTORS_MAX 4096
 
 // Bytes that keep a socket from being writable. The simulator reads them once the handshake is complete.

@@ -1,5 +1,7 @@
 // The calls with which threads wait for each other. Rust uses futexes and epoll, and RocksDB uses mutexes and condition variables.
 
+#include "shim.h"
+
 static long use_futex(uint32_t *futex, int operation, uint32_t value, const struct timespec *timeout) {
     int command = operation & FUTEX_CMD_MASK;
     if (command == FUTEX_WAKE) return wake(futex, value);
