@@ -12,12 +12,13 @@ pub struct Shim {
 }
 
 impl Shim {
+    /// Panics with the compiler's output if the source has an error or a warning.
     pub fn compile(name: &str, source: &str) -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let (file, library) = (dir.path().join(name), dir.path().join("shim.so"));
         std::fs::write(&file, source).expect("the directory is writable");
         let mut cc = Command::new("cc");
-        cc.args(["-O1", "-Wall", "-Wextra", "-shared", "-fPIC", "-o"])
+        cc.args(["-O1", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC", "-o"])
             .arg(&library)
             .arg(&file)
             .args(["-ldl", "-pthread"]);
