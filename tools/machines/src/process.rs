@@ -23,6 +23,7 @@ pub fn assemble_shim_source() -> String {
         ("waiting.c", include_str!("shim/waiting.c")),
         ("disk.c", include_str!("shim/disk.c")),
         ("sockets.c", include_str!("shim/sockets.c")),
+        ("unsupported.c", include_str!("shim/unsupported.c")),
     ];
     // With `#line`, the compiler's messages name the original file and line.
     let parts = files.map(|(name, text)| format!("#line 1 \"{name}\"\n{}", text.replace("#include \"shim.h\"", "")));
@@ -34,6 +35,7 @@ pub fn assemble_shim_source() -> String {
 pub(crate) struct Process {
     child: Child,
     control: UnixStream,
+    address: Ipv4Addr,
 }
 
 pub(crate) enum Report {
@@ -50,7 +52,7 @@ impl Process {
         let (control, other_end) = UnixStream::pair()?;
         control.set_read_timeout(Some(TURN_LIMIT))?;
         command.env("MACHINE_ADDRESS", address.to_string()).env("MACHINE_SEED", seed.to_string());
-        Ok(Self { child: command.stdin(OwnedFd::from(other_end)).spawn()?, control })
+        Ok(Self { child: command.stdin(OwnedFd::from(other_end)).spawn()?, control, address })
     }
 
     /// `sync` is the time that a sync takes. None means that the disk hangs.
@@ -59,11 +61,17 @@ impl Process {
         self.control.write_all(words.map(u64::to_ne_bytes).as_flattened())
     }
 
+    /// Fails with the shim's reason if the shim has ended the process.
     pub fn read_report(&mut self) -> io::Result<Report> {
         let mut words = [[0; 8]; 4];
         match self.control.read_exact(words.as_flattened_mut()) {
             Err(error) if [ErrorKind::UnexpectedEof, ErrorKind::ConnectionReset].contains(&error.kind()) => {
                 return self.child.wait().map(Report::Exited);
+            }
+            Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                let late = format!("the program on {} did not end its turn in {TURN_LIMIT:?}", self.address);
+                let cause = "It loops, or blocks in a call that is missing from shim/unsupported.c.";
+                return Err(io::Error::new(ErrorKind::TimedOut, format!("{late}. {cause}")));
             }
             read => read?,
         }
@@ -71,6 +79,10 @@ impl Process {
             [0, deadline_ns, ..] => Ok(Report::Idle(Duration::from_nanos(deadline_ns.min(u64::MAX / 4)))),
             [1, host, port, _] => Ok(Report::Connecting(SocketAddrV4::new((host as u32).into(), port as u16))),
             [2, inode, born, bytes] => Ok(Report::Synced((inode, born), bytes)),
+            [3, reason_bytes, ..] => {
+                let reason = io::read_to_string((&self.control).take(reason_bytes))?;
+                Err(io::Error::other(format!("the shim ended the program on {}: {reason}", self.address)))
+            }
             unknown => Err(io::Error::other(format!("the shim sent an unknown report: {unknown:?}"))),
         }
     }

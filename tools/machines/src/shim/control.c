@@ -12,7 +12,20 @@ void report(enum report kind, uint64_t a, uint64_t b, uint64_t c) {
 }
 
 void wait_for_turn(void) {
-    if (recv(control, &turn, sizeof turn, MSG_WAITALL) != sizeof turn) _exit(1);
+    if (REAL(recv)(control, &turn, sizeof turn, MSG_WAITALL) != sizeof turn) _exit(1);
+}
+
+// Ends the process. The reason goes to its log, and to the simulator, which fails the run with it.
+void fail(const char *format, ...) {
+    char reason[256];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(reason, sizeof reason, format, arguments);
+    va_end(arguments);
+    dprintf(STDERR_FILENO, "The shim ended the process: %s\n", reason);
+    report(FAILED, strlen(reason), 0, 0);
+    dprintf(control, "%s", reason);
+    abort();
 }
 
 // Returns -1, as a failed system call does.

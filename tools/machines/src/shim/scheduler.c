@@ -46,7 +46,7 @@ static struct thread *find_runnable(void) {
 static void wake_pollers(void) {
     for (int n = 0; n < thread_count; n++) {
         struct pollfd events = {threads[n]->epoll, POLLIN, 0};
-        if (events.fd >= 0 && poll(&events, 1, 0) > 0) threads[n]->is_woken = true;
+        if (events.fd >= 0 && REAL(poll)(&events, 1, 0) > 0) threads[n]->is_woken = true;
     }
 }
 
@@ -95,7 +95,8 @@ int wake(const void *address, int limit) {
 
 static struct thread *add_thread(void) {
     struct thread *thread = calloc(1, sizeof *thread);
-    if (!thread || thread_count == THREADS_MAX) abort();
+    if (!thread) fail("no memory is left for a thread");
+    if (thread_count == THREADS_MAX) fail("the program has more than %d threads. Raise THREADS_MAX.", THREADS_MAX);
     thread->epoll = -1;
     thread->is_woken = true;
     threads[thread_count] = thread;
@@ -134,7 +135,8 @@ int pthread_create(pthread_t *id, const pthread_attr_t *attributes, void *(*star
     struct thread *thread = add_thread();
     thread->start = start;
     thread->argument = argument;
-    if (REAL(pthread_create)(&thread->id, attributes, begin_thread, thread)) abort();
+    int error = REAL(pthread_create)(&thread->id, attributes, begin_thread, thread);
+    if (error) fail("pthread_create failed: %s", strerror(error));
     *id = thread->id;
     return 0;
 }

@@ -13,6 +13,8 @@
 #include <linux/futex.h>
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,12 +22,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/file.h>
 #include <sys/random.h>
+#include <sys/select.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/uio.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -46,7 +52,7 @@
 // Must equal the constant in connection.rs.
 #define PADDING_BYTES (96 * 1024)
 
-enum report { IDLE, CONNECTING, SYNCED };
+enum report { IDLE, CONNECTING, SYNCED, FAILED };
 
 // The simulator's message at the start of each turn, in nanoseconds. `sync` is NEVER while the disk hangs.
 struct turn {
@@ -62,6 +68,7 @@ extern int control;
 extern uint64_t random_state;
 void report(enum report kind, uint64_t a, uint64_t b, uint64_t c);
 void wait_for_turn(void);
+void fail(const char *format, ...) __attribute__((noreturn, format(printf, 1, 2)));
 int set_errno(int error);
 uint32_t draw_random(void);
 
@@ -77,6 +84,9 @@ extern unsigned clock_reads;
 // clock.c
 uint64_t convert_span(const struct timespec *span);
 uint64_t convert_deadline(clockid_t clock, const struct timespec *deadline);
+
+// unsupported.c
+void reject_blocking_read(const char *call, int descriptor);
 
 #pragma GCC visibility pop
 

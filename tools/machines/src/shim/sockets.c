@@ -28,11 +28,15 @@ static int copy_address(const struct sockaddr_in *from, struct sockaddr *to, soc
     return 0;
 }
 
+static void check_descriptor_limit(int socket) {
+    if (socket >= DESCRIPTORS_MAX) fail("the program has more than %d descriptors. Raise DESCRIPTORS_MAX.", DESCRIPTORS_MAX);
+}
+
 int socket(int family, int type, int protocol) {
     (void)protocol;
     if (family != AF_INET || (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM) return set_errno(EAFNOSUPPORT);
     int made = REAL(socket)(AF_UNIX, type, 0);
-    if (made >= DESCRIPTORS_MAX) abort();
+    check_descriptor_limit(made);
     if (made >= 0) sockets[made] = (struct endpoints){.local.sin_family = AF_INET};
     return made;
 }
@@ -60,10 +64,13 @@ int listen(int socket, int backlog) {
 
 // The simulator starts each connection with the client's address and port.
 int accept4(int listener, __SOCKADDR_ARG address, socklen_t *length, int flags) {
+    reject_blocking_read(__func__, listener);
     int socket = REAL(accept4)(listener, (struct sockaddr *)NULL, NULL, flags);
     if (socket < 0) return -1;
+    check_descriptor_limit(socket);
     struct sockaddr_in remote = {.sin_family = AF_INET};
-    if (socket >= DESCRIPTORS_MAX || read(socket, &remote.sin_addr, 4) != 4 || read(socket, &remote.sin_port, 2) != 2) abort();
+    if (REAL(read)(socket, &remote.sin_addr, 4) != 4 || REAL(read)(socket, &remote.sin_port, 2) != 2)
+        fail("accept4 did not receive the client's address from the simulator");
     sockets[socket] = (struct endpoints){sockets[listener].local, remote};
     copy_address(&remote, address.__sockaddr__, length);
     return socket;
@@ -73,8 +80,10 @@ int accept4(int listener, __SOCKADDR_ARG address, socklen_t *length, int flags) 
 int connect(int socket, __CONST_SOCKADDR_ARG address, socklen_t length) {
     struct sockaddr_un door = {AF_UNIX, "door"};
     length = sizeof door;
-    if (!(fcntl(socket, F_GETFL) & O_NONBLOCK) || REAL(connect)(socket, (struct sockaddr *)&door, length)) abort();
-    if (write(socket, padding, sizeof padding) != sizeof padding) abort();
+    if (!(fcntl(socket, F_GETFL) & O_NONBLOCK)) fail("connect would block, which is not simulated. Set O_NONBLOCK.");
+    if (REAL(connect)(socket, (struct sockaddr *)&door, length)) fail("connect can't reach the simulator: %s", strerror(errno));
+    if (write(socket, padding, sizeof padding) != sizeof padding)
+        fail("connect can't write %d bytes of padding. Raise net.core.wmem_default.", PADDING_BYTES);
     struct sockaddr_in remote = resolve(address.__sockaddr__);
     sockets[socket].remote = remote;
     report(CONNECTING, ntohl(remote.sin_addr.s_addr), ntohs(remote.sin_port), 0);

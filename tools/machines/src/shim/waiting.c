@@ -5,7 +5,7 @@
 static long use_futex(uint32_t *futex, int operation, uint32_t value, const struct timespec *timeout) {
     int command = operation & FUTEX_CMD_MASK;
     if (command == FUTEX_WAKE) return wake(futex, value);
-    if (command != FUTEX_WAIT && command != FUTEX_WAIT_BITSET) abort();
+    if (command != FUTEX_WAIT && command != FUTEX_WAIT_BITSET) fail("futex operation %d is not simulated", command);
     if (*futex != value) return set_errno(EAGAIN);
     clockid_t clock = operation & FUTEX_CLOCK_REALTIME ? CLOCK_REALTIME : CLOCK_MONOTONIC;
     uint64_t deadline = timeout && command == FUTEX_WAIT ? turn.now + convert_span(timeout) : convert_deadline(clock, timeout);
