@@ -17,6 +17,7 @@ const FROZEN: &[(&str, &str)] = &[
     ("releases/6", "f372f73632158f5c"),
     ("releases/7", "86c3793cd52f0cd3"),
     ("releases/8", "8565192deca8639e"),
+    ("releases/9", "96ae9c51a4dae00c"),
     ("schemas/1", "23c5917a340d4265"),
     ("schemas/2", "32ce4c2a12b36720"),
     ("schemas/3", "99fa82becff2a41b"),
@@ -24,9 +25,12 @@ const FROZEN: &[(&str, &str)] = &[
     ("schemas/5", "5244423a5204fac2"),
     ("schemas/6", "26e0d3dc2b7e988c"),
     ("schemas/7", "2b77adc8189058e4"),
+    ("schemas/8", "31d07480f9ad31e2"),
+    ("schemas/9", "040658abc8cfce8a"),
     ("surface/0.1.0", "3369967e17868643"),
     ("surface/0.2.0", "e98299f0d8deec68"),
     ("surface/0.3.0", "a21b4a2d20018bd1"),
+    ("surface/0.4.0", "495fd2a7b1c6f5c8"),
 ];
 
 /// Returns a hash of the names and contents of a folder's files.
@@ -64,7 +68,10 @@ fn every_recorded_surface_and_schema_is_frozen() {
 fn program_keeps_surface_of_every_release() {
     // `brigade bench`, `check-history` and `conform` run programs of other packages.
     let program = Path::new(env!("CARGO_BIN_EXE_brigade"));
-    assert!(program.with_file_name("brigade-conform").exists(), "run `cargo test --workspace --test releases`");
+    assert!(
+        program.with_file_name("brigade-conform").exists(),
+        "run `cargo test --workspace --test system releases::`"
+    );
     let mut check = Command::new("python3");
     check.arg("-B").arg(repository().join("tests/releases/surface/run.py")).arg("check").arg(program);
     let ended = check.output().expect("Python can be started");

@@ -39,7 +39,6 @@ def fill(site, database, schema):
     kitchen = site.start_kitchen(backend, tokens["kitchen"])
     cook(backend, "ready", tokens["client"], **({"note": NOTE} if schema >= 4 else {}))
     cook(backend, "by-operator", tokens["operator"])
-    kitchen.call("POST", "/v1/kitchen/hold", {})
     leave_open_orders(backend, kitchen, tokens["client"], schema)
     escalate(backend)
     paths = ["/v1/configuration", "/v1/kitchens/k1/configuration", "/v1/kitchens/k1", "/v1/kitchens/polled"]
@@ -47,6 +46,7 @@ def fill(site, database, schema):
     paths += ["/v1/escalations", "/v1/logs?kitchen=k1"]
     paths += [f"/v1/orders/{order}{part}" for order in ORDERS for part in ["", "/history"]]
     paths += ["/v1/audit", "/v1/tokens"] * (schema >= 2) + ["/v1/webhooks"] * (schema >= 4)
+    paths += ["/v1/kitchens/k1/menu"] * (schema >= 9)
     responses = {path: backend.get(path) for path in paths}
     backend.process.terminate()
     backend.process.wait()
@@ -54,11 +54,13 @@ def fill(site, database, schema):
 
 
 def leave_open_orders(backend, kitchen, token, schema):
+    # A kitchen on hold gets no orders, so the hold comes second. The orders are too large to be ready before it.
     for order in ["cancelled", "open"]:
-        backend.call("PUT", f"/v1/orders/{order}", {"items": ["margherita", "margherita"]}, token)
+        backend.call("PUT", f"/v1/orders/{order}", {"items": ["margherita"] * 12}, token)
         wait_for("the kitchen to have the order", lambda o=order: kitchen.find_status("GET", f"/v1/orders/{o}") == 200)
     backend.call("DELETE", "/v1/orders/cancelled", None, token)
     wait_for("the cancellation", lambda: backend.get("/v1/orders/cancelled")["status"] == "CANCELLED")
+    kitchen.call("POST", "/v1/kitchen/hold", {})
     if schema >= 3:
         backend.find_status("POST", "/v1/orders/not-placed-yet/cancellation", {"reason": "changed their mind"}, token)
     wait_for("the kitchen's logs", lambda: backend.get("/v1/logs?kitchen=k1")["items"])
@@ -108,7 +110,7 @@ def main(program, schema):
             dump, expected = record(site, int(schema))
         tables = re.findall(r"CREATE TABLE (?:public\.)?(\w+)", dump)
         empty = set(tables) - set(re.findall(r'INSERT INTO (?:public\.|")(\w+)', dump))
-        empty -= list_unused_tables(name)
+        empty -= list_unused_tables(name, int(schema))
         assert not empty, f"these tables have no rows: {empty}"
         files |= {f"{name}.sql.gz": dump, f"{name}.json.gz": json.dumps(expected)}
     folder.mkdir(parents=True)

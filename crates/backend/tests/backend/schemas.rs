@@ -60,8 +60,9 @@ async fn read_rows(pool: &AnyPool, queries: &BTreeMap<String, String>) -> BTreeM
         let read = |row: &sqlx::any::AnyRow, n| row.get::<String, _>(n).trim_start_matches(OPERATOR_MARK).to_owned();
         let mut rows: Vec<Vec<String>> =
             rows.iter().map(|row| (0..row.len()).map(|n| read(row, n)).collect()).collect();
-        // Only instances that share a PostgreSQL server exchange bulletins.
-        assert!(!rows.is_empty() || table == "bulletins", "table {table} is empty");
+        // Only instances that share a PostgreSQL server exchange bulletins. A database that began with batches has no single log lines.
+        let is_unused = table == "bulletins" || (table == "logs" && queries.contains_key("log_batches"));
+        assert!(!rows.is_empty() || is_unused, "table {table} is empty");
         rows.sort();
         tables.insert(table.clone(), rows);
     }
