@@ -296,7 +296,7 @@ impl Fleet {
     pub async fn close(mut self) -> Verdict {
         let verdict = Verdict::of(&self.backend, &self.kitchens, &self.placed, self.faults.clone()).await;
         for kitchen in &mut self.kitchens {
-            kitchen.assert_questions_are_expected().await;
+            super::changes::retry("the kitchen's questions", async || kitchen.check_questions().await).await;
             kitchen.processes.stop().await;
         }
         self.backend.stop().await;

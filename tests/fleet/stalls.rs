@@ -28,17 +28,20 @@ impl Kitchen {
     /// Answers the open questions. Panics if one is unexpected, so the test's own task must await this.
     pub async fn send_cook(&mut self) {
         self.cook.work(&self.client, &Mutex::new(&mut self.processes)).await.expect("the devices are running");
-        self.assert_questions_are_expected().await;
+        // The kitchen may be down now. `Fleet::close` repeats the check until it gets a response.
+        self.check_questions().await;
     }
 
-    /// Checks the questions that are open or that the cook has answered. Those that the kitchen closed itself needed nobody.
-    pub async fn assert_questions_are_expected(&self) {
-        let questions = self.client.get("/v1/incidents").await.unwrap_or_default();
+    /// Checks the questions that are open or that the cook has answered. Those that the kitchen closed itself needed no person.
+    /// Returns false if the kitchen does not respond.
+    pub async fn check_questions(&self) -> bool {
+        let Some(questions) = self.client.get("/v1/incidents").await else { return false };
         let needed_person = |question: &&Value| question["answer"]["actor"] != "";
-        for question in questions["items"].as_array().into_iter().flatten().filter(needed_person) {
+        for question in questions["items"].as_array().expect("the response is a list").iter().filter(needed_person) {
             let kind = question["kind"].as_str().expect("a question has a kind");
             assert!(EXPECTED_QUESTIONS.contains(&kind), "unexpected question {kind} in {}: {question}", self.name);
         }
+        true
     }
 
     /// Returns the kitchen's own account, which tells a stalled kitchen from a backend that has missed an outcome.
