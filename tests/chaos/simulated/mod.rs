@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use brigade_check_history::ReplicaEvent;
-use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
+use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity};
 
 use crate::chaos::harness::program;
 use scenario::{Fault, Kind, Scenario, Target};
@@ -38,7 +38,7 @@ fn every_failover_ends_in_time() {
             match simulate(seed, &scenario) {
                 Ok(outcome) => waits_ms.lock().entry(scenario.goal).or_default().push((outcome.waited_ms, seed)),
                 Err(error) => {
-                    let command = format!("SEED={seed} cargo test --workspace --test system every_failover_ends");
+                    let command = format!("SEED={seed} cargo heavy --test system every_failover_ends");
                     println!("seed {seed} failed: {error}\nTo repeat it: CHAOS_PROGRAM={} {command}\n", program());
                     has_failed.store(true, Relaxed);
                 }
@@ -49,10 +49,10 @@ fn every_failover_ends_in_time() {
     assert!(!has_failed.into_inner(), "some seeds failed");
 }
 
-/// The sample for `make test`. These seeds follow those of the sweep, and are the first two rows of the table of faults.
+/// The sample for `make test`. These seeds are outside the sweep, and have the same faults as its first two.
 #[test]
 fn a_few_failovers_end_in_time() {
-    run_on_processors(1, || {
+    run_pinned(1, || {
         for seed in [32, 33] {
             simulate(seed, &Scenario::draw(seed)).unwrap_or_else(|error| panic!("seed {seed} failed: {error}"));
         }
@@ -90,17 +90,26 @@ fn leader_stays_and_headline_warns_if_all_boxes_are_starved() {
     });
 }
 
-/// Runs `work` once on each of the first processors. Its processes inherit the processor, which makes their turns much cheaper.
+/// Like `run_pinned`, at a low priority: simulated time can wait for the tests that use real time.
 fn run_on_processors(count: usize, work: impl Fn() + Sync) {
+    run_pinned(count, || {
+        rustix::process::nice(10).unwrap();
+        work();
+    });
+}
+
+/// Runs `work` once on each of `count` processors. Its processes inherit the processor, which makes their turns much cheaper.
+fn run_pinned(count: usize, work: impl Fn() + Sync) {
+    // If every test began with the first processor, they would all share it.
+    let current = sched_getcpu();
+    let processors = (current..CpuSet::MAX_CPU).chain(0..current);
     let (allowed, work) = (sched_getaffinity(None).unwrap(), &work);
     std::thread::scope(|scope| {
-        for processor in (0..CpuSet::MAX_CPU).filter(|processor| allowed.is_set(*processor)).take(count) {
+        for processor in processors.filter(|processor| allowed.is_set(*processor)).take(count) {
             scope.spawn(move || {
                 let mut only = CpuSet::new();
                 only.set(processor);
                 sched_setaffinity(None, &only).unwrap();
-                // Simulated time can wait for the tests that use real time.
-                rustix::process::nice(10).unwrap();
                 work();
             });
         }
