@@ -10,18 +10,22 @@ SEEDS  ?= 10000
 LAST_RELEASE ?= 4f6b5c6a
 # The commit of release 0.2.0, whose kitchens the backend benchmark can imitate.
 RECORDED_RELEASE := 6a7ebbb5
+# The commit of release 0.3.0. `make long-month` starts from it, because its `init`, `join` and pairing made the oldest directories.
+MONTH_RELEASE := 1b92e07b
 # With --workspace, all suites use the same features, so switching between them rebuilds nothing.
-TEST   := $(CARGO) test --workspace
+TEST   := $(CARGO) test --workspace --config .cargo/optimised.toml
+# For suites that need no optimisation. It shares the build of `make test`.
+TEST_LIGHT := $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
-# Builds the program as `make test` does, so that a suite that follows it compiles nothing again.
-BUILD_TESTED := $(CARGO) build --quiet --profile test
+# Builds the program as `make test-heavy` does, so that a suite that follows it compiles nothing again.
+BUILD_TESTED := $(CARGO) build --quiet --profile test --config .cargo/optimised.toml
 ARTIFACTS := $(TARGET)/release-artifacts
 SERVERS_REQUIRED := BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1
 ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
-.PHONY: help help-all demo test verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+.PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros film
@@ -30,14 +34,14 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 demo: build ## Run a kitchen on this machine until Ctrl-C: DEMO="--kitchens 2"
 	$(CARGO) run --quiet -- demo $(DEMO)
 
-test: deps ## Run the tests that every change must pass
-ifeq ($(shell $(CARGO) nextest --version 2>/dev/null),)
-	@echo "This is quicker with cargo-nextest: cargo install --locked cargo-nextest"
-	$(SERVERS_REQUIRED) $(TEST) --no-fail-fast
-else
-	$(SERVERS_REQUIRED) $(CARGO) nextest run --workspace --test-threads $$((2 * $$(nproc) + 2))
-	$(TEST) --doc --quiet
-endif
+test: deps ## Run the light tests, a few seeds of each simulation, and one real failover
+	$(SERVERS_REQUIRED) scripts/test light
+
+test-all: ## Run the light tests, and then the heavy ones
+	$(MAKE) --keep-going --jobs 1 test test-heavy
+
+test-heavy: deps ## Run only the tests that `make test` leaves out
+	$(SERVERS_REQUIRED) scripts/test heavy
 
 verify: deps ## Check formatting, lints, types, API docs, prose, advisories and the list of deliberate defects
 	$(CARGO) fmt --check
@@ -48,7 +52,8 @@ verify: deps ## Check formatting, lints, types, API docs, prose, advisories and 
 	scripts/release-check --check
 	scripts/prose
 	scripts/reference --check
-	scripts/advisories
+	@# Exit code 77 means "unable to run". Only a release insists on this check.
+	scripts/advisories || [ $$? = 77 ]
 
 fix: ## Fix formatting and lints where possible
 	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
@@ -73,8 +78,9 @@ help-all:
 
 ## Long tests
 long-ci: deps ## Run the long tests that CI runs, with fixed seeds
-	$(TEST) --no-run --quiet
+	$(BUILD_TESTED)
 	scripts/test-examples $(TARGET)/debug/brigade light
+	python3 -B -m unittest discover --start-directory tests/scripts
 	$(MAKE) test-views
 	$(MAKE) long-api PHASES=examples SEED=7
 	$(MAKE) long-power ROUNDS=20 SEED=4200
@@ -84,15 +90,15 @@ long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 	$(MAKE) long-later
 	$(MAKE) long-monitoring
 
-release-check: ## Run every suite that CI omits, and list each as passed, failed or unable to run: SUITES="long-page long-day"
-	@scripts/release-check $(SUITES)
+release-check: ## Run or resume the suites that CI omits, and list their results: SUITES="long-page long-day" FRESH=1
+	@scripts/release-check $(if $(FRESH),--fresh) $(SUITES)
 
 test-views: deps ## Open every view of the web pages in Chromium, in both languages
 	$(BUILD_TESTED)
 	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py
 
 long-compatibility: deps ## Run the last release's examples and ctl against this release: LAST_RELEASE=commit
-	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test releases ctl_of_last_release -- --ignored
+	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test system ctl_of_last_release -- --ignored
 	scripts/test-last-release $(TARGET)/debug/brigade $(LAST_RELEASE)
 
 long-semver: deps ## Compare the public Rust items with those of the last release: LAST_RELEASE=commit
@@ -108,27 +114,30 @@ long-failures: deps ## Run every failure of one device, and of two on one side, 
 	$(TEST) --quiet --test simulation -- --nocapture --test-threads 1 --ignored $(if $(CASE),failures::every_pair,failures::)
 
 long-failovers: release-build ## Run the real program on simulated machines, with faults: SEEDS=10000 FROM=0
-	CHAOS_PROGRAM=$(abspath $(TARGET))/release/brigade FAILOVER_SEEDS=$(SEEDS) $(TEST) --test chaos -- --nocapture every_failover_ends
+	CHAOS_PROGRAM=$(abspath $(TARGET))/release/brigade FAILOVER_SEEDS=$(SEEDS) $(TEST) --test system -- --nocapture every_failover_ends
+
+long-week: deps ## Run a chain of six kitchens for a week in virtual time: SEED=17
+	WEEK_SEED=$(SEED) $(TEST) --quiet --test week -- --nocapture every_order_of_a_week
 
 long-restores: deps ## Restore a backend and its kitchens in virtual time, and check every order: SEEDS=1000 FROM=0
 	RUSH_SEEDS=$(SEEDS) RUSH_FROM=$(FROM) $(TEST) --quiet --test week -- --nocapture restores
 
 long-chaos: deps ## Cause random failures in a kitchen: MINUTES=10 SEED=7, or KILLS=200 to kill only leaders
 	BRIGADE_NEEDS_MOSQUITTO=1 CHAOS_MINUTES=$(MINUTES) CHAOS_SEED=$(SEED) CHAOS_KILLS=$(KILLS) \
-		$(TEST) --test chaos random -- --ignored --nocapture
+		$(TEST) --test system chaos::random -- --ignored --nocapture
 
 long-fleet: deps ## Run three kitchens with a main backend, and make processes and the database fail: ORDERS=500 SEED=7 POLLED=true
-	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test fleet random_kills -- --ignored --nocapture
-	BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test fleet -- --ignored pickup:: database:: serverless::
+	FLEET_ORDERS=$(ORDERS) FLEET_SEED=$(SEED) FLEET_POLLED=$(POLLED) $(TEST) --test system random_kills -- --ignored --nocapture
+	BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test system -- --ignored fleet::pickup:: fleet::database:: fleet::serverless::
 
 long-rabbitmq: deps ## Cook through RabbitMQ 4, alone and as a cluster, and kill the leader and a broker node; needs micromamba or conda
-	RABBITMQ_PREFIX=$$(scripts/find-rabbitmq) && export RABBITMQ_PREFIX && $(TEST) --test chaos rabbitmq -- --ignored --test-threads 1
+	RABBITMQ_PREFIX=$$(scripts/find-rabbitmq) && export RABBITMQ_PREFIX && $(TEST) --test system rabbitmq -- --ignored --test-threads 1
 
 long-fuzz: deps ## Mutate order files, menus, times, JSON, imports and device output: SECONDS=600 for each, SEED=7
-	FUZZ_SECONDS=$(or $(SECONDS),600) FUZZ_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --quiet --lib --test decoders -- --nocapture fuzzed_
+	FUZZ_SECONDS=$(or $(SECONDS),600) FUZZ_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --quiet --lib --test light -- --nocapture fuzzed_
 
 long-pooler: deps ## Run two backend instances behind PgBouncer in transaction mode
-	PGBOUNCER=$$(scripts/find-pgbouncer) && export PGBOUNCER && BRIGADE_NEEDS_POSTGRES=1 $(TEST) --test backend pgbouncer -- --ignored
+	PGBOUNCER=$$(scripts/find-pgbouncer) && export PGBOUNCER && BRIGADE_NEEDS_POSTGRES=1 $(TEST_LIGHT) --test backend pgbouncer -- --ignored
 
 long-recording: deps ## Check that the backend benchmark's kitchens behave like a real one; UPDATE_GOLDEN=1 records it again
 	$(BUILD_TESTED)
@@ -136,26 +145,26 @@ long-recording: deps ## Check that the backend benchmark's kitchens behave like 
 	old=$$(scripts/build-release $(RECORDED_RELEASE)) && BENCH_OLD_PROGRAM=$$old $(TEST) --bin brigade-bench -- --ignored --nocapture recording
 
 long-upgrade: deps ## Build the last release, and upgrade a cooking kitchen and its backend from it: LAST_RELEASE=commit
-	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test fleet upgrade -- --ignored --nocapture
-	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test backend last_release:: -- --ignored
+	old=$$(scripts/build-release $(LAST_RELEASE)) && FLEET_OLD_PROGRAM=$$old $(TEST) --test system fleet::upgrade -- --ignored --nocapture
+	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST_LIGHT) --test backend last_release:: -- --ignored
 
 long-day: deps ## Cook the busiest day of an export in the demo, with ten killed leaders and two unattended jams: FILE=orders.csv SPEED=30 AWAY=300
-	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) DAY_AWAY=$(AWAY) $(TEST) --test demo whole_day -- --ignored --nocapture
+	DAY_FILE=$(FILE) DAY_SPEED=$(SPEED) DAY_AWAY=$(AWAY) $(TEST) --test system whole_day -- --ignored --nocapture
 
 long-later: deps ## Simulate orders for later at 80% load, and measure their punctuality
-	$(TEST) --test later -- --ignored --nocapture
+	$(TEST) --test simulation later:: -- --ignored --nocapture
 
 long-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=7
-	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --test power -- --nocapture every_acknowledged_order
+	POWER_ROUNDS=$(or $(ROUNDS),100) POWER_SEED=$(or $(SEED),$(shell date +%s)) $(TEST) --test system -- --nocapture every_acknowledged_order
 
 long-month: deb ## Live through a month on machines with systemd: an upgrade, reboots, wrong clocks, a new router, a theft and a fire; needs root
-	scripts/test-month $(ARTIFACTS) $(LAST_RELEASE)
+	scripts/test-month $(ARTIFACTS) $(MONTH_RELEASE)
 
 long-conform: deps ## Test the conformance kit with 87 devices that each break one rule
 	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --ignored --nocapture --test-threads 1
 
 long-adapter: deps ## Check all three forms of `brigade robot` against every rule, and kill each 200 times: SEED=7
-	ADAPTER_SEED=$(SEED) $(TEST) --test robot -- --ignored --nocapture --test-threads 1
+	ADAPTER_SEED=$(SEED) $(TEST) --test system robot:: -- --ignored --nocapture --test-threads 1
 
 long-api: deps ## Send generated requests to the kitchen and backend APIs: SECONDS=120 SEED=7 PHASES=fuzzing
 	$(BUILD_TESTED)
@@ -171,7 +180,7 @@ long-camera: deps ## Test the camera with its real model in a kitchen, and save 
 	tests/camera/run $(TARGET)/debug/brigade $(TARGET)/camera
 
 long-monitoring: deps ## Check the metrics, alerts and dashboard with promtool
-	scripts/with-promtool $(TEST) --test monitoring
+	scripts/with-promtool $(TEST_LIGHT) --test repository monitoring::
 
 long-mutants: deps ## Apply each deliberate defect and run the test that must catch it: DEFECTS="lease-ignored no-fence-check"
 	scripts/mutants $(DEFECTS)
@@ -212,7 +221,7 @@ bench-witness: deps ## Measure orders and failovers with a witness that is 80 ms
 	$(ISOLATED) python3 -B tests/install/run.py $(TARGET)/release/brigade witness_times measure
 
 bench-archive: deps ## Measure the restart and replacement of a replica with 1,000,000 archived orders; needs 15 GB in FIGURES_DIR
-	$(CARGO) test --package brigade-replica --lib million_archived_orders -- --ignored --nocapture
+	$(TEST) --lib million_archived_orders -- --ignored --nocapture
 
 bench-report: deps ## Cook the busiest day of an export in virtual time, and measure its report and its replay: FILE=orders.csv
 	DAY_FILE=$(abspath $(FILE)) $(TEST) --test simulation -- --ignored --nocapture busiest_day_of_export

@@ -1,6 +1,6 @@
 //! Tests the command line: compares the help text of every command with a golden file, and runs `brigade ctl` against a running controller.
 //!
-//! `UPDATE_GOLDEN=1 cargo test --test cli` updates the golden files.
+//! `UPDATE_GOLDEN=1 cargo test --workspace --test light cli::` updates the golden files.
 
 mod backend;
 mod input_files;

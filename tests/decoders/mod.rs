@@ -6,7 +6,7 @@
 //!
 //! Private decoders are tested in their own crates, with the same mutations. `crates/replica/src/decoders.rs` covers Raft messages, log
 //! entries and snapshot files. `crates/controller/src/http/routes/decoders.rs` covers HTTP bodies and queries. To run these tests:
-//! `cargo test --package brigade-replica --package brigade-controller decoders`.
+//! `cargo test --workspace decoders`.
 
 mod asyncapi;
 mod files;

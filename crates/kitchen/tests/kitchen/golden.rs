@@ -1,6 +1,6 @@
 //! Compares the transitions of the pizza state machine with a golden file, so that every change can be reviewed.
 //!
-//! `UPDATE_GOLDEN=1 cargo test --package brigade-kitchen --test kitchen golden` rewrites the file.
+//! `UPDATE_GOLDEN=1 cargo test --workspace --test kitchen golden` rewrites the file.
 
 use brigade_kitchen::PizzaState;
 use brigade_kitchen::pizza::{Input, advance};

@@ -1,7 +1,7 @@
 //! Runs random steps on a simulated kitchen. After every entry, the invariants must hold and the replicas must be identical. No physical
 //! step may be done twice. Once all faults have been repaired, every accepted order must reach a final status.
 //!
-//! `PROPTEST_CASES=5000 cargo test --package brigade-kitchen --test kitchen properties` runs more cases.
+//! `PROPTEST_CASES=5000 cargo heavy --test kitchen properties` runs more cases.
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestCaseError};

@@ -1,4 +1,4 @@
-//! Compares the screens with golden files. `UPDATE_GOLDEN=1 cargo test --lib top` updates them.
+//! Compares the screens with golden files. `UPDATE_GOLDEN=1 cargo test --workspace --lib top` updates them.
 
 use std::path::PathBuf;
 

@@ -1,7 +1,7 @@
 //! Measures how many pizzas are lost if the controllers can't communicate for a while. Baking continues in the meantime. The kitchens run
 //! at real-time speed.
 //!
-//! `cargo test --package brigade-simulation --test simulation -- --ignored --nocapture outages` prints the table in
+//! `cargo heavy --test simulation -- --ignored --nocapture outages` prints the table in
 //! docs/develop/reliability.md. `OUTAGE_MS` and `RULES` select a single row. `TRACE=1` prints the runs that lost a pizza.
 
 use brigade_kitchen::{Millis, OrderStatus, Rules};
