@@ -45,16 +45,17 @@ use many::{Plan, run_many};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Events that must occur at least once in a run of a few hundred seeds. If one never occurs, the test has not exercised all the faults
-/// that it claims to cover.
-const MUST_BE_SEEN: [&str; 80] = [
+/// Events that occur fewer than ten times in CI's seeds, so that a harmless change could remove them. Only a thorough run requires them.
+const RARE_EVENTS: &[&str] = &["devices: raw", "refused Duplicate", "devices: shelved"];
+
+/// Events that must occur in CI's seeds. If one never occurs, the test has not exercised all the faults that it claims to cover.
+const COMMON_EVENTS: &[&str] = &[
     "cooks absent",
     "late sensors",
     "jams",
     "stations cleared for a person",
     "kitchens founded without a node",
     "cold ovens",
-    "devices: raw",
     "nights without power",
     "overdue orders decided",
     "stranded orders decided",
@@ -102,12 +103,10 @@ const MUST_BE_SEEN: [&str; 80] = [
     "stale reports redelivered",
     "refused StaleEpoch",
     "refused StaleBoot",
-    "refused Duplicate",
     "refused RejectedBusy",
     "tasks expired",
     "failed JAMMED",
     "devices: burnt",
-    "devices: shelved",
     "emergency stops",
     "emergency stops confirmed",
     "devices with a duplicate ID connected",
@@ -134,13 +133,11 @@ const MUST_BE_SEEN: [&str; 80] = [
 fn every_order_ends_and_nothing_runs_twice_despite_faults() {
     let plan = Plan::from_environment();
     let seen = run_many(&plan, &run::run);
+    if plan.is_sweep() {
+        seen.assert_occurred(COMMON_EVENTS);
+    }
     if plan.is_thorough() {
-        let missing: Vec<&&str> = MUST_BE_SEEN.iter().filter(|what| !seen.0.contains_key(**what)).collect();
-        assert!(
-            missing.is_empty(),
-            "events that never occurred: {missing:?}; occurrences of the other events: {:#?}",
-            seen.0
-        );
+        seen.assert_occurred(RARE_EVENTS);
     }
 }
 

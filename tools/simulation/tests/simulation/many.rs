@@ -41,7 +41,12 @@ impl Plan {
         }
     }
 
-    /// True if the plan has enough seeds to expect every event in `MUST_BE_SEEN` to occur.
+    /// True if the plan has enough seeds to expect the common events. The default plan always has.
+    pub fn is_sweep(&self) -> bool {
+        self.count >= SEEDS
+    }
+
+    /// True if the plan has enough seeds to expect the rare events too.
     pub fn is_thorough(&self) -> bool {
         self.count >= THOROUGH_SEEDS
     }

@@ -36,6 +36,11 @@ impl Seen {
         }
     }
 
+    pub fn assert_occurred(&self, events: &[&str]) {
+        let missing: Vec<_> = events.iter().filter(|event| !self.0.contains_key(**event)).collect();
+        assert!(missing.is_empty(), "events that never occurred: {missing:?}; the others: {:#?}", self.0);
+    }
+
     /// Adds the counts of another run.
     pub fn add(&mut self, other: &Self) {
         for (what, times) in &other.0 {

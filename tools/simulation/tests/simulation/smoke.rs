@@ -10,7 +10,7 @@ const ONE_SEED: Plan = Plan { from: 1_000, count: 1, is_shown: false, stops_earl
 #[test]
 fn default_line_survives_a_few_seeds() {
     let seen = run_many(&Plan { count: 3, ..ONE_SEED }, &run);
-    assert!(seen.0.contains_key("leaders killed"), "no leader was killed: {seen:?}");
+    seen.assert_occurred(&["leaders killed"]);
 }
 
 #[test]
