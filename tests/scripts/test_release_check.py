@@ -42,6 +42,14 @@ finally:
     pathlib.Path("source").write_text("original")
 """
 
+# This suite runs until the test's directory is removed.
+WAITING_SUITE = """
+import pathlib, time
+pathlib.Path("target/started").touch()
+while pathlib.Path("target/started").exists():
+    time.sleep(0.01)
+"""
+
 
 class ReleaseCheckTest(unittest.TestCase):
     def setUp(self) -> None:
@@ -170,6 +178,13 @@ class ReleaseCheckTest(unittest.TestCase):
             self.assertEqual(check.returncode, 128 + number)
             self.assertEqual((self.root / "source").read_text(), "original")
             self.assert_runs("long-page long-day long-pooler", ["long-day", "long-pooler"])
+
+    def test_suite_of_killed_check_keeps_other_checks_out(self) -> None:
+        self.write_program("long-day", WAITING_SUITE, "python3")
+        with self.start_command("scripts/release-check long-day") as check:
+            self.wait_for_file("started")
+            check.kill()
+        self.assertIn("Another release check is running", self.check("long-page", 1))
 
     def test_drawn_seeds_follow_commit_and_fixed_seeds_stay(self) -> None:
         self.check(" ".join(VIRTUAL_TIME))
