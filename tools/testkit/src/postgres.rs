@@ -34,6 +34,8 @@ pub fn create_database() -> Option<Server> {
 }
 
 fn find_or_start(run: &str) -> Option<Server> {
+    // If nextest is killed while the server starts, this process gets another parent.
+    let runner = parent_id().to_string();
     let path = std::env::temp_dir().join(format!("brigade-postgres-{run}"));
     let mut file = File::options().read(true).append(true).create(true).open(&path).expect("the directory is writable");
     file.lock().expect("the file can be locked");
@@ -43,7 +45,7 @@ fn find_or_start(run: &str) -> Option<Server> {
     }
     let mut server = Server::start("")?;
     let mut keeper = Command::new("sh");
-    keeper.args(["-c", KEEPER, "sh", &parent_id().to_string()]).arg(&path).process_group(0);
+    keeper.args(["-c", KEEPER, "sh", &runner]).arg(&path).process_group(0);
     keeper.stdin(Stdio::null()).stdout(server.take_lifeline()).stderr(Stdio::null());
     #[expect(clippy::zombie_processes, reason = "the keeper must outlive this process")]
     keeper.spawn().expect("a shell can be started");

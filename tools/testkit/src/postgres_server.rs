@@ -23,7 +23,8 @@ const SUPERVISOR: &str = r#"
     # If the test has been interrupted meanwhile, only the subshell gets SIGPIPE.
     (echo "$dir") || true
     cat >/dev/null
-    kill -QUIT $server || true
+    # A server ignores the signal until it has set its handlers.
+    while kill -QUIT $server; do sleep 0.05; done
     wait $server || true
     rm -rf "$dir"
 "#;
