@@ -9,7 +9,7 @@ from machines import Network
 
 
 def main(program, module, function):
-    assert os.getpid() == 1, "run this with `cargo test --workspace --test system install::`, because it changes the network"
+    assert os.getpid() == 1, "run this with `cargo heavy --test system install::`, because it changes the network"
     with tempfile.TemporaryDirectory() as folder:
         network = Network(folder, os.path.abspath(program))
         try:
