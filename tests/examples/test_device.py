@@ -5,6 +5,7 @@ import threading
 from subprocess import PIPE
 
 import brigade
+from home_action import HomeTests
 from support import TIMEOUT, Case
 
 PROGRAM = """
@@ -58,9 +59,9 @@ run(globals()[sys.argv[1]]())
 """
 
 
-class Lines(Case):
-    def start_device(self, name):
-        self.process = self.start("python3", "-uc", PROGRAM, name, stdin=PIPE, stdout=PIPE)
+class Lines(HomeTests, Case):
+    def start_device(self, name, program=PROGRAM):
+        self.process = self.start("python3", "-uc", program, name, stdin=PIPE, stdout=PIPE)
         deadline = threading.Timer(TIMEOUT, self.process.kill)
         deadline.start()
         self.addCleanup(deadline.cancel)

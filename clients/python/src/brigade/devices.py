@@ -2,7 +2,7 @@
 
 import inspect
 from abc import ABC, abstractmethod
-from typing import Literal, TypedDict
+from typing import TYPE_CHECKING, Literal, TypedDict
 
 from .job import Failed, Job
 
@@ -16,6 +16,8 @@ class Status(TypedDict, total=False):
     stopped: bool
     hoppers: dict[str, int]
     paused: bool
+    # Measured: the arm is outside every oven, shelf and station.
+    clear: bool
     telem: dict[str, float | bool | str]
 
 
@@ -68,6 +70,16 @@ class Robot(Device):
     def discard(self, job: Job) -> None:
         """Discards the contents of `job.slot` if `job.oven` is set. Otherwise, discards the contents of the gripper."""
         return self.move(job)
+
+    # At run time, a default would hide a `home` that an existing subclass inherits from its maker's library.
+    if TYPE_CHECKING:
+
+        def home(self, job: Job) -> None:
+            """Leaves `job.oven` or `job.shelf` on a safe path, and returns once the arm is outside all places.
+
+            The arm may start anywhere, and keeps the contents of its gripper. Needs `brigade robot --home`.
+            Without this method, the action fails as UNSUPPORTED. It never calls `move`.
+            """
 
 
 class Oven(Device):

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from typing import TextIO
 
 from .devices import Camera, Device, Oven, Robot
+from .homing import send_home
 from .job import Failed, Job, Message, Stopped
 
 STATUS_SECONDS = 0.2
@@ -92,6 +93,9 @@ class Server:
         match self.device, job.action:
             case Robot() as robot, "stop":
                 refuse_false(self.end_jobs(list(self.jobs), robot.stop))
+            case Robot() as robot, "home":
+                refuse_false(send_home(robot, job))
+                return {"done": True, "clear": True}
             case Oven() as oven, "heat_off":
                 bakes = [bake for bake in self.jobs if bake.action == "bake" and bake.lane == job.lane]
                 refuse_false(self.end_jobs(bakes, lambda: oven.heat_off(job.lane)))
