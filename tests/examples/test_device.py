@@ -7,6 +7,7 @@ from subprocess import PIPE
 import brigade
 from home_action import HomeTests
 from support import TIMEOUT, Case
+from time_limits import TimeLimitTests
 
 PROGRAM = """
 import os, sys, threading
@@ -59,7 +60,7 @@ run(globals()[sys.argv[1]]())
 """
 
 
-class Lines(HomeTests, Case):
+class Lines(HomeTests, TimeLimitTests, Case):
     def start_device(self, name, program=PROGRAM):
         self.process = self.start("python3", "-uc", program, name, stdin=PIPE, stdout=PIPE)
         deadline = threading.Timer(TIMEOUT, self.process.kill)

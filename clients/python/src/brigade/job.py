@@ -1,7 +1,9 @@
 """One action of a machine, and the exceptions that end it early."""
 
+import math
 import re
 import threading
+import time
 from collections.abc import Callable
 from typing import Any, TypedDict
 
@@ -43,12 +45,14 @@ class Job:
         self.celsius: float | None = None
         # Set this to attach a photo to a camera's verdict.
         self.photo: Photo | None = None
+        # The value of `time.monotonic` at which a robot is stopped. Ovens and cameras have no deadline.
+        self.deadline: float = math.inf
         self.stopped = threading.Event()
         self._send = send
 
     def sleep(self, seconds: float) -> None:
-        """Waits, but raises `Stopped` as soon as the job is stopped."""
-        if self.stopped.wait(seconds):
+        """Waits, but raises `Stopped` as soon as the job is stopped, or if its deadline has passed."""
+        if self.stopped.wait(seconds) or time.monotonic() >= self.deadline:
             raise Stopped
 
     def report_moved(self) -> None:

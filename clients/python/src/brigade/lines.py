@@ -15,6 +15,8 @@ from typing import TextIO
 from .devices import Camera, Device, Oven, Robot
 from .homing import send_home
 from .job import Failed, Job, Message, Stopped
+from .pipes import send_report
+from .watchdog import Watchdog
 
 STATUS_SECONDS = 0.2
 # Keeps the message of any exception within the adapter's line limit.
@@ -52,32 +54,48 @@ class Server:
         self.jobs: dict[Job, threading.Thread] = {}
         # Also held while reading sensors, so that a stale reading is never sent after a response.
         self.lock = threading.RLock()
+        halt = device.stop if isinstance(device, Robot) else lambda: None
+        self.watchdog = Watchdog(lambda: refuse_false(self.end_jobs(list(self.jobs), halt)), self.send)
 
     def serve(self, requests: Iterator[bytes]) -> None:
         try:
             self.send_status()
             self.send({"telem": {}})  # An oven stays in STARTUP until its first message.
             threading.Thread(target=self.watch_status, daemon=True).start()
+            if isinstance(self.device, Robot):
+                self.watchdog.start_threads()
             for line in requests:
                 self.dispatch(json.loads(line))
         finally:
             signal.signal(signal.SIGTERM, signal.SIG_IGN)
             if isinstance(self.device, Robot):
-                self.end_jobs(list(self.jobs), self.device.stop)
+                with self.watchdog.motion_lock:
+                    self.end_jobs(list(self.jobs), self.device.stop)
 
     def dispatch(self, request: Message) -> None:
-        self.jobs = {job: thread for job, thread in self.jobs.items() if thread.is_alive()}
         if "hold" in request:
+            if not request["hold"]:
+                self.watchdog.enforce_limits()  # Stop an overdue motion before it can resume.
             self.device.hold(request["hold"])
         elif request.get("do") in ("stop", "heat_off"):
             self.answer(Job(request, self.send))
         elif "do" in request:
-            job = Job(request, self.send)
-            self.jobs[job] = threading.Thread(target=self.answer, args=[job], daemon=True)
-            self.jobs[job].start()
+            job: Job = Job(request, lambda message: send_report(job, message, self.output, self.lock))
+            if isinstance(self.device, Robot) and request.get("max_ms") is not None:
+                job.deadline = time.monotonic() + request["max_ms"] / 1000
+            with self.watchdog.motion_lock:
+                if self.watchdog.enforce_limits():
+                    if isinstance(self.device, Robot):
+                        self.watchdog.watch_job(job)
+                    self.jobs = {other: thread for other, thread in self.jobs.items() if thread.is_alive()}
+                    self.jobs[job] = threading.Thread(target=self.answer, args=[job], daemon=True)
+                    self.jobs[job].start()
+                    return
+            self.send({"job": job.id, "failed": "NOT_STOPPED", "detail": "an earlier action exceeded max_ms, and stop fails"})
 
     def answer(self, job: Job) -> None:
         try:
+            job.sleep(0)
             result = self.perform(job)
         except Stopped:
             return
@@ -86,13 +104,13 @@ class Server:
         except Exception as error:
             traceback.print_exc()
             result = {"failed": "EXCEPTION", "detail": repr(error)[:DETAIL_MAX]}
-        if not job.stopped.is_set():
+        if self.watchdog.claim_answer(job, "done" in result):
             self.send({"job": job.id, **result})
 
     def perform(self, job: Job) -> Message:
         match self.device, job.action:
-            case Robot() as robot, "stop":
-                refuse_false(self.end_jobs(list(self.jobs), robot.stop))
+            case Robot(), "stop":
+                self.watchdog.stop_robot()
             case Robot() as robot, "home":
                 refuse_false(send_home(robot, job))
                 return {"done": True, "clear": True}
