@@ -8,7 +8,7 @@ from subprocess import PIPE
 from support import wait_until
 
 PROGRAM = """
-import signal, sys, threading, time
+import ctypes, signal, sys, threading, time
 from brigade import *
 
 class Arm(Robot):
@@ -21,7 +21,7 @@ class Arm(Robot):
         # Keeps the watchdog's thread from running first after the freeze.
         sys.setswitchinterval(60)
         print("freezing")
-        signal.raise_signal(signal.SIGSTOP)
+        ctypes.PyDLL(None)["raise"](signal.SIGSTOP)
         job.sleep(0)
         print("late motion")
     def stop(self):
