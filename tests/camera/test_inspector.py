@@ -61,20 +61,33 @@ class Verdicts(FolderCase):
             self.assertEqual(self.inspect(draw_pizza(50, is_bare=pizza == "b"), pizza=pizza), "UNSURE")
         self.assertRegex(self.run_command("report"), r"margherita +prep +12 +1 +0 +1 +0 +0 +1 of 2 \(50%\)")
 
-    def test_unusable_picture_is_unsure_and_not_learned(self):
+    def test_dark_or_blank_picture_always_goes_to_person_and_is_not_learned(self):
         for problem, picture in [("dark", draw_pizza(50) // 10), ("blank", np.full((99, 99, 3), 200, np.uint8))]:
-            self.assertEqual(self.inspect(picture), "UNSURE")
+            self.assertEqual([self.inspect(picture, pizza=pizza) for pizza in "aabc"], ["REVIEW"] * 4)
+            self.start_camera()
+            self.assertEqual(self.inspect(picture), "REVIEW")
             self.assertIn(problem, self.camera.status()["telem"]["picture"])
             self.assertEqual(self.answer("Good"), 0)
+
+    def test_dark_camera_asks_nobody_while_switched_off(self):
+        for is_on, verdict in [(False, "UNSURE"), (True, "REVIEW")]:
+            set_switch(self.dir, is_on)
+            self.assertEqual(self.inspect(draw_pizza(50) // 10), verdict)
+        self.assertEqual(self.inspect(draw_pizza(51)), "PASS")
+
+    def test_same_defect_twice_goes_to_person(self):
+        self.assertEqual([self.inspect(draw_pizza(50, is_bare=True)) for _ in range(2)], ["FAIL", "REVIEW"])
 
     def test_station_without_source_is_unsure(self):
         self.assertEqual(self.inspect(draw_pizza(50), station="other"), "UNSURE")
 
-    def test_frozen_picture_is_unsure_despite_noise_and_restart(self):
+    def test_frozen_picture_goes_to_person_despite_noise_and_restart(self):
         self.assertEqual(self.inspect(draw_pizza(50)), "PASS")
         self.start_camera()
         for _ in range(2):
-            self.assertEqual((self.inspect(draw_pizza(50) ^ 1, pizza="next"), self.photo), ("UNSURE", None))
+            self.assertEqual(self.inspect(draw_pizza(50) ^ 1, pizza="next"), "REVIEW")
+            self.assertIn("frozen", self.camera.status()["telem"]["picture"])
+            self.assertEqual(self.answer("Bad"), 0)
         self.assertEqual(self.inspect(draw_pizza(51)), "PASS")
 
     def test_untaught_or_forgotten_recipe_goes_to_person(self):
@@ -110,3 +123,4 @@ class Verdicts(FolderCase):
             path.write_text("damaged")
         self.start_camera()
         self.assertEqual([self.inspect(draw_pizza(50)), self.inspect(draw_doubtful_pizza(51))], ["PASS", "REVIEW"])
+        self.assertEqual(self.inspect(draw_pizza(52) // 10), "REVIEW")

@@ -2,6 +2,7 @@
 
 import socketserver
 import threading
+from urllib.request import urlopen
 
 import cv2
 import numpy
@@ -23,7 +24,7 @@ class SauceCamera(Case):
         # `IPCamera.start` would listen on all interfaces and use multicast, so start only the stream and its server.
         self.camera = IPCameraHTTPHandler.camera = IPCamera(CameraConfig(local_ip=HOST))
         port = self.serve(socketserver.ThreadingTCPServer((HOST, 0), IPCameraHTTPHandler))
-        self.open_kitchen(*KINDS, gate="required")
+        self.open_kitchen(*KINDS, gate="wanted")
         self.connect("camera", "--lines", f"python3 examples/camera/camera.py http://{HOST}:{port}/stream.mjpeg")
 
     def start_stream(self, picture):
@@ -50,9 +51,19 @@ class SauceCamera(Case):
         self.cook()
         self.assertIn("PASS", self.read_history("judgements", "verdict"))
 
-    def test_dark_picture_is_unsure(self):
-        self.start_stream(draw_pizza(SAUCE) // 10)
+    def assert_person_sees(self, picture):
+        self.start_stream(picture)
         self.assertEqual(self.wait_for_verdict(), "UNSURE")
+        [question] = wait_until(lambda: [each for each in self.get("incidents")["items"] if each["kind"] == "judge_pizza"])
+        with urlopen(self.url + question["photo"]["path"]) as response:
+            photo = cv2.imdecode(numpy.frombuffer(response.read(), numpy.uint8), cv2.IMREAD_COLOR)
+        self.assertAlmostEqual(photo.mean(), picture.mean(), delta=3)
+
+    def test_dark_picture_goes_to_person(self):
+        self.assert_person_sees(draw_pizza(SAUCE) // 10)
+
+    def test_blank_picture_in_colour_of_sauce_goes_to_person(self):
+        self.assert_person_sees(numpy.full((240, 320, 3), SAUCE, numpy.uint8))
 
     def test_missing_stream_fails_attempt(self):
         self.order()

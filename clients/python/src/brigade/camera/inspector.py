@@ -41,7 +41,9 @@ class Inspector(Camera):
         topic = Topic(job.recipe, job.stage)
         with self._lock:
             opinion, photo = self._form_opinion(job, topic)
-            is_acting = is_switched_on(self._directory) and opinion != "UNUSABLE"
+            # An unusable photo goes to a person, too. A burnt pizza looks dark, an empty peel looks blank, and a
+            # repeated defect looks frozen. No number of such photos proves that the camera is at fault.
+            is_acting = is_switched_on(self._directory)
             verdict = self._choose_verdict(job, topic, opinion) if is_acting else "UNSURE"
             with tolerate_disk_errors(job):
                 self._journal.record_opinion(job.pizza, topic, opinion)
@@ -55,10 +57,13 @@ class Inspector(Camera):
     def _form_opinion(self, job: Job, topic: Topic) -> tuple[Opinion, bytes | None]:
         photo = None
         try:
-            photo = self._take_photo(job)
+            view = self._find_view(job)
+            original = self._sources[view]()
+            photo = encode_photo(original)
             # Examples have been through the same compression.
             picture = decode_picture(photo)
             check_exposure(picture)
+            self._detectors[view].check_picture(original, f"{job.pizza} {job.stage}")
         except PictureError as error:
             self._problem = str(error)
             log.warning("can't judge pizza %s: %s", job.pizza, error)
@@ -71,17 +76,11 @@ class Inspector(Camera):
         # The examples don't show a guest's extra toppings, and a remake would look the same.
         return "UNSURE" if job.options and result[0] == "FAIL" else result[0], photo
 
-    def _take_photo(self, job: Job) -> bytes:
+    def _find_view(self, job: Job) -> str:
         view = job.station if job.station in self._sources else ""
         if view not in self._sources:
             raise PictureError(f"missing picture: add --source {job.station}=SOURCE")
-        picture = self._sources[view]()
-        try:
-            self._detectors[view].check_picture(picture, f"{job.pizza} {job.stage}")
-        except PictureError:
-            check_exposure(picture)  # Dark pictures look alike, too, but need another remedy.
-            raise
-        return encode_photo(picture)
+        return view
 
     def _choose_verdict(self, job: Job, topic: Topic, opinion: Opinion) -> Verdict:
         key = (job.station, topic)
