@@ -1,4 +1,4 @@
-"""Drives a robot through the holding registers of its PLC. Usage: plc.py HOST PORT"""
+"""Drives a robot through the holding registers of its PLC. Usage: plc.py HOST PORT [LIMIT_REGISTER]"""
 
 import sys
 import time
@@ -15,7 +15,11 @@ plc = ModbusTcpClient(sys.argv[1], port=int(sys.argv[2]), retries=0)  # A repeat
 
 class Arm(Robot):
     def move(self, job: Job) -> None:
-        self.command(ACTION, [ACTIONS.index(job.action), RECIPES.index(job.recipe), PLACES.index(job.oven or job.shelf), job.slot])
+        if sys.argv[3:]:
+            self.write(int(sys.argv[3]), [int(max(1, min(0xFFFF, (job.deadline - time.monotonic()) * 10)))])
+            job.sleep(0)
+        recipe = job.recipe if job.action in ("prep", "finish") else ""
+        self.command(ACTION, [ACTIONS.index(job.action), RECIPES.index(recipe), PLACES.index(job.oven or job.shelf), job.slot])
         if fault := self.read(FAULT):
             raise Failed(f"PLC_{fault}")
 
@@ -25,9 +29,12 @@ class Arm(Robot):
     def status(self) -> Status:
         return {"estop": self.read(ESTOP) != 0}
 
-    def command(self, register: int, values: list[int]) -> None:
+    def write(self, register: int, values: list[int]) -> None:
         if plc.write_registers(register, values).isError():
             raise Failed("REFUSED", f"the PLC rejected a write to register {register}")
+
+    def command(self, register: int, values: list[int]) -> None:
+        self.write(register, values)
         while self.read(register):  # The PLC clears the register once the machine has stopped.
             time.sleep(0.05)
 

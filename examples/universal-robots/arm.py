@@ -1,16 +1,27 @@
 """Runs one stored program per action on a Universal Robots arm. Usage: arm.py HOST PORT ACTION"""
 
+import math
 import os
+import signal
 import socket
+import struct
 import sys
 import time
+from typing import TextIO
 
+# The actual joint angles, in a packet of the real-time interface.
+JOINTS = struct.Struct(">252x6d")
+TOLERANCE_DEGREES = 1
 host, port, action = sys.argv[1:]
-dashboard = socket.create_connection((host, int(port)), timeout=30).makefile("rw")
-dashboard.readline()  # Skip the greeting.
 
 
-def ask(command: str, *expected: str) -> str:
+def connect_dashboard() -> TextIO:
+    dashboard = socket.create_connection((host, int(port)), timeout=30).makefile("rw")
+    dashboard.readline()  # Skip the greeting.
+    return dashboard
+
+
+def ask(dashboard: TextIO, command: str, *expected: str) -> str:
     print(command, file=dashboard, flush=True)
     reply = dashboard.readline()
     if not reply.startswith(expected):
@@ -18,26 +29,59 @@ def ask(command: str, *expected: str) -> str:
     return reply
 
 
-def is_stopped() -> bool:
+def is_stopped(dashboard: TextIO, checks_safety: bool = True) -> bool:
     time.sleep(0.05)
     # `running` would also be false for a paused program, which can move again.
-    state = ask("programState", "STOPPED", "PLAYING", "PAUSED")
-    if action != "stop":
-        ask("safetystatus", "Safetystatus: NORMAL", "Safetystatus: REDUCED")
+    state = ask(dashboard, "programState", "STOPPED", "PLAYING", "PAUSED")
+    if checks_safety:
+        ask(dashboard, "safetystatus", "Safetystatus: NORMAL", "Safetystatus: REDUCED")
     return state.startswith("STOPPED")
 
 
-if action == "stop":
-    ask("stop", "Stopped")
-else:
-    parameters = [os.environ.get(f"DEVICE_{name}") for name in ("RECIPE", "OVEN", "SHELF", "SLOT")]
-    program = f"{'_'.join(filter(None, [action, *parameters]))}.urp"
-    ask(f"load {program}", "Loading program")
-    # Until the new program is loaded, `play` would start the previous one.
-    while os.path.basename(ask("programState", "STOPPED").split()[-1]) != program:
-        time.sleep(0.05)
-    ask("play", "Starting program")
-    while is_stopped():  # The reply can arrive before the program starts.
+def stop_arm() -> None:
+    dashboard = connect_dashboard()
+    ask(dashboard, "stop", "Stopped")
+    while not is_stopped(dashboard, checks_safety=False):
         pass
-while not is_stopped():
-    pass
+
+
+def play_program() -> None:
+    names = ["RECIPE"] if action in ("prep", "finish") else ["OVEN", "SHELF", "SLOT"]
+    parameters = [os.environ.get(f"DEVICE_{name}") for name in names]
+    program = f"{'_'.join(filter(None, [action, *parameters]))}.urp"
+    dashboard = connect_dashboard()
+    ask(dashboard, f"load {program}", "Loading program")
+    # Until the new program is loaded, `play` would start the previous one.
+    while os.path.basename(ask(dashboard, "programState", "STOPPED").split()[-1]) != program:
+        time.sleep(0.05)
+    ask(dashboard, "play", "Starting program")
+    while is_stopped(dashboard):  # The reply can arrive before the program starts.
+        pass
+    while not is_stopped(dashboard):
+        pass
+
+
+def is_at_home() -> bool:
+    home = os.environ.get("UR_HOME") or sys.exit("home: set UR_HOME to six joint angles in degrees")
+    with socket.create_connection((host, int(os.environ.get("UR_STATE_PORT", 30013))), timeout=5) as state:
+        angles = JOINTS.unpack(state.makefile("rb").read(JOINTS.size))
+    pairs = zip(angles, home.split(","), strict=True)
+    return all(abs(math.degrees(actual) - float(wanted)) <= TOLERANCE_DEGREES for actual, wanted in pairs)
+
+
+def end_overdue_action(*_: object) -> None:
+    stop_arm()
+    print('{"failed": "WATCHDOG"}')
+    sys.exit(1)
+
+
+if action == "stop":
+    stop_arm()
+    sys.exit()
+signal.signal(signal.SIGALRM, end_overdue_action)
+signal.setitimer(signal.ITIMER_REAL, int(os.environ.get("DEVICE_MAX_MS", 0)) / 1000)
+if action != "home" or not is_at_home():
+    play_program()
+if action == "home":
+    # A program that someone has stopped halfway also counts as ended.
+    print('{"clear": true}' if is_at_home() else '{"failed": "NOT_CLEAR", "detail": "the arm is not at UR_HOME"}')

@@ -15,10 +15,11 @@ class Motor:
     def __init__(self):
         self.log, self.steps, self.lock = [], 0, threading.Lock()
         self.is_endless = self.is_jammed = False
+        self.endless_motion = None
 
     def start(self, motion, steps=STEPS):
         with self.lock:
-            self.steps = math.inf if self.is_endless else steps
+            self.steps = math.inf if self.is_endless or motion == self.endless_motion else steps
             self.is_endless = False
             self.log.append(motion)
 

@@ -14,15 +14,17 @@ from rclpy.action import ActionServer
 from rclpy.callback_groups import ReentrantCallbackGroup
 from rclpy.executors import MultiThreadedExecutor
 from std_srvs.srv import Trigger
+from stopped_arms import HomingTests
 from support import HOST, Case, find_port, wait_for_port, wait_until
 from test_msgs.action import Fibonacci
 from websocket import create_connection
 
 
-class Ros2(ArmTests, Case):
+class Ros2(ArmTests, HomingTests, Case):
     """Uses the Fibonacci action, because any other type would have to be compiled. The goal's only field identifies the motion."""
 
     PREP, LOAD, DISCARD, FAILURE = 1, 2, 3, "GOAL_FAILED"
+    HOME = 4
 
     def start_peer(self):
         os.environ.update(ROS_AUTOMATIC_DISCOVERY_RANGE="LOCALHOST", ROS_LOG_DIR=str(self.dir), AMENT_PREFIX_PATH=sys.prefix)
@@ -31,6 +33,8 @@ class Ros2(ArmTests, Case):
         self.start_bridge(port)
         goals = {"prep_margherita": {"order": self.PREP}, "load_oven1_0": {"order": self.LOAD}, "discard": {"order": self.DISCARD}}
         config = {"action": f"/arm{port}/move", "type": "test_msgs/action/Fibonacci", "stop": f"/arm{port}/stop", "goals": goals}
+        goals["home_oven1_0"] = {"order": self.HOME}
+        config["at_home"] = f"/arm{port}/at_home"
         (self.dir / "goals.json").write_text(json.dumps(config))
         return "--lines", f"python3 examples/ros2/arm.py ws://{HOST}:{port} {self.dir}/goals.json"
 
@@ -40,6 +44,7 @@ class Ros2(ArmTests, Case):
         node, executor = rclpy.create_node("arm", namespace=namespace), MultiThreadedExecutor(4)
         ActionServer(node, Fibonacci, "move", self.move, callback_group=ReentrantCallbackGroup())
         node.create_service(Trigger, "stop", self.stop)
+        node.create_service(Trigger, "at_home", lambda *_: Trigger.Response(success=self.is_at_home()))
         executor.add_node(node)
         thread = threading.Thread(target=executor.spin, daemon=True)
         thread.start()
@@ -61,6 +66,12 @@ class Ros2(ArmTests, Case):
         with closing(create_connection(f"ws://{HOST}:{port}")) as bridge:
             bridge.send(json.dumps({"op": "call_service", "service": f"/arm{port}/stop", "type": "std_srvs/srv/Trigger", "timeout": 1}))
             return json.loads(bridge.recv()).get("result")
+
+    def test_goal_carries_limit(self):
+        path = self.dir / "goals.json"
+        path.write_text(json.dumps(json.loads(path.read_text()) | {"limit_field": "order"}))
+        self.assertTrue(self.request_action("discard", max_ms=60_000)["done"])
+        self.assertIn(self.motor.log[0], range(30_000, 60_001))
 
     def move(self, goal):
         self.is_aborted = self.motor.is_jammed

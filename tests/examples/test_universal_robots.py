@@ -1,10 +1,13 @@
 """Tests examples/universal-robots. Uses a fake server, because the manufacturer's simulator is not available as a package."""
 
+import math
 import platform
 import socketserver
+import struct
 import unittest
 
 from arms import ArmTests
+from stopped_arms import HomingTests
 from support import HOST, TIMEOUT, Case
 
 
@@ -44,14 +47,26 @@ class Dashboard(socketserver.StreamRequestHandler):
         return f"could not understand: '{command}'"
 
 
-class UniversalRobots(ArmTests, Case):
+class RealTime(socketserver.StreamRequestHandler):
+    def handle(self):
+        """Sends the time, five vectors of targets, and the actual angles. Only the last joint can miss its target."""
+        target = [math.radians(degrees) for degrees in (0, -90, 90, -90, -90, 0)]
+        actual = [*target[:5], 0.001 if self.server.is_at_home() else -0.1]
+        self.wfile.write(struct.pack(">i37d", 1116, 0, *target, *[0] * 24, *actual).ljust(1116, b"\0"))
+
+
+class UniversalRobots(ArmTests, HomingTests, Case):
     PREP, LOAD, DISCARD, FAILURE = "prep_margherita.urp", "load_oven1_0.urp", "discard.urp", "EXIT_1"
+    HOME = "home_oven1_0.urp"
 
     def start_peer(self):
         server = socketserver.ThreadingTCPServer((HOST, 0), Dashboard)
         server.motor = self.motor
         self.port = self.serve(server)
-        return "--exec", f"python3 examples/universal-robots/arm.py {HOST} {self.port}"
+        state = socketserver.ThreadingTCPServer((HOST, 0), RealTime)
+        state.is_at_home = self.is_at_home
+        variables = f"UR_HOME=0,-90,90,-90,-90,0 UR_STATE_PORT={self.serve(state)}"
+        return "--exec", f"env {variables} python3 examples/universal-robots/arm.py {HOST} {self.port}"
 
     @unittest.skipUnless(platform.machine() == "x86_64", "ur_rtde is only installed on x86-64")
     def test_server_satisfies_independent_client(self):
