@@ -19,6 +19,7 @@ TEST_LIGHT := $(CARGO) test --workspace
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 # Builds the program as `make test-heavy` does, so that a suite that follows it compiles nothing again.
 BUILD_TESTED := $(CARGO) build --quiet --profile test --config .cargo/optimised.toml
+MUJOCO_PROGRAM := $(or $(PROGRAM),$(TARGET)/debug/brigade)
 ARTIFACTS := $(TARGET)/release-artifacts
 SERVERS_REQUIRED := BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1
 ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
@@ -28,7 +29,7 @@ FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / 
 	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
-	examples example-opcua example-ros film
+	examples example-opcua example-ros example-mujoco demo-mujoco film-mujoco mujoco-deps film
 
 ## Everyday commands
 demo: build ## Run a kitchen on this machine until Ctrl-C: DEMO="--kitchens 2"
@@ -196,6 +197,19 @@ example-opcua: deps ## Test the OPC UA example
 example-ros: deps ## Test the ROS 2 example
 	$(BUILD_TESTED)
 	scripts/test-examples $(TARGET)/debug/brigade ros2
+
+example-mujoco: mujoco-deps ## Test the MuJoCo example; to skip the build, give PROGRAM=path/to/brigade
+	$(if $(PROGRAM),,$(BUILD_TESTED))
+	examples/mujoco/python.sh tests/examples/run.py $(MUJOCO_PROGRAM) test_mujoco
+
+demo-mujoco: mujoco-deps $(if $(PROGRAM),,build) ## Cook with two arms in a physics engine, and kill the leader
+	examples/mujoco/python.sh examples/mujoco/demo.py $(MUJOCO_PROGRAM)
+
+film-mujoco: mujoco-deps $(if $(PROGRAM),,build) ## Record that demo, and render the README's film of it; needs libosmesa6
+	MUJOCO_GL=osmesa examples/mujoco/python.sh examples/mujoco/film.py $(MUJOCO_PROGRAM) docs/images/arms.gif
+
+mujoco-deps:
+	@$(if $(PROGRAM),,scripts/install-deps examples mujoco)
 
 film: build ## Record a demo, and generate the README's animation from it
 	python3 scripts/film/record.py $(TARGET)/debug/brigade $(TARGET)/film
