@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::cargo::Cargo;
 use super::id::{Act, Id, boot};
 use super::params::Params;
 use brigade_types::ids::ProgramId;
@@ -211,6 +212,8 @@ struct WireTask {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     params: Option<Params>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    cargo: Option<Cargo>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     start_within_ms: Option<Millis>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     max_ms: Option<Millis>,
@@ -221,7 +224,7 @@ struct WireTask {
 impl WireTask {
     fn named(attempt: Attempt) -> Self {
         let (pizza, act, lane, params, after) = (None, None, None, None, None);
-        Self { attempt, pizza, act, lane, params, start_within_ms: None, max_ms: None, after }
+        Self { attempt, pizza, act, lane, params, cargo: None, start_within_ms: None, max_ms: None, after }
     }
 
     fn start(self) -> Result<TaskStart, String> {
@@ -230,7 +233,7 @@ impl WireTask {
             pizza: self.pizza.ok_or("task.start needs task.pizza")?,
             act: self.act.ok_or("task.start needs task.act")?,
             lane: self.lane.unwrap_or(0),
-            params: self.params.unwrap_or_default(),
+            params: Cargo::insert(self.cargo, self.params.unwrap_or_default()),
             start_within_ms: self.start_within_ms,
             max_ms: self.max_ms,
             after: self.after,
@@ -239,7 +242,8 @@ impl WireTask {
 }
 
 impl From<TaskStart> for WireTask {
-    fn from(task: TaskStart) -> Self {
+    fn from(mut task: TaskStart) -> Self {
+        let cargo = Cargo::extract(&task.act, &mut task.params);
         let params = (task.params != Params::default()).then_some(task.params);
         Self {
             attempt: task.attempt,
@@ -247,6 +251,7 @@ impl From<TaskStart> for WireTask {
             act: Some(task.act),
             lane: Some(task.lane),
             params,
+            cargo,
             start_within_ms: task.start_within_ms,
             max_ms: task.max_ms,
             after: task.after,

@@ -4,12 +4,14 @@
 //! input. Unknown fields are ignored. Unknown `op`s and actions are preserved, so that a device can refuse them. See
 //! docs/devices/protocol.md for the specification, and tests/golden/protocol/ for an example of every message.
 
+mod cargo;
 pub mod cluster;
 mod cmd;
 mod conn;
 mod error;
 pub mod exchange;
 mod facts;
+mod homing;
 mod id;
 mod lease;
 mod observation;
@@ -28,6 +30,7 @@ pub use cmd::{After, AllCmd, Attempt, Cmd, Event, Op, Setting, TaskStart, ZoneOp
 pub use conn::{Conn, ConnState, Leader, LeaderState};
 pub use error::Error;
 pub use facts::{ActionFacts, CancelClass, Facts};
+pub use homing::ARM_CLEAR;
 pub use id::{Act, Id};
 pub use lease::{Headline, Heartbeat, Lease};
 pub use observation::Observation;

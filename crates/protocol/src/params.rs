@@ -15,7 +15,7 @@ pub struct Params {
     /// Duration in milliseconds. It is exact for `bake`, and an estimate for all other actions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ms: Option<Millis>,
-    /// Recipe to follow (`prep`, `finish`), or to check (`inspect`).
+    /// Recipe to follow (`prep`, `finish`), to check (`inspect`), or of the pizza that is carried (`load`, `unload`, `shelve`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recipe: Option<Id>,
     /// Oven to load, unload or clear (`load`, `unload`, `discard`).
@@ -45,7 +45,8 @@ pub struct Params {
     /// Shelf to use (`shelve`).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shelf: Option<Id>,
-    /// Size that the guest ordered. This parameter and those below apply to `prep`, `bake`, `finish` and `inspect`.
+    /// Size that the guest ordered. This parameter and those below apply to `prep`, `bake`, `finish` and `inspect`. Transfers
+    /// get `size` and `recipe_params`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<OptionId>,
     /// Options that the guest ordered.

@@ -8,6 +8,7 @@ pub mod encoding;
 pub mod error_text;
 mod flaw;
 pub mod formula;
+pub mod homing;
 pub mod hours;
 pub mod ids;
 pub mod item;

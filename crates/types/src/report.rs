@@ -193,6 +193,9 @@ impl Job {
 
 impl std::fmt::Display for TaskId {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.is_home() {
+            return f.write_str(crate::homing::HOME);
+        }
         write!(f, "{}-{}", self.pizza, self.job.as_str())
     }
 }
@@ -206,6 +209,9 @@ impl std::fmt::Debug for TaskId {
 impl std::str::FromStr for TaskId {
     type Err = super::ids::BadId;
     fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if text == crate::homing::HOME {
+            return Ok(Self::HOME);
+        }
         let parse = || {
             let (pizza, job) = text.split_once('-')?;
             let job = Job::ALL.into_iter().find(|j| j.as_str() == job)?;

@@ -102,7 +102,7 @@ impl Session {
             self.memory.remember_attempt(now, task.attempt.clone());
             return refusal;
         }
-        let max_ms = task.max_ms.or_else(|| task.act.known().and_then(|act| Some(self.facts.action(act)?.max_ms)));
+        let max_ms = task.max_ms.or_else(|| Some(self.facts.find_act(&task.act)?.max_ms));
         let within_ms = task.start_within_ms.unwrap_or(ttl_ms);
         self.tasks.accept(now, id, task.clone(), within_ms, max_ms.unwrap_or(0));
         let latest = self.latest_starts.entry(task.lane).or_default();
@@ -113,13 +113,15 @@ impl Session {
 
     /// Returns the reason for refusing this task, or None if it is acceptable (rule 5).
     fn refusal(&self, task: &TaskStart) -> Option<CommandResult> {
-        let Some(action) = task.act.known().filter(|action| self.facts.action(*action).is_some()) else {
+        if self.facts.find_act(&task.act).is_none() {
             return Some(CommandResult::RejectedUnsupported);
-        };
+        }
+        // `home` needs no parameter, and works with any content of the gripper.
+        let action = task.act.known();
         if !self.is_automatic() || self.holding.is_held() {
             return Some(CommandResult::RejectedMode);
         }
-        let is_valid = self.facts.lanes.contains(&task.lane) && task.params.missing(action).is_none();
+        let is_valid = self.facts.lanes.contains(&task.lane) && action.and_then(|it| task.params.missing(it)).is_none();
         if !is_valid || !self.can_wait_for(task) || self.exceeds_bake_limit(task) || self.assumes_other_belt(task) {
             return Some(CommandResult::RejectedInvalid);
         }
@@ -128,7 +130,7 @@ impl Session {
         if !self.status.accepts || is_lane_busy || self.tasks.is_full(task.lane) {
             return Some(CommandResult::RejectedBusy);
         }
-        self.refusal_for_content(task, action, is_delayed)
+        self.refusal_for_content(task, action?, is_delayed)
     }
 
     /// Returns true if the task was planned for the wrong oven type (conveyor or deck) or the wrong belt speed.
@@ -175,7 +177,7 @@ impl Session {
                 CommandResult::Done
             }
             Found::Running(action) => {
-                let class = action.and_then(|action| self.facts.action(action)).map(|facts| facts.cancel);
+                let class = action.and_then(|act| self.facts.find_act(&act)).map(|facts| facts.cancel);
                 match class {
                     Some(CancelClass::Always) => {
                         self.out.push(Output::Stop(attempt.clone()));

@@ -6,7 +6,8 @@ use super::super::firmware::{End, Status};
 use super::shown::OpenTask;
 use super::task::{Task, fits};
 use brigade_protocol::{
-    Action, After, Attempt, Facts, Hold, Id, InstructionId, Lane, Lease, Millis, Photo, TaskLine, TaskStart, TaskState,
+    Act, Action, After, Attempt, Facts, Hold, Id, InstructionId, Lane, Lease, Millis, Photo, TaskLine, TaskStart,
+    TaskState,
 };
 
 /// Maximum number of ended but unacknowledged tasks per lane (rule 7). The same limit applies to the number of open tasks per lane, and to
@@ -34,7 +35,7 @@ pub(super) enum Found {
     Unknown,
     /// The task was waiting, and has been cancelled.
     Waiting,
-    Running(Option<Action>),
+    Running(Option<Act>),
     /// The task had already ended.
     Over,
 }
@@ -102,7 +103,9 @@ impl Tasks {
                 task.state = TaskState::Cancelled;
                 Found::Waiting
             }
-            TaskState::Running | TaskState::Paused => Found::Running(task.action()),
+            TaskState::Running | TaskState::Paused => {
+                Found::Running(task.order.as_ref().map(|order| order.act.clone()))
+            }
             TaskState::Finished | TaskState::Failed | TaskState::Cancelled | TaskState::Expired => Found::Over,
         }
     }
