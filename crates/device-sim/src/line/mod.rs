@@ -145,7 +145,7 @@ impl LineHandle {
         options.wire = Some(Box::new(knobs.clone()));
         let machine = MachineOptions {
             id: device.id.clone(),
-            facts: self.line.describe_device(device),
+            facts: crate::sim::declare_home(self.line.describe_device(device)),
             boot: options.boot,
             knobs,
             seed: self.line.seed,

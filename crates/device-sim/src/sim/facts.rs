@@ -55,3 +55,13 @@ pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Milli
         controller_keys: Vec::new(),
     }
 }
+
+/// Gives a simulated robot the action `home`, which takes as long as its quickest transfer. Other devices stay as they are.
+pub fn declare_home(facts: Facts) -> Facts {
+    let transfers =
+        [Action::Load, Action::Unload, Action::Shelve].into_iter().filter_map(|action| facts.action(action));
+    match transfers.map(|it| (it.typ_ms, it.max_ms)).min().filter(|_| facts.kind.is_robot()) {
+        Some((typ_ms, max_ms)) => facts.with_home(typ_ms, max_ms),
+        None => facts,
+    }
+}

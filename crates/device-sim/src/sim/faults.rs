@@ -24,7 +24,7 @@ pub struct Faults {
     pub estop: bool,
     /// All new tasks are refused with REJECTED_BUSY.
     pub refuse: bool,
-    /// All tasks except bakes fail halfway through, with the code JAMMED.
+    /// All tasks except bakes and `home` fail halfway through, with the code JAMMED.
     pub fail: bool,
     /// Every state message is sent twice.
     pub double_report: bool,

@@ -13,7 +13,9 @@ use super::world::{ImpossibleMove, Place, World};
 use brigade_device::session::{Notice, Session};
 use brigade_device::{Device, DeviceEvent, End, Status};
 use brigade_history::DeviceFact;
-use brigade_protocol::{Action, Attempt, Condition, DeviceId, Facts, Hold, Id, Lane, Millis, TaskStart, Verdict};
+use brigade_protocol::{
+    ARM_CLEAR, Action, Attempt, Condition, DeviceId, Facts, Hold, Id, Lane, Millis, TaskStart, Verdict,
+};
 
 /// Sensor polling interval, in milliseconds.
 const SENSE_MS: Millis = 20;
@@ -58,6 +60,7 @@ pub struct Machine {
 /// A task in progress.
 struct Motion {
     order: TaskStart,
+    /// `home` moves like a discard, but handles no pizza.
     action: Action,
     /// Total duration, in microseconds.
     total_us: u64,
@@ -72,6 +75,9 @@ impl Machine {
     pub fn new(options: MachineOptions, world: Arc<World>) -> Self {
         let name = Id::from(options.id.clone());
         world.install(&name, &options.facts);
+        if options.knobs.retreats() {
+            world.withdraw_arm(&name);
+        }
         let chance = StdRng::seed_from_u64(options.seed ^ options.boot);
         let (known, epochs, events, motions) = (BTreeMap::new(), BTreeMap::new(), Vec::new(), Vec::new());
         let sensors = Sensors::new(world.occupied(&name));
@@ -101,7 +107,7 @@ impl Machine {
         let mut entry = DeviceFact::new(&self.name, event);
         entry.boot = Some(format!("{:016x}", self.options.boot));
         if let Some(order) = order {
-            entry.pizza = Some(order.pizza.to_string());
+            entry.pizza = (!order.act.is_home()).then(|| order.pizza.to_string());
             entry.task = Some(order.attempt.id.to_string());
             entry.att = Some(order.attempt.att);
             entry.epoch = self.epochs.get(&order.attempt).copied();
@@ -129,6 +135,9 @@ impl Machine {
     fn act(&mut self, motion: &mut Motion, faults: &Faults) -> Option<End> {
         if self.options.facts.conveyor.is_some() {
             return self.follow_belt(motion, faults);
+        }
+        if motion.order.act.is_home() {
+            return (motion.done_us >= motion.total_us).then(|| End::Finished { code: String::new(), temp_dc: None });
         }
         let is_half_way = motion.done_us * 2 >= motion.total_us;
         if is_half_way && faults.fail && motion.action != Action::Bake {
@@ -264,6 +273,9 @@ impl Machine {
     }
 
     fn end(&mut self, motion: &Motion, end: End) {
+        if matches!(end, End::Finished { .. }) || self.options.knobs.retreats() {
+            self.world.arms.lock().leave(&self.place(motion.order.lane));
+        }
         let (event, code) = match &end {
             End::Finished { code, .. } => ("finished", code.clone()),
             End::Failed { code, .. } => ("failed", code.clone()),
@@ -310,17 +322,24 @@ impl Device for Machine {
         let faults = self.options.knobs.get();
         let condition = (self.options.facts.conveyor.is_some() && faults.stops_belt()).then_some(Condition::Stopped);
         let telem = faults.cold.then(|| [("ActualTemperature".to_owned(), ROOM_C.into())].into_iter().collect());
+        let read_position =
+            || [(ARM_CLEAR.to_owned(), self.world.locate_arm(&self.name).is_none().into())].into_iter().collect();
+        let telem = telem.or_else(|| self.options.knobs.retreats().then(read_position));
         let mode = self.options.knobs.read_mode();
         Status { mode, holds, condition, telem, estop: faults.estop, accepts: !faults.refuse, ..Status::default() }
     }
 
     fn start(&mut self, now: Millis, task: &TaskStart) {
-        let Some(action) = task.act.known() else { return };
+        let Some(action) = task.act.known().or(task.act.is_home().then_some(Action::Discard)) else { return };
+        if self.options.facts.kind.is_robot() && !task.act.is_home() {
+            let target = if action == Action::Shelve { Some(shelf_of(task)) } else { slot_of(task) };
+            self.world.arms.lock().start_motion(&self.place(task.lane), target, action == Action::Load);
+        }
         let total_ms = self.duration_ms(task, action);
         self.polled_at = self.polled_at.max(now);
         let grace_ms = if task.after.is_some() { self.options.facts.orphan_ms } else { 0 };
         self.record("started", Some(task), |entry| {
-            (entry.op, entry.at_ms, entry.grace_ms) = (Some(action.to_string()), Some(now), Some(grace_ms));
+            (entry.op, entry.at_ms, entry.grace_ms) = (Some(task.act.as_str().to_owned()), Some(now), Some(grace_ms));
         });
         let mut motion =
             Motion { order: task.clone(), action, total_us: total_ms * 1_000, done_us: 0, is_handed_over: false };

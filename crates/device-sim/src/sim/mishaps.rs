@@ -24,6 +24,7 @@ pub(super) struct Mishaps {
     jam: Option<(Action, Grip)>,
     sensor_lag_ms: Millis,
     mode: Option<Mode>,
+    retreats: bool,
 }
 
 impl FaultHandle {
@@ -35,6 +36,15 @@ impl FaultHandle {
     /// Makes the device's sensors show each change this much later.
     pub fn delay_sensors(&self, lag_ms: Millis) {
         self.mishaps.lock().sensor_lag_ms = lag_ms;
+    }
+
+    /// Makes a robot leave its place whenever it stops or starts up, and report that it is clear.
+    pub fn retreat_on_stop(&self) {
+        self.mishaps.lock().retreats = true;
+    }
+
+    pub(super) fn retreats(&self) -> bool {
+        self.mishaps.lock().retreats
     }
 
     pub fn switch_mode(&self, mode: Mode) {

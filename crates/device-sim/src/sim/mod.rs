@@ -1,8 +1,9 @@
 //! Simulated robots, ovens and cameras in a shared physical world, for the demo, for tests and for trials without hardware.
 //!
-//! The world tracks the true location of each pizza. Its state survives reboots, and controllers can't access it. Devices rely only on
+//! The world tracks the true location of each pizza and each arm. Its state survives reboots, and controllers can't access it. Devices rely only on
 //! their own sensors and memory. `Record` logs physical events, independently of the controllers.
 
+mod arms;
 mod belt;
 mod facts;
 mod faults;
@@ -12,7 +13,7 @@ mod mishaps;
 mod record;
 mod world;
 
-pub use facts::facts_of;
+pub use facts::{declare_home, facts_of};
 pub use faults::{FaultHandle, Faults};
 pub use foreign::{ForeignAction, ForeignFact, follow};
 pub use machine::{Machine, MachineOptions};

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use parking_lot::{Mutex, MutexGuard};
 
+use super::arms::Arms;
 use super::belt::Belt;
 use super::record::Record;
 use brigade_history::DeviceFact;
@@ -106,13 +107,14 @@ impl Contents {
 #[derive(Debug)]
 pub struct World {
     contents: Mutex<Contents>,
+    pub(super) arms: Mutex<Arms>,
     record: Record,
 }
 
 impl World {
     /// Creates an empty world.
     pub fn new(record: Record) -> Self {
-        Self { contents: Mutex::default(), record }
+        Self { contents: Mutex::default(), arms: Mutex::default(), record }
     }
 
     pub fn record(&self) -> &Record {
@@ -180,6 +182,7 @@ impl World {
 
     /// Installs the belt of a conveyor oven or a topping line, unless the device already has it.
     pub(super) fn install(&self, device: &Id, facts: &Facts) {
+        self.arms.lock().install(device, facts);
         if let Some(conveyor) = facts.conveyor {
             self.contents().belts.entry(device.clone()).or_insert_with(|| Belt::new(conveyor, facts.layout.clone()));
         }
