@@ -135,7 +135,7 @@ export const removeSide = (o, at) => confirm(titleOrder(o), [{ label: t("orders.
   path: `/v1/orders/${o.id}/items`, body: { items: o.items.filter((_, n) => n !== at), previous_items: o.items } }], listWishes(o), t("dialog.close"));
 
 export function decide(incident, decision) {
-  const label = translate("decision", decision), danger = decision === "take_over";
+  const label = nameDecision(incident, decision), danger = decision === "take_over";
   const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
   // These incidents need an engineer, who needs the kitchen's full text.
   const isTechnical = ["another_cluster", "obeys_another_controller", "ignores_instructions", "twin_devices"].includes(incident.kind);
@@ -144,3 +144,6 @@ export function decide(incident, decision) {
 }
 
 export const transfer = node => confirm(t("cluster.replica", { node }), [choice("transfer", "/v1/cluster/transfer", { body: { to: node } })]);
+
+/** Another arm is sent in after this answer, so its button says what the person confirms. */
+export const nameDecision = (incident, decision) => (incident.kind === "robot_in_the_way" ? t("decision.robot_out") : translate("decision", decision));

@@ -65,13 +65,13 @@ function findProblem(d) {
 
 /** Returns the pizza on a lane, the action of the lane's current attempt, and the name of that step. */
 export function readLane(l, pizzas) {
-  const [, id, action = "hold"] = /^(\S+?)-([a-z]+).*#/.exec(l.attempts[0] ?? "") ?? [];
+  const [, id, action = "hold"] = /^(?:(\S+?)-)?([a-z]+).*#/.exec(l.attempts[0] ?? "") ?? [];
   return { pizza: pizzas.get(l.content ?? id), action, step: translate("step", action) };
 }
 
 function lane(d, l, pizzas) {
-  const { pizza, step } = readLane(l, pizzas), bake = d.kind === "oven" && describeSlot(l, pizza);
-  return [content(l, pizza), bake ? countdown(bake) : (pizza || d.held) && work(d, pizza && step)];
+  const { pizza, action, step } = readLane(l, pizzas), isWorking = pizza || action === "home", bake = d.kind === "oven" && describeSlot(l, pizza);
+  return [content(l, pizza), bake ? countdown(bake) : (isWorking || d.held) && work(d, isWorking && step)];
 }
 
 function content(l, pizza) {

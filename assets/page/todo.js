@@ -1,7 +1,7 @@
 // Everything that needs a person: the ovens to empty by hand, the kitchen's questions, and the orders that are ready to be handed out.
 
 import { may } from "./access.js";
-import { decide, handOut, holdAll, rejectReady, undoHandOut } from "./actions.js";
+import { decide, nameDecision, handOut, holdAll, rejectReady, undoHandOut } from "./actions.js";
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
 import { findPrecaution, isLost, isOld, needsHands } from "./headline.js";
@@ -10,7 +10,7 @@ import { lazy } from "./lazy.js";
 import { describeSlot, isInUse, readLane } from "./line.js";
 import { aboutArticle } from "./menu.js";
 import { ahead, canUndo, idPizzas, left, listItems, store, toDish } from "./store.js";
-import { sayMessage, t, translate } from "./text.js";
+import { sayMessage, t } from "./text.js";
 import { countLines, drawTicket } from "./ticket.js";
 import { clock, formatTime, nameOrder } from "./words.js";
 
@@ -62,7 +62,7 @@ export const questions = () => listQuestions().map(i => h("article.card.question
   i.photo && h("div.evidence", { key: "photo" }, drawPhoto(i.photo.path)),
   h("p.text", { role: "alert" }, sayMessage(i.message, isOld() || isLost())), describeHeldOrder(i),
   h("div.row", {}, i.message.values.variant === "hold" && holdButton(), i.ingredient && !i.device && h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", i.ingredient) }, t("todo.stock")),
-    i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, translate("decision", d))),
+    i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, nameDecision(i, d))),
     h("small.soft", {}, i.decides_itself_in_ms === undefined ? t("todo.since", { time: formatTime(i.raised_at) }) : t("todo.automatic", { time: clock(left(i.decides_itself_in_ms, "incidents")) })))));
 
 export const toTicket = o => ({ number: nameOrder(o), dishes: listItems(o).map(toDish), note: o.note });

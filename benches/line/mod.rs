@@ -92,6 +92,8 @@ impl Bench {
             conveyor: None,
             layout: Default::default(),
             heartbeat_ms: 1_000,
+            home: None,
+            aborts_transfers: false,
             orphan_ms: 10_000,
         };
         let device: DeviceId = id.parse().expect("the device names are valid IDs");

@@ -29,6 +29,8 @@ fn facts(kind: DeviceKind) -> Facts {
         conveyor: None,
         layout: Default::default(),
         heartbeat_ms: 1_000,
+        home: None,
+        aborts_transfers: false,
         orphan_ms: 10_000,
     }
 }

@@ -11,11 +11,13 @@ use crate::fleet::harness::{Fleet, Kitchen, Plan};
 pub const COOK_AWAY: Duration = Duration::from_secs(30);
 
 /// The kinds of question that killed or starved processes can raise. The fleet's devices, menu and settings give no cause for others.
-const EXPECTED_QUESTIONS: [&str; 6] = [
+const EXPECTED_QUESTIONS: [&str; 7] = [
     // An item has missed its deadlines on several devices.
     "item_fails",
     // A device seemed lost while it held a pizza.
     "where_is_pizza",
+    // A robot seemed lost during a transfer.
+    "robot_in_the_way",
     // An oven has reported a loaded pizza too late.
     "slot_disputed",
     // A discarded pizza was left in a lane, in an oven or on the counter.

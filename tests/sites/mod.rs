@@ -3,6 +3,7 @@
 mod clusters;
 mod cold_oven;
 mod device_session;
+mod doors;
 mod names_and_days;
 mod retirement;
 

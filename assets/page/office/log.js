@@ -35,7 +35,7 @@ export function sayLine({ event, order, device, text }, orders) {
   if (!Object.hasOwn(FIELDS, event)) return [event, order, device, text].filter(Boolean).join(" · ");
   const fields = readFields(text, FIELDS[event]), { status = "", state = "", reason = "", attempt = "", outcome = "" } = fields;
   if (/^SUCCEEDED|CANCELLED$/.test(outcome)) return "";
-  const step = translate("step", /\d-([a-z]+)/.exec(attempt)?.[1] ?? "hold");
+  const step = translate("step", /(?:^|\d-)([a-z]+)/.exec(attempt)?.[1] ?? "hold");
   const words = { status: translate(event === "order_changed" ? "order" : "kitchen", status.split("(")[0]), state: translate("state", state), reason: translate("spoiled", reason) };
   return t(`log.${event}`, { ...fields, ...words, step, count: fields.pizzas, device, order: orders.get(order ?? "") ?? order });
 }

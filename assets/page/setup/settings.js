@@ -1,13 +1,13 @@
 // The form for the kitchen's settings. It sends back only its own changes, so that those of others stay.
 
 import { h } from "../dom.js";
-import { amountsInput, field, numberInput, selectInput, tick, timeInput } from "../fields.js";
+import { amountsInput, field, numberInput, selectInput, textInput, tick, timeInput } from "../fields.js";
 import { t } from "../text.js";
 import { Form, send } from "./form.js";
 
 const PATH = "/v1/kitchen/settings";
 /** The API omits these settings while they have their defaults. */
-const OMITTED = { overdue_ms: 7_200_000, preheat_ms: 2_700_000, robot_cleaning_ms: 0, oven_cleaning_ms: 0 };
+const OMITTED = { overdue_ms: 7_200_000, preheat_ms: 2_700_000, robot_cleaning_ms: 0, oven_cleaning_ms: 0, one_door_ovens: [] };
 
 /** @type {Record<string, Record<string, "s" | "min" | "h" | "">>} The numbers in each group, with their units of time. */
 const GROUPS = {
@@ -28,6 +28,7 @@ export const drawSettings = () => form.draw(({ values, changes }) => {
   const policies = ["priced", "strict", "shelf", "off"].map(policy => [policy, t(`policy.${policy}`)]);
   return [["orders", "cleaning"].map(group => h("fieldset", {}, h("legend", {}, t(`settings.${group}`)), h("div.fields", {}, draw(group)))),
     h("details", {}, h("summary", {}, t("settings.devices")), h("div.fields", {}, draw("devices"), field(t("setting.n_minus_one"), selectInput(values.n_minus_one, policies, setter("n_minus_one"))),
+      field(t("setting.one_door_ovens"), textInput(values.one_door_ovens.join(", "), text => setter("one_door_ovens")(text.split(/[\s,]+/).filter(Boolean)), { name: "one_door_ovens", placeholder: "oven1, oven2" })),
       field(t("setting.shelves"), amountsInput(values.shelves, setter("shelves"), { placeholder: "shelf1 4" }))), tick(t("setting.adopt_at_once"), values.adopt_at_once, setter("adopt_at_once"))),
     h("details", {}, h("summary", {}, t("settings.technical")), h("p.warn", {}, t("settings.technical_note")), h("div.fields", {}, draw("technical")))];
 });

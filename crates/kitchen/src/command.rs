@@ -216,6 +216,8 @@ pub enum Command {
     FollowBackend(BackendAnswer),
     /// Tenure: accepts or refuses an order that the main backend assigned to this kitchen.
     TakeAssignment(AssignedOrder),
+    /// Tenure: records a state report in which a robot also says that it is outside all places. Since rules version 10.
+    RecordClearReport { device: DeviceId, report: Report },
 }
 
 /// A local order, as sent by the client.

@@ -77,8 +77,8 @@ pub use settings::Settings;
 pub use state::meta::Meta;
 pub use status::KitchenStatus;
 pub use vocabulary::{Action, DeviceKind, Verdict};
-pub use work::UnattendedOven;
 pub use work::observations::Observation;
+pub use work::{HomeFact, UnattendedOven};
 
 use message::{Denial, Message, Violation};
 
@@ -140,6 +140,7 @@ pub struct Kitchen {
     sensors: devices::Sensors,
     unproven: devices::Unproven,
     removals: work::Removals,
+    obstructions: work::Obstructions,
     learned: devices::learned::Paces,
     escalations: devices::escalations::Escalations,
     outlook: schedule::outlook::StoredOutlook,
@@ -240,6 +241,7 @@ impl Kitchen {
             }
             Command::RecordFacts { device, boot: _, facts } => devices::record_facts(self, device, facts),
             Command::RecordReport { device, report } => devices::record_report(self, device, report, None),
+            Command::RecordClearReport { device, report } => work::record_clear_report(self, device, report),
             Command::RecordForeignReport { device, report, cluster } => {
                 devices::record_report(self, device, report, Some(*cluster))
             }

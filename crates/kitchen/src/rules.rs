@@ -125,8 +125,14 @@ impl Rules {
     pub const REMOVED_ALLERGENS: Self = Self(9);
     /// A journal records prices, the causes of waste, downtime and takeovers (`journal`).
     pub const JOURNAL: Self = Self(9);
+    /// A place stays taken until a robot that has stopped there is known to have left (`work::obstructions`, `work::homing`).
+    pub const STOPPED_ROBOTS: Self = Self(10);
+    /// An oven can admit one arm at a time (`schedule::access`).
+    pub const OVEN_DOORS: Self = Self(10);
+    /// A transfer names the recipe and the size of its pizza (`work::cargo`).
+    pub const CARGO: Self = Self(10);
     /// Newest rules version that this release supports.
-    pub const NEWEST: Self = Self(9);
+    pub const NEWEST: Self = Self(10);
 }
 
 /// Defines one method for each change of behaviour. The method returns true from the given version on.
@@ -326,6 +332,12 @@ predicates! {
     counts_started_discards: Self::JOURNAL,
     /// A webhook names the daily number of an order that has no number of its shop.
     sends_daily_numbers: Self(9),
+    /// No arm is sent to a place in which another may have stopped.
+    tracks_stopped_robots: Self::STOPPED_ROBOTS,
+    /// The settings can limit an oven to one arm at a time.
+    has_oven_doors: Self::OVEN_DOORS,
+    /// A transfer says what it carries.
+    describes_cargo: Self::CARGO,
 }
 
 impl Rules {
@@ -356,6 +368,8 @@ impl Command {
     /// command must not enter the log.
     pub fn since(&self) -> Rules {
         match self {
+            Self::RecordFacts { facts, .. } if facts.home.is_some() || facts.aborts_transfers => Rules::STOPPED_ROBOTS,
+            Self::RecordClearReport { .. } => Rules::STOPPED_ROBOTS,
             Self::RecordFacts { facts, .. } if facts.declares_layout() => Rules::LAYOUTS,
             Self::RecordReport { report, .. } if report.tasks.iter().any(|task| task.photo.is_some()) => Rules::PHOTOS,
             Self::EditMenu(_) => Rules::WHOLE_MENUS,

@@ -1,6 +1,6 @@
 //! Defines a site's settings, which an operator or the backend can change at run time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -112,6 +112,9 @@ pub struct Settings {
     /// The same for ovens.
     #[serde(skip_serializing_if = "is_zero")]
     pub oven_cleaning_ms: Millis,
+    /// Ovens that admit one arm at a time, whichever slots the arms use. Since rules version 10.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub one_door_ovens: BTreeSet<DeviceId>,
 }
 
 impl Default for Settings {
@@ -144,6 +147,7 @@ impl Default for Settings {
             preheat_ms: PREHEAT_MS,
             robot_cleaning_ms: 0,
             oven_cleaning_ms: 0,
+            one_door_ovens: BTreeSet::new(),
         }
     }
 }
@@ -155,6 +159,9 @@ pub const KEPT_MIN: u32 = 100;
 impl Settings {
     /// Returns the oldest rules version that supports these settings.
     pub fn since(&self) -> Rules {
+        if !self.one_door_ovens.is_empty() {
+            return Rules::OVEN_DOORS;
+        }
         if self.robot_cleaning_ms > 0 || self.oven_cleaning_ms > 0 {
             return Rules::CLEANING;
         }
@@ -172,6 +179,9 @@ impl Settings {
     /// that version.
     pub fn under(&self, rules: Rules) -> Self {
         let mut settings = self.clone();
+        if !rules.has_oven_doors() {
+            settings.one_door_ovens.clear();
+        }
         if !rules.asks_about_overdue_orders() {
             (settings.overdue_ms, settings.preheat_ms) = (OVERDUE_MS, PREHEAT_MS);
         }
@@ -227,6 +237,9 @@ impl Settings {
         }
         if self.shelves.len() > 8 || self.shelves.values().any(|slots| !(1..=16).contains(slots)) {
             return Err(Violation::Shelves.into());
+        }
+        if let value @ 1_001.. = self.one_door_ovens.len() as u64 {
+            return Err(Violation::Setting { name: "one_door_ovens".to_owned(), value, min: 0, max: 1_000 }.into());
         }
         let kept = [
             ("archive_orders_max", self.archive_orders_max),

@@ -130,7 +130,8 @@ fn compute_status(kitchen: &Kitchen, available: &[bool]) -> KitchenStatus {
         status.prep.count(can(Action::Prep) || moves(Action::Load), helps, 1);
         status.bake.count(can(Action::Bake), helps, lanes);
         if can(Action::Bake) && helps {
-            status.bake.up -= devices::count_unusable_lanes(kitchen, device).min(lanes);
+            // A conveyor has more lanes than places, so a row that is out of use takes away its share.
+            status.bake.up -= devices::count_unusable_lanes(kitchen, device) * lanes / device.lanes.len().max(1) as u32;
         }
         status.finish.count(can(Action::Finish) || moves(Action::Shelve), helps, 1);
         status.inspect.count(can(Action::Inspect), is_available, lanes);

@@ -22,7 +22,7 @@ pub use document::{describe_menu, describe_recipe, encode_without_prices, expand
 pub use losses::Losses;
 pub use review::Review;
 pub use schemas::describe_entries;
-pub use settings::SettingsBody;
+pub use settings::{AllSettings, SettingsBody};
 pub use sheet::{export_menu, import_menu, import_sheet, is_workbook};
 pub use warnings::list_warnings;
 

@@ -8,7 +8,7 @@ use brigade_api::kitchen::recipe::RecipeBody;
 use brigade_protocol::Id;
 use brigade_types::dish::{AMOUNT_MAX, DishKind, Times};
 
-use crate::SettingsBody;
+use crate::AllSettings;
 use crate::document::Shared;
 
 /// Gives the entries their schemas, in the description of a kitchen's API or the main backend's.
@@ -104,7 +104,7 @@ fn limit_surcharge(size: &mut Value) {
 }
 
 fn describe_setting_changes() -> Value {
-    let mut settings = expand_schema::<SettingsBody>();
+    let mut settings = expand_schema::<AllSettings>();
     settings["description"] = "The settings to change, as in a kitchen's API.".into();
     remove_required(&mut settings);
     for name in ["archive_orders_max", "food_safety_records_max"] {

@@ -1,6 +1,6 @@
 //! A kitchen's settings in the APIs. The kitchen takes all of them at once, and the main backend changes some of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use utoipa::openapi::{ObjectBuilder, Schema, Type};
@@ -46,8 +46,37 @@ fn is_zero(ms: &Millis) -> bool {
 
 macro_rules! settings {
     ($($(#[$about:meta])* $name:ident: $type:ty,)*) => {
-        /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms` and the
-        /// cleaning times, which are optional.
+        /// The kitchen's settings. An update must include every setting except `burn_price`, `overdue_ms`, `preheat_ms`,
+        /// `one_door_ovens` and the cleaning times, which are optional.
+        #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+        #[serde(deny_unknown_fields)]
+        #[schema(as = SettingsBody)]
+        #[non_exhaustive]
+        pub struct AllSettings {
+            $($(#[$about])* pub $name: $type,)*
+            /// Ovens that admit one arm at a time. Omitted while the list is empty. An update without this setting keeps the list, so
+            /// send `[]` to clear it. Requires rules version 10.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(value_type = Vec<Id>, max_items = 1_000, required = false)]
+            pub one_door_ovens: Option<BTreeSet<DeviceId>>,
+        }
+
+        impl From<&Settings> for AllSettings {
+            fn from(settings: &Settings) -> Self {
+                let one_door_ovens = Some(settings.one_door_ovens.clone()).filter(|ovens| !ovens.is_empty());
+                Self { $($name: settings.$name.clone(),)* one_door_ovens }
+            }
+        }
+
+        impl AllSettings {
+            /// Returns the settings that replace `current`. A client that does not know `one_door_ovens` must not open an oven to two arms.
+            pub fn replace(self, current: &Settings) -> Settings {
+                let one_door_ovens = self.one_door_ovens.unwrap_or_else(|| current.one_door_ovens.clone());
+                Settings { $($name: self.$name,)* one_door_ovens }
+            }
+        }
+
+        /// The settings of release 0.4.0. Programs build this type, so later settings are only in `AllSettings`.
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[serde(deny_unknown_fields)]
         pub struct SettingsBody { $($(#[$about])* pub $name: $type,)* }
@@ -60,7 +89,7 @@ macro_rules! settings {
 
         impl From<SettingsBody> for Settings {
             fn from(body: SettingsBody) -> Self {
-                Self { $($name: body.$name,)* }
+                Self { $($name: body.$name,)* ..Self::default() }
             }
         }
     };

@@ -188,6 +188,9 @@ fn start_load(line: &mut Line, job: usize, passage: &Passage, stay: Stay) -> Loa
         let deck = &mut layout.decks[slot.oven];
         (deck.program, deck.empty_at) = (Some(layout.programs[stay.recipe]), deck.empty_at.max(service.unloaded_at));
     }
+    if let Some(door) = line.find_door(passage.slot) {
+        line.occupy_door(door, load_ms);
+    }
     line.grippers[passage.gripper].free_at = load_ms;
     line.jobs[job].gripper = None;
     line.stays.push(stay);

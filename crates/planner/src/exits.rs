@@ -10,6 +10,8 @@ pub(crate) struct Crew<'l> {
     /// For each robot, the earliest time at which the robot could become free by shelving its pizza.
     shelved_at: Vec<Ms>,
     shelf_slots: usize,
+    /// The time at which each door is free.
+    doors: Vec<Ms>,
     loss: Option<Loss>,
 }
 
@@ -29,6 +31,7 @@ pub(crate) struct Call {
     recipe: usize,
     barred: RobotSet,
     robot: Option<u8>,
+    slot: Option<u16>,
     unload: Deviation,
     finish: Deviation,
 }
@@ -44,6 +47,7 @@ impl Call {
             recipe: stay.recipe,
             barred: stay.barred,
             robot: stay.robot.map(|robot| robot as u8),
+            slot: stay.slot.and_then(|slot| slot.try_into().ok()),
             unload,
             finish,
         }
@@ -70,7 +74,8 @@ impl<'l> Crew<'l> {
     /// Creates a crew. The line must have at least one after-oven robot, or two if a robot failure is simulated.
     pub fn new(line: &'l Line) -> Self {
         let free_at = line.robots.iter().map(|time| time.mean).collect();
-        Self { line, free_at, shelved_at: vec![NEVER; line.robots.len()], shelf_slots: 0, loss: None }
+        let doors = line.doors.iter().map(|door| door.free_at).collect();
+        Self { line, free_at, doors, shelved_at: vec![NEVER; line.robots.len()], shelf_slots: 0, loss: None }
     }
 
     pub fn reset(&mut self, free_at: &[Ms], loss: Option<Loss>) {
@@ -78,6 +83,7 @@ impl<'l> Crew<'l> {
         self.shelved_at.fill(NEVER);
         self.shelf_slots = loss.map_or(0, |_| self.line.risk.shelf_slots);
         self.loss = loss;
+        self.doors.iter_mut().zip(&self.line.doors).for_each(|(at, door)| *at = door.free_at);
     }
 
     #[inline]
@@ -96,7 +102,16 @@ impl<'l> Crew<'l> {
         // A burnt pizza is unloaded, but skips the finishing step.
         self.free_at[service.robot] = if service.spare_ms < 0 { service.unloaded_at } else { service.until };
         self.shelved_at[service.robot] = 2 * service.unloaded_at - service.from;
+        // A pizza whose only robot has failed is never unloaded, and so takes no door.
+        if let Some(door) = self.find_door(call).filter(|_| service.from < NEVER) {
+            self.doors[door] = service.unloaded_at;
+        }
         service
+    }
+
+    #[inline]
+    fn find_door(&self, call: &Call) -> Option<usize> {
+        self.line.find_door(call.slot?.into())
     }
 
     #[inline]
@@ -109,6 +124,7 @@ impl<'l> Crew<'l> {
             call.barred.list_others(free_at.len()).map(|n| (n, call.at.max(free_at[n]))).min_by_key(|(_, at)| *at)
         };
         let (robot, from) = first.expect("a robot can unload the pizza");
+        let from = self.find_door(call).map_or(from, |door| from.max(self.doors[door]));
         let exit = &self.line.recipes[call.recipe].exits[robot];
         let unloaded_at = from + call.unload.apply(exit.unload);
         let until = unloaded_at + call.finish.apply(exit.finish);

@@ -11,6 +11,7 @@
 mod capacity;
 mod cost;
 mod decision;
+mod doors;
 mod exits;
 mod forecast;
 mod futures;
@@ -22,6 +23,7 @@ mod timeline;
 mod timetable;
 
 pub use decision::{Decision, Load, Wait, decide};
+pub use doors::Door;
 pub use exits::count_burnt;
 pub use forecast::{Forecast, forecast};
 pub use layout::{Deck, Hand, Layout, Passed, RobotSet, ShelfSlot, Station};

@@ -1,6 +1,6 @@
 //! The planner's input: a purely numeric description of a kitchen. Objects in the description refer to each other by index.
 
-use crate::{Layout, Ms, RobotSet, Time};
+use crate::{Door, Layout, Ms, RobotSet, Time};
 
 /// The available devices, and the pizzas that are in progress or next in the queue.
 #[derive(Clone, Debug, Default)]
@@ -24,6 +24,8 @@ pub struct Line {
     pub overtake_ms: Ms,
     pub risk: Risk,
     pub layout: Option<Layout>,
+    /// The ovens that admit one arm at a time.
+    pub doors: Vec<Door>,
 }
 
 /// Failure rates and the cost of failures.

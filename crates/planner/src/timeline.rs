@@ -5,6 +5,7 @@ mod bookings;
 mod paths;
 
 use crate::capacity::Capacity;
+use crate::doors::{DoorBookings, Visit};
 use crate::exits::expect_services;
 use crate::futures::needs_spare;
 use crate::time::{Deviation, NEVER};
@@ -38,6 +39,7 @@ pub(crate) struct Timeline<'l> {
     grippers: Vec<Ms>,
     pub slots: Vec<Ms>,
     capacity: Capacity,
+    doors: DoorBookings,
     equipment: bookings::Equipment,
     pub orders: Vec<Packing>,
     /// Number of steps booked so far. Not cleared by `reset`.
@@ -88,6 +90,7 @@ impl<'l> Timeline<'l> {
             grippers: line.grippers.iter().map(|gripper| gripper.free_at).collect(),
             slots: line.slots.iter().map(|slot| slot.free_at).collect(),
             capacity: Capacity::default(),
+            doors: DoorBookings::new(line),
             equipment: Default::default(),
             bookings: 0,
             orders: vec![Packing { first: NEVER, last: -NEVER, sum: 0, count: 0 }; line.orders.len()],
@@ -139,6 +142,7 @@ impl<'l> Timeline<'l> {
         self.grippers.copy_from_slice(&to.grippers);
         self.slots.copy_from_slice(&to.slots);
         self.orders.copy_from_slice(&to.orders);
+        self.doors.reset(&to.doors);
         if self.line.layout.is_some() {
             self.equipment.reset(&to.equipment);
         } else {
@@ -173,8 +177,16 @@ impl<'l> Timeline<'l> {
         // Allow this pizza's exit (the robot time reserved for it) to overlap the next exit slightly. Otherwise, a pizza that is a little
         // late would no longer fit into its gap in the robots' schedule.
         let overlap = if job.gripper.is_some() { bake.window_ms.min(exit_ms) / 4 } else { 0 };
-        let out_at =
-            margin + self.capacity.find_gap(self.robots, wanted_at + inside_ms - margin, margin + exit_ms - overlap);
+        let find_exit =
+            |from: Ms| margin + self.capacity.find_gap(self.robots, from - margin, margin + exit_ms - overlap);
+        let mut out_at = find_exit(wanted_at + inside_ms);
+        if let Some(door) = self.line.find_door(slot) {
+            let visits = |at: Ms| [Visit { at: at - inside_ms, ms: prep.load_ms }, Visit { at, ms: exit.unload.mean }];
+            while let wait_ms @ 1.. = self.doors.find_wait(door, visits(out_at)) {
+                out_at = find_exit(out_at + wait_ms);
+            }
+            self.doors.reserve(door, visits(out_at));
+        }
         let load_at = out_at - inside_ms;
 
         let left_at = (out_at + exit.unload.mean).max(load_at + prep.load_ms + end);

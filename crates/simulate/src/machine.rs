@@ -56,6 +56,8 @@ impl Machine {
             conveyor: None,
             layout: Default::default(),
             heartbeat_ms: 1_000,
+            home: None,
+            aborts_transfers: false,
             orphan_ms: 10_000,
         };
         Self {
@@ -76,7 +78,8 @@ impl Machine {
     pub fn like(device: &brigade_kitchen::Device) -> Self {
         let mut machine = Self::new(device.id.to_string(), device.facts.kind, 1);
         machine.facts.actions.retain(|fact| device.facts.can(fact.action));
-        Self { facts: Facts { actions: machine.facts.actions, ..device.facts.clone() }, ..machine }
+        // A failed machine is off, so the simulated person moves it out of the way.
+        Self { facts: Facts { actions: machine.facts.actions, home: None, ..device.facts.clone() }, ..machine }
     }
 
     pub fn is_robot(&self) -> bool {

@@ -124,3 +124,20 @@ fn omitting_idle_entries_keeps_result_with_and_without_failures() {
     let outcome = run(&plan);
     assert!(outcome.packed == 40 && outcome.device_failures > 3, "{outcome:?}");
 }
+
+#[test]
+fn oven_with_one_door_admits_one_arm_and_burns_nothing() {
+    let mut plan = plan("4/1/4", 30);
+    plan.line.slots_per_oven = 8;
+    plan.noise_permille = 100;
+    let count_overlaps = |outcome: &crate::Outcome| {
+        let mut visits: Vec<_> =
+            outcome.spans.iter().filter(|span| matches!(span.job, Job::Load | Job::Unload)).collect();
+        visits.sort_by_key(|span| span.from);
+        visits.windows(2).filter(|pair| pair[1].from < pair[0].until).count()
+    };
+    assert!(count_overlaps(&run(&plan)) > 0);
+    plan.settings.one_door_ovens = plan.line.list_deck_ovens().into_iter().collect();
+    let outcome = run(&plan);
+    assert_eq!((count_overlaps(&outcome), outcome.packed, outcome.remade), (0, 30, 0), "{:?}", outcome.remade_by);
+}

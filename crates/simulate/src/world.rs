@@ -223,6 +223,14 @@ impl World {
     }
 }
 
+impl crate::LinePlan {
+    /// Returns the IDs of the ovens that are not conveyors.
+    pub fn list_deck_ovens(self) -> Vec<DeviceId> {
+        let machines = create_machines(&Plan::new(self, Vec::new())).into_iter();
+        machines.filter(|it| it.facts.can(Action::Bake) && it.facts.conveyor.is_none()).map(|oven| oven.id).collect()
+    }
+}
+
 pub fn create_machines(plan: &Plan) -> Vec<Machine> {
     if let Some(floor) = plan.line.floor {
         return floor.devices.iter().map(Machine::like).collect();

@@ -78,7 +78,10 @@ impl Scenario {
         }
         Ok(Plan {
             arrivals,
-            settings: settings(args, policy),
+            settings: Settings {
+                one_door_ovens: line.list_deck_ovens().into_iter().filter(|_| args.one_door).collect(),
+                ..settings(args, policy)
+            },
             failures: args.failures(),
             noise_permille: args.noise_permille(),
             seed,

@@ -24,6 +24,8 @@ pub async fn decide_incidents(api: &Api, brokers: &[String], history: impl Fn() 
                 (place_in(incident), "lane_clear")
             }
             Some("where_is_pizza") => (incident["pizza"].as_str().and_then(|p| place_of(&history(), p)), "pizza_gone"),
+            // A robot that can still go home needs no help.
+            Some("robot_in_the_way") if incident["message"]["key"] == "question.robot_in_the_way" => (None, "resolved"),
             Some("item_fails") => (None, "retry"),
             Some("judge_pizza") => (None, "good"),
             Some(

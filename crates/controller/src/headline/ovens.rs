@@ -35,13 +35,20 @@ impl Unattended {
             Some(Loss { left_ms: found.spoils_at?.saturating_sub(now), is_on_belt })
         });
         let has_unloader = kitchen.devices().any(|robot| {
-            robot.facts.can(Action::Unload) && robot.is_up() && robot.lanes.values().any(|lane| lane.blocked.is_none())
+            robot.facts.can(Action::Unload)
+                && robot.is_up()
+                && !kitchen.has_stopped_robot(&robot.id)
+                && robot.lanes.values().any(|lane| lane.blocked.is_none())
         });
+        let clearances = ovens.iter().map(|found| kitchen.find_clearance(&found.oven));
         Some(Self {
-            clearance: ovens.iter().map(|found| kitchen.find_clearance(&found.oven)).max()?,
+            // The robots' own buttons also do the job of a hold, but not the reverse.
+            clearance: clearances.max_by_key(|it| (*it == Clearance::NeedsStop, it.clone()))?,
             next: losses.min(),
             ovens: ovens.iter().map(|found| found.oven.to_string()).collect(),
-            needs_hands: !has_unloader || !kitchen.held_zones().contains(""),
+            needs_hands: !has_unloader
+                || ovens.iter().any(|found| kitchen.has_stopped_robot(&found.oven))
+                || !kitchen.held_zones().contains(""),
         })
     }
 

@@ -56,6 +56,10 @@ fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
             Message::new("question.deaf").with("devices", join(devices))
         }
         Question::AnotherCluster { .. } => Message::new("question.another_cluster"),
+        Question::RobotInTheWay { robot, place, may_go_home } => {
+            let key = if *may_go_home { "question.robot_awaits_homing" } else { "question.robot_in_the_way" };
+            Message::new(key).with("device", robot).with("place", name(place))
+        }
         Question::ColdOven { device } => Message::new("question.cold_oven").with("device", device),
         Question::OrderOverdue { order } => Message::new("question.order_overdue").with("order", name_open(order)),
         Question::HoldingLimit { order, pizzas } => {

@@ -11,6 +11,7 @@ use brigade_kitchen::{
 use brigade_protocol::{self as protocol, Act, AllCmd, Cmd, TaskStart, ZoneOp};
 
 use super::memory::Memory;
+use super::positions;
 
 /// Retransmission interval for instructions, in milliseconds.
 pub const REPEAT_MS: Millis = 1_000;
@@ -102,6 +103,8 @@ fn questions_due(kitchen: &Kitchen, memory: &mut Memory, epoch: Epoch, mono: Mil
             questions.push((device.id.clone(), boot, protocol::Op::StateGet));
         } else if let Some(boot) = boot.filter(|_| seen.is_some_and(|report| may_have_other_belt(device, report))) {
             questions.push((device.id.clone(), boot, protocol::Op::FactsGet));
+        } else if let Some(pulse) = pulse.filter(|_| positions::needs_facts(kitchen, memory, device)) {
+            questions.push((device.id.clone(), pulse.boot, protocol::Op::FactsGet));
         }
     }
     for (id, pulse) in &memory.pulses {
@@ -192,10 +195,11 @@ fn to_attempt(attempt: AttemptId) -> protocol::Attempt {
 }
 
 fn to_task(task: &Task) -> TaskStart {
+    let is_home = task.attempt.task.is_home();
     TaskStart {
         attempt: to_attempt(task.attempt),
-        pizza: wire_id(&task.attempt.task.pizza.to_string()),
-        act: Act::from(task.action),
+        pizza: if is_home { wire_id("none") } else { wire_id(&task.attempt.task.pizza.to_string()) },
+        act: if is_home { Act::home() } else { Act::from(task.action) },
         lane: task.lane,
         params: to_params(&task.params),
         start_within_ms: Some(task.start_within_ms),

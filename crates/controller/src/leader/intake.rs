@@ -8,7 +8,7 @@ use brigade_kitchen::{self as kitchen, Action, Ages, Command, DeviceId, Kitchen,
 use brigade_protocol::{self as protocol, ConnState, Heartbeat, Message, State, Topic};
 
 use super::memory::{Memory, Pulse};
-use super::observations;
+use super::{observations, positions};
 
 /// How the node in charge must handle a message.
 #[derive(Clone, Debug, PartialEq)]
@@ -69,9 +69,7 @@ pub fn read(
 fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: &State, mono: Millis) -> MessageAction {
     // An unknown device must send its `facts` message first. The controller requests that message when it receives a heartbeat from the
     // device.
-    if kitchen.device(device).is_none() {
-        return MessageAction::Nothing;
-    }
+    let Some(known) = kitchen.device(device) else { return MessageAction::Nothing };
     let mut report = state.to_report().report;
     if !kitchen.rules().has_menu() {
         report.hoppers.clear();
@@ -96,22 +94,31 @@ fn read_state(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, state: 
     if older || (foreign.is_some() && !kitchen.rules().detects_uncontrolled_devices()) {
         return MessageAction::Nothing;
     }
-    if same && (known_uncontrolled || (known_alive && foreign.is_none())) {
+    let is_clear = positions::is_clear_news(kitchen, device, state);
+    if same && (known_uncontrolled || (known_alive && foreign.is_none() && !is_clear)) {
         if let Some(recorded) = memory.reports.get_mut(device) {
             recorded.rev = report.rev;
         }
         return MessageAction::Nothing;
     }
-    memory.reports.insert(device.clone(), report.clone());
+    let previous = memory.reports.insert(device.clone(), report.clone());
     if let Some(cluster) = foreign {
         return MessageAction::Record(Command::RecordForeignReport { device: device.clone(), report, cluster });
     }
-    let report = if kitchen.rules().uses_reported_times() {
+    let mut report = if kitchen.rules().uses_reported_times() {
         with_ages(report, state, memory.pulses.get(device), mono)
     } else {
         Report { overdue: Vec::new(), ..report }
     };
-    MessageAction::Record(Command::RecordReport { device: device.clone(), report })
+    if kitchen.rules().tracks_stopped_robots() && known.facts.kind.is_robot() {
+        positions::mark_aborted_transfers(known, &mut report, state, previous.as_ref());
+    }
+    let device = device.clone();
+    MessageAction::Record(if is_clear {
+        Command::RecordClearReport { device, report }
+    } else {
+        Command::RecordReport { device, report }
+    })
 }
 
 /// Adds two ages to each task in a report: the time since the task started, and the time since it ended. Falls back to an upper bound if
@@ -152,7 +159,12 @@ fn read_facts(kitchen: &Kitchen, memory: &mut Memory, device: &DeviceId, facts: 
         }
         return MessageAction::Nothing;
     }
-    let facts = to_facts(facts);
+    let mut facts = to_facts(facts);
+    if !kitchen.rules().tracks_stopped_robots() {
+        facts = kitchen::Facts { home: None, aborts_transfers: false, ..facts };
+    } else if kitchen.device(device).is_some() || memory.described.len() < super::memory::DEVICES_MAX {
+        memory.described.insert(device.clone());
+    }
     if facts.declares_layout() && !kitchen.rules().plans_paths() {
         if !std::mem::replace(&mut memory.has_deferred_layout, true) {
             tracing::warn!(
@@ -214,5 +226,7 @@ pub fn to_facts(facts: &protocol::Facts) -> kitchen::Facts {
         orphan_ms: facts.orphan_ms,
         conveyor: facts.conveyor,
         layout: facts.layout.clone(),
+        home: positions::read_home(facts),
+        aborts_transfers: positions::aborts_transfers(facts),
     }
 }

@@ -79,6 +79,8 @@ pub struct Memory {
     pub held_zones: BTreeSet<String>,
     /// Counter that provides IDs for messages that do not come from the Raft log. It restarts with each tenure.
     pub questions: u32,
+    /// The devices whose facts have arrived in this tenure, under rules that keep `home`.
+    pub described: BTreeSet<DeviceId>,
 }
 
 impl Memory {
@@ -103,7 +105,7 @@ impl Memory {
     /// command contained the device's facts, those facts are not proposed again unless they change.
     pub fn refuse(&mut self, command: Command) {
         match command {
-            Command::RecordReport { device, .. } => {
+            Command::RecordReport { device, .. } | Command::RecordClearReport { device, .. } => {
                 self.reports.remove(&device);
             }
             Command::RecordFacts { device, facts, .. } => {

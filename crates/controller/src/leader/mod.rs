@@ -21,6 +21,7 @@ pub mod link;
 pub mod memory;
 pub mod monitor;
 mod observations;
+mod positions;
 mod presence;
 mod promptness;
 mod rivals;

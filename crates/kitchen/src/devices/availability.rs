@@ -5,6 +5,7 @@
 
 use super::cleaning::Phase;
 use super::device::LaneState;
+use crate::schedule::access;
 use crate::{Action, AttemptState, Condition, Content, Device, DeviceId, Kitchen, Lane, Place, schedule, work};
 
 /// Returns true if new pizzas may depend on the device.
@@ -26,13 +27,16 @@ pub(crate) fn can_take_pizza(kitchen: &Kitchen, device: &Device) -> bool {
 /// Returns true if the device works, and has a lane that is free or will become free without a person.
 pub(crate) fn can_use_lane(kitchen: &Kitchen, device: &Device) -> bool {
     let is_usable = |lane: &Lane| is_lane_usable(kitchen, device, *lane);
+    let is_open = |lane: &Lane| !has_stopped_robot(kitchen, device, *lane);
     let mut lanes = device.lanes.keys();
     is_operable(kitchen, device)
         && match &device.facts {
             // On a belt, an object in one lane is in the way of all others.
-            facts if facts.conveyor.is_some() || facts.layout.interval_ms > 0 => lanes.all(is_usable),
+            facts if facts.conveyor.is_some() || facts.layout.interval_ms > 0 => {
+                lanes.clone().any(is_open) && lanes.all(is_usable)
+            }
             facts if facts.is_shared_arm() && super::has_layout(kitchen) => lanes.next().is_some_and(is_usable),
-            _ => lanes.any(is_usable),
+            _ => lanes.any(|lane| is_usable(lane) && is_open(lane)),
         }
 }
 
@@ -42,6 +46,7 @@ pub(crate) fn is_operable(kitchen: &Kitchen, device: &Device) -> bool {
         && matches!(device.condition, Condition::Idle | Condition::Execute)
         && !kitchen.holds.covers_zone(&device.facts.zone)
         && !kitchen.locks.contains(&device.id)
+        && !access::stays_immobilized(kitchen, &device.id)
         && !refuses_tasks(kitchen, device)
 }
 
@@ -54,7 +59,12 @@ fn refuses_tasks(kitchen: &Kitchen, device: &Device) -> bool {
 /// Returns the number of the device's lanes that need a person.
 pub(crate) fn count_unusable_lanes(kitchen: &Kitchen, device: &Device) -> u32 {
     let lanes = device.lanes.keys().filter(|_| kitchen.rules().counts_usable_devices());
-    lanes.filter(|lane| !is_lane_usable(kitchen, device, **lane)).count() as u32
+    lanes.filter(|lane| !is_lane_usable(kitchen, device, **lane) || has_stopped_robot(kitchen, device, **lane)).count()
+        as u32
+}
+
+fn has_stopped_robot(kitchen: &Kitchen, device: &Device, lane: Lane) -> bool {
+    !kitchen.obstructions.is_empty() && access::stays_taken(kitchen, &Place { device: device.id.clone(), lane })
 }
 
 fn is_lane_usable(kitchen: &Kitchen, device: &Device, lane: Lane) -> bool {

@@ -7,6 +7,7 @@ use crate::message::DeviceReason;
 use crate::outbox::{Op, Params};
 use crate::pizza::{Custody, DiscardReason, Pizza, PizzaState, Place};
 use crate::report::{AttemptId, Content, Job};
+use crate::schedule::access::{self, Side};
 use crate::{Action, Condition, Device, DeviceKind, Kitchen, Life, Mode, orders, people, schedule, work};
 
 /// Remakes a pizza if its device no longer reports holding it.
@@ -49,7 +50,7 @@ pub(crate) fn clear_lanes(kitchen: &mut Kitchen) {
     }
     finds.retain(|(place, ..)| !super::is_unsettled(kitchen, place));
     for (place, content, may_begin) in finds {
-        let is_locked = kitchen.locks.contains(&place.device);
+        let is_locked = kitchen.locks.contains(&place.device) || access::is_immobilized(kitchen, &place.device);
         clear_lane(kitchen, place, content, may_begin && !is_locked);
     }
 }
@@ -83,7 +84,7 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
     }
     let gone = match content {
         Content::Pizza(id) if !kitchen.pizzas.contains(&id) => id,
-        Content::Pizza(_) | Content::Unknown => return people::ask_to_clear(kitchen, place),
+        Content::Pizza(_) | Content::Unknown => return ask_unless_homing(kitchen, place),
     };
     // If two devices report the same pizza, one report is stale. Don't start a second discard attempt until the first one has ended.
     if kitchen.attempts.ids_of(gone).iter().any(|attempt| attempt.task.job == Job::Discard) {
@@ -96,7 +97,7 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
     let is_helpless =
         !device.facts.can(Action::Discard) && (super::has_layout(kitchen) || kitchen.rules().counts_usable_devices());
     if (device.recovery == Recovery::Clearing || is_helpless) && device.facts.kind != DeviceKind::Oven {
-        return people::ask_to_clear(kitchen, place);
+        return ask_unless_homing(kitchen, place);
     }
     let ms = kitchen.recipes.values().find(|r| r.kind.is_pizza()).map_or(8_000, |r| r.transfer_ms);
     if device.facts.can(Action::Discard) {
@@ -111,11 +112,19 @@ fn clear_lane(kitchen: &mut Kitchen, place: Place, content: Content, may_begin: 
         .devices
         .values()
         .find_map(gripper)
-        .filter(|_| schedule::is_reachable(kitchen, &place, ms) && !schedule::is_off_limits(kitchen, &place));
+        .filter(|_| schedule::is_reachable(kitchen, &place, ms) && !schedule::is_off_limits(kitchen, &place))
+        .filter(|_| access::may_enter(kitchen, &place, Side::Exit));
     if let Some(gripper) = gripper {
         let params = Params { ms, oven: Some(place.clone()), ..Params::default() };
         let start = work::build_start(kitchen, Job::Discard, vec![gripper, place], params);
         work::open_attempt(kitchen, gone, start);
+    }
+}
+
+/// The object is found again once the robot is out of the way.
+fn ask_unless_homing(kitchen: &mut Kitchen, place: Place) {
+    if !work::awaits_homing(kitchen, &place.device) {
+        people::ask_to_clear(kitchen, place);
     }
 }
 
@@ -134,6 +143,8 @@ pub(crate) fn test_returned_devices(kitchen: &mut Kitchen) {
             && d.standing == Standing::Adopted
             && !kitchen.holds.covers_zone(&d.facts.zone)
             && !kitchen.locks.contains(&d.id)
+            // A self-test may move an arm or a door.
+            && !kitchen.obstructions.iter().any(|(gripper, it)| gripper.device == d.id || it.place.device == d.id)
             && d.lanes.values().all(LaneState::is_free)
     };
     let ids: Vec<DeviceId> = kitchen.devices.values().filter(cleared).map(|d| d.id.clone()).collect();

@@ -41,6 +41,12 @@ pub struct Facts {
     /// Since rules version 8.
     #[serde(default, skip_serializing_if = "Layout::is_plain")]
     pub layout: Layout,
+    /// Present if the robot can be sent home. Since rules version 10.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub home: Option<crate::HomeFact>,
+    /// True if a cancellation stops a transfer that has started. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub aborts_transfers: bool,
 }
 
 /// Upper limit for `orphan_ms`, as defined by the device protocol.
@@ -90,6 +96,9 @@ impl Facts {
         }
         if self.zone.len() > 48 || self.stages.len() > 8 || self.actions.len() > 32 {
             return Err(FactsFlaw::TooLarge);
+        }
+        if let Some(ms) = self.home.map(|home| home.typ_ms.max(home.max_ms)).filter(|ms| *ms > SPAN_MS_MAX) {
+            return Err(FactsFlaw::HomeTime { ms, max: SPAN_MS_MAX });
         }
         match self.actions.iter().find(|a| a.typ_ms > SPAN_MS_MAX || a.max_ms > SPAN_MS_MAX) {
             Some(fact) => {

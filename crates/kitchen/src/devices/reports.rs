@@ -113,6 +113,7 @@ pub(crate) fn record_report(
         liveness::handle_reboot(kitchen, id);
     }
     work::note_emptied_slots(kitchen, id);
+    work::note_late_ends(kitchen, id, report);
     work::merge_tasks(kitchen, id, &report.tasks);
     work::merge_results(kitchen, id, report);
     find_pizzas(kitchen, id);

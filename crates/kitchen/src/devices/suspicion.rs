@@ -44,6 +44,7 @@ pub(crate) fn is_doubtful(kitchen: &Kitchen, robot: &Device, loading: Option<Piz
     kitchen.rules().doubts_robots()
         && robot.facts.can(Action::Unload)
         && (robot.life == Life::Suspect
+            || kitchen.obstructions.find_place(&robot.id).is_some()
             // A person's pace varies too much for a slow task to mean anything.
             || (robot.facts.kind != DeviceKind::Human && is_overrunning(kitchen, robot, kitchen.now()))
             || (kitchen.unproven.contains(&robot.id)

@@ -129,6 +129,7 @@ impl Question {
             | Self::EmergencyStop { .. }
             | Self::PizzaFell { .. }
             | Self::Refill(_)
+            | Self::RobotInTheWay { .. }
             | Self::ColdOven { .. }
             | Self::NoOven(_)
             | Self::Cleaning { .. }

@@ -36,6 +36,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::NoteDeafDevice { .. }
         | Command::RecordFacts { .. }
         | Command::RecordReport { .. }
+        | Command::RecordClearReport { .. }
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
         | Command::FollowBackend(_)

@@ -147,4 +147,8 @@ pub(crate) enum Ending {
     RobotSent,
     #[error("the allergen is declared again")]
     AllergenDeclared,
+    #[error("the robot reports that it is out of the way")]
+    RobotClear,
+    #[error("the stopped robot was sent home")]
+    RobotSentHome,
 }

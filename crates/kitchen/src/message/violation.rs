@@ -127,4 +127,6 @@ pub(crate) enum FactsFlaw {
     TooLarge,
     #[error("needs {ms} ms to {action}: use at most {max}")]
     ActionTime { action: Action, ms: Millis, max: Millis },
+    #[error("needs {ms} ms to go home: use at most {max}")]
+    HomeTime { ms: Millis, max: Millis },
 }

@@ -239,6 +239,7 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::NoteDeafDevice { .. }
         | Command::RecordFacts { .. }
         | Command::RecordReport { .. }
+        | Command::RecordClearReport { .. }
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
         | Command::FollowBackend(_) => None,

@@ -2,7 +2,7 @@
 //! changes nothing.
 
 use crate::device::Recovery;
-use crate::{Action, Device, DeviceId, DeviceKind, Kitchen, Life, Mode, Question, Standing, schedule};
+use crate::{Action, Condition, Device, DeviceId, DeviceKind, Kitchen, Life, Mode, Question, Standing, schedule};
 
 /// Whether a person may reach into a station. The cases are ordered by how much is left to do.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,6 +25,7 @@ impl Question {
             Self::ClearLane { place } | Self::SlotDisputed { place, .. } | Self::RemoveFromOven { place, .. } => {
                 Some(&place.device)
             }
+            Self::RobotInTheWay { place, may_go_home, .. } => (!may_go_home).then_some(&place.device),
             Self::PizzaFell { device } | Self::Cleaning { device, .. } => Some(device),
             Self::WhereIsPizza { .. }
             | Self::JudgePizza { .. }
@@ -51,17 +52,31 @@ pub(crate) fn find_clearance(kitchen: &Kitchen, station: &DeviceId) -> Clearance
         return Clearance::NeedsStop;
     }
     if !kitchen.locks.contains(station) && !schedule::is_on_hold(kitchen, station) {
-        return Clearance::NeedsHold;
+        let is_hold_enough = !may_retreat(kitchen, station) && !may_ignore_hold(kitchen, station);
+        return if is_hold_enough { Clearance::NeedsHold } else { Clearance::NeedsStop };
     }
     let robots = || kitchen.devices.values().filter(|device| is_robot(device) && works_at(kitchen, device, station));
     let moving: Vec<&Device> = robots().filter(|robot| may_be_moving(kitchen, robot, station)).collect();
-    if robots().any(is_out_of_hand) || moving.iter().any(|robot| has_hung(robot)) {
+    if robots().any(is_out_of_hand) || may_retreat(kitchen, station) || moving.iter().any(|robot| has_hung(robot)) {
         Clearance::NeedsStop
     } else if moving.is_empty() {
         Clearance::Given
     } else {
         Clearance::AwaitsRobots(moving.into_iter().map(|robot| robot.id.clone()).collect())
     }
+}
+
+/// A lost robot's own program may pull the arm back when it starts again. Retiring a robot ends its task, but not its motion.
+fn may_retreat(kitchen: &Kitchen, station: &DeviceId) -> bool {
+    let mut gone = kitchen.devices.values().filter(|it| it.life == Life::Lost || it.standing == Standing::Retired);
+    gone.any(|robot| kitchen.obstructions.find_place(&robot.id).is_some_and(|place| place.device == *station))
+}
+
+/// Returns true if a robot with a transfer in the station is silent, or has a fault and yet can't confirm that it has stopped.
+fn may_ignore_hold(kitchen: &Kitchen, station: &DeviceId) -> bool {
+    let transfers = kitchen.attempts.values().filter(|it| it.touches.get(1).is_some_and(|at| at.device == *station));
+    let mut robots = transfers.filter_map(|it| kitchen.devices.get(&it.device)).filter(|device| is_robot(device));
+    robots.any(|robot| robot.life == Life::Lost || robot.condition == Condition::Stopped)
 }
 
 fn is_robot(device: &Device) -> bool {
@@ -84,7 +99,11 @@ fn may_be_moving(kitchen: &Kitchen, robot: &Device, station: &DeviceId) -> bool 
     let is_paused = kitchen.is_held(&robot.id) && is_heard && kitchen.pauses.contains(&robot.id);
     let mut attempts = kitchen.attempts.values().filter(|attempt| attempt.device == robot.id);
     let is_testing = robot.id == *station && matches!(robot.recovery, Recovery::SelfTest(_));
-    !is_paused && (is_testing || attempts.any(|attempt| attempt.touches.iter().any(|place| place.device == *station)))
+    let is_here = |attempt: &crate::Attempt| {
+        let left = kitchen.obstructions.get(attempt.lane()).map(|obstruction| &obstruction.place);
+        attempt.touches.iter().chain(left).any(|place| place.device == *station)
+    };
+    !is_paused && (is_testing || attempts.any(is_here))
 }
 
 /// Returns true if something other than this kitchen can move the robot.

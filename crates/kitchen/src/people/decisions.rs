@@ -40,6 +40,7 @@ impl Question {
             | Self::AllergenRemoved(_)
             | Self::MenuRestored { .. }
             | Self::PizzaFell { .. }
+            | Self::RobotInTheWay { .. }
             | Self::ColdOven { .. } => &[RESOLVED],
         }
     }

@@ -84,6 +84,13 @@ pub enum Question {
         /// Wall-clock time of the backup's last entry.
         as_of_wall: u64,
     },
+    /// A robot has stopped during a transfer, and may still be in its place. Since rules version 10.
+    RobotInTheWay {
+        robot: DeviceId,
+        place: Place,
+        /// True if the kitchen still sends the robot home as soon as it can. Staff are then told to keep away from it.
+        may_go_home: bool,
+    },
 }
 
 /// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
@@ -159,6 +166,12 @@ impl Question {
                 };
                 format!("{said}. The slot is blocked. Check and empty it, then choose `lane_clear`")
             }
+            Self::RobotInTheWay { robot, place, may_go_home: false } => {
+                format!("{robot} has stopped, and may still be in {place}. Move it out, then choose `resolved`")
+            }
+            Self::RobotInTheWay { robot, place, may_go_home: true } => format!(
+                "{robot} has stopped, and may still be in {place}. Keep away: it moves out by itself once it works, and no hold or other incident keeps it there. Or switch it to manual mode, move it out, then choose `resolved`"
+            ),
             Self::Refill(refill) => refill.describe(),
             Self::AllergenRemoved(removed) => removed.describe(),
             Self::MenuRestored { .. } => {

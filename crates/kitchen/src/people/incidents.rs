@@ -101,6 +101,7 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         | Question::Refill(_)
         | Question::AllergenRemoved(_)
         | Question::MenuRestored { .. }
+        | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
@@ -210,6 +211,9 @@ fn follow_decision(kitchen: &mut Kitchen, question: &Question, decision: &Decisi
             orders::fail_order(kitchen, order, OrderReason::Overdue)
         }
         (Question::NoOven(stranded), Decision::GiveUp) => orders::give_up_stranded_orders(kitchen, stranded),
+        (Question::RobotInTheWay { robot, place, .. }, Decision::Resolved) => {
+            work::confirm_clear(kitchen, robot, place)
+        }
         (Question::ColdOven { device }, Decision::Resolved) => devices::restart_preheating(kitchen, device),
         (Question::TwinDevices { device }, Decision::Resolved) => devices::end_quarantine(kitchen, device),
         (Question::EmergencyStop { zone, .. }, Decision::Resolved) => kitchen.holds.release_unowned_zone(zone),

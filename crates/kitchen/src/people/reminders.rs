@@ -53,6 +53,7 @@ impl Question {
             | Self::TwinDevices { .. }
             | Self::EmergencyStop { .. }
             | Self::PizzaFell { .. }
+            | Self::RobotInTheWay { .. }
             | Self::ColdOven { .. }
             | Self::ObeysAnotherController { .. }
             | Self::DevicesUncontrolled { .. }
@@ -84,6 +85,7 @@ fn name_subject(kitchen: &Kitchen, question: &Question) -> DeviceId {
         Question::TwinDevices { device } | Question::EmergencyStop { device, .. } | Question::ColdOven { device } => {
             Some(device)
         }
+        Question::RobotInTheWay { robot, .. } => Some(robot),
         _ => question.find_station().or_else(|| find_holder(kitchen, question)),
     };
     device.cloned().unwrap_or_else(|| KITCHEN.parse().expect("the constant is a valid ID"))

@@ -7,6 +7,7 @@ use crate::paths::Gap;
 use crate::pizza::{Pizza, PizzaState, Place};
 use crate::{Action, Attempt, AttemptState, Device, Kitchen, PizzaId, backend, devices, legacy, menu, status};
 
+use super::access::{self, Side};
 use super::conveyor::EntryWait;
 use super::{conveyor, off_limits, outlook, prep};
 
@@ -35,10 +36,21 @@ pub(crate) fn explain_device(kitchen: &Kitchen, id: &DeviceId) -> Option<Vec<Exp
     let mut at_work: Vec<Explanation> =
         kitchen.attempts.values().filter(|a| a.device == *id).map(|a| explain_attempt(kitchen, a)).collect();
     at_work.splice(..0, explain_entry(kitchen, device).filter(|_| super::may_begin(kitchen, device)));
+    at_work.extend(explain_obstructions(kitchen, id));
     if !at_work.is_empty() {
         return Some(at_work);
     }
     Some(vec![idle(kitchen, device)])
+}
+
+/// Names the place in which this device may have stopped, and the robots that may have stopped in it.
+fn explain_obstructions(kitchen: &Kitchen, id: &DeviceId) -> impl Iterator<Item = Explanation> {
+    let own = kitchen.obstructions.iter().filter(move |(gripper, it)| gripper.device == *id || it.place.device == *id);
+    own.map(|(gripper, it)| {
+        let has_home = kitchen.devices.get(&gripper.device).is_some_and(|robot| robot.facts.home.is_some());
+        let outlook = if has_home && it.homings_left == 0 { "; it could not go home" } else { "" };
+        why("in-the-way", format!("{} has stopped, and may still be in {}{outlook}", gripper.device, it.place), None)
+    })
 }
 
 /// Explains why an oven or a topping line can't accept a pizza at the moment.
@@ -201,6 +213,10 @@ fn idle_after(kitchen: &Kitchen, id: &DeviceId) -> Explanation {
         .min();
     match next {
         Some((at, pizza)) => {
+            let slot = kitchen.pizzas.get(&pizza).and_then(|pizza| pizza.oven.as_ref());
+            if slot.is_some_and(|slot| access::stays_at_exit(kitchen, slot)) {
+                return why("in-the-way", format!("can't reach {pizza}, because a stopped robot is in the way"), None);
+            }
             let ms = at.saturating_sub(kitchen.now());
             why("awaits-bake", format!("takes {pizza} out of its oven in {}", seconds(ms)), Some(ms))
         }
@@ -268,7 +284,12 @@ fn explain(kitchen: &Kitchen, pizza: &Pizza) -> Explanation {
             let left = pizza.burn_at.map(|at| at.saturating_sub(now));
             let is_held = pizza.oven.as_ref().is_some_and(|slot| off_limits::is_off_limits(kitchen, slot));
             let fate = if kitchen.devices.ride_of(pizza).is_some() { "falls off the belt" } else { "burns" };
-            let awaited = if is_held { "its oven to be resumed" } else { "a robot" };
+            let inside = pizza.oven.as_ref().and_then(|slot| access::find_robot_in_the_way(kitchen, slot, Side::Exit));
+            let awaited = match inside {
+                _ if is_held => "its oven to be resumed".to_owned(),
+                Some(robot) => format!("{robot} to get out of the way"),
+                None => "a robot".to_owned(),
+            };
             let text = format!("{id} is waiting for {awaited}, and {fate} in {}", left.map_or("-".to_owned(), seconds));
             why("awaits-robot", text, left)
         }

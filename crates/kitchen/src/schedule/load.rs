@@ -1,7 +1,8 @@
 //! Loads pizzas into ovens. The slot and the exit are reserved together or not at all. Once both are reserved, the robot loads
 //! the pizza.
 
-use super::{conveyor, exits, off_limits};
+use super::access::{self, Side};
+use super::{conveyor, exits, off_limits, unload};
 use crate::attempt::AttemptState;
 use crate::ids::{Millis, PizzaId};
 use crate::outbox::{After, Params};
@@ -24,13 +25,15 @@ pub(super) fn open_loads(kitchen: &mut Kitchen) {
     for pizza in super::in_state(kitchen, PizzaState::Loading) {
         let (Some(slot), Custody::On(gripper)) = (pizza.oven.clone(), pizza.custody.clone()) else { continue };
         let is_obstructed =
-            kitchen.devices.get(&slot.device).is_some_and(|oven| conveyor::may_have_untracked_object(kitchen, oven));
+            kitchen.devices.get(&slot.device).is_some_and(|oven| conveyor::may_have_untracked_object(kitchen, oven))
+                || access::is_taken(kitchen, &slot);
         let is_out_of_reach =
             kitchen.devices.get(&gripper.device).is_some_and(|robot| !robot.facts.layout.reaches(&slot.device));
         let lacks_exit = pizza.exit.as_ref().is_none_or(|exit| exits::is_exit_doubtful(kitchen, exit, Some(pizza.id)));
         if let Some(load) = kitchen.attempts.latest(pizza.id, Job::Load) {
-            // The robot reserved for unloading is unavailable, and there is no replacement. Cancel the load if it has not started.
-            if pizza.exit.is_none() && load.started_at.is_none() {
+            // The robot reserved for unloading is unavailable, and there is no replacement, or a robot has stopped at the exit. Cancel the
+            // load if it has not started.
+            if (pizza.exit.is_none() || access::is_taken(kitchen, &slot)) && load.started_at.is_none() {
                 let load = load.id;
                 work::request_cancel(kitchen, load);
             }
@@ -47,12 +50,25 @@ pub(super) fn open_loads(kitchen: &mut Kitchen) {
             {
                 work::abandon_bake(kitchen, pizza.id)
             }
-            Some((AttemptState::Accepted, false)) if super::lane_is_ready(kitchen, &gripper, pizza.id) => {
+            Some((AttemptState::Accepted, false))
+                if super::lane_is_ready(kitchen, &gripper, pizza.id) && has_turn(kitchen, &slot) =>
+            {
                 open_load(kitchen, &pizza, gripper, slot);
             }
             Some(_) => {}
         }
     }
+}
+
+/// Returns true if no other arm is in the way of a load. At an oven's only door, a baked pizza goes first.
+fn has_turn(kitchen: &Kitchen, slot: &Place) -> bool {
+    let can_leave = |pizza: &Pizza| {
+        pizza.state == PizzaState::Baked
+            && pizza.oven.as_ref().is_some_and(|own| own.device == slot.device)
+            && kitchen.recipes.for_pizza(pizza).and_then(|recipe| unload::unloader(kitchen, pizza, recipe)).is_some()
+    };
+    access::may_enter(kitchen, slot, Side::Entry)
+        && !(access::has_one_door(kitchen, &slot.device) && kitchen.pizzas.list_active().any(can_leave))
 }
 
 fn open_load(kitchen: &mut Kitchen, pizza: &Pizza, gripper: Place, slot: Place) {

@@ -10,12 +10,14 @@
 //! - `exits`: reserving and replacing robots for unloading
 //! - `robot`, `reservations`: when each after-oven robot is busy
 //! - `off_limits`: ovens and shelves that robots must not reach into
+//! - `access`: places in which another arm may be
 //! - `conveyor`: when the entry and the exit of a belt may be used
 //! - `shared_arm`: frees an arm that can't load its pizza
 //! - `limit`, `workload`: the highest possible rate
 //! - `forecast`: quotes for new orders
 //! - `explain`: the reasons why devices and pizzas are waiting
 
+pub(crate) mod access;
 pub(crate) mod conveyor;
 mod exits;
 pub mod explain;
@@ -100,6 +102,8 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
         devices::review_sensors(kitchen);
         // A device that has just been cleaned is locked until here, and the next one needs it as a stand-in.
         people::review_locks(kitchen);
+        // A stopped robot leaves first, before any new question could keep it in its place.
+        work::review_obstructions(kitchen);
         devices::review_cleaning(kitchen);
         // First discard missing pizzas and handle inspections, because the other steps depend on where each pizza is.
         devices::remake_missing_pizzas(kitchen);
@@ -151,6 +155,7 @@ pub(crate) fn settle(kitchen: &mut Kitchen) {
 fn secure_stations(kitchen: &mut Kitchen) {
     people::review_locks(kitchen);
     off_limits::cancel_off_limits_transfers(kitchen);
+    work::recall_stopped_robots(kitchen);
 }
 
 /// Returns true if the device can be given new work now.
@@ -159,7 +164,9 @@ pub(crate) fn may_begin(kitchen: &Kitchen, device: &Device) -> bool {
 }
 
 fn is_paused(kitchen: &Kitchen, device: &Device) -> bool {
-    kitchen.holds.covers_zone(&device.facts.zone) || kitchen.locks.contains(&device.id)
+    kitchen.holds.covers_zone(&device.facts.zone)
+        || kitchen.locks.contains(&device.id)
+        || access::is_immobilized(kitchen, &device.id)
 }
 
 fn recipe_of(kitchen: &Kitchen, pizza: &Pizza) -> Option<Recipe> {

@@ -1,6 +1,7 @@
 //! Puts a pizza on a shelf if its robot is needed to save another pizza from burning. Fetches the shelved pizza once a robot is free.
 //! A robot that can't finish pizzas shelves all of them.
 
+use super::access::{self, Side};
 use super::{off_limits, outlook, unload};
 use crate::ids::DeviceId;
 use crate::outbox::Params;
@@ -35,7 +36,8 @@ fn choose_shelf_slot(kitchen: &Kitchen, robot: &Device) -> Option<Place> {
     };
     let slots = work::free_shelf_slots(kitchen)
         .into_iter()
-        .filter(|slot| may_use(&slot.device) && !off_limits::is_off_limits(kitchen, slot));
+        .filter(|slot| may_use(&slot.device) && !off_limits::is_off_limits(kitchen, slot))
+        .filter(|slot| access::may_enter(kitchen, slot, Side::Entry));
     slots.min_by_key(|slot| !any(&|other| other.facts.finishes_from(&slot.device)))
 }
 
@@ -52,7 +54,7 @@ pub(super) fn fetch_shelved(kitchen: &mut Kitchen) {
     for id in work::shelved(kitchen) {
         let Some(pizza) = kitchen.pizzas.get(&id).cloned() else { continue };
         let (Some(recipe), Some(slot)) = (super::recipe_of(kitchen, &pizza), pizza.place().cloned()) else { continue };
-        if off_limits::is_off_limits(kitchen, &slot) {
+        if off_limits::is_off_limits(kitchen, &slot) || !access::may_enter(kitchen, &slot, Side::Exit) {
             continue;
         }
         let idle = |d: &Device| {

@@ -5,7 +5,7 @@
 //! The pizza stays BAKING until its bake ends. The instruction is sent as late as possible, because it ties the pizza to one robot. Sending
 //! it earlier would not help, because a robot only starts tasks within `orphan_ms` of its last lease.
 
-use super::{exits, off_limits, unload};
+use super::{access, exits, off_limits, unload};
 use crate::attempt::{Attempt, AttemptState};
 use crate::ids::{Millis, PizzaId};
 use crate::outbox::After;
@@ -46,7 +46,8 @@ fn plan_timed_unload(kitchen: &Kitchen, pizza: &Pizza) -> Option<TimedUnload> {
         return None;
     }
     let bake = kitchen.attempts.latest(pizza.id, Job::Bake).filter(|bake| ends_on_time(kitchen, bake))?;
-    let slot = bake.lane();
+    // A waiting robot would keep all others from an oven's only door.
+    let slot = Some(bake.lane()).filter(|slot| !access::has_one_door(kitchen, &slot.device))?;
     kitchen
         .devices
         .lane(slot)

@@ -1,5 +1,6 @@
 //! Takes pizzas out of the ovens and finishes them.
 
+use super::access::{self, Side};
 use super::{conveyor, exits, off_limits, shelve};
 use crate::ids::{DeviceId, Millis};
 use crate::outbox::Params;
@@ -59,7 +60,7 @@ pub(super) fn unloader(kitchen: &Kitchen, pizza: &Pizza, recipe: &Recipe) -> Opt
     if pizza.oven.as_ref().is_some_and(|slot| !conveyor::is_reachable(kitchen, slot, recipe.transfer_ms / 2)) {
         return None;
     }
-    let slot = pizza.oven.as_ref()?;
+    let slot = pizza.oven.as_ref().filter(|slot| access::may_enter(kitchen, slot, Side::Exit))?;
     let gripper = |d: &Device| {
         find_free_gripper(kitchen, d, slot).filter(|_| exits::can_release(kitchen, d) || !kitchen.rules().plans_paths())
     };

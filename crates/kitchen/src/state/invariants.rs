@@ -42,7 +42,10 @@ pub const ALL: [(&str, Invariant); 22] = [
 ];
 
 /// These are not in `ALL`, because its length is part of its public type.
-const LATER: [(&str, Invariant); 1] = [("no robot is sent into a locked station", crate::people::check_locks)];
+const LATER: [(&str, Invariant); 2] = [
+    ("no robot is sent into a locked station", crate::people::check_locks),
+    ("no robot is sent where another may be", schedule::access::check_access),
+];
 
 /// Checks every invariant. The error names the first one that is violated.
 pub fn check(kitchen: &Kitchen) -> Result<(), String> {

@@ -34,6 +34,7 @@ impl Kitchen {
         self.refills.clear();
         self.locks.clear();
         self.removals.clear();
+        self.obstructions.restart();
         self.sensors.clear();
         self.devices.forget_work();
     }

@@ -112,10 +112,11 @@ enum RowKey {
     Journal,
     Availability,
     Waste,
+    Obstruction,
 }
 
 impl RowKey {
-    const ALL: [Self; 39] = [
+    const ALL: [Self; 40] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -155,6 +156,7 @@ impl RowKey {
         Self::Journal,
         Self::Availability,
         Self::Waste,
+        Self::Obstruction,
     ];
 
     fn byte(self) -> u8 {
@@ -198,6 +200,7 @@ impl RowKey {
             Self::Journal => b'J',
             Self::Availability => b'A',
             Self::Waste => b'W',
+            Self::Obstruction => b'B',
         }
     }
 }
@@ -288,6 +291,7 @@ macro_rules! each_table {
         $do!(Journal, journal);
         $do!(Availability, availability);
         $do!(Waste, waste);
+        $do!(Obstruction, obstructions);
     };
 }
 

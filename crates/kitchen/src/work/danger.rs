@@ -51,5 +51,7 @@ fn is_attended(kitchen: &Kitchen, pizza: &Pizza, slot: &Place, now: Millis) -> b
             && schedule::can_unload(kitchen, robot)
             && !(pizza.state != PizzaState::Baking && hangs(robot))
     };
-    !schedule::is_off_limits(kitchen, slot) && kitchen.devices.values().any(is_able)
+    !schedule::is_off_limits(kitchen, slot)
+        && !schedule::access::is_exit_barred(kitchen, slot, now)
+        && kitchen.devices.values().any(is_able)
 }

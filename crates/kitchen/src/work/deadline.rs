@@ -1,7 +1,7 @@
 //! Handles deadlines, which are part of the replicated state. When a deadline passes, the leader proposes `DeadlinesDue`, and `apply`
 //! determines which deadline has passed.
 
-use super::{Attempts, burning, disputes, doubt, gates, outcome, steps};
+use super::{Attempts, burning, disputes, doubt, gates, outcome, steps, stranded_food};
 use crate::attempt::AttemptState;
 use crate::command::{Life, Reply};
 use crate::ids::{DeviceId, Millis, PizzaId};
@@ -109,7 +109,9 @@ fn pizza_deadlines(kitchen: &Kitchen, pizza: &Pizza, all: &mut Vec<(Millis, Due)
         }
         _ => {}
     }
-    if let Some(gate) = pizza.gate.as_ref().filter(|g| g.incident.is_none()) {
+    if let Some(gate) =
+        pizza.gate.as_ref().filter(|g| g.incident.is_none() && !stranded_food::is_out_of_sight(kitchen, pizza))
+    {
         all.push((gate.since + kitchen.settings().verdict_wait_ms, Due::Verdict(id)));
     }
 }

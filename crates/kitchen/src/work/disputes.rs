@@ -32,7 +32,7 @@ pub enum Claim {
 
 impl Claim {
     /// Returns true if the oven reports something in the slot.
-    fn oven_reports_occupied(self) -> bool {
+    pub(super) fn oven_reports_occupied(self) -> bool {
         match self {
             Self::PutIn | Self::Blocked => false,
             Self::FoundNothing => true,
@@ -56,13 +56,15 @@ pub(super) fn claim_of(kitchen: &Kitchen, attempt: &Attempt, code: &str) -> Opti
 }
 
 /// Blocks a disputed slot, switches off the heat in it, and asks a person to check it.
-fn dispute_slot(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place, claim: Claim) {
+pub(super) fn dispute_slot(kitchen: &mut Kitchen, pizza: PizzaId, robot: &DeviceId, slot: &Place, claim: Claim) {
     if kitchen.devices.lane(slot).is_none_or(|lane| lane.blocked.is_some()) {
         return;
     }
     let question = Question::SlotDisputed { pizza, robot: robot.clone(), place: slot.clone(), claim };
-    let incident = people::raise_incident(kitchen, question, None);
-    kitchen.devices.block_lane(slot, incident);
+    if !super::homing::postpone_question(kitchen, slot, &question) {
+        let incident = people::raise_incident(kitchen, question, None);
+        kitchen.devices.block_lane(slot, incident);
+    }
     cut_heat(kitchen, slot);
 }
 

@@ -71,7 +71,8 @@ fn mark_attempt_unknown(kitchen: &mut Kitchen, id: AttemptId, last_named: Option
 fn proof_by_time(kitchen: &Kitchen, attempt: &Attempt, named_at: Millis) -> Option<Millis> {
     // A device that is starting up has restarted its adapter, and so has lost its watchdog timer. In that case, elapsed time does not
     // prove that the robot's arm has left the oven.
-    let reaches_into_oven = matches!(attempt.id.task.job, Job::Load | Job::Unload | Job::Discard);
+    let reaches_into_oven = matches!(attempt.id.task.job, Job::Load | Job::Unload | Job::Discard)
+        || (kitchen.rules().tracks_stopped_robots() && attempt.touches.len() > 1);
     if reaches_into_oven && kitchen.devices.get(&attempt.device).is_some_and(|d| d.starts_up) {
         return None;
     }

@@ -1,18 +1,21 @@
 //! Tracks each attempt and its instructions until the attempt is proven to have ended.
 //!
 //! `opening` begins an attempt, `merge` compares it with the reports from its device, and `outcome` ends it. `steps` then decides what
-//! happens to the pizza next.
+//! happens to the pizza next. After a transfer that did not succeed, `obstructions` keeps its place taken, and `homing` frees it.
 
 pub mod attempt;
 mod burning;
+mod cargo;
 mod danger;
 mod deadline;
 pub mod disputes;
 mod doubt;
 mod gates;
 mod held;
+mod homing;
 mod merge;
 pub mod observations;
+mod obstructions;
 mod opening;
 pub mod outbox;
 mod outcome;
@@ -20,6 +23,7 @@ mod picks;
 mod removals;
 mod shelves;
 mod steps;
+mod stranded_food;
 
 // Entry points for other folders.
 pub(crate) use burning::{compute_report_grace_ms, discard_reported_overdue, note_emptied_slots, will_burn};
@@ -31,8 +35,10 @@ pub(crate) use disputes::{
 pub(crate) use doubt::{mark_attempts_unknown, proof_ms};
 pub(crate) use gates::{accept_late_rejection, pass_gates, record_verdict};
 pub(crate) use held::{mark_held_attempts, time_holds};
+pub(crate) use homing::{awaits_homing, is_leaving, recall_stopped_robots, review_obstructions};
 pub(crate) use merge::{merge_results, merge_tasks};
 pub(crate) use observations::record_observation;
+pub(crate) use obstructions::{Obstruction, Obstructions, confirm_clear, note_late_ends, record_clear_report};
 pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms};
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use picks::begin_pick;
@@ -50,6 +56,7 @@ use crate::{DeviceId, InstructionId, PizzaId};
 
 pub use danger::UnattendedOven;
 pub use held::HELD_TOO_LONG;
+pub use homing::HomeFact;
 
 use attempt::Attempt;
 use outbox::{Instruction, Op};

@@ -39,12 +39,16 @@ pub(crate) fn open_attempt(kitchen: &mut Kitchen, pizza: PizzaId, start: Start) 
     devices::note_use(kitchen, &start.device);
     let number = next_number(kitchen, pizza, start.job);
     let id = AttemptId { task: TaskId { pizza, job: start.job }, number };
-    let max_ms = start.has_watchdog.then(|| watchdog_ms(kitchen, &start.device, start.job.action(), start.params.ms));
+    let max_ms = start.has_watchdog.then(|| match id.task.is_home() {
+        true => super::homing::find_limit_ms(kitchen, &start.device, start.params.ms),
+        false => watchdog_ms(kitchen, &start.device, start.job.action(), start.params.ms),
+    });
+    let params = Params { details: menu::find_details(kitchen, pizza, start.job.action()), ..start.params.clone() };
     let task = Task {
         attempt: id,
         action: start.job.action(),
         lane: start.touches[0].lane,
-        params: Params { details: menu::find_details(kitchen, pizza, start.job.action()), ..start.params.clone() },
+        params: super::cargo::describe_cargo(kitchen, pizza, &start, params),
         start_within_ms: start.start_within_ms,
         max_ms: max_ms.unwrap_or(0),
         after: start.after,

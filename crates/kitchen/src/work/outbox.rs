@@ -52,6 +52,7 @@ pub enum Op {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Task {
     pub attempt: AttemptId,
+    /// Has no meaning if the task is `TaskId::HOME`.
     pub action: Action,
     pub lane: Lane,
     pub params: Params,
@@ -78,7 +79,7 @@ pub enum After {
 pub struct Params {
     /// Planned duration.
     pub ms: Millis,
-    /// For a prep, finish or inspect task, the recipe.
+    /// For a prep, finish or inspect task, the recipe. Since rules version 10, also for a transfer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recipe: Option<String>,
     /// For a bake, the oven program.

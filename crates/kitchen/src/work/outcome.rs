@@ -1,6 +1,6 @@
 //! Updates lanes, devices and pizzas when an attempt starts or ends.
 
-use super::{disputes, opening, picks, shelves, steps};
+use super::{disputes, homing, obstructions, opening, picks, shelves, steps};
 use crate::attempt::{Attempt, AttemptState, Outcome};
 use crate::event::Event;
 use crate::incident::Question;
@@ -71,6 +71,10 @@ pub(crate) fn end_attempt(kitchen: &mut Kitchen, id: AttemptId, outcome: &Outcom
     record_attempt(kitchen, &attempt, outcome);
     let device = attempt.device.clone();
     kitchen.event(Event::AttemptEnded { attempt: id, device, outcome: outcome.to_string() });
+    if id.task.is_home() {
+        return homing::after_homing(kitchen, &attempt, outcome);
+    }
+    obstructions::take_place(kitchen, &attempt, outcome);
     judge_by_outcome(kitchen, &attempt, outcome);
     let claim = match outcome {
         Outcome::Failed(code) => disputes::claim_of(kitchen, &attempt, code),

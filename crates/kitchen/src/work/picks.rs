@@ -2,11 +2,15 @@
 
 use super::opening;
 use super::steps::TRIES_MAX;
+use crate::schedule::access::{self, Side};
 use crate::{Attempt, Custody, DiscardReason, Job, Kitchen, Op, Outcome, Params, PizzaId, Place, orders, people};
 
 pub(crate) fn begin_pick(kitchen: &mut Kitchen, id: PizzaId, gripper: Place) {
     let Some(pizza) = kitchen.pizzas.get(&id) else { return };
     let Some((station, recipe)) = pizza.place().cloned().zip(kitchen.recipes.for_pizza(pizza)) else { return };
+    if !access::may_enter(kitchen, &station, Side::Exit) {
+        return;
+    }
     let params = Params { ms: recipe.transfer_ms, oven: Some(station.clone()), ..Params::default() };
     let start = opening::build_start(kitchen, Job::Pick, vec![gripper, station], params);
     opening::open_attempt(kitchen, id, start);
@@ -40,6 +44,10 @@ pub(super) fn release_station(kitchen: &mut Kitchen, attempt: &Attempt, outcome:
             );
         }
         Outcome::NotStarted(_) => {}
-        Outcome::Failed(_) | Outcome::Vanished(_) => people::ask_to_clear(kitchen, station.clone()),
+        Outcome::Failed(_) | Outcome::Vanished(_) => {
+            if !super::homing::postpone_clearing(kitchen, station) {
+                people::ask_to_clear(kitchen, station.clone());
+            }
+        }
     }
 }

@@ -10,6 +10,8 @@ use crate::{Action, Device, Job, Kitchen, Millis, PizzaId, Place, Question, devi
 
 /// Time after which a person is asked even though a robot seems able, for example because the robot never gets its gripper free.
 const ROBOT_WAIT_MS: Millis = 120_000;
+/// Time that a robot gets to restart. Asking a person would lock the oven, and so keep the robot from going home.
+const RESTART_WAIT_MS: Millis = 60_000;
 /// Time that a running belt gets to carry a pizza over its end, counted from the earliest time at which it can fall.
 const FALL_WAIT_MS: Millis = 15_000;
 
@@ -83,7 +85,10 @@ fn ask_when_due(kitchen: &mut Kitchen, slot: Place, removal: Removal) {
     let ride = kitchen.devices.lane(&slot).and_then(|lane| lane.ride).filter(|ride| !ride.is_interrupted);
     let ask_at = match ride {
         Some(ride) => ride.falls_at + FALL_WAIT_MS,
-        None if has_robot(kitchen, &slot) => removal.since + ROBOT_WAIT_MS,
+        None if has_robot(kitchen, &slot) || super::awaits_homing(kitchen, &slot.device) => {
+            removal.since + ROBOT_WAIT_MS
+        }
+        None if super::homing::awaits_restart(kitchen, &slot.device) => removal.since + RESTART_WAIT_MS,
         None => 0,
     };
     if ask_at > kitchen.now() {
@@ -115,5 +120,6 @@ fn has_robot(kitchen: &Kitchen, slot: &Place) -> bool {
     };
     kitchen.devices.conveyor(&slot.device).is_none()
         && !schedule::is_off_limits(kitchen, slot)
+        && !schedule::access::stays_at_exit(kitchen, slot)
         && kitchen.devices.values().any(is_able)
 }

@@ -5,11 +5,13 @@
 //! reports. If a robot is lost or a pizza is discarded, a person is asked to clear the affected slot. The slot is not used until it has
 //! been cleared.
 
+use super::homing::postpone_clearing;
 use crate::attempt::{Attempt, Outcome};
 use crate::ids::PizzaId;
 use crate::incident::Question;
 use crate::pizza::{Custody, DiscardReason, Input, Pizza, Place};
 use crate::report::Job;
+use crate::schedule::access;
 use crate::{Kitchen, orders, people};
 
 /// Returns true if the place is on a shelf rather than on a device.
@@ -34,11 +36,13 @@ pub(crate) fn is_shelf_slot_free(kitchen: &Kitchen, slot: &Place) -> bool {
     !kitchen.pizzas.list_active().any(|p| p.place() == Some(slot))
         && !kitchen.attempts.values().any(|a| a.touches[1..].contains(slot))
         && !is_shelf_slot_blocked(kitchen, slot)
+        && !access::is_taken(kitchen, slot)
 }
 
-/// Returns true if a person has been asked to clear the slot.
+/// Returns true if a person has been asked to clear the slot, or to get a robot out of it.
 pub(crate) fn is_shelf_slot_blocked(kitchen: &Kitchen, slot: &Place) -> bool {
     kitchen.incidents.open().any(|i| matches!(&i.question, Question::ClearLane { place } if place == slot))
+        || access::stays_taken(kitchen, slot)
 }
 
 pub(super) fn after_shelve(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &Outcome) {
@@ -53,7 +57,9 @@ pub(super) fn after_shelve(kitchen: &mut Kitchen, attempt: &Attempt, outcome: &O
         Outcome::NotStarted(_) => {}
         Outcome::Failed(_) | Outcome::Vanished(_) => {
             orders::discard(kitchen, id, DiscardReason::Dropped, true);
-            people::ask_to_clear(kitchen, shelf);
+            if !postpone_clearing(kitchen, &shelf) {
+                people::ask_to_clear(kitchen, shelf);
+            }
         }
     }
 }
@@ -81,6 +87,7 @@ pub(super) fn ask_about_discarded_on_shelf(kitchen: &mut Kitchen, attempt: &Atte
         && kitchen.rules().prefers_robots_for_removals();
     if (was_left || (attempt.id.task.job == Job::Shelve && was_put_down))
         && !kitchen.pizzas.contains(&attempt.id.task.pizza)
+        && !postpone_clearing(kitchen, &attempt.touches[1])
     {
         people::raise_once(kitchen, Question::ClearLane { place: attempt.touches[1].clone() });
     }
@@ -91,7 +98,9 @@ pub(super) fn ask_about_discarded_on_shelf(kitchen: &mut Kitchen, attempt: &Atte
 pub(crate) fn ask_about_shelf_of(kitchen: &mut Kitchen, pizza: &Pizza) {
     let is_fetched =
         kitchen.rules().prefers_robots_for_removals() && kitchen.attempts.latest(pizza.id, Job::Fetch).is_some();
-    if let Some(place) = pizza.place().filter(|p| is_on_shelf(kitchen, p) && !is_fetched).cloned() {
+    if let Some(place) = pizza.place().filter(|p| is_on_shelf(kitchen, p) && !is_fetched).cloned()
+        && !postpone_clearing(kitchen, &place)
+    {
         people::raise_once(kitchen, Question::ClearLane { place });
     }
 }

@@ -56,6 +56,7 @@ impl Line {
             | Question::DevicesUncontrolled { .. }
             | Question::PizzaFell { .. }
             | Question::Refill(_)
+            | Question::RobotInTheWay { .. }
             | Question::ColdOven { .. }
             | Question::AnotherCluster { .. } => Decision::Resolved,
         }

@@ -37,7 +37,8 @@ fn sensor_that_never_clears_is_reported() {
     line.order("o1", &["plain"]);
     line.until_state(PizzaState::Unloading);
     line.device("oven1").faults.lags = true;
-    line.pass(10_000);
+    // The robot finds nothing three times, and goes home after each.
+    line.pass(16_000);
     let is_about_oven =
         |question: &Question| question.find_station().is_some_and(|station| station.as_str() == "oven1");
     assert!(line.questions().iter().any(|incident| is_about_oven(&incident.question)), "{}", line.tail(60));

@@ -176,6 +176,8 @@ impl Line {
     fn install_device(&mut self, id: &str, kind: DeviceKind, lanes: u8, change: impl FnOnce(&mut Facts)) {
         self.boots += 100;
         let mut device = ModelDevice::new(id, kind, lanes, self.boots);
+        let has_home = kind.is_robot() && self.kitchen().rules().tracks_stopped_robots();
+        device.facts.home = has_home.then(|| brigade_kitchen::HomeFact::new(500, 3_000));
         change(&mut device.facts);
         let (id, facts, boot) = (device.id.clone(), device.facts.clone(), device.boot);
         self.devices.insert(id.clone(), device);

@@ -52,6 +52,7 @@ mod safe_food;
 mod scenarios;
 mod script;
 mod sides;
+mod stopped_robots;
 mod stored_texts;
 mod stranded;
 mod temperatures;

@@ -110,6 +110,8 @@ impl ModelDevice {
             conveyor: None,
             layout: Default::default(),
             heartbeat_ms: 1_000,
+            home: None,
+            aborts_transfers: false,
             orphan_ms: 10_000,
         };
         Self {
@@ -267,6 +269,7 @@ impl ModelDevice {
         }
         let taken = world.lanes.contains_key(&place(&self.id, task.lane));
         let wants_empty = match task.action {
+            _ if task.attempt.task.is_home() => false,
             Action::Prep | Action::Bake | Action::Unload => true,
             Action::Discard => task.params.oven.is_some(),
             Action::Load | Action::Finish | Action::Shelve | Action::Inspect => false,
@@ -395,7 +398,7 @@ impl ModelDevice {
 
     /// Handles the midpoint of a task: moves the pizza, or fails the task.
     fn complete_first_half(&mut self, id: AttemptId, task: &ModelTask, world: &mut World) {
-        if self.faults.fail > 0 {
+        if self.faults.fail > 0 && !id.task.is_home() {
             self.faults.fail -= 1;
             if self.faults.drops && task.task.action != Action::Bake {
                 world.take(&place(&self.id, task.task.lane));
@@ -406,6 +409,7 @@ impl ModelDevice {
         let pizza = id.task.pizza;
         let other = task.task.params.oven.clone();
         let good = match (task.task.action, other) {
+            _ if id.task.is_home() => true,
             (Action::Load, Some(slot)) if !world.lanes.contains_key(&slot) => world.carry(pizza, &own, slot),
             (Action::Load, _) => false,
             (Action::Shelve, _) => {

@@ -4,6 +4,7 @@
 use brigade_kitchen::{CommandResult, Directive, DiscardReason, Event, Life, OrderStatus, PizzaState as S, Question};
 
 use crate::line::Line;
+use crate::stopped_robots::move_robot_out;
 
 /// Returns the discard reasons in chronological order.
 fn discards(line: &Line) -> Vec<DiscardReason> {
@@ -137,13 +138,14 @@ fn disconnected_robot_blocks_slot_until_task_provably_ends() {
     line.device(&robot).faults.cut = true;
     line.pass(5_500);
     line.device(&robot).faults.hung = false;
-    ends_ready(line);
+    ends_ready(move_robot_out(line));
 }
 
 // 4
 #[test]
 fn robot_lost_after_load_does_not_affect_bake() {
     let mut line = at(S::Baking, 2, 1, 1);
+    line.until("the load has ended", |line| line.kitchen().attempts().count() == 1);
     line.device("b1").faults.cut = true;
     assert!(discards(&ends_ready(line)).is_empty());
 }
@@ -155,7 +157,7 @@ fn load_by_lost_robot_succeeds_if_oven_reports_pizza() {
     line.order("o1", &["plain"]);
     line.until("the load is under way", |l| l.events.iter().any(|e| is_start_of(e, "load")));
     line.device("b1").faults.cut = true;
-    assert!(discards(&ends_ready(line)).is_empty());
+    assert!(discards(&ends_ready(move_robot_out(line))).is_empty());
 }
 
 fn is_start_of(event: &Event, job: &str) -> bool {

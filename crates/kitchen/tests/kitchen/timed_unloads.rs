@@ -49,17 +49,24 @@ fn timed_unload_saves_pizza_if_bake_ends_soon_after_outage_begins() {
 
 #[test]
 fn second_robot_saves_pizza_if_waiting_robot_becomes_unavailable() {
-    let faults: [fn(&mut Line, &str); 3] = [
-        |line, robot| line.reboot(robot, 50_000),
-        |line, robot| line.reboot(robot, 1_000),
-        |line, robot| drop(line.direct(robot, Directive::Hold)),
-    ];
+    let faults: [fn(&mut Line, &str); 2] =
+        [|line, robot| line.reboot(robot, 1_000), |line, robot| drop(line.direct(robot, Directive::Hold))];
     for (n, fault) in faults.iter().enumerate() {
         let (mut line, robot) = with_waiting_robot();
         fault(&mut line, &robot);
         ends_ready(&mut line);
         assert_eq!(discards(&line), [], "fault {n}");
     }
+}
+
+/// The silent robot may have started on its own timer.
+#[test]
+fn second_robot_saves_pizza_of_silent_waiting_robot_only_once_person_has_looked() {
+    let (mut line, robot) = with_waiting_robot();
+    line.device(&robot).power_off();
+    let mut line = crate::stopped_robots::move_robot_out(line);
+    ends_ready(&mut line);
+    assert_eq!(discards(&line), []);
 }
 
 #[test]

@@ -149,6 +149,9 @@ impl Timeline<'_> {
     fn book_oven(&mut self, layout: &Layout, job: &Job, path: &Path) {
         let left_at = path.exit.from + self.line.recipes[job.recipe].exits[path.robot].unload.mean;
         self.occupy_slot(path.entry.slot, path.load_at, path.supply.load_ms, left_at);
+        if let Some(door) = self.line.find_door(path.entry.slot) {
+            self.doors.reserve(door, self.list_visits(job, path));
+        }
         let deck = &mut self.equipment.decks[self.line.slots[path.entry.slot].oven];
         deck.empty_at = deck.empty_at.max(left_at);
         if path.entry.change_at.is_some() {

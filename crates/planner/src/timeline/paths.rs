@@ -4,6 +4,7 @@
 //! pizza is loaded fits between the unloads that are reserved.
 
 use super::Timeline;
+use crate::doors::Visit;
 use crate::exits::compute_slack_ms;
 use crate::time::{Deviation, NEVER};
 use crate::timetable::{Period, Urgency};
@@ -87,7 +88,8 @@ impl Timeline<'_> {
                         |at| best.as_ref().is_none_or(|best| entry.rank(at) < best.entry.rank(best.load_at));
                     if may_use(first_robot + robot)
                         && beats_best(wanted_at)
-                        && let Some(path) = self.time_path(layout, job, (supply, entry, robot), wanted_at, luck)
+                        && let Some(path) =
+                            self.time_path_through_door(layout, job, (supply, entry, robot), wanted_at, luck)
                         && beats_best(path.load_at)
                     {
                         best = Some(path);
@@ -148,6 +150,30 @@ impl Timeline<'_> {
                 Entry { slot, bake, empty_at, ready_at: free_at.max(deck.ready_at), change_at: None }
             }
         })
+    }
+
+    /// Like `time_path`, but also waits until an oven's only door is free for both transfers. A shared arm can't wait with its pizza,
+    /// because it may itself be needed for the unload that has booked the door.
+    fn time_path_through_door(
+        &mut self,
+        layout: &Layout,
+        job: &Job,
+        devices: (Supply, Entry, usize),
+        wanted_at: Ms,
+        luck: [Deviation; 3],
+    ) -> Option<Path> {
+        let mut path = self.time_path(layout, job, devices, wanted_at, luck)?;
+        if let Some(door) = self.line.find_door(path.entry.slot).filter(|_| !self.line.blocks_arm(job)) {
+            while let wait_ms @ 1.. = self.doors.find_wait(door, self.list_visits(job, &path)) {
+                path = Path { wanted_at, ..self.time_path(layout, job, devices, path.load_at + wait_ms, luck)? };
+            }
+        }
+        Some(path)
+    }
+
+    pub(super) fn list_visits(&self, job: &Job, path: &Path) -> [Visit; 2] {
+        let unload_ms = self.line.recipes[job.recipe].exits[path.robot].unload.mean;
+        [Visit { at: path.load_at, ms: path.supply.load_ms }, Visit { at: path.exit.from, ms: unload_ms }]
     }
 
     /// Finds the earliest load for which the robot has time to unload. A robot that passes the pizza on also needs a shelf slot. That slot

@@ -82,10 +82,11 @@ impl Replay {
             let (state, text) = ("impossible".to_owned(), Some(message.to_english()));
             return build!(DayReplay { day, state, orders, text, message: Some(message) });
         }
-        let unchanged = self.simulate(&self.line.list_devices());
+        let unchanged = self.simulate(&self.line.list_devices(), &self.plan.settings);
         let variants = self.line.list_variants(&self.plan.settings).map(|variant| {
             let (kind, device) = (variant.kind.as_str().to_owned(), variant.device.to_string());
-            build!(ReplayVariant { kind, device, change: variant.change, result: self.simulate(&variant.devices) })
+            let result = self.simulate(&variant.devices, &variant.adapt_settings(&self.plan.settings));
+            build!(ReplayVariant { kind, device, change: variant.change, result })
         });
         let means = unchanged.ready_mean_ms.zip(self.actual.ready_mean_ms);
         build!(DayReplay {
@@ -110,9 +111,11 @@ impl Replay {
     }
 
     /// Returns the mean of several runs.
-    fn simulate(&self, devices: &[MeasuredDevice]) -> ReplayResult {
+    fn simulate(&self, devices: &[MeasuredDevice], settings: &Settings) -> ReplayResult {
         let seeds = 1..=(SAMPLE_PIZZAS / self.plan.count_pizzas()).clamp(1, RUNS_MAX);
-        let runs: Vec<_> = seeds.map(|seed| simulate_once(&Plan { seed, ..self.plan.clone() }, devices)).collect();
+        let runs: Vec<_> = seeds
+            .map(|seed| simulate_once(&Plan { seed, settings: settings.clone(), ..self.plan.clone() }, devices))
+            .collect();
         let average = |read: fn(&ReplayResult) -> u64| {
             (runs.iter().map(read).sum::<u64>() + runs.len() as u64 / 2) / runs.len() as u64
         };

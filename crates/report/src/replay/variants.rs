@@ -64,6 +64,16 @@ impl Line {
     }
 }
 
+impl Variant {
+    /// Gives an added oven the door of the oven that it copies.
+    pub fn adapt_settings(&self, settings: &Settings) -> Settings {
+        let mut settings = settings.clone();
+        let copy = self.devices.last().filter(|_| self.change > 0 && settings.one_door_ovens.contains(&self.device));
+        settings.one_door_ovens.extend(copy.map(|oven| oven.id.clone()));
+        settings
+    }
+}
+
 /// A real robot may reach a place that is not part of the replay, which a line file would not allow.
 fn can_cook(devices: &[MeasuredDevice], settings: &Settings) -> bool {
     let exists = |place: &DeviceId| settings.shelves.contains_key(place) || devices.iter().any(|it| it.id == *place);

@@ -26,7 +26,7 @@ use crate::http::extract::Plain;
 use crate::http::problems::{Kind, Problem};
 use crate::http::requester::{Requester, Word};
 use crate::http::views::incident::DecisionBody;
-use crate::http::views::recipe::{RecipeBody, SettingsBody};
+use crate::http::views::recipe::{AllSettings, RecipeBody};
 use brigade_testkit::mutation::{cases, mutated, says_what_is_wrong, survives};
 
 fn text<T: Serialize>(value: &T) -> Vec<u8> {
@@ -44,7 +44,7 @@ fn bodies() -> Vec<Vec<u8>> {
         "",
     ];
     let recipe = text(&RecipeBody::of(&built_in_menu()[0]));
-    let settings = text(&SettingsBody::from(&Settings::default()));
+    let settings = text(&AllSettings::from(&Settings::default()));
     plain.iter().map(|body| body.as_bytes().to_vec()).chain([recipe, settings]).collect()
 }
 
@@ -55,7 +55,7 @@ fn corpus_has_valid_body_for_each_type() {
     assert_eq!(count_accepted(|bytes| parse::<DecisionBody>(&json(), bytes).is_ok()), 1);
     assert_eq!(count_accepted(|bytes| parse::<NewTokenBody>(&json(), bytes).is_ok()), 1);
     assert_eq!(count_accepted(|bytes| parse::<RecipeBody>(&json(), bytes).is_ok()), 1);
-    assert_eq!(count_accepted(|bytes| parse::<SettingsBody>(&json(), bytes).is_ok()), 1);
+    assert_eq!(count_accepted(|bytes| parse::<AllSettings>(&json(), bytes).is_ok()), 1);
     assert_eq!(
         count_accepted(|bytes| parse_or_default::<Word>(&json(), bytes).is_ok()),
         2,
@@ -95,7 +95,7 @@ proptest! {
         body::<TransferBody>(&bytes)?;
         body::<NewTokenBody>(&bytes)?;
         body::<RecipeBody>(&bytes)?;
-        body::<SettingsBody>(&bytes)?;
+        body::<AllSettings>(&bytes)?;
         body::<DecisionBody>(&bytes)?;
         if let Ok(said) = parse::<DecisionBody>(&json(), &bytes) {
             let _ = said.decision();
@@ -106,7 +106,7 @@ proptest! {
         let detail = |result: Result<_, Fault>| result.map_err(|fault| fault.to_string());
         survives(&bytes, |bytes| detail(parse(&json(), bytes)), text::<RecipeBody>)?;
         let detail = |result: Result<_, Fault>| result.map_err(|fault| fault.to_string());
-        survives(&bytes, |bytes| detail(parse(&json(), bytes)), text::<SettingsBody>)?;
+        survives(&bytes, |bytes| detail(parse(&json(), bytes)), text::<AllSettings>)?;
     }
 
     #[test]

@@ -45,12 +45,11 @@ pub struct ListQuery {
     responses((status = 200, body = Items<DeviceView>)),
 )]
 pub async fn list(State(api): State<Api>, Query(q): Query<ListQuery>) -> Result<Answer<Items<DeviceView>>, Problem> {
-    let wanted = |d: &&brigade_kitchen::Device| {
-        q.kind.is_none_or(|kind| d.facts.kind == kind)
-            && q.state.as_ref().is_none_or(|s| d.state_word().eq_ignore_ascii_case(s))
+    let wanted = |d: &brigade_kitchen::Device, state: &str| {
+        q.kind.is_none_or(|kind| d.facts.kind == kind) && q.state.as_ref().is_none_or(|s| state.eq_ignore_ascii_case(s))
     };
     let read = api.read(q.consistency, |kitchen, now| {
-        let devices = kitchen.devices().filter(wanted);
+        let devices = kitchen.devices().filter(|d| wanted(d, kitchen.name_device_state(d)));
         devices.map(|d| DeviceView::of(d, kitchen, now)).collect()
     });
     Ok(read.await?.map(|items| Items { items }))

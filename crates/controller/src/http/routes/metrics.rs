@@ -225,7 +225,7 @@ fn by_state(kitchen: &Kitchen) -> Vec<(String, u64)> {
 fn by_kind(kitchen: &Kitchen) -> Vec<(String, u64)> {
     let mut counts: BTreeMap<_, u64> = BTreeMap::new();
     for device in kitchen.devices() {
-        *counts.entry((device.facts.kind.as_str(), device.state_word())).or_default() += 1;
+        *counts.entry((device.facts.kind.as_str(), kitchen.name_device_state(device))).or_default() += 1;
     }
     counts.into_iter().map(|((kind, state), count)| (labels(&[("kind", kind), ("state", state)]), count)).collect()
 }

@@ -15,7 +15,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::requester::Requester;
 use crate::http::state::Api;
 use crate::http::views::Items;
-use crate::http::views::recipe::{RecipeBody, RecipeView, SettingsBody};
+use crate::http::views::recipe::{AllSettings, RecipeBody, RecipeView};
 
 /// `GET /v1/recipes`: lists the recipes on the menu.
 #[utoipa::path(
@@ -107,9 +107,9 @@ pub async fn put(
     operation_id = "show_settings",
     tag = "menu",
     params(Plain),
-    responses((status = 200, body = SettingsBody)),
+    responses((status = 200, body = AllSettings)),
 )]
-pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<SettingsBody>, Problem> {
+pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<Answer<AllSettings>, Problem> {
     api.read(q.consistency, |kitchen, _| kitchen.settings().into()).await
 }
 
@@ -121,17 +121,29 @@ pub async fn settings(State(api): State<Api>, Query(q): Query<Plain>) -> Result<
     path = "/v1/kitchen/settings",
     operation_id = "put_settings",
     tag = "menu",
-    request_body = SettingsBody,
-    responses((status = 200, body = SettingsBody)),
+    request_body = AllSettings,
+    responses((status = 200, body = AllSettings)),
+    extensions(("x-problems" = json!([Kind::UnknownDevice]))),
 )]
 pub async fn configure(
     State(api): State<Api>,
     requester: Requester,
-    Json(body): Json<SettingsBody>,
-) -> Result<Answer<SettingsBody>, Problem> {
-    let before = api.node().with_kitchen(|kitchen| SettingsBody::from(kitchen.settings()));
-    let asked = AuditContext { change: changes(&before, &body, &[]), ..requester.context_from_headers()? };
-    api.write(asked, Command::Configure { settings: body.into() }).await?;
+    Json(body): Json<AllSettings>,
+) -> Result<Answer<AllSettings>, Problem> {
+    let before = api.node().with_kitchen(|kitchen| kitchen.settings().clone());
+    let settings = body.replace(&before);
+    // A misspelt name would leave the oven open to two arms.
+    let is_oven = |id| {
+        api.node()
+            .with_kitchen(|kitchen| kitchen.device(id).is_some_and(|it| it.facts.can(brigade_kitchen::Action::Bake)))
+    };
+    if let Some(id) = settings.one_door_ovens.difference(&before.one_door_ovens).find(|id| !is_oven(id)) {
+        let detail = format!("one_door_ovens lists {id}, but there is no such oven: see /v1/devices");
+        return Err(Problem::new(Kind::UnknownDevice, detail).with("device", id.as_str()));
+    }
+    let change = changes(&AllSettings::from(&before), &AllSettings::from(&settings), &[]);
+    let asked = AuditContext { change, ..requester.context_from_headers()? };
+    api.write(asked, Command::Configure { settings }).await?;
     Ok(api.read_now(|kitchen, _| kitchen.settings().into()))
 }
 

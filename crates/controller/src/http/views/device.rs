@@ -21,7 +21,7 @@ impl DeviceView {
         Self {
             id: device.id.to_string(),
             kind: device.facts.kind.as_str(),
-            state: device.state_word(),
+            state: kitchen.name_device_state(device),
             up: kitchen.is_available(device),
             standing: word(&device.standing),
             life: word(&device.life),
@@ -36,7 +36,13 @@ impl DeviceView {
             estop: device.estop,
             errors: device.errors.clone(),
             temperature_c: device.chamber_c,
-            actions: device.facts.actions.iter().map(|a| a.action.as_str()).collect(),
+            actions: device
+                .facts
+                .actions
+                .iter()
+                .map(|a| a.action.as_str())
+                .chain(device.facts.home.map(|_| "home"))
+                .collect(),
             lanes: device.lanes.iter().map(|(lane, state)| LaneView::of(device, *lane, state, kitchen, now)).collect(),
             conveyor: device.facts.conveyor.map(ConveyorView::of),
             layout: Some(&device.facts.layout).filter(|layout| !layout.is_plain()).cloned(),

@@ -79,6 +79,7 @@ impl IncidentView {
             Question::TwinDevices { device }
             | Question::ObeysAnotherController { device, .. }
             | Question::PizzaFell { device }
+            | Question::RobotInTheWay { robot: device, .. }
             | Question::ColdOven { device }
             | Question::Cleaning { device, .. }
             | Question::EmergencyStop { device, .. } => self.device = Some(device.to_string()),
@@ -125,6 +126,7 @@ fn kind(question: &Question) -> &'static str {
         Question::Refill(_) => "refill",
         Question::PizzaFell { .. } => "pizza_fell",
         Question::ColdOven { .. } => "cold_oven",
+        Question::RobotInTheWay { .. } => "robot_in_the_way",
         Question::OrderOverdue { .. } => "order_overdue",
         Question::NoOven(_) => "no_oven",
         Question::HoldingLimit { .. } => "holding_limit",

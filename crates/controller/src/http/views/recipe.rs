@@ -14,7 +14,7 @@ use brigade_kitchen::dish::{
 use brigade_kitchen::ids::{AllergenId, IngredientId, OptionId};
 use brigade_kitchen::recipe::Gates;
 use brigade_kitchen::{Gate, Millis, Recipe, RecipeId};
-pub use brigade_menu::SettingsBody;
+pub use brigade_menu::{AllSettings, SettingsBody};
 
 brigade_api::define_recipe_view!();
 

@@ -44,7 +44,7 @@ mod tests {
         assert_enum_has_values::<Life>(LifeWord::ALL);
         assert_enum_has_values::<Mode>(ModeWord::ALL);
         assert_enum_has_values::<Condition>(ConditionWord::ALL);
-        assert_enum_has_values::<Action>(ActionWord::ALL);
+        assert_enum_has_values::<Action>(ActionWord::ALL.strip_suffix(&["home"]).expect("`home` is no `Action`"));
         assert_enum_has_values::<KitchenState>(KitchenStateWord::ALL);
         assert_enum_has_values::<NMinusOne>(NMinusOneWord::ALL);
         for word in StatusFilterWord::ALL {

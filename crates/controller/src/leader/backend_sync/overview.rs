@@ -23,7 +23,7 @@ pub(crate) fn describe_kitchen(kitchen: &Kitchen, headline: Headline) -> Overvie
         messages: headline.messages.into_iter().map(to_sentence).collect(),
         next_order_at: next_wall.map(rfc3339),
         questions: open.map(|incident| to_sentence(describe_question(&incident.question, kitchen))).collect(),
-        devices: devices.into_iter().take(DEVICES_MAX).map(summarize).collect(),
+        devices: devices.into_iter().take(DEVICES_MAX).map(|device| summarize(device, kitchen)).collect(),
     }
 }
 
@@ -31,7 +31,7 @@ fn to_sentence(message: Message) -> Sentence {
     Sentence { text: message.to_english(), key: message.key, values: message.values }
 }
 
-fn summarize(device: &Device) -> DeviceSummary {
-    let (kind, state) = (device.facts.kind.as_str().to_owned(), device.state_word().to_string());
+fn summarize(device: &Device, kitchen: &Kitchen) -> DeviceSummary {
+    let (kind, state) = (device.facts.kind.as_str().to_owned(), kitchen.name_device_state(device).to_string());
     DeviceSummary { id: device.id.to_string(), kind, state }
 }

@@ -71,6 +71,8 @@ pub(crate) fn word_ending(ending: &Ending) -> Option<String> {
         Ending::Replaced => "a newer incident replaces it".to_owned(),
         Ending::LevelChanged => "the level has changed".to_owned(),
         Ending::OrderClosed => "the order was closed".to_owned(),
+        Ending::RobotClear => "the robot reports that it is out of the way".to_owned(),
+        Ending::RobotSentHome => "the stopped robot was sent home".to_owned(),
         Ending::RobotSent => "a robot was sent instead".to_owned(),
         _ => return None,
     })

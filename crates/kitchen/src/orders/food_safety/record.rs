@@ -130,6 +130,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::Refill(_)
         | Question::AllergenRemoved(_)
         | Question::MenuRestored { .. }
+        | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
         | Question::OrderOverdue { .. }
         | Question::NoOven(_)
@@ -261,6 +262,7 @@ fn incident(incident: &Incident) -> String {
         Question::PizzaFell { .. } => "pizza-fell",
         Question::Refill(_) => "refill",
         Question::ColdOven { .. } => "cold-oven",
+        Question::RobotInTheWay { .. } => "robot-in-the-way",
         Question::OrderOverdue { .. } => "order-overdue",
         Question::NoOven(_) => "no-oven",
         Question::HoldingLimit { .. } => "holding-limit",

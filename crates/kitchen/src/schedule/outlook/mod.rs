@@ -33,7 +33,7 @@ use crate::{Action, Kitchen, Millis, Pizza, PizzaId, PizzaState, devices, menu, 
 
 use super::conveyor::adapt_recipe;
 use super::load::Entry;
-use super::{LOOK_AHEAD, conveyor, exits, load, prep, queue_key};
+use super::{LOOK_AHEAD, access, conveyor, exits, load, prep, queue_key};
 pub use quotes::Calibration;
 use reasons::Reason;
 use survey::Survey;
@@ -235,7 +235,19 @@ fn hash_situation(kitchen: &Kitchen, ready: &[PizzaId]) -> u64 {
             .chain(d.chamber_c.map(|celsius| celsius as u64))
             .fold(0, mix)
     });
-    active.chain(queued).chain(devices).chain(layout::list_layout_state(kitchen)).fold(0, mix)
+    let stopped = kitchen
+        .obstructions
+        .iter()
+        .map(|(gripper, it)| mix(hash_id(it.pizza), work::is_leaving(kitchen, gripper, it).into()));
+    let doors =
+        kitchen.settings().one_door_ovens.iter().map(|oven| access::measure_until_door_is_free(kitchen, oven).min(1));
+    active
+        .chain(queued)
+        .chain(devices)
+        .chain(stopped)
+        .chain(doors)
+        .chain(layout::list_layout_state(kitchen))
+        .fold(0, mix)
 }
 
 fn list_steps(kitchen: &Kitchen, survey: &Survey<'_>, decision: &Decision) -> Vec<PlannedStep> {

@@ -6,7 +6,7 @@ use crate::device::LaneState;
 use crate::devices::belt::measure_entry_pause;
 use crate::schedule::CLEARING_MS;
 use crate::schedule::conveyor::EntryWait;
-use crate::schedule::{conveyor, exits};
+use crate::schedule::{access, conveyor, exits};
 use crate::{Action, Content, Device, Place};
 
 use super::survey::Survey;
@@ -49,6 +49,9 @@ impl<'k> Survey<'k> {
 
     fn add_oven(&mut self, oven: &'k Device) {
         (0..oven.facts.layout.count_rows()).for_each(|row| self.add_row(oven, row));
+        if access::has_one_door(self.kitchen, &oven.id) {
+            self.line.add_door(self.ovens.len(), access::measure_until_door_is_free(self.kitchen, &oven.id) as Ms);
+        }
         self.ovens.push(Station::new(self.kitchen, oven, Action::Bake, None));
     }
 
@@ -71,8 +74,13 @@ impl<'k> Survey<'k> {
             lanes = lanes.iter().min().map(|(at, lane)| (entry_at.max(*at), *lane)).into_iter().collect();
         }
         for (free_at, lane) in lanes {
+            let slot = Place { device: oven.id.clone(), lane };
+            if access::stays_taken(self.kitchen, &slot) {
+                continue;
+            }
+            let free_at = if access::is_taken(self.kitchen, &slot) { free_at.max(RETURN_MS) } else { free_at };
             self.line.slots.push(Slot { oven: self.ovens.len(), free_at, belt });
-            self.slots.push(Place { device: oven.id.clone(), lane });
+            self.slots.push(slot);
         }
     }
 

@@ -2,6 +2,7 @@
 //! the recordings. When you add a command or a rule, add it to a chapter; `tests/releases/coverage.rs` fails until you do.
 
 mod absence;
+mod arms;
 mod counter;
 mod devices;
 pub mod mistakes;
@@ -19,7 +20,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 28] = [
+const CHAPTERS: [fn(&mut Line); 29] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -42,6 +43,7 @@ const CHAPTERS: [fn(&mut Line); 28] = [
     counter::clean_devices,
     counter::remove_allergens,
     absence::leave_kitchen_alone,
+    arms::stop_inside_ovens,
     devices::retire_and_adopt,
     devices::use_layout,
     devices::refer_with_photo,
