@@ -35,7 +35,7 @@ class Documents(Case):
         port = wait_until(lambda: re.search(r"mqtt://127.0.0.1:(\d+)\D", self.read_log()))[1]
         _, *arguments = shlex.split(commands.splitlines()[-1].replace("7410", port))
         self.start(PROGRAM, *arguments, "--state-dir", "state", cwd=self.dir)
-        wait_until(lambda: re.search(r"load \S* ?oven", self.read_log()))
+        wait_until(lambda: "load oven" in self.read_log())
 
     def test_oven_without_remote_start_bakes(self):
         self.cook_in_cell()

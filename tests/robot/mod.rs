@@ -12,6 +12,7 @@ mod interface;
 mod kills;
 mod menu;
 mod output;
+mod retreats;
 mod rig;
 
 use brigade_testkit::process;

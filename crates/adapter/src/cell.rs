@@ -16,6 +16,7 @@ use super::driver::Driver;
 use super::facts::build_facts;
 use super::lanes::Source;
 use super::panel::Panel;
+use super::retreat::Retreat;
 use super::worker::Worker;
 use super::world::World;
 use super::{Cell, Error, Machine};
@@ -40,16 +41,27 @@ struct Member<'a> {
 
 /// Runs all devices until `shutdown` is cancelled, and then stops their machines.
 pub async fn run_cell(cell: &Cell, state_dir: &Path, shutdown: &CancellationToken) -> Result<(), Error> {
+    run_with_retreats(cell, &vec![Retreat::default(); cell.machines.len()], state_dir, shutdown).await
+}
+
+/// Like `run_cell`. `retreats` has one entry for each device.
+pub(super) async fn run_with_retreats(
+    cell: &Cell,
+    retreats: &[Retreat],
+    state_dir: &Path,
+    shutdown: &CancellationToken,
+) -> Result<(), Error> {
     cell.check()?;
     let dialer = Dialer::for_urls(cell.line.brokers.iter().map(String::as_str), cell.line.ca.as_deref());
     let dialer = dialer.map_err(|error| Error::Config(format!("ca: {error}")))?;
     let mut members = Vec::new();
-    for (device, machine) in cell.devices() {
+    for ((device, machine), retreat) in cell.devices().zip(retreats) {
         let dir = state_dir.join(cell.line.kitchen.as_str()).join(device.id.as_str());
         let Some(lock) = shutdown.run_until_cancelled(lock_device(&device.id, &dir)).await.transpose()? else {
             return Ok(());
         };
-        let panel = Arc::new(Panel::new(device.id.clone(), build_facts(&cell.line, device, machine)?, dir));
+        let facts = retreat.declare(&device.id, build_facts(&cell.line, device, machine)?)?;
+        let panel = Arc::new(Panel::new(device.id.clone(), facts, *retreat, dir));
         members.push(Member { device, machine, driver: Driver::new(machine, lock, panel.clone())?, panel });
     }
     let devices = members.iter().map(|member| member.run_device(cell, member.list_ovens(&members), &dialer, shutdown));

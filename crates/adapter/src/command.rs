@@ -8,10 +8,12 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::{Args as _, FromArgMatches, ValueEnum};
 use serde_json::json;
 
+use crate::cell::run_with_retreats;
 use crate::pairing::{self, Pairing, RemovalWatch};
 use crate::removal::Removed;
+use crate::retreat::Retreat;
 use crate::service::{self, Start};
-use crate::{Cell, Machine, discover_kitchen, run_cell, send_last_stop};
+use crate::{Cell, Machine, discover_kitchen, send_last_stop};
 use brigade_net::exit::{exit_code, format_error};
 use brigade_net::shutdown;
 use brigade_protocol::{DeviceId, DeviceKind, Id, Lane};
@@ -40,7 +42,7 @@ pub struct Args {
     #[arg(long, requires = "join")]
     foreground: bool,
     /// Start a paired device with the options that it was paired with
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["kind", "name", "join", "file", "form", "stop", "status", "lanes", "broker", "kitchen", "simulated"])]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["kind", "name", "join", "file", "form", "stop", "home", "stop_retreats", "status", "lanes", "broker", "kitchen", "simulated"])]
     start: Option<DeviceId>,
     /// Tell the paired devices a node's new address, where multicast is blocked
     #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with_all = ["kind", "join", "file", "start"])]
@@ -60,6 +62,14 @@ pub struct Args {
     /// Command that stops the robot and succeeds once it is stationary [default: the `stop` action]
     #[arg(long, value_name = "COMMAND")]
     stop: Option<String>,
+    /// Declare that the robot's program implements the action `home`
+    ///
+    /// After an interrupted transfer, the kitchen then sends the robot out of the way instead of asking staff.
+    #[arg(long)]
+    home: bool,
+    /// Declare that every successful `stop` leaves the arm outside all places
+    #[arg(long)]
+    stop_retreats: bool,
     /// Command that prints the sensor status, such as {"occupied": [0]}
     #[arg(long, value_name = "COMMAND")]
     status: Option<String>,
@@ -117,7 +127,7 @@ pub async fn run(args: Args) -> ExitCode {
         return exit_code(args.store_hints());
     }
     match args.recall_options().and_then(|args| Ok((args.build_cell()?, args))) {
-        Ok((cell, args)) => match args.connect_cell(cell).await {
+        Ok(((cell, retreats), args)) => match args.connect_cell(cell, &retreats).await {
             Err(error) if args.start.is_some() && error.is::<Removed>() => {
                 eprintln!("brigade: {error}");
                 ExitCode::from(REMOVED)
@@ -132,7 +142,7 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 impl Args {
-    async fn connect_cell(&self, mut cell: Cell) -> Result<()> {
+    async fn connect_cell(&self, mut cell: Cell, retreats: &[Retreat]) -> Result<()> {
         telemetry::start(&telemetry::Options::default());
         let (stop, is_service) = (shutdown::on_signals()?, self.wants_service(&cell));
         let state_dir = if is_service { service::SYSTEM_STATE.into() } else { self.find_state_dir()? };
@@ -156,7 +166,8 @@ impl Args {
             cell.line.kitchen = found?.unwrap_or(cell.line.kitchen);
         }
         cell.is_simulated = self.simulated || (is_open(&cell) && cell.line.kitchen.as_str() == DEMO);
-        RemovalWatch::guard(watch, &stop, async { Ok(run_cell(&cell, &state_dir, &stop).await?) }).await
+        RemovalWatch::guard(watch, &stop, async { Ok(run_with_retreats(&cell, retreats, &state_dir, &stop).await?) })
+            .await
     }
 
     /// With `--start`, returns the stored options, and changes to their directory.
@@ -190,12 +201,12 @@ impl Args {
         Ok(self.join.as_deref().map(|code| Code::parse_as(code, invitation::Kind::Device)).transpose()?)
     }
 
-    fn build_cell(&self) -> Result<Cell> {
+    fn build_cell(&self) -> Result<(Cell, Vec<Retreat>)> {
         self.parse_code()?;
-        let mut cell = match &self.file {
+        let (mut cell, mut retreats) = match &self.file {
             Some(path) if self.join.is_some() => Cell::read_with_defaults(path, describe_demo())?,
-            Some(path) => Cell::read_file(path)?,
-            None => self.describe_device()?,
+            Some(path) => Cell::read_with_defaults(path, toml::Table::new())?,
+            None => (self.describe_device()?, vec![Retreat::default()]),
         };
         let has_kind = |kind: Kind| cell.line.devices.iter().all(|device| device.kind == kind.describe().0);
         ensure!(self.kind.is_none_or(has_kind), "--kind differs from the kind in the file: omit --kind");
@@ -206,7 +217,21 @@ impl Args {
         }
         self.set_commands(&mut cell.machines)?;
         cell.check()?;
-        Ok(cell)
+        self.set_retreats(&cell, &mut retreats)?;
+        Ok((cell, retreats))
+    }
+
+    fn set_retreats(&self, cell: &Cell, retreats: &mut [Retreat]) -> Result<()> {
+        ensure!(
+            retreats.len() == 1 || !(self.home || self.stop_retreats),
+            "--home and --stop-retreats apply to one device: set home or stop_retreats in the file instead"
+        );
+        for (device, retreat) in cell.line.devices.iter().zip(retreats) {
+            retreat.home |= self.home;
+            retreat.stop_retreats |= self.stop_retreats;
+            retreat.declare(&device.id, cell.line.describe_device(device))?;
+        }
+        Ok(())
     }
 
     fn describe_device(&self) -> Result<Cell> {

@@ -50,7 +50,7 @@ impl Adapter {
     }
 
     fn set_times(&self, mut task: TaskStart) -> TaskStart {
-        if let Some(facts) = task.act.known().and_then(|action| self.panel.facts.action(action)) {
+        if let Some(facts) = self.panel.facts.find_act(&task.act) {
             task.params.ms.get_or_insert(facts.typ_ms);
             let max_ms = task.max_ms.unwrap_or(facts.max_ms);
             task.max_ms = Some(limit_motion_ms(self.panel.facts.kind, facts.max_ms, max_ms));
@@ -123,6 +123,7 @@ impl Device for Adapter {
     fn start(&mut self, _now: Millis, task: &TaskStart) {
         let (lane, attempt, cancel) = (task.lane, task.attempt.clone(), self.shutdown.child_token());
         self.latest_tasks.insert(lane, (attempt.clone(), cancel.clone()));
+        self.panel.position.note_motion();
         let preparing =
             (task.act.known() == Some(Action::Prep)).then(|| Hold { lane, pizza: Some(task.pizza.clone()) });
         let task = Box::new(self.set_times(task.clone()));
@@ -146,8 +147,9 @@ impl Device for Adapter {
         self.panel.set_hold(held);
     }
 
+    /// An arm whose `stop` retreats moves when its time limit ends, even during a hold. Staff must not be told that it stands still.
     fn pauses_on_hold(&self) -> bool {
-        self.panel.is_paused()
+        self.panel.is_paused() && !self.panel.position.stop_retreats
     }
 
     fn on_overdue(&mut self, _now: Millis, lane: Lane) {

@@ -7,9 +7,9 @@ use brigade_protocol::{Action, CancelClass, DeviceKind, Facts, Millis};
 
 /// Default for an action's typical duration. It is deliberately short, so that the kitchen uses the recipe's durations for planning until
 /// the machine's speed has been measured.
-const TYPICAL_MS: Millis = 100;
+pub(super) const TYPICAL_MS: Millis = 100;
 /// Longest action duration that the protocol allows (rule M5).
-const LONGEST_MS: Millis = 4 * 3_600_000;
+pub(super) const LONGEST_MS: Millis = 4 * 3_600_000;
 
 pub(super) fn build_facts(line: &Line, device: &DeviceLine, machine: &Machine) -> Result<Facts, Error> {
     let mut facts = Facts { model: Some("brigade robot".to_owned()), ..line.describe_device(device) };
@@ -48,7 +48,7 @@ fn find_braking_ms(kind: DeviceKind) -> Millis {
     if kind.is_robot() { CONTROL_MS } else { 0 }
 }
 
-fn default_max_ms(action: Action) -> Millis {
+pub(super) fn default_max_ms(action: Action) -> Millis {
     match action {
         Action::Prep | Action::Finish => 180_000,
         Action::Load | Action::Unload | Action::Shelve | Action::Discard => 30_000,

@@ -25,14 +25,19 @@ pub(super) struct Handover {
 
 impl Handover {
     pub(super) fn new(task: TaskStart, device: Arc<Panel>, ovens: &[Arc<Panel>], world: World) -> Self {
-        let action = task.act.known().expect("the session accepts only known actions");
+        // `home` moves no pizza, like a discard whose pizza is already gone.
+        let is_home = task.act.is_home();
+        let action = task.act.known().or(is_home.then_some(Action::Discard)).expect("the session accepts no others");
         let oven = ovens.iter().find(|oven| Some(&oven.id) == task.params.oven.as_ref());
         let slot = oven.filter(|oven| oven.lanes.lock().source == Source::Memory).cloned().zip(task.params.slot);
-        Self { task, action, device, slot, world, is_complete: AtomicBool::new(false) }
+        Self { task, action, device, slot, world, is_complete: AtomicBool::new(is_home) }
     }
 
     /// Durably records that the destination may be occupied. The machine must not move until this has succeeded.
     pub(super) async fn reserve_destination(&self) -> io::Result<()> {
+        if self.task.act.is_home() {
+            return Ok(());
+        }
         self.world.report_action(ForeignAction::Started, &self.task);
         let Some((panel, lane)) = self.find_destination() else { return Ok(()) };
         panel.lanes.lock().expect_pizza(lane, Some(self.task.pizza.clone()))?;

@@ -23,6 +23,7 @@ pub mod pairing;
 mod panel;
 mod reading;
 mod removal;
+mod retreat;
 mod search;
 pub mod service;
 mod worker;

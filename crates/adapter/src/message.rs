@@ -18,7 +18,7 @@ pub(super) struct Request {
     pub(super) verb: String,
     pub(super) job: String,
     id: DeviceId,
-    lane: Lane,
+    pub(super) lane: Lane,
     #[serde(flatten)]
     params: Map<String, Value>,
 }
@@ -28,6 +28,16 @@ impl Request {
         let mut params = list_fields(&task.params);
         if let Some(lane) = params.remove("lane") {
             params.insert("station_lane".to_owned(), lane);
+        }
+        // Released programs take a `recipe` as part of the motion's name.
+        for (name, cargo_name) in
+            [("recipe", "cargo_recipe"), ("size", "cargo_size"), ("recipe_params", "cargo_params")]
+        {
+            if task.act.has_cargo()
+                && let Some(value) = params.remove(name)
+            {
+                params.insert(cargo_name.to_owned(), value);
+            }
         }
         params.extend(list_fields(&json!({ "pizza": task.pizza, "max_ms": task.max_ms })));
         let job = format!("{}#{}", task.attempt.id, task.attempt.att);
@@ -50,6 +60,11 @@ impl Request {
 
     pub(super) fn is_action(&self) -> bool {
         self.params.contains_key("pizza")
+    }
+
+    /// Returns the time limit of an action.
+    pub(super) fn find_limit_ms(&self) -> Option<Millis> {
+        self.params.get("max_ms").filter(|_| self.is_action())?.as_u64()
     }
 
     /// Returns the request as environment variables.
@@ -102,6 +117,7 @@ pub(super) struct Message {
     pub(super) stopped: Option<bool>,
     pub(super) hoppers: Option<Value>,
     pub(super) paused: Option<bool>,
+    pub(super) clear: Option<bool>,
     pub(super) telem: Option<Map<String, Value>>,
 }
 

@@ -8,8 +8,9 @@ use tokio::sync::watch;
 
 use super::lanes::{Lanes, Source};
 use super::message::{Failure, Message};
+use super::retreat::{Position, Retreat};
 use brigade_device::{DeviceEvent, Status};
-use brigade_protocol::{Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
+use brigade_protocol::{ARM_CLEAR, Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
 
 pub(super) struct Panel {
     pub(super) id: DeviceId,
@@ -31,6 +32,7 @@ pub(super) struct Panel {
     pub(super) needs_stop: watch::Sender<bool>,
     /// True once the machine has sent any message.
     pub(super) has_spoken: watch::Sender<bool>,
+    pub(super) position: Position,
     state: Mutex<State>,
 }
 
@@ -53,7 +55,7 @@ pub(super) enum Problem {
 }
 
 impl Panel {
-    pub(super) fn new(id: DeviceId, facts: Facts, dir: PathBuf) -> Self {
+    pub(super) fn new(id: DeviceId, facts: Facts, retreat: Retreat, dir: PathBuf) -> Self {
         let lanes = Mutex::new(Lanes::read_files(&dir, &facts.lanes));
         let (preparing, stopping, program, events, is_held, needs_stop, has_spoken, state) = Default::default();
         let panel = Self {
@@ -68,6 +70,7 @@ impl Panel {
             is_held,
             needs_stop,
             has_spoken,
+            position: Position::new(retreat),
             state,
         };
         panel.require_stop();
@@ -93,8 +96,9 @@ impl Panel {
     }
 
     pub(super) fn apply_status(&self, message: &Message) -> Result<(), Failure> {
+        let stops = self.position.count_stops();
         let version = self.lanes.lock().version();
-        self.apply_polled_status(message, version)
+        self.apply_polled_status(message, version).map(|()| self.position.note_status(message, stops))
     }
 
     /// Applies a status obtained by polling the machine. `version` is the version of the lane state at the time of the poll. If the lanes
@@ -168,7 +172,14 @@ impl Panel {
         let overdue = self.lanes.lock().list_overdue();
         let state = self.state.lock();
         let is_starting = *self.needs_stop.borrow() || !state.has_status;
+        let mut telem = state.reported.telem.clone();
+        // Only the adapter knows whether a reading is newer than the last motion.
+        telem.iter_mut().for_each(|telem| drop(telem.remove(ARM_CLEAR)));
+        if self.is_robot() && self.position.is_clear() && !is_starting && state.problems.is_empty() {
+            telem.get_or_insert_default().insert(ARM_CLEAR.to_owned(), true.into());
+        }
         Status {
+            telem,
             mode: if is_starting { Mode::Startup } else { state.reported.mode },
             condition: (!state.problems.is_empty()).then_some(Condition::Stopped).or(state.reported.condition),
             errors: state.problems.values().cloned().chain(overdue).collect(),

@@ -14,7 +14,7 @@ use super::message::{Answer, Failure, Message, Request};
 use super::panel::{Panel, Problem};
 use super::reading::warn_once;
 use super::world::World;
-use super::{Error, belt};
+use super::{Error, belt, retreat};
 use brigade_device::{DeviceEvent, End};
 use brigade_device_sim::sim::ForeignAction;
 use brigade_protocol::{Action, DeviceKind, Lane, Millis, TaskStart, Verdict};
@@ -96,7 +96,7 @@ impl Worker<'_> {
         if handover.action == Action::Bake {
             sleep_until(started_at + Duration::from_millis(handover.task.params.ms.unwrap_or(0))).await;
         }
-        Ok(message)
+        if handover.task.act.is_home() { retreat::require_clear(message) } else { Ok(message) }
     }
 
     fn create_listener(&self, handover: Arc<Handover>) -> Listener {
@@ -151,6 +151,9 @@ impl Worker<'_> {
             self.driver.restart_program().await;
         }
         self.secure_machine().await?;
+        if handover.task.params.slot.is_some() && !self.shutdown.is_cancelled() {
+            self.panel.position.await_reading().await;
+        }
         handover.record_failure(&failure);
         self.report_end(handover, describe_end(failure));
         Ok(())
@@ -176,13 +179,17 @@ impl Worker<'_> {
         if self.panel.is_robot() {
             self.panel.stopping.notify_waiters();
         }
-        while let Err(failure) = self.driver.send_control(verb, self.lane).await {
-            self.panel.report_problem(problem, &failure);
+        let response = loop {
+            match self.driver.send_control(verb, self.lane).await {
+                Ok(response) => break response,
+                Err(failure) => self.panel.report_problem(problem, &failure),
+            }
             if self.shutdown.is_cancelled() {
                 return Err(Error::NotStopped(self.panel.id.clone()));
             }
             sleep(RETRY_INTERVAL).await;
-        }
+        };
+        self.panel.position.note_stop(&response);
         self.panel.clear_problem(problem);
         self.panel.needs_stop.send_replace(false);
         Ok(())

@@ -34,6 +34,10 @@ class Job:
         self.size: str = request.get("size", "")
         self.options: list[Message] = request.get("options", [])
         self.recipe_params: Message = request.get("recipe_params", {})
+        # The pizza that a load, an unload or a shelve carries.
+        self.cargo_recipe: str = request.get("cargo_recipe", "")
+        self.cargo_size: str = request.get("cargo_size", "")
+        self.cargo_params: Message = request.get("cargo_params", {})
         # Notes are untrusted input from guests. Never insert a note into a command or a script.
         self.note: str = request.get("note", "")
         self.order_note: str = request.get("order_note", "")

@@ -9,6 +9,7 @@ use tokio::process::ChildStdout;
 use super::Listener;
 use super::output::Output;
 use super::shell::{Program, Shell, describe_exit};
+use super::watchdog::Watchdog;
 use crate::message::{Answer, Failure, Message, Request};
 use crate::reading::{Reader, Reading, mentions_failure};
 use brigade_protocol::{DeviceId, Verdict};
@@ -22,9 +23,10 @@ pub(super) async fn run_command(
     id: &DeviceId,
     command: &str,
     request: &Request,
+    watchdog: Option<Watchdog<'_>>,
     listener: &Listener,
 ) -> Answer {
-    let mut program = shell.start_program(command, request.list_variables()).map_err(Failure::unreachable)?;
+    let mut program = shell.start_program(command, request.list_variables(), watchdog).map_err(Failure::unreachable)?;
     let (stdout, stderr) = (Output::new(program.child.stdout.take()), Output::new(program.child.stderr.take()));
     let (mut result, mut complaint, mut last_error) = (Message::default(), None, String::new());
     let read = async {
@@ -91,5 +93,6 @@ fn merge_result(result: &mut Message, later: Message) {
     result.temp_dc = later.temp_dc.or(result.temp_dc);
     result.failed = later.failed.or(result.failed.take());
     result.detail = later.detail.or(result.detail.take());
+    result.clear = later.clear.or(result.clear);
     result.holds = later.holds.or(result.holds);
 }

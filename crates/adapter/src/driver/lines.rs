@@ -120,7 +120,7 @@ impl Connection {
         // Without `PYTHONUNBUFFERED`, a Python program would buffer its responses.
         let variables = [("DEVICE_ID", panel.id.as_str()), ("PYTHONUNBUFFERED", "1")];
         let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-        let mut program = shell.start_program(command, variables).map_err(Failure::unreachable)?;
+        let mut program = shell.start_program(command, variables, None).map_err(Failure::unreachable)?;
         program.allow_running_after_exit().map_err(Failure::unreachable)?;
         let stdin = program.child.stdin.take().expect("programs are started with pipes");
         let result = tokio::select! {

@@ -8,6 +8,7 @@ mod output;
 mod sentinel;
 mod shell;
 mod status;
+mod watchdog;
 
 use std::fs::File;
 use std::sync::Arc;
@@ -21,6 +22,7 @@ use brigade_protocol::{Lane, Verdict};
 
 pub use self::sentinel::send_last_stop;
 use self::shell::Shell;
+use self::watchdog::Watchdog;
 use crate::message::{Answer, CONTROL_MS, Failure, Message, Request};
 use crate::panel::Panel;
 use crate::{Error, Machine};
@@ -121,7 +123,11 @@ impl Driver {
     }
 
     async fn run_command(&self, command: &str, request: &Request, listener: &Listener) -> Answer {
-        exec::run_command(&self.shell, &self.panel.id, command, request, listener).await
+        let watchdog = request.find_limit_ms().zip(self.stop_command.as_deref()).map(|(max_ms, stop_command)| {
+            let variables = Request::for_control(&self.panel.id, "stop", request.lane).list_variables();
+            Watchdog { max_ms, stop_command, variables }
+        });
+        exec::run_command(&self.shell, &self.panel.id, command, request, watchdog, listener).await
     }
 }
 

@@ -14,6 +14,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::{Child, Command};
 
+use super::watchdog::Watchdog;
 use crate::message::{CONTROL_MS, Failure};
 
 /// Time that a `--lines` program is given to stop its machine, measured from when the program's input is closed.
@@ -49,6 +50,7 @@ pub(super) struct Program {
     /// The guard is never reaped, so that the process group ID can't be reused.
     guard: Child,
     guard_input: PipeWriter,
+    _watchdog: Option<Box<Program>>,
 }
 
 impl Shell {
@@ -68,12 +70,19 @@ impl Shell {
         let _ = writeln!(&self.sentinel_input.1);
     }
 
-    pub(super) fn start_program(&self, script: &str, variables: Vec<(String, String)>) -> io::Result<Program> {
+    pub(super) fn start_program(
+        &self,
+        script: &str,
+        variables: Vec<(String, String)>,
+        watchdog: Option<Watchdog<'_>>,
+    ) -> io::Result<Program> {
         let (guard, guard_input) = self.start_guard()?;
+        // The timer runs before the program does, because the adapter can freeze at any point.
+        let watchdog = watchdog.map(|it| it.start(self, find_group(&guard))).transpose()?;
         let mut command = self.build_command(script);
         command.envs(variables).process_group(find_group(&guard).as_raw_nonzero().get());
         let child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-        Ok(Program { child, guard, guard_input })
+        Ok(Program { child, guard, guard_input, _watchdog: watchdog.map(Box::new) })
     }
 
     fn start_guard(&self) -> io::Result<(Child, PipeWriter)> {

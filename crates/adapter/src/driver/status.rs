@@ -52,9 +52,10 @@ impl Driver {
     async fn read_status(&self, is_expected: bool) -> Result<bool, Failure> {
         let is_received = Arc::new(AtomicBool::new(false));
         let (panel, flag, version) = (self.panel.clone(), is_received.clone(), self.panel.lanes.lock().version());
+        let stops = panel.position.count_stops();
         let listener: Listener = Arc::new(move |message| {
             flag.store(true, Ordering::Relaxed);
-            panel.apply_polled_status(message, version)
+            panel.apply_polled_status(message, version).map(|()| panel.position.note_status(message, stops))
         });
         let request = Request::for_control(&self.panel.id, "status", self.panel.facts.lanes[0]);
         let is_offered = match (&self.status_command, &self.form) {

@@ -11,8 +11,8 @@ use brigade_protocol::Verdict;
 
 /// Fields with which a machine says "no". An invalid value is an error, however the name is spelt.
 const DECISIVE: [&str; 4] = ["done", "verdict", "failed", "estop"];
-/// Fields that are only displayed. An invalid value is dropped.
-const INFORMATIVE: [&str; 4] = ["photo", "pct", "detail", "telem"];
+/// Fields that are safe to lose. An invalid value is dropped.
+const INFORMATIVE: [&str; 5] = ["photo", "pct", "detail", "telem", "clear"];
 const OTHER: [&str; 9] = ["job", "temp_dc", "holds", "moved", "occupied", "mode", "stopped", "hoppers", "paused"];
 
 /// Limit that keeps the device's `state` message within its maximum size.
@@ -29,7 +29,7 @@ pub(super) fn parse_object(output: &str) -> serde_json::Result<Fields> {
 pub(super) fn read_message(Fields(fields): Fields, warn: impl Fn(&str)) -> Result<Option<Message>, String> {
     let names: Vec<_> = fields.iter().filter_map(|(key, _)| find_field(key)).collect();
     let has_level = fields.iter().any(|(key, _)| ["level", "levelname", "severity"].contains(&key.as_str()));
-    if has_level && names.iter().all(|name| ["job", "detail"].contains(name)) {
+    if has_level && names.iter().all(|name| ["job", "detail", "clear"].contains(name)) {
         return Ok(None);
     }
     let is_open = !names.iter().any(|name| is_explicit(name));

@@ -1,0 +1,142 @@
+//! How a robot gets out of a place after a stop, and the evidence that it is out.
+//!
+//! Nothing here may be assumed. A released program succeeds at actions that it does not know, so `home` must be declared, and its response
+//! must say that the arm is clear.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use tokio::sync::watch;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
+
+use super::Error;
+use super::facts::{LONGEST_MS, TYPICAL_MS, default_max_ms};
+use super::message::{Answer, CONTROL_MS, Failure, Message};
+use brigade_protocol::{Action, DeviceId, Facts, Millis, Mode};
+
+/// The keys of a `[[device]]` table that this module reads, besides `typ_ms.home` and `max_ms.home`.
+pub(super) const KEYS: [&str; 2] = ["home", "stop_retreats"];
+/// Time that a machine gets for its first reading after a stop. Without this wait, staff would be asked about a robot that is clear, and a
+/// robot would be sent home before its protective stop is known.
+const READING_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The support that a robot's owner has declared.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub(super) struct Retreat {
+    pub home: bool,
+    pub stop_retreats: bool,
+    /// The times of `home`.
+    typ_ms: Option<Millis>,
+    max_ms: Option<Millis>,
+}
+
+impl Retreat {
+    /// Takes the declarations out of a `[[device]]` table.
+    pub fn extract(device: &mut Spanned<DeValue<'_>>) -> Result<Self, toml::de::Error> {
+        let mut own = DeTable::new();
+        if let DeValue::Table(table) = device.get_mut() {
+            own.extend(KEYS.into_iter().filter_map(|key| table.remove_entry(key)));
+            for (key, times) in table.iter_mut().filter(|(key, _)| matches!(&**key.get_ref(), "typ_ms" | "max_ms")) {
+                if let DeValue::Table(times) = times.get_mut() {
+                    own.extend(times.remove("home").map(|ms| (key.clone(), ms)));
+                }
+            }
+        }
+        Self::deserialize(toml::Deserializer::from(Spanned::new(device.span(), own)))
+    }
+
+    /// Adds `home` to a robot's facts if it is declared.
+    pub fn declare(self, id: &DeviceId, facts: Facts) -> Result<Facts, Error> {
+        let reject = |why: &str| Err(Error::Config(format!("device {id}: {why}")));
+        let typ_ms = self.typ_ms.unwrap_or(TYPICAL_MS);
+        let max_ms = self.max_ms.unwrap_or(default_max_ms(Action::Unload));
+        let longest_ms = LONGEST_MS - CONTROL_MS;
+        if self != Self::default() && !facts.kind.is_robot() {
+            reject("only robots have home and stop_retreats")
+        } else if !self.home && self.typ_ms.or(self.max_ms).is_some() {
+            reject("it has a time for home, but not that action: set home = true")
+        } else if !(typ_ms.max(1)..=longest_ms).contains(&max_ms) {
+            reject(&format!("set max_ms for home to a value from {typ_ms} to {longest_ms}"))
+        } else {
+            Ok(if self.home { facts.with_home(typ_ms, max_ms + CONTROL_MS) } else { facts })
+        }
+    }
+}
+
+/// Fails a `home` whose response does not say that the arm is out of the way.
+pub(super) fn require_clear(response: Message) -> Answer {
+    match response.clear {
+        Some(true) => Ok(response),
+        Some(false) | None => Err(Failure::new("NOT_CLEAR", r#"the response to `home` must contain "clear": true"#)),
+    }
+}
+
+/// Whether a robot has been outside all places since it last moved.
+pub(super) struct Position {
+    pub stop_retreats: bool,
+    has_home: bool,
+    reading: watch::Sender<Reading>,
+}
+
+#[derive(Default)]
+struct Reading {
+    is_clear: Option<bool>,
+    /// True once the machine has sent `clear`.
+    has_sensor: bool,
+    /// The count of stops at the machine's last `mode` or `estop`, if it has sent any.
+    switches_read_at: Option<u64>,
+    stops: u64,
+}
+
+impl Position {
+    pub fn new(retreat: Retreat) -> Self {
+        Self { stop_retreats: retreat.stop_retreats, has_home: retreat.home, reading: watch::Sender::default() }
+    }
+
+    pub fn is_clear(&self) -> bool {
+        self.reading.borrow().is_clear == Some(true)
+    }
+
+    pub fn note_motion(&self) {
+        self.reading.send_modify(|reading| reading.is_clear = None);
+    }
+
+    pub fn count_stops(&self) -> u64 {
+        self.reading.borrow().stops
+    }
+
+    /// `stops` is the count from when the status was requested. A status from before the last stop is stale.
+    pub fn note_status(&self, status: &Message, stops: u64) {
+        self.reading.send_modify(|reading| {
+            reading.has_sensor |= status.clear.is_some();
+            if status.mode.is_some() || status.estop.is_some() {
+                reading.switches_read_at = reading.switches_read_at.max(Some(stops));
+            }
+            // A person may move the arm anywhere.
+            let is_manual = status.mode.is_some_and(|mode| mode != Mode::Automatic);
+            if reading.stops == stops && (status.clear.is_some() || is_manual) {
+                reading.is_clear = status.clear;
+            }
+        });
+    }
+
+    /// Drops all earlier readings, because the arm may have coasted into a place since.
+    pub fn note_stop(&self, response: &Message) {
+        self.reading.send_modify(|reading| {
+            reading.stops += 1;
+            reading.is_clear = response.clear.or(self.stop_retreats.then_some(true));
+        });
+    }
+
+    /// Waits briefly for the first reading since the last stop, if the machine has sent any before.
+    pub async fn await_reading(&self) {
+        let mut readings = self.reading.subscribe();
+        let next = readings.wait_for(|reading| {
+            let knows_switches = reading.switches_read_at.is_none_or(|stops| stops == reading.stops);
+            (reading.is_clear.is_some() || !reading.has_sensor) && (knows_switches || !self.has_home)
+        });
+        drop(tokio::time::timeout(READING_TIMEOUT, next).await);
+    }
+}
