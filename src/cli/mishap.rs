@@ -16,6 +16,8 @@ pub(crate) enum Mishap {
     Spare(DeviceId),
     /// A person empties a lane.
     Clear(DeviceId, Lane),
+    /// A person moves a robot out of the place in which it has stopped.
+    Withdraw(DeviceId),
 }
 
 impl Mishap {
@@ -23,6 +25,7 @@ impl Mishap {
         match self {
             Self::Jam(id) => running.find_faults(id).iter().for_each(|it| it.jam_next(Action::Unload, Grip::Unknown)),
             Self::Spare(id) => running.find_faults(id).iter().for_each(|it| it.end_mishaps()),
+            Self::Withdraw(id) => running.world().withdraw_arm(&id.clone().into()),
             Self::Clear(id, lane) => drop(running.clear(id, *lane)),
         }
     }

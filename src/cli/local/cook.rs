@@ -26,7 +26,7 @@ impl Cook {
         for question in &questions {
             self.attend(client, processes, question).await?;
         }
-        if self.has_held && !questions.iter().any(needs_hands) {
+        if self.has_held && !questions.iter().any(|question| needs_hands(question) || is_about_arm(question)) {
             self.has_held = !client.post("/v1/kitchen/resume", &json!({})).await;
         }
         Ok(questions.is_empty() && !self.has_held)
@@ -48,7 +48,12 @@ impl Cook {
                 let (device, lane) = serde_json::from_value(json!([question["device"], question["lane"]]))?;
                 (*processes.lock().await).borrow_mut().tell_devices(&Mishap::Clear(device, lane))?;
             }
-            _ if needs_hands(question) => return Ok(()),
+            Some("locked") if is_about_arm(question) => {
+                let robot = serde_json::from_value(question["device"].clone())?;
+                (*processes.lock().await).borrow_mut().tell_devices(&Mishap::Withdraw(robot))?;
+            }
+            // Any other robot in the way goes home by itself.
+            _ if needs_hands(question) || question["kind"] == "robot_in_the_way" => return Ok(()),
             _ => {}
         }
         if let Some(decision) = DECISIONS.into_iter().find(|decision| offers(question, decision)) {
@@ -67,6 +72,11 @@ pub(crate) async fn list_questions(client: &Client) -> Option<Vec<Value>> {
 /// Returns true if the question asks a person to empty a lane.
 pub(crate) fn needs_hands(question: &Value) -> bool {
     offers(question, "lane_clear")
+}
+
+/// Returns true if the question asks a person to move a robot.
+fn is_about_arm(question: &Value) -> bool {
+    question["message"]["key"] == "question.robot_in_the_way"
 }
 
 fn offers(question: &Value, decision: &str) -> bool {
