@@ -11,6 +11,7 @@ mod connecting;
 mod forgery;
 mod forms;
 mod holding;
+mod home;
 mod layout;
 mod lease;
 mod once;
@@ -107,6 +108,9 @@ checks! {
     "R12.2" forgery::message_with_used_counter_is_ignored;
     "R12.3" forgery::resume_older_than_lease_is_ignored;
     "R12.4" forgery::facts_list_trusted_keys;
+    "R13.1" home::home_is_accepted_only_if_declared;
+    "R13.2" home::home_finishes_at_rest_and_can_be_repeated;
+    "R13.3" home::home_keeps_the_gripper_as_it_is;
     "O1" places::oven_reports_pizza_being_baked;
     "O3" places::occupied_slot_does_not_count_as_loaded;
     "O4" places::bake_for_another_belt_is_rejected;
@@ -155,4 +159,5 @@ pub(super) const NOT_CHECKABLE: &[(&str, &str)] = &[
     ("R9.6", "no message reports whether the heat is off or the pizza has been ejected: watch the oven"),
     ("R11.1", "hard-wired: test it on the machine, without this program"),
     ("R11.2", "requires a manual test: press the emergency stop, and check that no task starts"),
+    ("R13.4", "this program can't see the arm: stop it inside each place, and read its state"),
 ];

@@ -106,7 +106,7 @@ const CASES: [(Flaw, DeviceKind, &str, &[&str]); 87] = [
     // The R7.3 check also fails, because it waits for eight tasks to be reported as cancelled.
     (Flaw::ReportsCancelledAsExpired, DeviceKind::AfterOven, "R10.2", &["R7.3"]),
     (Flaw::IgnoresNewHeartbeatInterval, DeviceKind::Camera, "R5.10", &[]),
-    (Flaw::ReportsUnsupportedAsInvalid, DeviceKind::Camera, "R5.1", &["R5.7"]),
+    (Flaw::ReportsUnsupportedAsInvalid, DeviceKind::Camera, "R5.1", &["R5.7", "R13.1"]),
     (Flaw::ReportsHeldAsBusy, DeviceKind::Camera, "R5.2", &["R5.7"]),
     (Flaw::ReportsInvalidAsUnsupported, DeviceKind::Camera, "R5.3", &["R5.7"]),
     (Flaw::ReportsOccupiedAsInvalid, DeviceKind::BeforeOven, "R5.6", &[]),

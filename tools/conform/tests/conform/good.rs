@@ -32,6 +32,9 @@ const KINDS: [(&str, DeviceKind, &[&str]); 5] = [
 /// Rules that apply only to devices with programs or a reach.
 const LAYOUT_RULES: [&str; 4] = ["G3", "O5", "O6", "O7"];
 
+/// Rules that apply only to robots that declare `home`.
+const HOME_RULES: [&str; 2] = ["R13.2", "R13.3"];
+
 /// Starts a single simulated device.
 fn start_device(kitchen: &str, broker: &str, kind: DeviceKind) -> LineHandle {
     let mut line = Line::built_in(kitchen.parse().unwrap(), vec![broker.to_owned()]);
@@ -94,11 +97,15 @@ async fn judge_simulated_devices() {
     let judged = pairs.map(|(broker, (name, kind, other_kinds))| async move {
         let line = Arc::new(start_device(name, &broker.url(), kind));
         let report = judge_signed(&broker.url(), name, "device1", hands(&line), &[]).await;
-        (format!("{name} over {}", broker.name()), report, other_kinds)
+        (
+            format!("{name} over {}", broker.name()),
+            report,
+            [other_kinds, if kind.is_robot() { &[] } else { &HOME_RULES }].concat(),
+        )
     });
     for (name, report, other_kinds) in futures::future::join_all(judged).await {
         eprintln!("{name}: {}", report.summary());
-        assert_conforms(&name, &report, &[other_kinds, &LAYOUT_RULES].concat());
+        assert_conforms(&name, &report, &[&other_kinds[..], &LAYOUT_RULES].concat());
     }
 }
 
@@ -116,7 +123,7 @@ async fn judge_robot() {
         assert_conforms(
             broker.name(),
             report,
-            &[KINDS[0].2, &LAYOUT_RULES, &["R2.12", "R12.1", "R12.2", "R12.3", "R12.4"]].concat(),
+            &[KINDS[0].2, &LAYOUT_RULES, &HOME_RULES, &["R2.12", "R12.1", "R12.2", "R12.3", "R12.4"]].concat(),
         );
     }
 }
