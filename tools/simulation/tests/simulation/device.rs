@@ -248,6 +248,7 @@ impl Simulation {
                 }
                 self.check_timer(&task);
                 self.check_layout(device, &task);
+                self.check_arms(&task);
                 self.note_motion(device, &task);
                 self.ambush_start(device, &task);
                 self.wake_device(device, 1);

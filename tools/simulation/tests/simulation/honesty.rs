@@ -15,7 +15,7 @@ const FORGOTTEN_MS: u64 = 6 * 3_600_000;
 #[derive(Default)]
 pub struct Honesty {
     /// True if the nodes that founded the kitchen support the newest rules.
-    has_new_founders: bool,
+    pub has_new_founders: bool,
     /// True wall-clock time at which each order was accepted under the newest rules.
     accepted_wall: BTreeMap<OrderId, u64>,
     /// Orders about which a person was asked.

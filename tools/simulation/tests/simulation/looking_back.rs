@@ -37,7 +37,7 @@ struct Day {
 impl Day {
     fn open(seed: u64) -> Self {
         let line = Line::built_in("demo".parse().unwrap(), vec!["mqtt://127.0.0.1:1883".to_owned()]);
-        let mut sim = Simulation::scripted(seed, false, &line);
+        let mut sim = Simulation::scripted(seed, false, &line, crate::bodies::WayOut::Home);
         sim.run_until(5_000);
         Self { sim, facts: Vec::new() }
     }

@@ -6,6 +6,7 @@
 mod agenda;
 mod ambush;
 mod backend;
+mod bodies;
 mod bus;
 mod chance;
 mod changes;
@@ -116,6 +117,8 @@ const COMMON_EVENTS: &[&str] = &[
     "orders with options",
     "orders for a dish that is sold out",
     "refill requests answered",
+    "robots moved out by the cook",
+    "robots sent home",
     "rules version raised",
     "pizzas reported as bad",
     "judged FAIL",

@@ -203,6 +203,11 @@ impl Simulation {
                 self.seen.count(if all_reset { "emergency stops confirmed" } else { "emergency stops not yet reset" });
                 Decision::Resolved
             }
+            Question::RobotInTheWay { robot, .. } => {
+                self.seen.count("robots moved out by the cook");
+                self.world.withdraw_arm(&robot.clone().into());
+                Decision::Resolved
+            }
             Question::Refill(_) => {
                 self.seen.count("refill requests answered");
                 Decision::Resolved

@@ -15,6 +15,7 @@ use brigade_kitchen::{Command, DeviceKind, Entry, Millis, RecipeId, Rules};
 use crate::agenda::{Agenda, Event};
 use crate::ambush::Ambush;
 use crate::backend::Backend;
+use crate::bodies::WayOut;
 use crate::bus::{Broker, NetworkFaults, Packet};
 use crate::chance::Chance;
 use crate::checks::Checks;
@@ -143,12 +144,12 @@ impl Simulation {
     }
 
     pub fn with_line(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>) -> Self {
-        Self::build(seed, is_shown, calm, line, false)
+        Self::build(seed, is_shown, calm, line, None)
     }
 
     /// Creates a calm kitchen with default settings, in which nothing happens unless the caller makes it happen.
-    pub fn scripted(seed: u64, is_shown: bool, line: &Line) -> Self {
-        Self::build(seed, is_shown, Some(Rules::NEWEST), Some(line), true)
+    pub fn scripted(seed: u64, is_shown: bool, line: &Line, way_out: WayOut) -> Self {
+        Self::build(seed, is_shown, Some(Rules::NEWEST), Some(line), Some(way_out))
     }
 
     /// Returns the state of the node in charge. Only a calm kitchen always has one.
@@ -160,7 +161,8 @@ impl Simulation {
         self.kitchen_now(self.in_charge().expect("a node is in charge"))
     }
 
-    fn build(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>, is_scripted: bool) -> Self {
+    fn build(seed: u64, is_shown: bool, calm: Option<Rules>, line: Option<&Line>, scripted: Option<WayOut>) -> Self {
+        let is_scripted = scripted.is_some();
         let mut chance = Chance::new(seed);
         let brokers = if is_scripted { 1 } else { 1 + chance.below(3) };
         let choice = [1, 2, 4, 8][chance.below(4)];
@@ -221,11 +223,12 @@ impl Simulation {
         if let Some(line) = line {
             sim.install_line(line);
         }
-        sim.open();
+        sim.equip_robots(seed, scripted);
+        sim.open(calm.is_none() && knows == Rules::NEWEST && seed.is_multiple_of(3));
         sim
     }
 
-    fn open(&mut self) {
+    fn open(&mut self, has_doors: bool) {
         for node in 0..self.nodes.len() {
             for broker in 0..self.brokers.len() {
                 self.agenda.at(5, Event::NodeConnects { node, process: 0, broker });
@@ -251,7 +254,8 @@ impl Simulation {
             if is_scripted { (Settings::default().n_minus_one, None) } else { (n_minus_one, shelf) };
         let shelves =
             shelf.into_iter().chain(self.layout.iter().flat_map(|layout| layout.line.shelves.clone())).collect();
-        let settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, ..Settings::default() };
+        let one_door_ovens = if has_doors { self.install_doors() } else { Default::default() };
+        let settings = Settings { quarantine_ms: 20_000, n_minus_one, shelves, one_door_ovens, ..Settings::default() };
         self.propose(leader, Command::Configure { settings }, None, Purpose::Other);
         for recipe in self.list_menu() {
             self.recipes.push(recipe.id.clone());

@@ -7,6 +7,8 @@ use brigade_device_sim::line::{DeviceLine, Line};
 use brigade_device_sim::sim::Grip;
 use brigade_kitchen::{Action, DeviceKind, Millis};
 
+use crate::bodies::WayOut;
+
 /// A way in which the protocol lets a device fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Failure {
@@ -49,13 +51,14 @@ pub struct Case {
     pub line: Arc<Line>,
     pub breakdowns: Vec<Breakdown>,
     pub staff: Staff,
+    pub way_out: WayOut,
     /// Delay of every sensor.
     pub lag_ms: Millis,
 }
 
 impl fmt::Display for Case {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}, {:?} staff, lag {} ms", self.name, self.staff, self.lag_ms)?;
+        write!(f, "{}, {:?} staff, way out {:?}, lag {} ms", self.name, self.staff, self.way_out, self.lag_ms)?;
         let mut write =
             |b: &Breakdown| write!(f, ", {} {:?} at {}", self.line.devices[b.device].id, b.failure, b.action);
         self.breakdowns.iter().try_for_each(&mut write)
@@ -98,8 +101,23 @@ fn combine(list: impl Fn(&Line) -> Vec<Vec<Breakdown>>) -> Vec<Case> {
     let mut cases = Vec::new();
     for (name, line) in list_lines() {
         for breakdowns in list(&line) {
-            let create = |staff| Case { name, line: line.clone(), breakdowns: breakdowns.clone(), staff, lag_ms: 0 };
-            cases.extend([Staff::Absent, Staff::Slow].map(create));
+            let stops_transfer = |it: &Breakdown| {
+                line.devices[it.device].kind.is_robot()
+                    && matches!(it.action, Action::Load | Action::Unload | Action::Shelve)
+            };
+            let ways =
+                [WayOut::Person].into_iter().chain(breakdowns.iter().any(stops_transfer).then_some(WayOut::Home));
+            for way_out in ways {
+                let create = |staff| Case {
+                    name,
+                    line: line.clone(),
+                    breakdowns: breakdowns.clone(),
+                    staff,
+                    way_out,
+                    lag_ms: 0,
+                };
+                cases.extend([Staff::Absent, Staff::Slow].map(create));
+            }
         }
     }
     cases
@@ -127,6 +145,7 @@ pub fn list_late_sensors() -> Vec<Case> {
             line: line.clone(),
             breakdowns: Vec::new(),
             staff: Staff::Slow,
+            way_out: WayOut::Person,
             lag_ms,
         })
     };

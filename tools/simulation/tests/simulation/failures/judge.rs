@@ -114,7 +114,10 @@ impl<'c> Judge<'c> {
 
     /// Compares what staff are shown with the devices.
     pub fn look(&mut self, sim: &Simulation) -> Result<(), String> {
-        let open: Vec<Incident> = sim.read_kitchen().incidents().filter(|i| i.answer.is_none()).cloned().collect();
+        let mut open: Vec<Incident> = sim.read_kitchen().incidents().filter(|i| i.answer.is_none()).cloned().collect();
+        self.note_stopped_arms(sim);
+        // A stopped robot explains other questions, even those that were raised before its own.
+        open.sort_by_key(|incident| !matches!(incident.question, Question::RobotInTheWay { .. }));
         open.iter().try_for_each(|incident| self.judge_question(sim, incident))?;
         if !sim.read_kitchen().held_zones().is_empty() {
             self.health.iter_mut().for_each(|health| health.asked_at = Some(sim.now));
@@ -127,6 +130,20 @@ impl<'c> Judge<'c> {
             Err("a healthy line had a failure or a remake".to_owned())
         } else {
             Ok(())
+        }
+    }
+
+    /// A place in which a failed robot stands is not sound, like one that a person must attend to.
+    fn note_stopped_arms(&mut self, sim: &Simulation) {
+        for (robot, it) in self.case.line.devices.iter().enumerate() {
+            let station = sim.world.locate_arm(&it.id.clone().into());
+            let is_moving =
+                sim.motions.running.iter().any(|((task, _), motion)| motion.robot == it.id && task != "home");
+            if let Some(station) =
+                station.filter(|_| self.health[robot].has_failed && !is_moving).and_then(|id| self.find(id.as_str()))
+            {
+                self.health[station].asked_at = Some(sim.now);
+            }
         }
     }
 
@@ -154,6 +171,7 @@ impl<'c> Judge<'c> {
         let is_new = self.judged_incidents.insert(incident.id);
         let holder = match &incident.question {
             Question::JudgePizza { pizza, .. } => sim.find(&pizza.to_string()).map(|place| place.device),
+            Question::RobotInTheWay { place, .. } => Some(place.device.clone()),
             question => question.find_station().cloned(),
         };
         let station = holder.and_then(|station| self.find(station.as_str()));
@@ -168,10 +186,15 @@ impl<'c> Judge<'c> {
                     self.list_robots(Action::Unload, oven).iter().any(|robot| self.is_sound(*robot, sim.now));
                 (is_empty(place) || (is_deck && has_robot && self.is_sound(oven, sim.now))) && !self.may_mislead(oven)
             }
+            (Question::RobotInTheWay { robot, .. }, _) => {
+                self.find(robot.as_str()).is_some_and(|robot| self.is_sound(robot, sim.now))
+            }
             _ => false,
         };
         // A blocked shelf can stop any robot, and the line file does not say which.
-        let is_shelf = station.is_none() && incident.question.find_station().is_some();
+        let names_place =
+            incident.question.find_station().is_some() || matches!(incident.question, Question::RobotInTheWay { .. });
+        let is_shelf = station.is_none() && names_place;
         for (n, health) in self.health.iter_mut().enumerate() {
             health.asked_at = (is_shelf || station == Some(n)).then_some(sim.now).or(health.asked_at);
         }

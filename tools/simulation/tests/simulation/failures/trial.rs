@@ -43,7 +43,7 @@ pub struct Trial<'c> {
 
 impl<'c> Trial<'c> {
     pub fn new(case: &'c Case, seed: u64, is_shown: bool) -> Self {
-        let sim = Simulation::scripted(seed, is_shown, &case.line);
+        let sim = Simulation::scripted(seed, is_shown, &case.line, case.way_out);
         sim.devices.iter().for_each(|device| device.knobs.delay_sensors(case.lag_ms));
         let (judge, person, pending) = (Judge::new(case), Person::new(case.staff), case.breakdowns.clone());
         Self { case, sim, judge, person, pending, is_warm: false, rejected_at: 0 }
