@@ -31,8 +31,7 @@ pub(super) fn open_loads(kitchen: &mut Kitchen) {
             kitchen.devices.get(&gripper.device).is_some_and(|robot| !robot.facts.layout.reaches(&slot.device));
         let lacks_exit = pizza.exit.as_ref().is_none_or(|exit| exits::is_exit_doubtful(kitchen, exit, Some(pizza.id)));
         if let Some(load) = kitchen.attempts.latest(pizza.id, Job::Load) {
-            // The robot reserved for unloading is unavailable, and there is no replacement, or a robot has stopped at the exit. Cancel the
-            // load if it has not started.
+            // Cancel a load that has not started if no robot can unload the pizza, or if a stopped robot blocks the slot.
             if (pizza.exit.is_none() || access::is_taken(kitchen, &slot)) && load.started_at.is_none() {
                 let load = load.id;
                 work::request_cancel(kitchen, load);

@@ -118,7 +118,7 @@ pub(super) fn find_limit_ms(kitchen: &Kitchen, robot: &DeviceId, planned_ms: Mil
     declared.map_or(0, |home| home.max_ms).max(2 * planned_ms + 2_000)
 }
 
-/// While the whole kitchen is on hold, the robot is in nobody's way.
+/// Tells staff if the robot is not ready within `PATIENCE_MS`. A hold of the whole kitchen resets that timer.
 fn await_robot(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction) {
     let since = (!kitchen.holds.covers_zone("")).then(|| obstruction.waits_since.unwrap_or(kitchen.now()));
     if since != obstruction.waits_since {
@@ -131,7 +131,7 @@ fn await_robot(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction
     }
 }
 
-/// Once a person has been asked to move the robot, it is no longer sent home, even if it declares that action afterwards.
+/// Raises or updates the incident. Asking a person to move the robot rules out `home`, even if the robot declares it later.
 fn tell_staff(kitchen: &mut Kitchen, gripper: &Place, obstruction: &Obstruction) {
     let may_go_home = can_go_home(kitchen, gripper, obstruction);
     let question =
@@ -199,7 +199,7 @@ pub(crate) fn awaits_homing(kitchen: &Kitchen, station: &DeviceId) -> bool {
     here.any(|(gripper, it)| is_leaving(kitchen, gripper, it))
 }
 
-/// Returns true if a robot that can go home and empty this oven has restarted, and needs nobody's help to return to service.
+/// Returns true if one of this oven's unloaders supports `home` and is recovering from a restart.
 pub(super) fn awaits_restart(kitchen: &Kitchen, oven: &DeviceId) -> bool {
     kitchen.devices.values().any(|robot| {
         robot.facts.home.is_some()

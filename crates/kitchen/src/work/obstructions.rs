@@ -188,7 +188,7 @@ impl Kitchen {
         self.obstructions.find_place(robot)
     }
 
-    /// Like `Device::state_word`, but a robot that stands in a place is not idle.
+    /// Like `Device::state_word`, but returns `SUSPENDED` for a robot that has stopped in a place.
     pub fn name_device_state(&self, device: &crate::Device) -> &'static str {
         let stands = self.find_taken_place(&device.id).is_some() && self.attempts.ids_on(&device.id).is_empty();
         match device.state_word() {
