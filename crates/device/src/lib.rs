@@ -10,7 +10,6 @@ mod directory;
 mod firmware;
 pub mod runtime;
 pub mod session;
-mod silence;
 mod verifier;
 
 pub use brigade_protocol as protocol;

@@ -15,9 +15,8 @@ use super::brokers::Brokers;
 use super::directory::Directory;
 use super::firmware::Device;
 use super::session::{Output, Session};
-use super::silence::{Remedy, Silence};
 use super::verifier::Verifier;
-use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos};
+use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos, Remedy, Silence};
 use brigade_net::clock;
 use brigade_net::tls::Dialer;
 use brigade_protocol::signature::{PublicKey, Rejection};
@@ -25,6 +24,11 @@ use brigade_protocol::{Conn, DeviceId, Facts, Id, Leaf, Message, Millis, Topic, 
 
 /// Maximum interval between two polls of the device.
 const POLL_MS: Millis = 20;
+/// Time after a heartbeat without any packet from the broker, until the broker is probed (rule 8). A broker that responds is kept, even if no
+/// controller answers, so an election makes no device reconnect.
+const PROBE_AFTER_MS: Millis = 150;
+/// Time that the broker has for the probe. The time that it took to connect is added, so that a distant broker gets more.
+const PROBE_MS: Millis = 400;
 /// Timeout for publishing the offline message and closing the connection.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 /// Minimum interval between warnings about rejected messages, so that an attacker can't flood the log.
@@ -211,7 +215,7 @@ impl<D: Device> Runtime<D> {
                 info!(device.id = %self.options.device, "Device {} leaves a broker that does not respond", self.options.device);
                 self.switch_broker(now);
             }
-            None => {}
+            Some(_) | None => {}
         }
     }
 
@@ -237,7 +241,7 @@ impl<D: Device> Runtime<D> {
             Some(Event::Subscribed) => {
                 debug!(device.id = %self.options.device, "Device {} is connected", self.options.device);
                 self.brokers.note_connection(now);
-                self.silence = Some(Silence::new(now, now - self.dialled_at));
+                self.silence = Some(Silence::new(now, PROBE_AFTER_MS, PROBE_MS + now - self.dialled_at));
                 let outputs = self.session.connected(now);
                 self.apply(now, outputs);
             }
@@ -261,7 +265,9 @@ impl<D: Device> Runtime<D> {
         {
             return self.log_rejection(now, name, rejection);
         }
-        let outputs = self.session.receive_bytes(now, topic.leaf(), message.is_retained(), payload);
+        let answered_before = self.session.answered_at();
+        let mut outputs = self.session.receive_bytes(now, topic.leaf(), message.is_retained(), payload);
+        outputs.extend(self.session.confirm_resumption(now, answered_before));
         self.apply(now, outputs);
     }
 
@@ -312,7 +318,7 @@ impl<D: Device> Runtime<D> {
         let publication = self.publication(message);
         let Link::Up(client) = &self.link else { return };
         if let (Message::Heartbeat(_), Some(silence)) = (message, &mut self.silence) {
-            silence.note_heartbeat();
+            silence.expect_response();
         }
         let sent = (0..copies).try_for_each(|_| client.publisher.publish(publication.clone()));
         // The send queue is far larger than a device normally needs. If it is full, the broker has stopped accepting messages.
@@ -324,7 +330,11 @@ impl<D: Device> Runtime<D> {
     fn publication(&self, message: &Message) -> Publication {
         let leaf = message.leaf();
         let topic = Topic::Device(self.options.device.clone(), leaf).name(&self.options.kitchen);
-        let publication = Publication::new(topic, message.encode(), leaf.qos().into()).retained(leaf.retain());
+        let payload = match message {
+            Message::Heartbeat(heartbeat) => heartbeat.encode_with_receipt(self.session.find_leased_up_ms()),
+            _ => message.encode(),
+        };
+        let publication = Publication::new(topic, payload, leaf.qos().into()).retained(leaf.retain());
         if leaf == Leaf::Obs { publication.expiring(Duration::from_secs(30)) } else { publication }
     }
 

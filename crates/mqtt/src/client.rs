@@ -101,10 +101,20 @@ impl Publisher {
         self.contact.received.load(Ordering::Relaxed)
     }
 
+    /// Returns the number of acknowledgements from the broker. Unlike other packets, they show that both directions work.
+    pub fn count_acknowledged(&self) -> u64 {
+        self.contact.acknowledged.load(Ordering::Relaxed)
+    }
+
     /// Makes the broker send a packet, by repeating a subscription with QoS 0. Its topics should have no retained messages, because they would
     /// arrive again. The library sends pings only on its own schedule.
     pub fn probe_broker(&self, filter: &str) -> Result<(), Error> {
-        self.client.try_subscribe(filter, QoS::AtMostOnce).map_err(refused)
+        self.repeat_subscription(filter, Qos::AtMostOnce)
+    }
+
+    /// Like `probe_broker`, for a subscription with any QoS.
+    pub fn repeat_subscription(&self, filter: &str, quality: Qos) -> Result<(), Error> {
+        self.client.try_subscribe(filter, qos(quality)).map_err(refused)
     }
 }
 

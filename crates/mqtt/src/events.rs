@@ -106,6 +106,8 @@ pub(super) struct Contact {
     pub is_connected: AtomicBool,
     /// Number of packets from the broker.
     pub received: AtomicU64,
+    /// Number of those packets that acknowledge a packet from this client.
+    pub acknowledged: AtomicU64,
 }
 
 /// Drives the connection until it ends, and then drops the event loop with all queued messages.
@@ -129,6 +131,9 @@ pub(super) async fn run(
             Err(error) => break Error::Ended { why: error.to_string() },
         };
         contact.received.fetch_add(1, Ordering::Relaxed);
+        if matches!(event, Incoming::SubAck(_) | Incoming::PubAck(_)) {
+            contact.acknowledged.fetch_add(1, Ordering::Relaxed);
+        }
         let step = match event {
             Incoming::ConnAck(connack) => {
                 contact.is_connected.store(true, Ordering::Release);

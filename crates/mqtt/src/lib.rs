@@ -10,10 +10,12 @@ pub mod broker;
 mod client;
 mod events;
 mod options;
+mod silence;
 
 pub use client::{Client, Publisher};
 pub use events::{Event, Events, Message};
 pub use options::{Acks, Options, Publication, Qos, Session};
+pub use silence::{Remedy, Silence};
 
 /// An MQTT client error.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

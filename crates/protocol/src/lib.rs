@@ -20,6 +20,7 @@ pub mod overview;
 mod params;
 mod payload;
 pub mod recall;
+mod receipt;
 pub mod report_update;
 pub mod signature;
 mod state;
@@ -36,6 +37,7 @@ pub use lease::{Headline, Heartbeat, Lease};
 pub use observation::Observation;
 pub use params::Params;
 pub use payload::{Message, Payload, decode, encode, instruction_id_of};
+pub use receipt::Receipt;
 pub use state::{Fault, Fence, Hold, InstructionResult, Level, Reported, State, TaskLine, read_hoppers};
 pub use topic::{Leaf, Topic, controller_filters, device_filters};
 

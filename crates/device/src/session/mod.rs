@@ -13,6 +13,7 @@ mod memory;
 mod output;
 mod overdue;
 mod pulse;
+mod receipts;
 mod shown;
 mod task;
 mod tasks;

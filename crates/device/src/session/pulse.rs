@@ -8,6 +8,8 @@ use brigade_protocol::{Heartbeat, Lease, Millis};
 const REMEMBERED_MAX: usize = 64;
 /// The device switches to the next broker after this many consecutive unanswered heartbeats.
 const UNANSWERED_MAX: u32 = 3;
+/// Longest wait for the answer to the last of these heartbeats.
+const LAST_ANSWER_MS: Millis = 400;
 
 /// Tracks sent heartbeats and their responses.
 #[derive(Debug)]
@@ -65,7 +67,8 @@ impl Pulse {
     pub(super) fn beat(&mut self, now: Millis, boot: u64, rev: u64, up_ms: Millis) -> Heartbeat {
         if self.is_due(now) {
             self.unanswered += 1;
-            self.next_at = now + self.interval_ms;
+            self.next_at =
+                now + if self.is_unanswered() { self.interval_ms.min(LAST_ANSWER_MS) } else { self.interval_ms };
         }
         self.seq += 1;
         self.sent.push_back((self.seq, now));

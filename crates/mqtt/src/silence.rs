@@ -1,51 +1,50 @@
-//! Notices a broker that has frozen, or lost its power or its network (rule 8). Such a broker closes no connection, so the device would
-//! otherwise wait for three heartbeats, although a new leader exists after the first.
+//! Notices a broker that has frozen, or lost its power or its network. Devices and nodes use this.
 //!
-//! A broker that responds is kept, even if no controller answers. An election therefore makes no device reconnect.
+//! Such a broker closes no connection. The MQTT keep-alive does not reveal it either, because the library postpones its ping at every write.
 
-use brigade_protocol::Millis;
-
-/// Time after a heartbeat without any packet from the broker, until the broker is probed.
-const PROBE_AFTER_MS: Millis = 150;
-/// Time that the broker has for the probe. The time that it took to connect is added, so that a distant broker gets more.
-const PROBE_MS: Millis = 400;
-/// A longer interval between two checks means that the device itself stood still. The excess does not count against the broker.
-const CHECK_MS_MAX: Millis = 50;
+type Millis = u64;
 
 /// Watches one connection.
-pub(crate) struct Silence {
+#[derive(Debug)]
+pub struct Silence {
+    probe_after_ms: Millis,
     limit_ms: Millis,
     checked_at: Millis,
-    /// Number of packets that the broker had sent at the last check.
+    /// Number of responses that the broker had sent at the last check.
     received: u64,
-    /// Time since the first heartbeat after the broker's last packet.
+    /// Time since a response was first expected after the broker's last one.
     waited_ms: Option<Millis>,
 }
 
+/// The next step for the owner of a silent connection.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Remedy {
+#[non_exhaustive]
+pub enum Remedy {
+    /// Send a packet that the broker must acknowledge.
     Probe,
+    /// Close the connection.
     Switch,
 }
 
 impl Silence {
-    /// `connect_ms` is the time that it took to connect and subscribe.
-    pub fn new(now: Millis, connect_ms: Millis) -> Self {
-        Self { limit_ms: PROBE_AFTER_MS + PROBE_MS + connect_ms, checked_at: now, received: 0, waited_ms: None }
+    /// The broker is probed after `probe_after_ms` without a response, and then has `probe_ms` for the probe.
+    pub fn new(now: Millis, probe_after_ms: Millis, probe_ms: Millis) -> Self {
+        Self { probe_after_ms, limit_ms: probe_after_ms + probe_ms, checked_at: now, received: 0, waited_ms: None }
     }
 
-    pub fn note_heartbeat(&mut self) {
+    pub fn expect_response(&mut self) {
         self.waited_ms.get_or_insert(0);
     }
 
-    /// `received` is the number of packets that the broker has sent so far.
+    /// `received` is the number of responses so far. Call this at least three times within `probe_after_ms`. A longer interval
+    /// means that this process stood still, and the excess does not count against the broker.
     pub fn check(&mut self, now: Millis, received: u64) -> Option<Remedy> {
-        let passed_ms = (now - std::mem::replace(&mut self.checked_at, now)).min(CHECK_MS_MAX);
+        let passed_ms = (now - std::mem::replace(&mut self.checked_at, now)).min(self.probe_after_ms / 3);
         let has_heard = std::mem::replace(&mut self.received, received) != received;
         let before_ms = self.waited_ms.take().filter(|_| !has_heard)?;
         match *self.waited_ms.insert(before_ms + passed_ms) {
             waited_ms if waited_ms >= self.limit_ms => Some(Remedy::Switch),
-            waited_ms if waited_ms >= PROBE_AFTER_MS && before_ms < PROBE_AFTER_MS => Some(Remedy::Probe),
+            waited_ms if waited_ms >= self.probe_after_ms && before_ms < self.probe_after_ms => Some(Remedy::Probe),
             _ => None,
         }
     }
@@ -57,8 +56,8 @@ mod tests {
 
     /// Sends a heartbeat at time 0. Returns the first two remedies with their times.
     fn watch(connect_ms: Millis, checks: impl Iterator<Item = Millis>, packet_at: Millis) -> Vec<(Millis, Remedy)> {
-        let mut silence = Silence::new(0, connect_ms);
-        silence.note_heartbeat();
+        let mut silence = Silence::new(0, 150, 400 + connect_ms);
+        silence.expect_response();
         checks.filter_map(|now| Some((now, silence.check(now, u64::from(now >= packet_at))?))).take(2).collect()
     }
 
