@@ -218,6 +218,8 @@ pub enum Command {
     TakeAssignment(AssignedOrder),
     /// Tenure: records a state report in which a robot also says that it is outside all places. Since rules version 10.
     RecordClearReport { device: DeviceId, report: Report },
+    /// Tenure: notes in the journal that no device has had a lease for a while. Since rules version 10.
+    NoteStandstill { ended_ms_ago: Millis, duration_ms: Millis },
 }
 
 /// A local order, as sent by the client.

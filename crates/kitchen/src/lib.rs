@@ -242,6 +242,9 @@ impl Kitchen {
             Command::RecordFacts { device, boot: _, facts } => devices::record_facts(self, device, facts),
             Command::RecordReport { device, report } => devices::record_report(self, device, report, None),
             Command::RecordClearReport { device, report } => work::record_clear_report(self, device, report),
+            Command::NoteStandstill { ended_ms_ago, duration_ms } => {
+                Ok(journal::note_standstill(self, *ended_ms_ago, *duration_ms))
+            }
             Command::RecordForeignReport { device, report, cluster } => {
                 devices::record_report(self, device, report, Some(*cluster))
             }

@@ -131,6 +131,8 @@ impl Rules {
     pub const OVEN_DOORS: Self = Self(10);
     /// A transfer names the recipe and the size of its pizza (`work::cargo`).
     pub const CARGO: Self = Self(10);
+    /// The journal has the times in which no device had a lease (`journal::notes`).
+    pub const STANDSTILLS: Self = Self(10);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(10);
 }
@@ -338,6 +340,8 @@ predicates! {
     has_oven_doors: Self::OVEN_DOORS,
     /// A transfer says what it carries.
     describes_cargo: Self::CARGO,
+    /// Standstills are recorded as the devices saw them.
+    records_standstills: Self::STANDSTILLS,
 }
 
 impl Rules {
@@ -369,6 +373,7 @@ impl Command {
     pub fn since(&self) -> Rules {
         match self {
             Self::RecordFacts { facts, .. } if facts.home.is_some() || facts.aborts_transfers => Rules::STOPPED_ROBOTS,
+            Self::NoteStandstill { .. } => Rules::STANDSTILLS,
             Self::RecordClearReport { .. } => Rules::STOPPED_ROBOTS,
             Self::RecordFacts { facts, .. } if facts.declares_layout() => Rules::LAYOUTS,
             Self::RecordReport { report, .. } if report.tasks.iter().any(|task| task.photo.is_some()) => Rules::PHOTOS,

@@ -14,7 +14,7 @@ pub use series::Series;
 
 // Entry points for other folders.
 pub(crate) use availability::{LastAvailability, note_availability};
-pub(crate) use notes::{note_answer, note_closing, note_words};
+pub(crate) use notes::{note_answer, note_closing, note_standstill, note_words};
 pub(crate) use waste::{Waste, blame_device, note_waste};
 
 use serde::{Deserialize, Serialize};

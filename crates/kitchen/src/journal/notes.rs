@@ -9,7 +9,7 @@ use crate::message::Ending;
 use crate::state::clock::Clock;
 use crate::{
     AttemptId, Command, Decision, DeviceId, Entry, Event, Incident, Item, Kitchen, NodeId, Order, OrderId, OrderStatus,
-    PizzaId, Question, TaskReport, TaskState,
+    PizzaId, Question, Reply, TaskReport, TaskState,
 };
 
 /// Maximum length of a device's words, in characters.
@@ -47,6 +47,8 @@ pub enum Note {
     Said { order: OrderId, attempt: AttemptId, words: String },
     /// A question about an order or a pizza was closed. `decision` is None if no person answered it.
     Answered { incident: Box<Incident>, decision: Option<Decision> },
+    /// No device had a lease between these wall-clock times. Since rules version 10.
+    Standstill { from_wall: u64, to_wall: u64 },
 }
 
 impl Note {
@@ -75,6 +77,12 @@ impl Note {
 
 pub(super) fn add_note(kitchen: &mut Kitchen, note: Note) {
     kitchen.scratch.journal.notes.push(note);
+}
+
+pub(crate) fn note_standstill(kitchen: &mut Kitchen, ended_ms_ago: u64, duration_ms: u64) -> Reply {
+    let to_wall = kitchen.wall().saturating_sub(ended_ms_ago);
+    add_note(kitchen, Note::Standstill { from_wall: to_wall.saturating_sub(duration_ms), to_wall });
+    Reply::Done
 }
 
 pub(crate) fn note_closing(kitchen: &mut Kitchen, order: &Order) {

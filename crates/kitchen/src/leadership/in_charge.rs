@@ -37,6 +37,7 @@ pub(crate) fn check_epoch(kitchen: &Kitchen, entry: &Entry) -> Result<(), Denial
         | Command::RecordFacts { .. }
         | Command::RecordReport { .. }
         | Command::RecordClearReport { .. }
+        | Command::NoteStandstill { .. }
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
         | Command::FollowBackend(_)

@@ -240,6 +240,7 @@ fn describe(command: &Command) -> Option<Description> {
         | Command::RecordFacts { .. }
         | Command::RecordReport { .. }
         | Command::RecordClearReport { .. }
+        | Command::NoteStandstill { .. }
         | Command::JudgeDevice { .. }
         | Command::DeadlinesDue
         | Command::FollowBackend(_) => None,

@@ -3,6 +3,7 @@
 
 mod absence;
 mod arms;
+mod control;
 mod counter;
 mod devices;
 pub mod mistakes;
@@ -44,6 +45,7 @@ const CHAPTERS: [fn(&mut Line); 29] = [
     counter::remove_allergens,
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
+    control::stand_still,
     devices::retire_and_adopt,
     devices::use_layout,
     devices::refer_with_photo,
