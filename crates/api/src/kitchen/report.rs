@@ -171,14 +171,16 @@ pub struct StepTime {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Interruption {
-    /// `failover` for a change of leader, `outage` if all nodes had stopped, or `stop` if the devices could not cook.
+    /// `failover` for a change of leader, `outage` if all nodes had stopped, `standstill` if the devices got no leases for another
+    /// reason, or `stop` if the devices could not cook.
     pub kind: String,
     pub message: Message,
     /// The message in English.
     pub text: String,
     /// Start (RFC 3339, UTC).
     pub at: String,
-    /// For a failover or an outage, the time without a log entry, which is an upper limit. Null if no order was open.
+    /// The time from the devices' last lease to their next. For a failover that they did not notice, it is the time without a log
+    /// entry, or null if no order was open.
     pub duration_ms: Option<u64>,
     /// Orders that were open.
     pub orders: u64,

@@ -50,7 +50,8 @@ impl Waits<'_> {
             .iter()
             .filter(|asked| asked.holds_up(self.pizza))
             .map(|asked| (asked.span.clone(), "person"));
-        let breaks = self.context.breaks.iter().filter(|it| it.kind != "failover").map(|it| (it.span.clone(), it.kind));
+        let breaks = self.context.breaks.iter().filter(|it| it.is_pause());
+        let breaks = breaks.map(|it| (it.span.clone(), if it.kind == "outage" { "outage" } else { "stop" }));
         let down = device.map(|device| self.context.states.select_device(device, false)).unwrap_or_default();
         let all = asked.chain(is_booked.then(|| (wait.clone(), "later"))).chain(breaks);
         all.chain(down.iter().map(|span| (span, "device"))).chain([(wait.clone(), name_need(job))]).collect()
