@@ -100,6 +100,12 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
         stop,
     };
     supervisor.spawn(|stop| serve_api(api, sources(stop), status.clone(), config.clone(), acceptor));
+    supervisor.spawn_observer(leader::control::follow(
+        node.clone(),
+        peers_dialer.clone(),
+        recorder.clone(),
+        status.clone(),
+    ));
     let backend = config.backend.clone();
     supervisor.spawn_observer(contact::follow(node.clone(), peers_dialer.clone(), status.clone(), backend));
     if config.enrolment.is_none() {

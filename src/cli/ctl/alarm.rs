@@ -39,7 +39,7 @@ pub async fn read_headline(client: &Client, url: &str) -> Option<Headline> {
 pub fn describe(headline: Option<&Headline>) -> String {
     match headline {
         Some(headline) if headline.level == Known(Level::Alarm) => text(&headline.text),
-        Some(headline) if headline.messages.iter().any(|message| message.key == "headline.cut_off") => {
+        Some(headline) if headline.messages.iter().any(|message| message.key.starts_with("headline.cut_off")) => {
             text(&headline.text)
         }
         Some(_) => Message::new("headline.switching").to_english(),

@@ -8,6 +8,7 @@
 //! `headline.stop_robots`, `headline.rescue` and `headline.look`.
 
 pub(crate) mod contact;
+mod control;
 mod observer;
 mod ovens;
 pub mod question;
@@ -34,6 +35,7 @@ use question::{describe_question_at, join, name_order};
 
 pub use brigade_api::kitchen::headline::Level;
 
+pub use control::Control;
 pub use observer::{Observer, ReplicaFacts};
 
 /// Maximum total size of the headline messages that are sent to a tablet, in bytes. They are sent as part of a lease message, which is
@@ -57,6 +59,7 @@ struct Facts {
     has_controller: bool,
     /// True if this cluster leaves the devices to another one.
     has_yielded: bool,
+    /// True if the devices send nothing, or confirm no lease.
     are_devices_silent: bool,
     ovens_in_use: Vec<String>,
     unattended: Option<Unattended>,
@@ -175,10 +178,6 @@ fn describe_closure(kitchen: &Kitchen, wall: u64, site: &SiteConfig) -> Message 
     message.with("opens", site.format_time(opening.opens_wall))
 }
 
-fn has_controller(kitchen: &Kitchen) -> bool {
-    kitchen.in_charge().is_some() && !kitchen.meta().cluster.has_yielded
-}
-
 fn is_working(device: &Device, kitchen: &Kitchen) -> bool {
     // Before rules version 9, a device in a held zone counted as available.
     kitchen.is_available(device) && !kitchen.is_held(&device.id)
@@ -228,9 +227,9 @@ impl Facts {
             lacks_spare: nodes > 0 && (nodes < 3 || boxes < 2),
             is_new: nodes > 0 && setup::is_being_set_up(kitchen),
             is_menu_empty: nodes > 0 && kitchen.recipes().next().is_none(),
-            has_controller: has_controller(kitchen) && !replica.is_cut_off,
+            has_controller: replica.has_controller(kitchen),
             has_yielded: meta.cluster.has_yielded,
-            are_devices_silent: kitchen.are_devices_silent(),
+            are_devices_silent: kitchen.are_devices_silent() || replica.control.is_standstill(),
             unattended: Unattended::find(kitchen, now),
             is_out_of_order: kitchen.status().state == KitchenState::OutOfOrder,
             ovens_in_use: name(&|d| d.facts.can(Action::Bake) && d.lanes.values().any(|lane| !lane.is_free())),
@@ -255,6 +254,7 @@ impl Facts {
     /// Drops everything that only follows from switching the kitchen off for the night.
     fn close(&mut self, closure: Message) {
         self.closure = Some(closure);
+        self.replica.control = Control::DevicesOff;
         self.stalled.clear();
         self.devices_out.clear();
         (self.are_devices_silent, self.is_draining, self.is_out_of_order) = (false, false, false);
@@ -281,6 +281,10 @@ impl Facts {
             && self.replica.is_control_lost
         {
             return Some(Message::new("headline.cut_off").with("node", node).with("address", address));
+        }
+        if self.replica.is_cut_off && self.replica.is_control_lost && self.replica.control == Control::Obeyed {
+            let is_ending = self.elsewhere == Elsewhere::Uncontrolled;
+            return Some(Message::new(if is_ending { "headline.switching" } else { "headline.cut_off_alone" }));
         }
         let key = if self.has_controller { "headline.waiting" } else { "headline.switching" };
         (self.is_uncontrolled() && !self.replica.is_control_lost).then(|| Message::new(key))
@@ -326,6 +330,13 @@ impl Facts {
         if self.has_yielded {
             return [Message::new("headline.yielded")].into_iter().chain(self.question.clone()).collect();
         }
+        if let Some(explanation) = self.replica.explain_standstill() {
+            return [Message::new("headline.nobody")]
+                .into_iter()
+                .chain(explanation)
+                .chain(self.ask_for_hands())
+                .collect();
+        }
         let is_silent = self.are_devices_silent && !self.replica.is_cut_off;
         let cause = Message::new(if is_silent { "headline.silent" } else { "headline.nobody" });
         let remedy = is_silent.then(|| Message::new("headline.network"));
@@ -345,6 +356,9 @@ impl Facts {
     }
 
     fn find_warning(&self) -> Option<Vec<Message>> {
+        if self.replica.control == Control::Unknown {
+            return Some([Message::new("headline.unconfirmed")].into_iter().chain(self.question.clone()).collect());
+        }
         let count = |key, count: usize| (count > 0).then(|| Message::new(key).with("count", count));
         let when = |holds: bool, key| holds.then(|| Message::new(key));
         let slower =

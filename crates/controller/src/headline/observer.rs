@@ -4,7 +4,9 @@
 use brigade_api::kitchen::status::BackendProblem;
 use brigade_kitchen::{Kitchen, Millis, NodeId};
 use brigade_net::clock::boottime_ms;
-use brigade_replica::RaftNode;
+use brigade_replica::{RaftNode, Sideline};
+
+use super::Control;
 
 /// Minimum duration of an outage before staff are told to empty the ovens.
 const OUTAGE_MS_MIN: Millis = 3_000;
@@ -21,6 +23,7 @@ const ISOLATED_MS: Millis = 500;
 /// Tracks since when each condition has held on this replica.
 #[derive(Debug, Default)]
 pub struct Observer {
+    control: Control,
     uncontrolled: Onset,
     unattended: Onset,
     old_rules: Onset,
@@ -45,9 +48,19 @@ pub struct ReplicaFacts {
     pub outdated_members: Vec<NodeId>,
     pub backend_problem: Option<BackendProblem>,
     pub cloned_nodes: Vec<NodeId>,
+    pub control: Control,
+    /// True if the leader is a witness or in maintenance, and therefore instructs no device.
+    pub is_leader_sidelined: bool,
+    /// A node that could take charge if its maintenance ended.
+    pub node_in_maintenance: Option<NodeId>,
 }
 
 impl Observer {
+    /// Sets the evidence for the next observations.
+    pub(crate) fn note_control(&mut self, control: Control) {
+        self.control = control;
+    }
+
     /// Records the current conditions, and returns the facts that follow from them.
     pub fn observe(
         &mut self,
@@ -58,14 +71,19 @@ impl Observer {
         let now = boottime_ms();
         let outage_ms = OUTAGE_MS_MIN.max(OUTAGE_ELECTIONS * node.options().election_max_ms);
         let kitchen_now = node.now();
-        let (is_controlled, is_attended) =
-            node.with_kitchen(|k| (is_controlled(k), k.list_unattended_ovens(kitchen_now).is_empty()));
+        let is_attended = node.with_kitchen(|kitchen| kitchen.list_unattended_ovens(kitchen_now).is_empty());
+        let leader = node.leader().map(|leader| leader.node);
+        // The leader comes first, because it is known to be running.
+        let mut nodes = leader.into_iter().chain(node.peers().into_keys());
         self.observe_isolation(node.status().term, is_cut_off, now);
         let outdated = list_outdated_members(node);
         let are_rules_held = self.old_rules.update(!outdated.is_empty() && !is_cut_off, now).exceeds(OLD_RULES_MS, now);
-        ReplicaFacts {
+        let facts = ReplicaFacts {
             is_cut_off,
-            is_control_lost: self.uncontrolled.update(is_cut_off || !is_controlled, now).exceeds(outage_ms, now),
+            is_control_lost: false,
+            control: self.control,
+            is_leader_sidelined: leader.is_some_and(|leader| node.sideline_of(leader).is_some()),
+            node_in_maintenance: nodes.find(|id| node.sideline_of(*id) == Some(Sideline::Maintenance)),
             are_ovens_unattended: self.unattended.update(!is_attended, now).exceeds(outage_ms, now),
             is_disk_low: node.space().is_low(),
             is_member_missing: node.is_member_missing(),
@@ -73,7 +91,12 @@ impl Observer {
             outdated_members: if are_rules_held { outdated } else { Vec::new() },
             backend_problem,
             cloned_nodes: Vec::new(),
-        }
+        };
+        let is_controlled = node.with_kitchen(|k| facts.has_controller(k) && !k.are_devices_silent());
+        let onset = self.uncontrolled.update(!is_controlled || self.control.is_standstill(), now);
+        // The devices' own word outweighs this replica's state, which may be behind.
+        let is_refuted = self.control == Control::Obeyed && !is_cut_off && !node.kitchen().cluster().has_yielded;
+        ReplicaFacts { is_control_lost: onset.exceeds(outage_ms, now) && !is_refuted, ..facts }
     }
 
     /// Returns true if this replica has no contact with a majority in `term`. Raft keeps naming the last leader of such a term.
@@ -87,10 +110,6 @@ impl Observer {
         }
         self.isolated.update(is_cut_off, now);
     }
-}
-
-fn is_controlled(kitchen: &Kitchen) -> bool {
-    super::has_controller(kitchen) && !kitchen.are_devices_silent()
 }
 
 /// Returns the members that support only older rules than this node, or that have not reported which rules they support. Returns none if

@@ -173,3 +173,28 @@ fn headline_says_why_working_ovens_bake_nothing() {
     let unsuited = Facts { is_menu_unbakeable: true, ..dinner() };
     assert_headline(&unsuited, Level::Alarm, "The kitchen can't cook: no dish on the menu suits the ovens.");
 }
+
+#[test]
+fn standstill_names_its_cause_and_its_cure() {
+    let list_keys = |facts: &Facts| -> Vec<String> {
+        facts.clone().into_headline().messages.iter().take(3).map(|it| it.key.replace("headline.", "")).collect()
+    };
+    let mut facts = Facts { are_devices_silent: true, ..dinner() };
+    facts.replica.control = Control::NoBroker;
+    assert_eq!(list_keys(&facts), ["waiting"]);
+    facts.replica.is_control_lost = true;
+    assert_eq!(list_keys(&facts), ["nobody", "no_broker", "network"]);
+    facts.replica.control = Control::Unanswered;
+    facts.replica.node_in_maintenance = Some(2);
+    assert_eq!(list_keys(&facts), ["nobody", "unheard", "end_maintenance"]);
+    facts.close(Message::new("headline.closed"));
+    assert_eq!(facts.into_headline().level, Level::Ok);
+}
+
+#[test]
+fn node_without_evidence_does_not_say_that_all_is_well() {
+    let mut facts = dinner();
+    facts.replica.control = Control::Unknown;
+    let text = "This control computer can't tell whether the robots are working. Use another one.";
+    assert_headline(&facts, Level::Warning, text);
+}

@@ -12,12 +12,13 @@ use tokio::task::JoinSet;
 
 use brigade_kitchen::{DeviceId, Millis, NodeId};
 use brigade_net::clock::boottime_ms;
-use brigade_net::tls::PeerHttp;
-use brigade_protocol::{Heartbeat, Leaf, Topic, decode};
+use brigade_net::tls::{Dialer, PeerHttp};
+use brigade_protocol::{Heartbeat, Leaf, Receipt, Topic, decode};
 use brigade_replica::RaftNode;
 
 use super::link::{Connections, Inbound, Links};
 use super::memory::{DEVICES_MAX, Pulse};
+use super::receipts::{Leased, Receipts};
 
 /// Summary of the device heartbeats that a replica has received, shared with its peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +33,9 @@ pub struct HeartbeatReport {
     /// True if the replica's disk is nearly full.
     #[serde(default)]
     pub storage_low: bool,
+    /// Time since a device last received a lease, as far as the replica knows, in milliseconds.
+    #[serde(default)]
+    pub obeyed_ms: Option<Millis>,
 }
 
 impl HeartbeatReport {
@@ -46,6 +50,7 @@ impl HeartbeatReport {
 pub struct HeartbeatRecorder {
     heard: Mutex<BTreeMap<DeviceId, Pulse>>,
     links: Mutex<Option<Arc<Links>>>,
+    receipts: Mutex<Receipts>,
 }
 
 impl HeartbeatRecorder {
@@ -57,7 +62,8 @@ impl HeartbeatRecorder {
             self.lock_pulses().iter().map(|(id, pulse)| (id.clone(), now.saturating_sub(pulse.heard_ms))).collect();
         let links = self.links.lock().clone();
         let listening = links.is_some_and(|l| l.subscribed_at().is_some());
-        HeartbeatReport { listening, ages_ms, ..HeartbeatReport::default() }
+        let obeyed_ms = self.lock_receipts().obeyed_at.map(|at| now.saturating_sub(at));
+        HeartbeatReport { listening, ages_ms, obeyed_ms, ..HeartbeatReport::default() }
     }
 
     /// Returns the latest `Pulse` of each device that this replica has heard from.
@@ -86,6 +92,20 @@ impl HeartbeatRecorder {
         let Ok((_, Topic::Device(device, Leaf::Hb))) = Topic::parse(message.topic()) else { return };
         let Ok(beat) = decode::<Heartbeat>(message.payload()) else { return };
         self.record_heartbeat(&device, &beat, inbound.link);
+        self.record_receipt(&device, Receipt::read(message.payload()));
+    }
+
+    /// Records the receipt in the heartbeat that has just been recorded. Uptimes date it correctly even if it was delayed.
+    pub(super) fn record_receipt(&self, device: &DeviceId, receipt: Receipt) {
+        let pulse = self.lock_pulses().get(device).cloned();
+        let (Some(pulse), Receipt::At(leased_up_ms)) = (pulse, receipt) else { return };
+        let date = |up_ms: Millis| pulse.heard_ms.saturating_sub(pulse.up_ms.saturating_sub(up_ms));
+        let leased = Leased { device: device.clone(), at: date(leased_up_ms), booted_at: date(0), is_inferred: false };
+        self.lock_receipts().add(leased);
+    }
+
+    pub(super) fn lock_receipts(&self) -> MutexGuard<'_, Receipts> {
+        self.receipts.lock()
     }
 
     /// Records a heartbeat. New devices are ignored once `DEVICES_MAX` devices are known.
@@ -108,11 +128,20 @@ impl HeartbeatRecorder {
 pub async fn ask_others(http: &PeerHttp, urls: &[String]) -> Vec<HeartbeatReport> {
     let mut asked = JoinSet::new();
     for url in urls {
-        let (http, url) = (http.clone(), url.clone());
-        let request = async move { http.get(&url).await.ok()?.json::<HeartbeatReport>().await.ok() };
+        let request = fetch_report(http.clone(), url.clone());
         asked.spawn(async move { tokio::time::timeout(Duration::from_millis(400), request).await.ok()? });
     }
     asked.join_all().await.into_iter().flatten().collect()
+}
+
+/// Returns each other member, and the URL of its report.
+pub(super) fn locate_reports(node: &RaftNode, dialer: &Dialer) -> BTreeMap<NodeId, String> {
+    let others = node.peers().into_iter().filter(|(id, _)| *id != node.node_id());
+    others.map(|(id, peer)| (id, format!("{}/witness", dialer.url(&peer.peer)))).collect()
+}
+
+pub(super) async fn fetch_report(http: PeerHttp, url: String) -> Option<HeartbeatReport> {
+    http.get(&url).await.ok()?.json().await.ok()
 }
 
 /// Merges the replicas' reports, keeping the latest heartbeat time for each device. The ages in the reports are

@@ -25,6 +25,7 @@ use super::backoff::Backoff;
 use super::copies::Copies;
 use super::endpoints::Endpoints;
 use super::presence::Presence;
+use super::probes::Probes;
 use super::signing::Signing;
 
 /// A received message, with the broker it came from.
@@ -266,7 +267,8 @@ async fn serve_connection(
 ) -> (bool, Option<Error>) {
     let link = &links.links[number];
     let mut was_accepted = false;
-    while let Some(event) = client.events.next().await {
+    let mut probes = Probes::new(&links.options.kitchen);
+    while let Some(event) = probes.wait_for_event(&mut client).await {
         match event {
             Event::Connected { .. } => was_accepted = true,
             Event::Subscribed => {

@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_kitchen::{Device, DeviceId, InstructionId, Kitchen, Life, Millis, Standing};
 
-use super::heartbeats::HeartbeatReport;
 use super::memory::Memory;
+
+pub use super::impairment::{DEAF_MS, Impaired, ImpairmentDetector, NO_BROKER_MS};
 
 /// Minimum heartbeat timeout before a device is marked lost, in milliseconds. The timeout restarts whenever any replica receives a
 /// heartbeat from the device, through any broker.
@@ -25,13 +26,6 @@ const SAME_TIME_MS: Millis = 1_000;
 
 /// Maximum duration of a suspected broker outage, in milliseconds. An outage is suspected when all devices fall silent at the same time.
 const BROKERS_SILENT_MS: Millis = 60_000;
-
-/// How long the node in charge may go without a broker connection before it hands over leadership, in milliseconds.
-pub const NO_BROKER_MS: Millis = 2_000;
-
-/// Handover timeout, in milliseconds. The node in charge hands over leadership if, for this length of time, another replica has been
-/// hearing from more devices than the node in charge has.
-pub const DEAF_MS: Millis = 5_000;
 
 /// Input to the device liveness check. All times are in milliseconds (this machine's CLOCK_BOOTTIME).
 #[derive(Clone, Debug, Default)]
@@ -150,57 +144,4 @@ pub fn judge_liveness(
     memory.unsettled.insert(device.clone());
     let mine = kitchen.attempts().filter(|a| a.device == *device).map(|a| a.instruction);
     Some((Life::Lost, mine.filter_map(|id| Some((id, *memory.named.get(&id)?))).collect()))
-}
-
-/// Reason why another node should be in charge.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Impaired {
-    /// This node has had no broker connection for `NO_BROKER_MS`, and another node has one.
-    NoBroker,
-    /// For at least `DEAF_MS`, another replica has been receiving heartbeats from more devices than this node has.
-    Deaf,
-}
-
-/// Tracks how long this node has been impaired: either it has no broker connection, or it hears from fewer devices than another replica.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct ImpairmentDetector {
-    alone_since: Option<Millis>,
-    deaf_since: Option<Millis>,
-}
-
-impl ImpairmentDetector {
-    /// Compares this node's broker connections and received heartbeats with those of the other replicas. Returns a reason to hand over
-    /// leadership if this node's connectivity has been worse than another replica's for too long.
-    pub fn judge(
-        &mut self,
-        kitchen: &Kitchen,
-        memory: &Memory,
-        hearing: &MonitorInput,
-        others: &[HeartbeatReport],
-    ) -> Option<Impaired> {
-        let now = hearing.mono;
-        let alone = hearing.subscribed_at.is_none() && others.iter().any(|t| t.listening);
-        let deaf = hearing.in_charge_since + DEAF_MS <= now && hears_fewer_devices(kitchen, memory, now, others);
-        self.alone_since = alone.then(|| self.alone_since.unwrap_or(now));
-        self.deaf_since = deaf.then(|| self.deaf_since.unwrap_or(now));
-        let lasts = |since: Option<Millis>, span_ms| since.is_some_and(|at| at + span_ms <= now);
-        if lasts(self.alone_since, NO_BROKER_MS) {
-            Some(Impaired::NoBroker)
-        } else if lasts(self.deaf_since, DEAF_MS) {
-            Some(Impaired::Deaf)
-        } else {
-            None
-        }
-    }
-}
-
-fn hears_fewer_devices(kitchen: &Kitchen, memory: &Memory, mono: Millis, others: &[HeartbeatReport]) -> bool {
-    let own = count_recently_heard(kitchen, |id| memory.pulses.get(id).map(|p| mono.saturating_sub(p.heard_ms)));
-    own < kitchen.devices().count()
-        && others.iter().any(|t| count_recently_heard(kitchen, |id| t.ages_ms.get(id).copied()) > own)
-}
-
-/// Counts the kitchen's devices whose last heartbeat is less than three heartbeat intervals old.
-fn count_recently_heard(kitchen: &Kitchen, ages: impl Fn(&DeviceId) -> Option<Millis>) -> usize {
-    kitchen.devices().filter(|d| ages(&d.id).is_some_and(|age| age < 3 * d.facts.heartbeat_ms.max(1))).count()
 }

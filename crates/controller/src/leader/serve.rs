@@ -9,15 +9,16 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::{debug, info, warn};
 
-use brigade_kitchen::{Command, Device, DeviceId, DeviceKind, Millis, Reply};
+use brigade_kitchen::{Command, Device, DeviceId, DeviceKind, Life, Millis, Reply};
 use brigade_mqtt::{Publication, Qos};
 use brigade_net::clock::boottime_ms;
-use brigade_protocol::{AllCmd, Cmd, Heartbeat, Leader, Leaf, Lease, Payload, Topic, encode};
+use brigade_protocol::{AllCmd, Cmd, HEARTBEAT_MS, Heartbeat, Leader, Leaf, Lease, Payload, Receipt, Topic, encode};
 use brigade_web::access::{Bucket, Limiter};
 
-use crate::headline::{Headline, Observer};
+use crate::headline::{Control, Headline, Observer};
 
-use super::heartbeats::{HeartbeatReport, ask_others, merged};
+use super::heartbeats::{HeartbeatReport, ask_others, locate_reports, merged};
+use super::impairment::{Suspicion, choose_successor};
 use super::intake::{MessageAction, is_outdated_leader_message, read};
 use super::link::Inbound;
 use super::monitor::{Impaired, ImpairmentDetector, MonitorInput, devices_to_judge, judge_liveness};
@@ -45,6 +46,12 @@ const ZONE_TTL: Duration = Duration::from_secs(5);
 
 /// Interval at which this node asks the other replicas which heartbeats they have received, in milliseconds.
 const ASK_OTHERS_MS: Millis = 1_000;
+
+/// How long this node's leases may go unconfirmed during a standstill before it hands over, in milliseconds.
+const UNHEARD_MS: Millis = 600;
+
+/// After a longer standstill, each node has had its turn, so the fault is not one node's.
+const UNHEARD_MS_MAX: Millis = 10_000;
 
 /// Limits warnings about invalid messages to a burst of 100, followed by one per second. A separate limit is needed because messages with
 /// invalid topics bypass `Throttle`.
@@ -109,6 +116,11 @@ fn receive(shared: &Arc<Shared>, inbound: Inbound, records: &mut JoinSet<bool>) 
     match meaning {
         MessageAction::Beat(device, heartbeat) => {
             shared.recorder.record_heartbeat(&device, &heartbeat, inbound.link);
+            let receipt = Receipt::read(inbound.message.payload());
+            shared.recorder.record_receipt(&device, receipt);
+            if shared.node.kitchen().device(&device).is_some() {
+                shared.recorder.lock_receipts().note_support(&device, receipt);
+            }
             if answer_beat(shared, inbound.link, &device, &heartbeat) {
                 shared.promptness.lock().note_answered(&device, is_quorum_overdue(&shared.node));
             } else {
@@ -183,8 +195,19 @@ fn answer_beat(shared: &Shared, link: usize, device: &DeviceId, heartbeat: &Hear
     let publication = Publication::new(topic, encode(&answer), Qos::from(Lease::LEAF.qos()));
     if shared.links.publish(Some(link), &publication) {
         shared.leases.fetch_add(1, Relaxed);
+        note_answer(shared, device, heartbeat);
     }
     true
+}
+
+fn note_answer(shared: &Shared, id: &DeviceId, heartbeat: &Heartbeat) {
+    let kitchen = shared.node.kitchen();
+    let connection = shared.memory().connections.get(id).copied();
+    let mut receipts = shared.recorder.lock_receipts();
+    receipts.answered_at = boottime_ms();
+    if let Some(device) = kitchen.device(id).filter(|device| device.fence == shared.epoch) {
+        receipts.infer(device, connection, heartbeat.up_ms, boottime_ms());
+    }
 }
 
 fn is_tablet(device: &Device) -> bool {
@@ -195,6 +218,7 @@ fn is_tablet(device: &Device) -> bool {
 /// headline's forecasts itself, it would delay the leases for other devices.
 fn refresh_headline(shared: &Shared, observer: &mut Observer) {
     let backend_problem = shared.status.borrow().backend_problem;
+    observer.note_control(shared.status.borrow().control);
     let replica = observer.observe(&shared.node, backend_problem, false);
     shared.replica_facts.lock().clone_from(&replica);
     if !shared.node.kitchen().devices().any(is_tablet) {
@@ -285,6 +309,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let http = brigade_net::tls::PeerHttp::new(&shared.options.peer_dialer);
     let mut reports: (Millis, Vec<HeartbeatReport>) = (0, Vec::new());
     let mut detector = ImpairmentDetector::default();
+    let mut unheard = Suspicion::default();
     let mut observer = Observer::default();
     loop {
         tokio::time::sleep(TICK).await;
@@ -292,8 +317,12 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
             return EndOfTenure::Maintenance;
         }
         let mono = boottime_ms();
-        if reports.0 + ASK_OTHERS_MS <= mono {
-            reports = (mono, ask_others(&http, &heartbeat_urls(&shared)).await);
+        // A handover must not rest on old reports.
+        let is_troubled = shared.links.subscribed_at().is_none()
+            || shared.node.kitchen().devices().any(|device| device.life == Life::Suspect);
+        if is_troubled || reports.0 + ASK_OTHERS_MS <= mono {
+            let urls: Vec<String> = locate_reports(&shared.node, &shared.options.peer_dialer).into_values().collect();
+            reports = (mono, ask_others(&http, &urls).await);
             shared.promptness.lock().note_reports(&reports.1);
             refresh_headline(&shared, &mut observer);
         }
@@ -312,6 +341,11 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
         if let Some(better) = room::successor(shared.node.space().is_low(), in_charge_ms, &eligible) {
             return EndOfTenure::StorageLow(better);
         }
+        let successor = choose_successor(&shared.node.kitchen(), &eligible);
+        *shared.successor.lock() = successor;
+        if unheard.observe(successor.is_some() && is_unheard(&shared, hearing.mono), hearing.mono) >= UNHEARD_MS {
+            return EndOfTenure::Unheard;
+        }
         let end = detector.judge(&shared.node.kitchen(), &shared.memory(), &hearing, &eligible);
         match end {
             Some(Impaired::NoBroker) => return EndOfTenure::NoBroker,
@@ -321,10 +355,12 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     }
 }
 
-/// Returns one URL for each of the other members. At that URL, the member lists the device heartbeats that it has received.
-fn heartbeat_urls(shared: &Shared) -> Vec<String> {
-    let others = shared.node.peers().into_iter().filter(|(id, _)| *id != shared.options.node);
-    others.map(|(_, peer)| format!("{}/witness", shared.options.peer_dialer.url(&peer.peer))).collect()
+/// Returns true if this node sends leases in vain, for example because a broker's access list discards them.
+fn is_unheard(shared: &Shared, now: Millis) -> bool {
+    let is_unanswered = shared.status.borrow().control == Control::Unanswered && shared.quorum.holds();
+    let receipts = shared.recorder.lock_receipts();
+    let is_answering = receipts.answered_at >= shared.since_ms && now < receipts.answered_at + HEARTBEAT_MS;
+    is_unanswered && is_answering && receipts.obeyed_at.is_some_and(|at| now < at + UNHEARD_MS_MAX)
 }
 
 async fn judge_devices(shared: &Shared, hearing: &MonitorInput) {

@@ -1,4 +1,4 @@
-//! Status of a node, including whether it is in charge of the devices. Used only for the API, metrics and logs.
+//! Status of a node, including whether it is in charge of the devices. It must never affect votes or leases.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +15,8 @@ pub struct Status {
     /// Epoch of the node's current tenure, or of its last one.
     pub epoch: Option<Epoch>,
     pub node: NodeId,
+    /// Whether the devices obey a controller, which may be another node. Every replica knows it.
+    pub control: crate::headline::Control,
     /// Connection status of each configured broker.
     pub brokers: Vec<BrokerStatus>,
     /// State of the connection to the main backend. None before the first exchange.

@@ -54,6 +54,8 @@ pub enum EndOfTenure {
     Reconfigured,
     /// One of the tenure's tasks exited because its proposals are no longer being committed.
     Broken,
+    /// The devices' heartbeats arrive, but this node's answers don't.
+    Unheard,
 }
 
 impl fmt::Display for EndOfTenure {
@@ -64,6 +66,7 @@ impl fmt::Display for EndOfTenure {
             Self::Replaced => "another node is the leader",
             Self::NoBroker => "it can't reach any broker, but another replica can",
             Self::Deaf => "another replica hears from more devices",
+            Self::Unheard => "the devices do not receive its leases",
             Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
             Self::Slow(_) => "it answers the devices late, and another replica would do better",
             Self::Maintenance => "it is in maintenance",
@@ -103,6 +106,8 @@ pub struct Shared {
     /// The latest inputs to the headline that are not part of the replicated state.
     pub(super) replica_facts: Mutex<crate::headline::ReplicaFacts>,
     pub(super) promptness: Mutex<Promptness>,
+    /// The other node that is best connected to the devices.
+    pub(super) successor: Mutex<Option<NodeId>>,
     memory: Mutex<Memory>,
 }
 
@@ -166,6 +171,7 @@ impl Tenure {
             headline: Mutex::default(),
             replica_facts: Mutex::default(),
             promptness: Mutex::default(),
+            successor: Mutex::default(),
             memory: Mutex::new(memory),
         });
         shared.status.send_modify(|s| {
@@ -230,7 +236,8 @@ impl Tenure {
         shared.links.announce(shared.epoch, LeaderState::Down);
         let (to, answer) = match end {
             EndOfTenure::Requested(request) => (request.to, Some(request.answer)),
-            EndOfTenure::Stopped | EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Maintenance => (None, None),
+            EndOfTenure::Stopped | EndOfTenure::Maintenance => (None, None),
+            EndOfTenure::NoBroker | EndOfTenure::Deaf | EndOfTenure::Unheard => (*shared.successor.lock(), None),
             EndOfTenure::StorageLow(to) | EndOfTenure::Slow(to) => (Some(to), None),
             EndOfTenure::Replaced | EndOfTenure::Renewed | EndOfTenure::Reconfigured | EndOfTenure::Broken => return,
         };

@@ -15,7 +15,7 @@ use crate::headline::Level;
 use crate::http::answer::Answer;
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::http::state::observation::{cut_off, observe};
+use crate::http::state::observation::{cut_off, is_under_control, observe};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const HEARTBEAT_MS: u64 = 60_000;
@@ -89,7 +89,7 @@ async fn send_heartbeats(api: &Api, sender: &Sender) {
     loop {
         tokio::time::sleep(CHECK_INTERVAL).await;
         let receivers = list_receivers(api, HEARTBEAT);
-        if !receivers.is_empty() && boottime_ms() >= due_ms && api.node().is_leading() && cut_off(api).await.is_none() {
+        if !receivers.is_empty() && boottime_ms() >= due_ms && api.node().is_leading() && is_under_control(api).await {
             due_ms = boottime_ms() + HEARTBEAT_MS;
             let alert = Alert::new("kitchen.heartbeat", &api.sources().cluster.kitchen, "The kitchen has a leader.");
             let earlier = std::mem::replace(&mut reported, describe_failures(&alert.send(sender, receivers).await));

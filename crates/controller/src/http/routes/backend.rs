@@ -85,10 +85,12 @@ pub async fn ask(
     api.node().read_barrier().await?;
     let now = api.node().now();
     let (logs, recalled) = (lines(api.node()).await, recall::answer(api.node(), recall).await);
-    let headline = super::headline::read(&api, observe(&api, false)).body;
+    let replica = observe(&api, false);
+    let headline = super::headline::read(&api, replica.clone()).body;
     let asked = api.node().with_kitchen(|kitchen| {
         let overview = Some(overview::describe_kitchen(kitchen, headline));
-        let report = Some(Report { overview, ..request::report_with_forecasts(kitchen, now, &api.0.forecasts) });
+        let report = Report { overview, ..request::report_with_forecasts(kitchen, now, &api.0.forecasts) };
+        let report = Some(request::admit_standstill(report, kitchen, &replica));
         let request = request::of(kitchen, now, RequestContent::Outcomes);
         ExchangeRequest { report, logs, recalled, revision: EXCHANGE_REVISION, ..request }
     });

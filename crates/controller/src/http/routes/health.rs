@@ -3,13 +3,17 @@
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use serde::Deserialize;
+use utoipa::IntoParams;
 
 use brigade_kitchen::Kitchen;
+use brigade_net::clock::wall_ms;
 use brigade_replica::Sideline;
 
 use super::headline;
 use crate::headline::{ReplicaFacts, describe_backend_problem, describe_isolation, find_backend_problem};
 use crate::http::access::{Caller, who};
+use crate::http::extract::Query;
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 use crate::http::state::neighbours::CUT_OFF_HEADER;
@@ -38,24 +42,42 @@ pub async fn livez(State(api): State<Api>) -> Result<&'static str, Problem> {
     }
 }
 
+/// Unknown parameters are ignored, because monitors add their own to get past caches.
+#[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub struct Demands {
+    /// Also fail unless the devices obey a current controller. Use this for monitors, not for load balancers.
+    #[serde(default)]
+    control: bool,
+}
+
 /// `GET /readyz`: checks whether this replica is ready for requests.
 ///
-/// If the replica is not ready, returns 503 and lists the reasons.
+/// If the replica is not ready, returns 503 and lists the reasons. A standstill of the devices is only a warning by default, because
+/// clients need this replica to read the alarm and to end it.
 #[utoipa::path(
     get,
     path = "/readyz",
     operation_id = "check_readiness",
     tag = "monitoring",
     security(()),
+    params(Demands),
     responses(
         (status = 200, body = ReadyView, description = "The replica is ready."),
         (status = 503, body = ReadyView, description = "The replica is not ready."),
     ),
 )]
-pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, HeaderMap, Json<ReadyView>) {
+pub async fn readyz(
+    State(api): State<Api>,
+    caller: Caller,
+    Query(demands): Query<Demands>,
+) -> (StatusCode, HeaderMap, Json<ReadyView>) {
     let cut_off = cut_off(&api).await;
     let replica = observe(&api, cut_off.is_some());
-    let warnings = warnings(&api, &replica);
+    let mut warnings = warnings(&api, &replica);
+    let mut reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off.clone()).collect();
+    let findings = if demands.control { &mut reasons } else { &mut warnings };
+    findings.extend(describe_standstill(&api, &replica).filter(|_| cut_off.is_none()));
     // This route requires no token, but the full headline can contain device and staff names. Show the full headline only to callers that
     // have access to `/v1/headline`.
     let headline = match caller.is_permitted_by(who(&Method::GET, "/v1/headline")) {
@@ -63,10 +85,16 @@ pub async fn readyz(State(api): State<Api>, caller: Caller) -> (StatusCode, Head
         false => cut_off.is_some().then(|| describe_isolation(replica, api.find_elsewhere())),
     };
     let headers = cut_off.iter().map(|_| (CUT_OFF_HEADER, HeaderValue::from_static("true"))).collect();
-    let reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off).collect();
     let headline = headline.map(|headline| headline.text);
     let status = if reasons.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, headers, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings, headline }))
+}
+
+fn describe_standstill(api: &Api, replica: &ReplicaFacts) -> Option<String> {
+    let explanation = replica.explain_standstill().into_iter().flatten().map(|message| message.to_english());
+    let sentences: Vec<String> =
+        ["no device is known to obey a controller.".to_owned()].into_iter().chain(explanation).collect();
+    api.node().with_kitchen(|kitchen| !replica.is_under_control(kitchen, wall_ms())).then(|| sentences.join(" "))
 }
 
 fn warnings(api: &Api, replica: &ReplicaFacts) -> Vec<String> {

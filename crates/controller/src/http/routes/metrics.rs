@@ -12,6 +12,7 @@ use brigade_kitchen::Kitchen;
 
 use crate::headline::{Headline, Level};
 use crate::http::state::Api;
+use crate::http::state::observation::is_under_control;
 use crate::http::views::cluster::ClusterView;
 
 /// `GET /metrics`: returns metrics in Prometheus' text format.
@@ -28,6 +29,8 @@ pub async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     page.add_devices(&api.node().kitchen());
     page.add_cluster(&super::cluster::show(State(api.clone())).await.body, api.node().is_leading());
     page.add_headline(&super::headline::show(State(api.clone())).await.body);
+    let help = "1 if the devices obey a current controller, or the kitchen is closed and has one.";
+    page.gauge("brigade_under_control", help, is_under_control(&api).await.into());
     let is_suspect = api.node().clock_warning().is_some();
     page.gauge("brigade_clock_suspect", "1 if this replica's wall clock may be wrong.", is_suspect.into());
     if let Some(more) = &api.sources().more_metrics {

@@ -12,11 +12,13 @@ use brigade_protocol::Id as IdText;
 
 use super::orders::NewOrderBody;
 use super::pizzas::find_open_order;
+use crate::headline::ReplicaFacts;
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
 use crate::http::extract::{Consistency, Id, Json, PizzaPath, Plain, Query};
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
+use crate::http::state::observation::{cut_off, observe};
 use crate::http::views::Items;
 use crate::http::views::priced::PricedQuote;
 use crate::http::views::quote::{QuoteView, WhyView};
@@ -41,10 +43,11 @@ pub async fn quote(State(api): State<Api>, Json(body): Json<NewOrderBody>) -> Re
             format!("promise_ms is too long: use at most {PROMISE_MS_MAX}, which is one day"),
         ));
     }
-    api.read(Consistency::Linearizable, |kitchen, now| quoted(&body, kitchen, now)).await?.transpose()
+    let replica = observe(&api, cut_off(&api).await.is_some());
+    api.read(Consistency::Linearizable, |kitchen, now| quoted(&body, kitchen, &replica, now)).await?.transpose()
 }
 
-fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<PricedQuote, Problem> {
+fn quoted(body: &NewOrderBody, kitchen: &Kitchen, replica: &ReplicaFacts, now: Millis) -> Result<PricedQuote, Problem> {
     let due_in_ms = body
         .ready_at
         .map(|time| check_time(time.0, wall_ms()))
@@ -57,6 +60,10 @@ fn quoted(body: &NewOrderBody, kitchen: &Kitchen, now: Millis) -> Result<PricedQ
     let promise_ms = due_in_ms.or(body.promise_ms).unwrap_or(kitchen.settings().promise_ms);
     let quote = kitchen.quote_items(&body.items, body.priority, Some(promise_ms));
     let is_far = due_in_ms.is_some_and(|ms| !needs_working_kitchen(ms, kitchen.is_open_at(wall_ms())));
+    if !is_far && replica.is_standing_still(kitchen, wall_ms()) {
+        let detail = "the devices obey no controller, so no time can be promised: see /v1/headline";
+        return Err(Problem::new(Kind::KitchenOutOfOrder, detail).retry_after(30));
+    }
     let quote = quote.or_else(|| is_far.then(|| estimate_by_recipes(&body.items, kitchen))).ok_or_else(|| {
         let detail = format!("the kitchen is {}: see /v1/kitchen", kitchen.status().text());
         Problem::new(Kind::KitchenOutOfOrder, detail).retry_after(30)

@@ -4,6 +4,7 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use brigade_kitchen::NodeId;
+use brigade_net::clock::wall_ms;
 
 use super::{Api, Inner};
 use crate::headline::ReplicaFacts;
@@ -17,7 +18,16 @@ const SILENCE_MS: u64 = 1_000;
 pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
     let backend_problem = api.sources().leader.borrow().backend_problem;
     let cloned_nodes = api.sources().leader.borrow().cloned_nodes.clone();
-    ReplicaFacts { cloned_nodes, ..api.0.observer.lock().observe(api.node(), backend_problem, is_cut_off) }
+    let control = api.sources().leader.borrow().control;
+    let mut observer = api.0.observer.lock();
+    observer.note_control(control);
+    ReplicaFacts { cloned_nodes, ..observer.observe(api.node(), backend_problem, is_cut_off) }
+}
+
+/// Returns true if this replica knows that the devices obey a current controller, or may be switched off.
+pub async fn is_under_control(api: &Api) -> bool {
+    let replica = observe(api, cut_off(api).await.is_some());
+    api.node().with_kitchen(|kitchen| replica.is_under_control(kitchen, wall_ms()))
 }
 
 /// Observes the replica until its API stops, so that the first request during an outage already gets the alarm.

@@ -83,9 +83,10 @@ impl Reports {
 fn compute_report(shared: &Shared) -> Report {
     let (now, replica) = (shared.node.now(), shared.replica_facts.lock().clone());
     shared.node.with_kitchen(|kitchen| {
-        let headline = Headline::of(kitchen, now, replica, &shared.forecasts, &shared.options.site);
+        let headline = Headline::of(kitchen, now, replica.clone(), &shared.forecasts, &shared.options.site);
         let overview = Some(overview::describe_kitchen(kitchen, headline));
-        Report { overview, ..request::report_with_forecasts(kitchen, now, &shared.forecasts) }
+        let report = Report { overview, ..request::report_with_forecasts(kitchen, now, &shared.forecasts) };
+        request::admit_standstill(report, kitchen, &replica)
     })
 }
 

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use crate::forecasts::{Forecast, Forecasts, find_step};
+use crate::headline::ReplicaFacts;
 use crate::leader::tenure::Shared;
 use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
+use brigade_net::clock::wall_ms;
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_REVISION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
     Progress, Report, UpOf,
@@ -19,6 +21,8 @@ const OUTCOMES_BYTES_MAX: usize = 512 << 10;
 
 /// Maximum number of forecasts in a report. The backend stores each report, and a forecast adds about 100 bytes.
 const FORECASTS_MAX: usize = 100;
+
+const OUT_OF_ORDER: &str = "OUT_OF_ORDER";
 
 /// Content of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -171,6 +175,17 @@ pub(crate) fn report_with_forecasts(kitchen: &Kitchen, now: Millis, forecasts: &
     };
     let forecasts = orders.iter().zip(forecasts.list(&orders, kitchen, now)).map(describe).collect();
     Report { forecasts, ..report(kitchen) }
+}
+
+/// Withdraws the report's promises if the devices obey no controller, so that the backend chooses another kitchen.
+pub(crate) fn admit_standstill(mut report: Report, kitchen: &Kitchen, replica: &ReplicaFacts) -> Report {
+    if replica.is_standing_still(kitchen, wall_ms()) && report.state != OUT_OF_ORDER {
+        report.state = OUT_OF_ORDER.to_owned();
+        report.status = OUT_OF_ORDER.to_owned();
+        report.quotes.clear();
+        report.forecasts.values_mut().for_each(|it| *it = OrderForecast { p50_wall: None, p95_wall: None, ..*it });
+    }
+    report
 }
 
 fn list_bookings(kitchen: &Kitchen) -> Option<Vec<Booking>> {

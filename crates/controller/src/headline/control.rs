@@ -1,0 +1,70 @@
+//! The answer to the question whether the devices are obeying a current controller. `leader::control` collects the evidence.
+
+use brigade_kitchen::{Kitchen, NodeId};
+use brigade_web::Message;
+
+use super::ReplicaFacts;
+
+/// The conclusion from the messages that the devices have recently sent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Control {
+    /// There is nothing to judge by: the kitchen has no devices, or uses rules before version 10.
+    #[default]
+    Unobserved,
+    /// A device has confirmed a recent lease.
+    Obeyed,
+    /// Every device is recorded as lost, or as obeying another cluster.
+    DevicesOff,
+    /// This node knows of no recent lease, and can't ask the leader.
+    Unknown,
+    /// The leader reaches no broker, although another node does.
+    NoBroker,
+    /// The devices ask for leases, and get none.
+    Unanswered,
+    /// No node hears from any device.
+    Silent,
+}
+
+impl Control {
+    /// Returns true if devices that should be working are known to have no leases.
+    pub(crate) fn is_standstill(self) -> bool {
+        match self {
+            Self::NoBroker | Self::Unanswered | Self::Silent => true,
+            Self::Unobserved | Self::Obeyed | Self::DevicesOff | Self::Unknown => false,
+        }
+    }
+}
+
+impl ReplicaFacts {
+    /// Returns true if a node is in charge, and the devices obey it. The devices of a closed kitchen may be switched off.
+    pub(crate) fn is_under_control(&self, kitchen: &Kitchen, wall: u64) -> bool {
+        let is_obeyed = matches!(self.control, Control::Obeyed | Control::Unobserved) && !kitchen.are_devices_silent();
+        self.has_controller(kitchen) && (is_obeyed || super::is_closed(kitchen, wall))
+    }
+
+    /// Returns true if control has been missing for longer than a failover takes, so that no promise can be kept.
+    pub(crate) fn is_standing_still(&self, kitchen: &Kitchen, wall: u64) -> bool {
+        self.is_control_lost && !self.is_under_control(kitchen, wall)
+    }
+
+    pub(super) fn has_controller(&self, kitchen: &Kitchen) -> bool {
+        let is_claimed = kitchen.in_charge().is_some() && !kitchen.meta().cluster.has_yielded;
+        is_claimed && !self.is_cut_off && !self.is_leader_sidelined
+    }
+
+    /// Returns the cause and the cure of a standstill, if the leader is the cause. The messages name no device and no person.
+    pub(crate) fn explain_standstill(&self) -> Option<[Message; 2]> {
+        let (cause, cure) = match self.control {
+            _ if self.is_cut_off => return None,
+            _ if self.is_leader_sidelined => ("headline.sidelined", "headline.start_node"),
+            Control::NoBroker => ("headline.no_broker", "headline.network"),
+            Control::Unanswered => ("headline.unheard", "headline.network"),
+            Control::Unobserved | Control::Obeyed | Control::DevicesOff | Control::Unknown | Control::Silent => {
+                return None;
+            }
+        };
+        let end_maintenance = |node: NodeId| Message::new("headline.end_maintenance").with("node", node);
+        Some([Message::new(cause), self.node_in_maintenance.map_or_else(|| Message::new(cure), end_maintenance)])
+    }
+}
