@@ -7,12 +7,14 @@
 mod clock;
 mod connection;
 mod disk;
+mod firewall;
 mod machine;
 mod network;
 mod process;
 mod stack;
 mod world;
 
+pub use firewall::{Barrier, Port};
 pub use machine::{Conditions, Pace};
 pub use network::Link;
 pub use process::assemble_shim_source;

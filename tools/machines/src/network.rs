@@ -8,6 +8,8 @@ use std::time::Duration;
 use rand::Rng;
 use smoltcp::wire::{Ipv4Packet, TcpPacket};
 
+use crate::firewall::{Barrier, Port};
+
 /// The state of one direction between two machines. The default is a perfect link.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
@@ -16,6 +18,8 @@ pub struct Link {
     pub delay: Duration,
     /// Share of the packets that are lost. 100 cuts the link.
     pub loss_pct: u32,
+    /// A service whose packets are stopped.
+    pub firewall: Option<(Port, Barrier)>,
 }
 
 #[derive(Default)]
@@ -37,7 +41,10 @@ impl Network {
         (now, &packet.0).hash(&mut self.trace);
         self.sent += 1;
         let (link, arrives_at) = self.links.entry((*packet.source().ip(), *packet.destination().ip())).or_default();
-        if !chance.random_ratio(link.loss_pct, 100) {
+        if let Some((_, barrier)) = link.firewall.filter(|(port, _)| port.matches(&packet)) {
+            let reset = packet.build_reset().filter(|_| barrier == Barrier::Refusal);
+            self.in_flight.extend(reset.map(|reset| ((now + link.delay, self.sent), reset)));
+        } else if !chance.random_ratio(link.loss_pct, 100) {
             *arrives_at = (now + link.delay * chance.random_range(100..=150) / 100).max(*arrives_at);
             self.in_flight.insert((*arrives_at, self.sent), packet);
         }
@@ -77,7 +84,7 @@ impl Packet {
         Ipv4Packet::new_unchecked(&self.0)
     }
 
-    fn read_tcp(&self) -> TcpPacket<&[u8]> {
+    pub fn read_tcp(&self) -> TcpPacket<&[u8]> {
         TcpPacket::new_unchecked(self.read_ip().payload())
     }
 }
