@@ -117,6 +117,10 @@ long-failures: deps ## Run every failure of one device, and of two on one side, 
 long-failovers: release-build ## Run the real program on simulated machines, with faults: SEEDS=10000 FROM=0
 	CHAOS_PROGRAM=$(abspath $(TARGET))/release/brigade FAILOVER_SEEDS=$(SEEDS) $(TEST) --test system -- --nocapture every_failover_ends
 
+long-cuts: release-build ## Cut each service between each pair of simulated machines: CUT_S=60 STEP=1 FROM=0
+	CHAOS_PROGRAM=$(abspath $(TARGET))/release/brigade CUT_S=$(or $(CUT_S),60) CUT_STEP=$(or $(STEP),1) \
+		$(TEST) --test system -- --nocapture every_partial_fault
+
 long-week: deps ## Run a chain of six kitchens for a week in virtual time: SEED=17
 	WEEK_SEED=$(SEED) $(TEST) --quiet --test week -- --nocapture every_order_of_a_week
 

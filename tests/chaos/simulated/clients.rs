@@ -15,6 +15,8 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::files::{BOXES, HISTORY, list_brokers, locate_api};
+use super::partial::IN_MAINTENANCE;
+use super::truth::Look;
 use crate::chaos::harness::{Api, Guests, Recorder, decide_incidents, describe_quick_recipe};
 
 /// The clients create this file once the kitchen is cooking.
@@ -24,12 +26,17 @@ pub const PROBE_TIMES: &str = "probe-times.json";
 /// The simulator creates this file once every fault is repaired. The clients then wait for their orders, and exit.
 pub const REPAIRED: &str = "repaired";
 
-/// After each of these orders, the clients append that box's headline to this file, as a line of JSON.
+/// The clients keep reading each box's headline, and append each `Look` to this file, as a line of JSON.
 pub const HEADLINES: &str = "headlines.jsonl";
+/// The clients save the kitchen's report in this file before they exit.
+pub const REPORT: &str = "report.json";
+/// If this environment variable is set, the clients put a node into maintenance.
+pub const MAINTENANCE: &str = "WITH_MAINTENANCE";
 
 pub const PROBE_PREFIX: &str = "probe-";
 
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
+const LOOK_PAUSE: Duration = Duration::from_millis(400);
 
 #[tokio::test]
 #[ignore = "the simulation runs it on a simulated machine"]
@@ -40,6 +47,10 @@ async fn run_clients() {
     let recorder = Arc::new(Recorder::begin(Path::new(HISTORY)));
     let api = Arc::new(Api::new(BOXES.map(|machine| (machine, locate_api(machine))).into(), recorder));
     open_kitchen(&api).await;
+    if std::env::var_os(MAINTENANCE).is_some() {
+        begin_maintenance(&api).await;
+    }
+    BOXES.into_iter().for_each(|machine| drop(tokio::spawn(watch_headline(api.clone(), machine))));
     let guests = Guests::start(&Handle::current(), &api, 1);
     std::fs::write(COOKING, "").unwrap();
     let mut probes = JoinSet::new();
@@ -49,6 +60,7 @@ async fn run_clients() {
     probes.join_all().await;
     wait_for_file(REPAIRED).await;
     close_kitchen(&api, &guests).await;
+    std::fs::write(REPORT, api.get_any("/v1/report").await.unwrap_or_default().to_string()).unwrap();
 }
 
 async fn open_kitchen(api: &Api) {
@@ -65,9 +77,27 @@ async fn probe(api: Arc<Api>, machine: u64, at_ms: u64) {
     let order = format!("{PROBE_PREFIX}{machine}-{at_ms}");
     call_until_answered(&api, machine, Ask::Place { order: order.clone(), items: vec!["quick".to_owned()] }).await;
     call_until_answered(&api, machine, Ask::Cancel { order }).await;
-    let headline = api.get(machine, "/v1/headline").await.body;
+}
+
+async fn begin_maintenance(api: &Api) {
+    let body = json!({ "node": IN_MAINTENANCE, "on": true });
+    while api.send(Method::POST, 1, "/v1/cluster/maintenance", &body).await.status != 200 {
+        sleep(RETRY_PAUSE).await;
+    }
+}
+
+async fn watch_headline(api: Arc<Api>, machine: u64) {
     let mut file = File::options().create(true).append(true).open(HEADLINES).unwrap();
-    writeln!(file, "{}", json!({ "probe_ms": at_ms, "machine": machine, "headline": headline })).unwrap();
+    loop {
+        let asked_ms = boottime_ms();
+        let headline = api.get(machine, "/v1/headline").await.body;
+        if let (Some(level), Some(messages)) = (headline["level"].as_str(), headline["messages"].as_array()) {
+            let keys = messages.iter().map(|it| it["key"].as_str().unwrap().replace("headline.", "")).collect();
+            let look = Look { machine, span_ms: asked_ms..boottime_ms(), level: level.to_owned(), keys };
+            file.write_all(format!("{}\n", json!(look)).as_bytes()).unwrap();
+        }
+        sleep(LOOK_PAUSE).await;
+    }
 }
 
 /// Waits until all orders are closed, and reads each one last time.

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::time::Duration;
 
-use brigade_machines::{Conditions, Link, Pace, World};
+use brigade_machines::{Conditions, Link, Pace, Port, World};
 
 use super::files::{BOXES, CLIENTS, DEVICES, OPERATOR, WITNESS, locate_machine};
 use super::scenario::{Direction, Kind, Partners, Site};
@@ -23,7 +23,8 @@ impl Injected {
     pub fn touches(&self, machine: u64) -> bool {
         let is_partner = matches!(self.kind, Kind::Loss { partners: Partners::Box(places), .. }
             if count_on(self.machine, places) == machine);
-        self.machine == machine || is_partner
+        let is_cut = matches!(self.kind, Kind::Cut(cut) if cut.to == Some(machine));
+        self.machine == machine || is_partner || is_cut
     }
 
     fn affects_link(&self, partners: Partners, direction: Direction, from: u64, to: u64) -> bool {
@@ -51,8 +52,16 @@ pub fn apply_faults(world: &mut World, site: &Site, faults: &[&Injected]) {
         .collect();
     for &(from, address) in &machines {
         world.set_conditions(address, find_conditions(site, faults.iter().copied().filter(|f| f.machine == from)));
-        for &(to, other) in machines.iter().filter(|(to, _)| *to != from) {
-            world.set_link(address, other, find_link(site, faults, from, to));
+        for &(to, other) in &machines {
+            let mut link = if from == to { Link::default() } else { find_link(site, faults, from, to) };
+            link.firewall = faults.iter().find_map(|fault| match fault.kind {
+                Kind::Cut(cut) if cut.affects(from, to) => {
+                    let port = if BOXES.contains(&to) { Port::Destination } else { Port::Source };
+                    Some((port(cut.service as u16), cut.barrier))
+                }
+                _ => None,
+            });
+            world.set_link(address, other, link);
         }
     }
 }

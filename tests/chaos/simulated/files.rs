@@ -107,6 +107,7 @@ impl Programs<'_> {
     pub fn prepare_clients(&self) -> Command {
         let mut command = self.prepare(std::env::current_exe().unwrap().to_str().unwrap(), "clients");
         command.args(["--exact", "chaos::simulated::clients::run_clients", "--ignored", "--nocapture"]);
+        command.envs(self.site.has_maintenance.then_some((super::clients::MAINTENANCE, "1")));
         command
     }
 

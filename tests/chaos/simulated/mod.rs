@@ -1,44 +1,102 @@
 //! Runs the real program on simulated machines (tools/machines), where time, packets, syncs and threads follow a seed.
 //!
-//! `make long-failovers` runs many seeds. docs/develop/testing.md says how to repeat one.
+//! `make long-failovers` runs many seeds, and `make long-cuts` all partial faults. docs/develop/testing.md says how to repeat one.
 
 mod clients;
 mod effects;
 mod files;
 mod liveness;
+mod partial;
 mod run;
 mod scenario;
+mod truth;
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use brigade_check_history::ReplicaEvent;
+use brigade_machines::Barrier;
 use rustix::thread::{CpuSet, sched_getaffinity, sched_getcpu, sched_setaffinity};
 
 use crate::chaos::harness::program;
+use partial::{Case, Cut, Service};
 use scenario::{Fault, Kind, Scenario, Target};
 use verdict::simulate;
 
 /// As many seeds as take about two minutes of one processor.
 const DEFAULT_SEEDS: u64 = 22;
 
+/// By default, one in this many partial faults is run. It is odd, so that silence and refusal alternate.
+const DEFAULT_CUT_STEP: u64 = 37;
+/// Default length of a partial fault. It is enough for every limit and for the alarm.
+const DEFAULT_CUT_S: u64 = 10;
+
 #[test]
 fn every_failover_ends_in_time() {
-    let read = |name| std::env::var(name).ok().filter(|text| !text.is_empty()).map(|text| text.parse::<u64>().unwrap());
-    let first = read("SEED").or(read("FROM")).unwrap_or(0);
-    let step = read("STEP").unwrap_or(1);
-    let end = first + step * read("SEED").map_or(read("FAILOVER_SEEDS").unwrap_or(DEFAULT_SEEDS), |_| 1);
-    let (next, has_failed, stops_early) = (AtomicU64::new(first), AtomicBool::new(false), read("STOP_EARLY").is_some());
+    let first = read("FROM").unwrap_or(0);
+    let seeds = (first..).step_by(read("STEP").unwrap_or(1) as usize);
+    let seeds = seeds.take(read("FAILOVER_SEEDS").unwrap_or(DEFAULT_SEEDS) as usize);
+    sweep("every_failover_ends", seeds.collect(), read("FAILOVER_SEEDS").is_some(), Scenario::draw);
+}
+
+/// The number of a case is also its seed.
+#[test]
+fn every_partial_fault_is_survived_or_reported() {
+    let cases = partial::list_cases();
+    let length_ms = read("CUT_S").unwrap_or(DEFAULT_CUT_S) * 1_000;
+    println!("There are {} cases. Each cut lasts {length_ms} ms.", cases.len());
+    let step = read("CUT_STEP").unwrap_or(DEFAULT_CUT_STEP) as usize;
+    let seeds = (read("FROM").unwrap_or(0)..cases.len() as u64).step_by(step).collect();
+    sweep("every_partial_fault", seeds, read("CUT_STEP").is_some(), |seed| {
+        cases[seed as usize].describe(seed, length_ms)
+    });
+}
+
+/// Row 44 of the failure catalogue.
+#[test]
+fn leader_with_dead_broker_connections_hands_over() {
+    cut_from_all_boxes(Service::Mqtt, 1, false);
+}
+
+/// Row 71. The only box that may take charge loses its brokers, or its place in Raft.
+#[test]
+fn standstill_beside_node_in_maintenance_is_reported_and_recorded() {
+    cut_from_all_boxes(Service::Mqtt, 2, true);
+    cut_from_all_boxes(Service::Raft, 2, true);
+}
+
+fn cut_from_all_boxes(service: Service, from: u64, has_maintenance: bool) {
+    let cut = Cut { service, from, to: None, barrier: Barrier::Silence };
+    let scenario = Case { cut, has_witness: true, has_maintenance }.describe(0, DEFAULT_CUT_S * 1_000);
+    run_on_processors(1, || drop(simulate(0, &scenario).unwrap()));
+}
+
+fn read(name: &str) -> Option<u64> {
+    std::env::var(name).ok().filter(|text| !text.is_empty()).map(|text| text.parse().unwrap())
+}
+
+/// Runs the seeds, or only `SEED`, and prints their times. `test` is the filter that repeats one.
+fn sweep(test: &str, seeds: Vec<u64>, uses_all_processors: bool, draw: impl Fn(u64) -> Scenario + Sync) {
+    let seeds = parking_lot::Mutex::new(read("SEED").map_or(seeds, |seed| vec![seed]).into_iter());
+    let has_failed = AtomicBool::new(false);
+    let take_seed = || seeds.lock().next().filter(|_| !(read("STOP_EARLY").is_some() && has_failed.load(Relaxed)));
     let waits_ms = parking_lot::Mutex::new(BTreeMap::<_, Vec<(u64, u64)>>::new());
-    run_on_processors(read("FAILOVER_SEEDS").map_or(1, |_| usize::MAX), || {
-        let seeds = std::iter::repeat_with(|| next.fetch_add(step, Relaxed));
-        for seed in seeds.take_while(|seed| *seed < end && !(stops_early && has_failed.load(Relaxed))) {
-            let scenario = Scenario::draw(seed);
+    let record = |name, ms, seed| waits_ms.lock().entry(name).or_default().push((ms, seed));
+    run_on_processors(if uses_all_processors { usize::MAX } else { 1 }, || {
+        while let Some(seed) = take_seed() {
+            let scenario = draw(seed);
             match simulate(seed, &scenario) {
-                Ok(outcome) => waits_ms.lock().entry(scenario.goal).or_default().push((outcome.waited_ms, seed)),
+                Ok(outcome) => {
+                    record(
+                        scenario.goal.map_or("other faults: longest wait", |goal| goal.name),
+                        outcome.waited_ms,
+                        seed,
+                    );
+                    record("standstill that a headline denied", outcome.denied_ms, seed);
+                }
                 Err(error) => {
-                    let command = format!("SEED={seed} cargo heavy --test system every_failover_ends");
+                    let command = format!("SEED={seed} cargo heavy --test system {test}");
                     println!("seed {seed} failed: {error}\nTo repeat it: CHAOS_PROGRAM={} {command}\n", program());
                     has_failed.store(true, Relaxed);
                 }
@@ -74,16 +132,15 @@ fn leader_stays_and_headline_warns_if_all_boxes_are_starved() {
     run_on_processors(1, || {
         for (seed, in_step) in [(0, true), (1, false)] {
             let kind = Kind::Stutter { run_ms: 30, pause_ms: 170, in_step };
-            // A fault without any effect makes the clients read the headlines again after the repair.
+            // A fault without any effect keeps the clients reading the headlines after the repair.
             let later = Fault { kind: Kind::Drift { ppm: 0 }, target: Target::All, span_ms: 27_000..27_500 };
             let faults = vec![Fault { kind, target: Target::All, span_ms: 0..23_000 }, later];
             let outcome = simulate(seed, &Scenario { faults, goal: None, ..Scenario::draw(seed) }).unwrap();
             let charges = outcome.history.replicas().filter(|(_, f)| matches!(f.deed, ReplicaEvent::TookCharge { .. }));
             assert_eq!(charges.map(|(_, fact)| fact.replica).collect::<BTreeSet<_>>().len(), 1, "seed {seed}");
             for machine in files::BOXES {
-                let is_own = |line: &&str| line.contains(&format!("\"machine\":{machine}"));
-                let warns = |line: &str| line.contains("headline.slow_control");
-                let warnings: Vec<bool> = outcome.headlines.lines().filter(is_own).map(warns).collect();
+                let looks = outcome.looks.iter().filter(|look| look.machine == machine);
+                let warnings: Vec<bool> = looks.map(|look| look.says("slow_control")).collect();
                 assert!(warnings.contains(&true) && warnings.ends_with(&[false]), "seed {seed}, box {machine}");
             }
         }
@@ -116,13 +173,12 @@ fn run_pinned(count: usize, work: impl Fn() + Sync) {
     });
 }
 
-fn print_waits(waits_ms: BTreeMap<Option<scenario::Goal>, Vec<(u64, u64)>>) {
+fn print_waits(waits_ms: BTreeMap<&str, Vec<(u64, u64)>>) {
     println!("{:40} {:>6} {:>9} {:>9} {:>9} {:>9}", "fault", "seeds", "median ms", "p99", "max", "its seed");
-    for (goal, mut waits_ms) in waits_ms {
+    for (name, mut waits_ms) in waits_ms {
         waits_ms.sort_unstable();
         let [(median, _), (p99, _), (max, seed)] =
             [50, 99, 100].map(|pct| waits_ms[(waits_ms.len() * pct).div_ceil(100) - 1]);
-        let name = goal.map_or("random faults: longest wait", |goal| goal.name);
         println!("{name:40} {:>6} {median:>9} {p99:>9} {max:>9} {seed:>9}", waits_ms.len());
     }
 }

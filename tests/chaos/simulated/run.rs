@@ -112,6 +112,7 @@ impl<'a> Run<'a> {
         let machines = match fault.target {
             Target::Leader => vec![self.find_leader()?],
             Target::Follower(places) => vec![count_on(self.find_leader()?, places)],
+            Target::Box(machine) => vec![machine],
             Target::All => BOXES.to_vec(),
         };
         let mut span_ms = origin_ms + fault.span_ms.start..origin_ms + fault.span_ms.end;

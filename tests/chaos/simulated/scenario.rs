@@ -6,6 +6,8 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 
+use super::partial::Cut;
+
 const CYCLE: u64 = 32;
 
 #[derive(Clone, Debug)]
@@ -20,6 +22,8 @@ pub struct Scenario {
 pub struct Site {
     /// One-way delay to the third machine, if it is a witness.
     pub witness_ms: Option<u64>,
+    /// True if `IN_MAINTENANCE` is put into maintenance before the first fault.
+    pub has_maintenance: bool,
     pub delay_us: u64,
     pub sync_us: u64,
     pub turn_us: u64,
@@ -41,6 +45,7 @@ pub enum Target {
     Leader,
     /// The box that comes this many places after the leader.
     Follower(u64),
+    Box(u64),
     All,
 }
 
@@ -63,6 +68,7 @@ pub enum Kind {
         direction: Direction,
         pct: u32,
     },
+    Cut(Cut),
     Delay {
         ms: u64,
     },
@@ -123,6 +129,11 @@ const GOALS: [(&str, Kind, Disks, u64); 9] = [
 ];
 
 impl Scenario {
+    /// Returns the cut, if this is one of the partial faults.
+    pub fn find_cut(&self) -> Option<Cut> {
+        self.faults.iter().find_map(|fault| if let Kind::Cut(cut) = fault.kind { Some(cut) } else { None })
+    }
+
     pub fn draw(seed: u64) -> Self {
         let chance = &mut StdRng::seed_from_u64(seed);
         let (mut site, begins_ms) = (Site::draw(chance), chance.random_range(1_000..2_000));
@@ -148,6 +159,7 @@ impl Site {
     pub fn draw(chance: &mut StdRng) -> Self {
         Self {
             witness_ms: None,
+            has_maintenance: false,
             delay_us: chance.random_range(50..1_000),
             sync_us: chance.random_range(200..5_000),
             turn_us: chance.random_range(100..1_000),

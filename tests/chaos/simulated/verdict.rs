@@ -3,11 +3,12 @@
 use anyhow::{Result, bail, ensure};
 use brigade_check_history::{History, judge};
 
-use super::clients::HEADLINES;
-use super::files::choose_raft;
+use super::clients::{HEADLINES, REPORT};
+use super::files::{BOXES, choose_raft};
 use super::liveness::{check_service, measure_failover_ms};
 use super::run::Run;
 use super::scenario::Scenario;
+use super::truth::{Look, check_headlines, check_report};
 
 /// Longest wait of a device or a client while at most one box is faulty, with the default timers.
 const SERVICE_MS_MAX: u64 = 5_000;
@@ -16,8 +17,9 @@ const DEFAULT_ELECTION_MS: u64 = 300;
 /// The records of a run that has passed.
 pub struct Outcome {
     pub history: History,
-    /// The contents of `HEADLINES`.
-    pub headlines: String,
+    pub looks: Vec<Look>,
+    /// The longest standstill during which a node still said that the kitchen cooks.
+    pub denied_ms: u64,
     /// Digest of all packets and their times.
     pub trace: u64,
     /// The failover time if the scenario has a goal, and otherwise the longest wait.
@@ -47,12 +49,27 @@ fn judge_run(run: &mut Run, scenario: &Scenario) -> Result<Outcome> {
     }
     let history = run.read_history()?;
     check_guarantees(&history)?;
-    let mut waited_ms = check_service(&history, &run.injected, run.now_ms(), limit_ms)?;
+    let looks: Vec<Look> = run.read_file(HEADLINES)?.lines().map(serde_json::from_str).collect::<Result<_, _>>()?;
+    let has_controller = scenario.find_cut().is_none_or(|cut| cut.leaves_controller(&scenario.site));
+    let mut faults = run.injected.clone();
+    if has_controller {
+        let burnt = history.devices().find(|(_, fact)| fact.event == "burnt");
+        ensure!(burnt.is_none(), "a pizza has burnt: {burnt:?}");
+    } else {
+        // Only the time after the repair counts.
+        faults.iter_mut().for_each(|fault| fault.span_ms.start = fault.span_ms.end);
+    }
+    let mut waited_ms = check_service(&history, &faults, run.now_ms(), limit_ms)?;
+    let denied_ms = check_headlines(&history, &looks)?;
+    if scenario.find_cut().is_some() {
+        check_alarms(&looks, has_controller)?;
+        check_report(&history, &serde_json::from_str(&run.read_file(REPORT)?)?)?;
+    }
     if let (Some(goal), Some(fault)) = (scenario.goal, run.injected.last()) {
         waited_ms = measure_failover_ms(&history, fault)?;
         ensure!(waited_ms <= goal.limit_ms, "{}: the failover took {waited_ms} ms", goal.name);
     }
-    Ok(Outcome { history, headlines: run.read_file(HEADLINES)?, trace: run.world.digest_trace(), waited_ms })
+    Ok(Outcome { history, looks, denied_ms, trace: run.world.digest_trace(), waited_ms })
 }
 
 fn is_every_device_answered(history: &History, since_ms: u64) -> bool {
@@ -65,7 +82,14 @@ fn check_guarantees(history: &History) -> Result<()> {
     for judgement in judge(history) {
         ensure!(judgement.violation.is_none(), "{}: {:?}", judgement.invariant, judgement.violation);
     }
-    let burnt = history.devices().find(|(_, fact)| fact.event == "burnt");
-    ensure!(burnt.is_none(), "a pizza has burnt: {burnt:?}");
+    Ok(())
+}
+
+/// A kitchen that survives a partial fault raises no alarm at all. Any other one lacks only the node in maintenance, and must say so.
+fn check_alarms(looks: &[Look], has_controller: bool) -> Result<()> {
+    let alarm = looks.iter().find(|look| look.level == "alarm");
+    ensure!(!has_controller || alarm.is_none(), "false alarm: {alarm:?}");
+    let names_cure = |machine| looks.iter().any(|look| look.machine == machine && look.says("end_maintenance"));
+    ensure!(has_controller || BOXES.into_iter().all(names_cure), "a box never named the cure");
     Ok(())
 }
