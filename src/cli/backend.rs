@@ -215,6 +215,7 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
     raise_open_files();
     telemetry::start(&options.log);
     let (configured, options) = (options.listen.ip(), identity::follow_machine(options));
+    identity::check_address(&options)?;
     identity::update_certificate(&options, &mut Default::default()).await;
     if options.has_weak_token() {
         tracing::warn!("operator_token could be guessed: use at least {TOKEN_LENGTH_MIN} random characters");

@@ -176,9 +176,9 @@ async fn open(config: &Config) -> Result<Opened> {
 /// Fails if the machine has lost this node's address, and no other one could be chosen.
 pub fn check_address(config: &Config) -> Result<()> {
     let (Some(old), Some(options)) = (config.find_movable_address(), &config.enrolment) else { return Ok(()) };
-    let advice = "connect it, or choose an address with `brigade reconnect --address ADDRESS`";
+    let advice = brigade_net::address::RECONNECT_ADVICE;
     let current = brigade_net::address::find_current(old, &options.dir);
-    current.map(drop).map_err(|why| anyhow!("the node's address {old} is gone, and {why}: {advice}"))
+    current.map(drop).map_err(|why| anyhow!("the node's address is gone, and {why}: {advice}"))
 }
 
 /// Returns two sets of TLS settings: one for connections between replicas, and one for all other connections.

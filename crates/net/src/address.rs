@@ -1,16 +1,22 @@
 //! Finds this machine's address on the local network. A server that `init` or `join` has set up follows that address when it changes.
 
+mod interfaces;
+mod memory;
+
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
 use std::time::Duration;
 
+use interfaces::{guess_address, list_interfaces};
+use memory::Memory;
+
 /// Name of the file in a key directory with the address that `brigade reconnect --address` has chosen.
 pub const CHOSEN_FILE: &str = "address";
+/// The cure if `find_current` fails.
+pub const RECONNECT_ADVICE: &str = "connect it, or choose an address with `brigade reconnect --address ADDRESS`";
 
 /// An address that is reserved for documentation, so only the default route leads there.
 const ELSEWHERE: &str = "192.0.2.1:9";
-/// Name prefixes of the interfaces for containers, virtual machines and VPNs.
-const VIRTUAL_INTERFACES: [&str; 8] = ["docker", "br-", "virbr", "lxcbr", "podman", "tailscale", "wg", "tun"];
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Why no address could be chosen.
@@ -23,6 +29,8 @@ pub enum Error {
     None,
     #[error("this machine has several addresses: {0}")]
     Several(String),
+    #[error("its interface {0} has no address")]
+    Disconnected(String),
 }
 
 /// Returns true for an address that a router can change. Discovery is off for all others, so that a test on loopback sends nothing.
@@ -41,35 +49,69 @@ pub fn find_source(target: &str) -> Option<IpAddr> {
     socket.connect(target).and_then(|()| socket.local_addr()).ok().map(|own| own.ip())
 }
 
-/// Returns this machine's only address, or else that of its default route.
+/// Returns this machine's only address on a local network, or else that of its default route.
 pub fn detect_address() -> Result<IpAddr, Error> {
-    let mut interfaces = if_addrs::get_if_addrs().map_err(Error::Unlisted)?;
-    interfaces.retain(|one| is_movable(one.ip()) && !one.is_link_local());
-    interfaces.retain(|one| !VIRTUAL_INTERFACES.iter().any(|start| one.name.starts_with(start)));
-    let addresses: Vec<IpAddr> = interfaces.iter().map(if_addrs::Interface::ip).collect();
-    match (addresses.as_slice(), find_source(ELSEWHERE).filter(|routed| addresses.contains(routed))) {
-        ([only], _) => Ok(*only),
-        (_, Some(routed)) => Ok(routed),
-        ([], None) => Err(Error::None),
-        (several, None) => Err(Error::Several(several.iter().map(IpAddr::to_string).collect::<Vec<_>>().join(", "))),
+    guess_address(&list_interfaces()?, find_source(ELSEWHERE))
+}
+
+/// Returns this machine's addresses that are in the same network as `other`.
+pub fn list_addresses_beside(other: IpAddr) -> Vec<IpAddr> {
+    list_interfaces().unwrap_or_default().iter().filter(|one| one.has_neighbour(other)).map(|one| one.ip).collect()
+}
+
+/// Returns the address at which a server listens: the chosen one if this machine has it, or else one in the server's last network. A
+/// server that remembers no network takes the configured address, or else a detected one.
+pub fn find_current(configured: IpAddr, keys: &Path) -> Result<IpAddr, Error> {
+    choose_address(configured, Memory::read(keys, configured).as_ref(), keys)
+}
+
+fn choose_address(configured: IpAddr, memory: Option<&Memory>, keys: &Path) -> Result<IpAddr, Error> {
+    let chosen = std::fs::read_to_string(keys.join(CHOSEN_FILE)).ok().and_then(|text| text.trim().parse().ok());
+    match (chosen.filter(|ip| is_own(*ip)), memory) {
+        (Some(chosen), _) => Ok(chosen),
+        (None, Some(memory)) => memory.choose_address(&list_interfaces().unwrap_or_default(), is_own),
+        (None, None) if is_own(configured) => Ok(configured),
+        (None, None) => detect_address(),
     }
 }
 
-/// Returns the address at which a server listens: the chosen or the configured one if this machine has it, and otherwise a detected one.
-pub fn find_current(configured: IpAddr, keys: &Path) -> Result<IpAddr, Error> {
-    let chosen = std::fs::read_to_string(keys.join(CHOSEN_FILE)).ok().and_then(|text| text.trim().parse().ok());
-    chosen.into_iter().chain([configured]).find(|ip| is_own(*ip)).map_or_else(detect_address, Ok)
+/// Remembers in `keys` that a server listens at `running`, and returns once the server must restart with another address. A machine
+/// without an address in the server's network keeps waiting.
+pub async fn wait_for_move(configured: IpAddr, running: IpAddr, keys: &Path) {
+    let mut memory = Memory::read(keys, configured);
+    let mut is_loss_logged = false;
+    loop {
+        remember_address(&mut memory, configured, running, keys).await;
+        tokio::time::sleep(CHECK_INTERVAL).await;
+        match choose_address(configured, memory.as_ref(), keys) {
+            Ok(same) if same == running => is_loss_logged = false,
+            Ok(new) => {
+                return tracing::info!(
+                    "This machine's address has changed from {running} to {new}, so the server restarts"
+                );
+            }
+            Err(_) if is_loss_logged => {}
+            Err(why) => {
+                tracing::warn!("This machine's address {running} is gone, and {why}: {RECONNECT_ADVICE}");
+                is_loss_logged = true;
+            }
+        }
+    }
 }
 
-/// Returns once a server that listens at `running` must restart with another address. A machine without any address keeps waiting.
-pub async fn wait_for_move(configured: IpAddr, running: IpAddr, keys: &Path) {
-    loop {
-        tokio::time::sleep(CHECK_INTERVAL).await;
-        if let Some(new) = find_current(configured, keys).ok().filter(|new| *new != running) {
-            return tracing::info!(
-                "This machine's address has changed from {running} to {new}, so the server restarts"
-            );
-        }
+/// If the file can't be written, `memory` still holds the server in its network until it restarts.
+async fn remember_address(memory: &mut Option<Memory>, configured: IpAddr, running: IpAddr, keys: &Path) {
+    let Some(interface) = list_interfaces().unwrap_or_default().into_iter().find(|one| one.ip == running) else {
+        return;
+    };
+    let new = Memory::update(memory.as_ref(), configured, interface, is_own);
+    if memory.as_ref() == Some(&new) {
+        return;
+    }
+    *memory = Some(new.clone());
+    let keys = keys.to_owned();
+    if let Ok(Err(error)) = tokio::task::spawn_blocking(move || new.write(&keys)).await {
+        tracing::warn!(%error, "The server could not store its address, and may take another after a restart: {error}");
     }
 }
 

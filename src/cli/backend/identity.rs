@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use brigade_net::address::{find_current, is_movable, parse_movable, replace_host, wait_for_move};
+use brigade_net::address::{RECONNECT_ADVICE, find_current, is_movable, parse_movable, replace_host, wait_for_move};
 use brigade_net::discovery::Group;
 
 use crate::backend::Options;
@@ -36,6 +36,13 @@ pub fn follow_machine(mut options: Options) -> Options {
         options.urls = options.urls.iter().map(|url| replace_host(url, new)).collect();
     }
     options
+}
+
+/// Fails if the machine has lost the backend's address, and no other one could be chosen.
+pub(crate) fn check_address(options: &Options) -> anyhow::Result<()> {
+    let Some((old, keys)) = find_movable_address(options).zip(find_keys(options)) else { return Ok(()) };
+    let explain = |why| anyhow::anyhow!("the backend's address is gone, and {why}: {RECONNECT_ADVICE}");
+    find_current(old, keys).map(drop).map_err(explain)
 }
 
 /// Renews the backend's certificate if it is due or lacks the current address.

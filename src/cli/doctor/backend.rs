@@ -5,7 +5,7 @@ use std::path::Path;
 use super::network::{Probe, probe_server};
 use super::{Finding, backups, keys, unit};
 use crate::backend::Options;
-use crate::cli::backend::identity::follow_machine;
+use crate::cli::backend::identity::{check_address, follow_machine};
 use crate::cli::backend_file;
 use crate::cli::setup::home::Home;
 use crate::tls::{CA, Dialer};
@@ -38,6 +38,9 @@ fn read_options(path: &Path) -> anyhow::Result<Options> {
 }
 
 async fn check_port(options: &Options) -> Finding {
+    if let Err(error) = check_address(options) {
+        return Finding::fault("address", error.to_string(), "see docs/operate/networks.md");
+    }
     let ca = options.tls_authority.as_ref().map(|dir| dir.join(CA));
     let dialer =
         options.tls_cert.as_ref().and_then(|_| Dialer::trusting_or_public(ca.as_deref()).ok()).unwrap_or_default();
