@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::time::Duration;
 
-use mdns_sd::{IfKind, ServiceDaemon, ServiceEvent, ServiceInfo};
+use mdns_sd::{IfKind, IfPredicate, ServiceDaemon, ServiceEvent, ServiceInfo};
 
 use crate::address::is_movable;
 
@@ -49,13 +49,16 @@ impl Group {
 
     /// Announces a server on the interface with this address, until the result is dropped. `has_page` makes it answer to the shared name.
     pub fn announce(&self, at: SocketAddr, has_page: bool) -> io::Result<Responder> {
-        let responder = Responder::start(IfKind::Addr(at.ip()))?;
+        // `IfKind::Addr` would be converted once into the interface's number, which changes when an adapter is replugged.
+        let responder = Responder::start(IfKind::Predicate(IfPredicate::new(move |one| one.ip() == at.ip())))?;
         let instance = format!("{}-{}", self.0, at.to_string().replace(['.', ':'], "-"));
         let own = (SERVICE_TYPE, format!("{instance}.local."));
         for (kind, host) in [own].into_iter().chain(has_page.then(|| ("_https._tcp.local.", self.host_name() + "."))) {
             let properties = [(GROUP_KEY, self.0.as_str())];
             let mut service = ServiceInfo::new(kind, &instance, &host, at.ip(), at.port(), &properties[..])
                 .map_err(io::Error::other)?;
+            // The library announces only such services again when their interface returns.
+            service = service.enable_addr_auto();
             // Probing would find the other nodes' claims to the shared name, and rename it.
             service.set_requires_probe(false);
             service.set_host_ttl(NAME_TTL_S).and_then(|()| responder.0.register(service)).map_err(io::Error::other)?;
@@ -67,23 +70,35 @@ impl Group {
     pub async fn find_hosts(&self, dir: &Path) -> Vec<IpAddr> {
         let hints = std::fs::read_to_string(dir.join(HINTS_FILE)).unwrap_or_default();
         let mut hosts: Vec<IpAddr> = hints.lines().filter_map(|line| line.trim().parse().ok()).collect();
-        if let Ok(Err(error)) = tokio::time::timeout(SEARCH_TIME, self.browse(&mut hosts)).await {
-            tracing::debug!(%error, "Could not search the local network: {error}");
+        for server in self.find_servers().await {
+            if !hosts.contains(&server.ip()) {
+                hosts.push(server.ip());
+            }
         }
         hosts.truncate(HOSTS_MAX);
         hosts
     }
 
+    /// Returns the API addresses of the servers that answer on the network.
+    pub async fn find_servers(&self) -> Vec<SocketAddr> {
+        let mut servers = Vec::new();
+        if let Ok(Err(error)) = tokio::time::timeout(SEARCH_TIME, self.browse(&mut servers)).await {
+            tracing::debug!(%error, "Could not search the local network: {error}");
+        }
+        servers.truncate(HOSTS_MAX);
+        servers
+    }
+
     /// Each search has a new cache, so that it never returns the addresses from before a change.
-    async fn browse(&self, hosts: &mut Vec<IpAddr>) -> io::Result<()> {
+    async fn browse(&self, servers: &mut Vec<SocketAddr>) -> io::Result<()> {
         let responder = Responder::start(IfKind::IPv4)?;
         let events = responder.0.browse(SERVICE_TYPE).map_err(io::Error::other)?;
-        while hosts.len() < HOSTS_MAX {
+        while servers.len() < HOSTS_MAX {
             if let ServiceEvent::ServiceResolved(service) = events.recv_async().await.map_err(io::Error::other)?
                 && service.get_property_val_str(GROUP_KEY) == Some(&self.0)
             {
-                let found = service.get_addresses_v4().into_iter().map(IpAddr::from);
-                hosts.extend(found.filter(|ip| is_movable(*ip) && !hosts.contains(ip)).collect::<Vec<_>>());
+                let found = service.get_addresses_v4().into_iter().map(|ip| SocketAddr::from((ip, service.get_port())));
+                servers.extend(found.filter(|at| is_movable(at.ip()) && !servers.contains(at)).collect::<Vec<_>>());
             }
         }
         Ok(())
