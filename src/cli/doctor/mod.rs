@@ -1,11 +1,13 @@
 //! `brigade doctor`: checks the node, the backend and the devices on a machine, whether they run or not, and says how to fix each problem.
 //! It changes nothing.
 
+mod addresses;
 mod backend;
 mod backups;
 mod devices;
 mod keys;
 mod machine;
+pub(super) mod namesakes;
 mod network;
 mod unit;
 mod user;

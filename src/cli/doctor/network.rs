@@ -16,7 +16,9 @@ use brigade_controller::enrolment::keys::find_host;
 use brigade_controller::enrolment::timers::measure_round_trip_ms;
 
 use super::Finding;
+use super::addresses::{advise_on_unreachable, check_own_network};
 use super::machine::judge_speed;
+use super::namesakes::check_namesakes;
 use crate::cli::setup::local_node::LocalNode;
 use crate::config::Config;
 use crate::tls::{self, Dialer};
@@ -71,12 +73,15 @@ pub async fn check_network(config: &Config) -> Vec<Finding> {
     let (dialer, peers) = tls.map(|tls::Node { dialer, peers, .. }| (dialer, peers)).unwrap_or_default();
     let mut findings = check_ports(config, &dialer).await;
     let survey = survey_kitchen(config).await;
+    findings.extend(check_own_network(config, survey.others.iter().map(|(_, peer, _)| peer.as_str())));
     let others = survey.others.iter().map(|other| check_peer(config, other, &peers, &dialer));
     findings.extend(join_all(others).await.into_iter().flatten());
     if !config.nodes.iter().any(|node| node.id == config.node && node.witness) {
-        findings.extend(join_all(survey.brokers.iter().map(|url| check_broker(url, &dialer))).await);
-        findings.extend(join_all(survey.backends.iter().map(|url| check_backend(url))).await);
+        findings.extend(join_all(survey.brokers.iter().map(|url| check_broker(config, url, &dialer))).await);
+        findings.extend(join_all(survey.backends.iter().map(|url| check_backend(config, url))).await);
     }
+    let members: Vec<&str> = survey.others.iter().map(|(.., api)| api.as_str()).collect();
+    findings.extend(check_namesakes(config, &members).await);
     findings
 }
 
@@ -168,6 +173,7 @@ async fn check_peer(config: &Config, (id, peer, api): &Other, peers: &Dialer, di
         }
         Err(error) => {
             let fix = "start that node, and open its ports in the firewall. If it is dead, replace it: docs/operate/replicas.md";
+            let fix = advise_on_unreachable(config, peer, fix);
             return vec![Finding::fault("peers", format!("node {id} can't be reached at {peer}: {error}"), fix)];
         }
     };
@@ -206,23 +212,25 @@ pub fn find_address(url: &str, default_port: u16) -> String {
     address.unwrap_or_default()
 }
 
-async fn check_broker(url: &str, dialer: &Dialer) -> Finding {
+async fn check_broker(config: &Config, url: &str, dialer: &Dialer) -> Finding {
     let (port, dialer) = if url.starts_with("mqtts://") { (8883, dialer.clone()) } else { (1883, Dialer::plain()) };
     match shake_hands(&find_address(url, port), &dialer).await {
         Ok(()) => Finding::ok("brokers", format!("{url} answers")),
         Err(error) => {
             let fix = "start the broker or its node, open its port in the firewall, and check its certificate";
+            let fix = advise_on_unreachable(config, url, fix);
             Finding::fault("brokers", format!("{url} can't be used: {error}"), fix)
         }
     }
 }
 
 /// The running node reports whether the backend accepts the kitchen, so this only checks that this machine can reach it.
-async fn check_backend(url: &str) -> Finding {
+async fn check_backend(config: &Config, url: &str) -> Finding {
     match measure_round_trip_ms(&find_address(url, 443)).await {
         Ok(ms) => Finding::ok("backend", format!("{url} answers in {ms} ms")),
         Err(error) => {
             let fix = "start the backend, and let this machine reach it. Local orders are not affected";
+            let fix = advise_on_unreachable(config, url, fix);
             Finding::fault("backend", format!("{url} can't be reached: {error}"), fix)
         }
     }

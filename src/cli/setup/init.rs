@@ -21,8 +21,9 @@ use super::local_node::{LocalNode, read_response, retry};
 use super::machine::{Host, check_same_address};
 use super::node_files::{PortArgs, Ports, compose_configuration, write_configuration, write_keys};
 use super::progress::{Progress, describe_occupied};
+use crate::cli::doctor::namesakes::warn_of_namesakes;
 use crate::cli::{controller, exit_code};
-use crate::config::SiteConfig;
+use crate::config::{Config, SiteConfig};
 use crate::protocol::Id;
 use crate::raft::backup;
 use crate::tls::pinning::format_fingerprint;
@@ -58,10 +59,15 @@ pub async fn run(args: Args) -> ExitCode {
     };
     let home = progress.home.clone();
     let finish = async {
-        if !progress.record.is_complete {
+        let is_new = !progress.record.is_complete;
+        if is_new {
             print_invitations(&args.kitchen, &home).await?;
         }
-        progress.complete()
+        progress.complete()?;
+        if is_new && let Ok(config) = Config::read(&home.config) {
+            warn_of_namesakes(&config).await;
+        }
+        Ok(())
     };
     launch(&home, args.placement.foreground, controller::serve(&home.config), finish).await
 }
