@@ -67,6 +67,12 @@ tests! {
         boxes_that_swap_addresses_while_off_find_each_other,
         one_command_for_each_machine_replaces_blocked_multicast,
         copy_of_a_box_is_refused_or_reported;
+    addresses:
+        modem_moves_no_server_even_after_a_restart,
+        server_without_its_link_waits_and_follows_only_that_link,
+        replugged_adapter_answers_to_the_name_again,
+        doctor_on_a_node_names_reconnect,
+        init_and_doctor_warn_of_a_namesake;
     theft:
         rotation_locks_out_stolen_box_while_kitchen_cooks;
     owner:
