@@ -12,6 +12,15 @@ fn file(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("cluster").join(name)
 }
 
+/// Only evictions respect the disruption budget, so Kubernetes must never replace a pod by itself.
+#[test]
+fn kubernetes_update_keeps_the_majority() {
+    let manifest = std::fs::read_to_string(file("kubernetes/statefulset.yaml")).expect("the file exists");
+    for setting in ["\n  updateStrategy: { type: OnDelete", "\n  replicas: 3\n", "\n  maxUnavailable: 1\n"] {
+        assert!(manifest.contains(setting), "the manifest lacks {setting}");
+    }
+}
+
 #[test]
 fn node_configs_differ_only_in_node_id() {
     let text = |n: u32| std::fs::read_to_string(file(&format!("node{n}.toml"))).expect("the file exists");

@@ -5,7 +5,7 @@ resources: [services.yaml, statefulset.yaml]
 images:
   - { name: brigade, newName: registry.example/brigade, newTag: 0.5.0 }
 
-# Changing the configuration changes the ConfigMap's name, which triggers a rolling restart of the pods.
+# Changing the configuration changes the ConfigMap's name, so each pod keeps the old one until it is replaced: see README.md.
 configMapGenerator:
   - { name: brigade, files: [kitchen.toml] }
 

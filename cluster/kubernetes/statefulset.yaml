@@ -8,6 +8,9 @@ spec:
   ordinals: { start: 1 }
   # No pod is ready until a majority is running, so the pods must not wait for each other.
   podManagementPolicy: Parallel
+  # With Parallel, a rolling update deletes a pod even while another is down, and ignores the disruption budget. See README.md.
+  # The null removes the default that an existing StatefulSet has received. Without it, `kubectl apply` fails there.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   minReadySeconds: 10
   selector:
     matchLabels: { app.kubernetes.io/name: brigade }
