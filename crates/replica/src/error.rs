@@ -195,10 +195,10 @@ pub enum MemberError {
     /// No other node could take charge: each one is a witness, in maintenance, or not responding.
     #[error("no node could take charge without node {0}: the others are witnesses, in maintenance, or not responding")]
     NobodyElse(NodeId),
-    /// The change is invalid, or the affected node did not accept it.
+    /// The change is invalid, or was not sent to the affected node. It will not take effect later.
     #[error("the change was rejected: {0}")]
     Refused(String),
-    /// The new replica did not catch up in time, or the change was not confirmed by a majority in time. The change may still take effect.
+    /// The new replica did not catch up in time, or the change was interrupted, or not confirmed in time. It may still take effect.
     /// The request is safe to retry.
     #[error("the change was not confirmed in time")]
     TimedOut,

@@ -28,7 +28,12 @@ impl RaftNode {
     /// Changes a member's addresses in the membership. Called on the leader. Idempotent.
     pub async fn set_addresses(&self, node: NodeId, new: Peer) -> Result<(), MemberError> {
         self.suggest_addresses(node, new.clone()).await?;
-        self.write_addresses(&self.metrics().membership_config, BTreeMap::from([(node, new)])).await
+        let written = self.write_addresses(&self.metrics().membership_config, BTreeMap::from([(node, new)])).await;
+        // The suggestion is already in use, and a later round of greetings may record it.
+        written.map_err(|error| {
+            tracing::warn!("The new addresses of node {node} are not recorded yet: {error}");
+            MemberError::TimedOut
+        })
     }
 
     async fn check_addresses(&self, node: NodeId, new: &Peer) -> Result<(), String> {

@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use openraft::ChangeMembers;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ChangeMembershipError as Change, ClientWriteError, RaftError};
 use openraft::metrics::WaitError;
+use openraft::{ChangeMembers, Precondition};
 use tokio::time::{Instant, sleep, timeout};
 
 use brigade_kitchen::NodeId;
@@ -17,7 +17,7 @@ use brigade_kitchen::NodeId;
 use super::quorum;
 use crate::error::MemberError;
 use crate::node::RaftNode;
-use crate::types::{Peer, RaftMetrics, Types};
+use crate::types::{Peer, RaftMetrics, StoredMembership, Types};
 
 /// How long a new replica may take to catch up before the request fails.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(120);
@@ -33,17 +33,44 @@ impl RaftNode {
 
     /// Adds a new replica as a learner, waits until it has caught up, and promotes it to voter. Idempotent.
     pub async fn join(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
+        self.run_steps(self.add_voter(node, peer)).await
+    }
+
+    /// Runs a change that has several steps. `NotLeader` promises that nothing has changed, so it is not returned after the first step.
+    async fn run_steps(&self, steps: impl Future<Output = Result<(), MemberError>>) -> Result<(), MemberError> {
+        let before = self.read_membership().await?;
+        let result = steps.await;
+        if result == Err(MemberError::NotLeader) && self.read_membership().await?.log_id() != before.log_id() {
+            return Err(MemberError::TimedOut);
+        }
+        result
+    }
+
+    /// Returns the latest membership. Unlike the metrics, it includes a change that an abandoned request has only just submitted.
+    pub(super) async fn read_membership(&self) -> Result<StoredMembership, MemberError> {
+        let read = self.raft().with_raft_state(|state| {
+            let latest = state.membership_state.effective();
+            StoredMembership::new(*latest.log_id(), latest.membership().clone())
+        });
+        read.await.map_err(|_| MemberError::Stopped)
+    }
+
+    async fn add_voter(&self, node: NodeId, peer: Peer) -> Result<(), MemberError> {
         self.reject_unreachable_voter(node).await?;
         self.add_learner(node, peer).await?;
         let change = ChangeMembers::AddVoterIds(BTreeSet::from([node]));
         self.check_quorum(&self.voters_after(|voters| voters.insert(node))).await?;
-        self.change(change, true).await
+        self.change(change, true, None).await
     }
 
     /// Replaces a replica, dead or alive, with a new one. The new replica starts as a learner. Once it has caught up, a single change
     /// promotes it and removes the old voter, so the number of voters never drops. Safe to retry at any point, even if the leader that
     /// started the change has died.
     pub async fn replace(&self, old: NodeId, new: NodeId, peer: Peer) -> Result<(), MemberError> {
+        self.run_steps(self.swap_voter(old, new, peer)).await
+    }
+
+    async fn swap_voter(&self, old: NodeId, new: NodeId, peer: Peer) -> Result<(), MemberError> {
         self.wait_for_earlier_change().await?;
         let members = self.metrics().membership_config;
         let (is_gone, is_voter) = (members.get_node(&old).is_none(), members.voter_ids().any(|id| id == new));
@@ -62,12 +89,14 @@ impl RaftNode {
             () => self.add_learner(new, peer).await?,
         }
         self.check_quorum(&self.voters_after(|voters| voters.remove(&old) | voters.insert(new))).await?;
+        let _changing = self.sidelines().changing.lock().await;
+        let same_leader = self.check_removal(old, Some(new)).await?;
         let vote = ChangeMembers::AddVoterIds(BTreeSet::from([new]));
         let unvote = ChangeMembers::RemoveVoters(BTreeSet::from([old]));
-        self.change(ChangeMembers::Batch(vec![vote, unvote]), false).await?;
+        self.change(ChangeMembers::Batch(vec![vote, unvote]), false, Some(same_leader)).await?;
         match self.is_member(old) {
             // The old replica was a learner, so the change above did not remove it.
-            true => self.change(ChangeMembers::RemoveNodes(BTreeSet::from([old])), true).await,
+            true => self.change(ChangeMembers::RemoveNodes(BTreeSet::from([old])), true, None).await,
             false => Ok(()),
         }
     }
@@ -111,7 +140,7 @@ impl RaftNode {
 
     /// Waits until the latest membership is committed, because Raft allows only one change at a time. A new leader can inherit an
     /// uncommitted change from an interrupted request, and may start none until its own first entry is committed.
-    async fn wait_for_earlier_change(&self) -> Result<(), MemberError> {
+    pub(super) async fn wait_for_earlier_change(&self) -> Result<(), MemberError> {
         let waiting = self.raft().wait(Some(self.options().propose_limit));
         let is_settled = |now: &RaftMetrics| {
             let is_established = now.cluster_committed.is_some_and(|id| id.leader_id == now.vote.leader_id);
@@ -168,6 +197,10 @@ impl RaftNode {
     /// Demotes a replica to learner, then removes it from the cluster. Succeeds immediately if the node is not a member. The leader can't
     /// remove itself.
     pub async fn leave(&self, node: NodeId) -> Result<(), MemberError> {
+        self.run_steps(self.remove_member(node)).await
+    }
+
+    async fn remove_member(&self, node: NodeId) -> Result<(), MemberError> {
         self.wait_for_earlier_change().await?;
         let members = self.metrics().membership_config;
         if members.voter_ids().eq([node]) {
@@ -180,8 +213,22 @@ impl RaftNode {
             return Err(MemberError::Refused(format!("node {node} is the leader: transfer leadership first")));
         }
         self.check_quorum(&self.voters_after(|voters| voters.remove(&node))).await?;
-        self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node])), true).await?;
-        self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node])), true).await
+        let _changing = self.sidelines().changing.lock().await;
+        let same_leader = self.check_removal(node, None).await?;
+        self.change(ChangeMembers::RemoveVoters(BTreeSet::from([node])), true, Some(same_leader)).await?;
+        self.change(ChangeMembers::RemoveNodes(BTreeSet::from([node])), true, None).await
+    }
+
+    /// Rejects the removal of a voter unless another voter, or the `new` one, may take charge. Returns the condition under which the check
+    /// stays valid: another leader could put that node into maintenance.
+    async fn check_removal(&self, old: NodeId, new: Option<NodeId>) -> Result<Precondition<Types>, MemberError> {
+        let committed_leader_id = self.metrics().vote.leader_id;
+        let mut voters = self.confirm_voters().await?;
+        voters.extend(new);
+        if voters.contains(&old) {
+            self.check_reserve(old, &voters).await?;
+        }
+        Ok(Precondition::CommittedLeaderId { committed_leader_id })
     }
 
     /// Returns the voter set that would result from `change`.
@@ -213,13 +260,19 @@ impl RaftNode {
     }
 
     /// Changes the membership. If `retain` is set, removed voters stay on as learners.
-    async fn change(&self, change: ChangeMembers<NodeId, Peer>, retain: bool) -> Result<(), MemberError> {
-        let changed = timeout(self.options().propose_limit, self.raft().change_membership(change, retain)).await;
+    async fn change(
+        &self,
+        change: ChangeMembers<NodeId, Peer>,
+        retain: bool,
+        condition: Option<Precondition<Types>>,
+    ) -> Result<(), MemberError> {
+        let changed =
+            timeout(self.options().propose_limit, self.raft().change_membership_if(change, retain, condition)).await;
         changed.map_err(|_| MemberError::TimedOut)?.map(|_| ()).map_err(|e| self.member_error(e))
     }
 
     pub(crate) fn member_error(&self, error: RaftError<Types, ClientWriteError<Types>>) -> MemberError {
-        use ClientWriteError::{ChangeMembershipError, ForwardToLeader};
+        use ClientWriteError::{ChangeMembershipError, ForwardToLeader, LogEntryDiscarded, PreconditionFailed};
         match error {
             RaftError::Fatal(_) => MemberError::Stopped,
             RaftError::APIError(ForwardToLeader(_)) => MemberError::NotLeader,
@@ -227,7 +280,9 @@ impl RaftNode {
             RaftError::APIError(ChangeMembershipError(Change::InProgress(_) | Change::UncommittedLeaderLog(_))) => {
                 MemberError::TimedOut
             }
-            RaftError::APIError(other) => MemberError::Refused(other.to_string()),
+            // Another leader may still commit a discarded entry, and a condition can fail between the two entries of one change.
+            RaftError::APIError(LogEntryDiscarded(_) | PreconditionFailed(_)) => MemberError::TimedOut,
+            RaftError::APIError(other @ ChangeMembershipError(_)) => MemberError::Refused(other.to_string()),
         }
     }
 }

@@ -7,4 +7,5 @@ pub mod lead;
 pub mod maintenance;
 pub mod peer_rules;
 pub mod quorum;
+mod reserve;
 pub mod sideline;

@@ -5,12 +5,13 @@
 //! change without a majority. Maintenance mode is recorded in a marker file in the data directory, so it survives restarts. `last_resort`
 //! describes the cases in which a sidelined node becomes the Raft leader.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::PathBuf;
 
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use brigade_kitchen::NodeId;
@@ -42,6 +43,18 @@ impl Sideline {
     }
 }
 
+/// Allows a change of a node's maintenance mode, until the node draws the next ticket. It is random, so that a restart voids it too.
+pub(crate) type Ticket = u64;
+
+/// A node's answer to a leader that wants to change its maintenance mode, or to rely on it (see `reserve`).
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Standing {
+    /// None for releases before 0.5.0.
+    pub ticket: Option<Ticket>,
+    /// True if the node may take charge, and no earlier request can change that.
+    pub is_eligible: bool,
+}
+
 /// The sideline status of this node, and the last announced status of the other nodes.
 #[derive(Debug)]
 pub(crate) struct Sidelines {
@@ -52,7 +65,12 @@ pub(crate) struct Sidelines {
     others: Mutex<BTreeMap<NodeId, Sideline>>,
     /// For each node, the number of its responses that have changed its status in `others`.
     revisions: Mutex<BTreeMap<NodeId, u64>>,
-    /// Held while the leader checks and carries out a request for maintenance. Two requests could otherwise each count on the other's node.
+    ticket: Mutex<Ticket>,
+    /// Held while the marker file is changed, which can outlast the request.
+    writing: Mutex<()>,
+    /// The nodes that have not answered this node's request to enter maintenance. Matters only for releases without tickets.
+    pub unconfirmed: Mutex<BTreeSet<NodeId>>,
+    /// Held while the leader checks and carries out a maintenance or a removal. Two requests could otherwise each count on the other's node.
     pub changing: tokio::sync::Mutex<()>,
 }
 
@@ -60,8 +78,9 @@ impl Sidelines {
     /// Loads this node's sideline status. Maintenance mode persists across restarts.
     pub fn load(node: NodeId, witness: bool, dir: PathBuf) -> Self {
         let maintenance = watch::Sender::new(dir.join(FILE).exists());
-        let (others, revisions, changing) = Default::default();
-        Self { node, witness, maintenance, dir, others, revisions, changing }
+        let (others, revisions, writing, unconfirmed, changing) = Default::default();
+        let ticket = Mutex::new(rand::random());
+        Self { node, witness, maintenance, dir, others, revisions, ticket, writing, unconfirmed, changing }
     }
 
     /// Returns the reason why this node is sidelined, or None if the node may take charge.
@@ -78,8 +97,36 @@ impl Sidelines {
         self.maintenance.subscribe()
     }
 
-    /// Turns maintenance on or off for this node. The change is durable when this returns.
-    pub fn set_maintenance(&self, on: bool) -> io::Result<()> {
+    /// Voids all earlier tickets. Never waits for the disk.
+    pub fn renew_ticket(&self) -> Standing {
+        let mut ticket = self.ticket.lock();
+        *ticket = rand::random();
+        let is_settled = self.writing.try_lock().is_some();
+        Standing { ticket: Some(*ticket), is_eligible: is_settled && self.own_status().is_none() }
+    }
+
+    /// Turns maintenance on or off for this node. The change is durable when this returns true. Returns false if the ticket is void.
+    pub fn set_maintenance(&self, on: bool, ticket: Option<Ticket>) -> io::Result<bool> {
+        let _writing = self.writing.lock();
+        if ticket.is_some_and(|ticket| ticket != *self.ticket.lock()) {
+            return Ok(false);
+        }
+        if let Err(error) = self.write_marker(on) {
+            // A file that was left behind would begin the maintenance at the next start, when other nodes may rely on this one.
+            if self.dir.join(FILE).exists() {
+                self.maintenance.send_replace(true);
+            }
+            return Err(error);
+        }
+        self.maintenance.send_replace(on);
+        match on {
+            true => tracing::info!("Node {} is in maintenance: it votes, but does not take charge", self.node),
+            false => tracing::info!("Node {} is no longer in maintenance", self.node),
+        }
+        Ok(true)
+    }
+
+    fn write_marker(&self, on: bool) -> io::Result<()> {
         let path = self.dir.join(FILE);
         if on {
             let mut file = File::create(&path)?;
@@ -90,9 +137,7 @@ impl Sidelines {
         } else if path.exists() {
             fs::remove_file(&path)?;
         }
-        sync_directory(&self.dir)?;
-        self.maintenance.send_replace(on);
-        Ok(())
+        sync_directory(&self.dir)
     }
 
     /// Returns a node's last known sideline status, as reported by the node itself or by a leader.
@@ -167,14 +212,39 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let node = Sidelines::load(2, false, dir.path().into());
         assert_eq!(node.own_status(), None);
-        node.set_maintenance(true).unwrap();
+        node.set_maintenance(true, None).unwrap();
         assert_eq!(Sidelines::load(2, false, dir.path().into()).own_status(), Some(Sideline::Maintenance));
-        node.set_maintenance(false).unwrap();
-        node.set_maintenance(false).unwrap();
+        node.set_maintenance(false, None).unwrap();
+        node.set_maintenance(false, None).unwrap();
         assert_eq!((node.own_status(), Sidelines::load(2, false, dir.path().into()).own_status()), (None, None));
         let witness = Sidelines::load(3, true, dir.path().into());
-        witness.set_maintenance(true).unwrap();
+        witness.set_maintenance(true, None).unwrap();
         assert_eq!(witness.own_status(), Some(Sideline::Witness));
+    }
+
+    #[test]
+    fn ticket_is_void_after_next_ticket_or_restart() {
+        let dir = tempfile::tempdir().unwrap();
+        let node = Sidelines::load(2, false, dir.path().into());
+        let [first, second] = [(); 2].map(|()| node.renew_ticket().ticket);
+        assert!(!node.set_maintenance(true, first).unwrap());
+        let restarted = Sidelines::load(2, false, dir.path().into());
+        assert!(!restarted.set_maintenance(true, second).unwrap());
+        assert_eq!(restarted.own_status(), None);
+        assert!(restarted.set_maintenance(true, restarted.renew_ticket().ticket).unwrap());
+    }
+
+    #[test]
+    fn node_is_not_eligible_during_write_or_after_failed_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let node = Sidelines::load(2, false, dir.path().into());
+        let writing = node.writing.lock();
+        assert!(!node.renew_ticket().is_eligible);
+        drop(writing);
+        assert!(node.renew_ticket().is_eligible);
+        fs::create_dir(dir.path().join(FILE)).unwrap();
+        assert!(node.set_maintenance(true, None).is_err());
+        assert!(!node.renew_ticket().is_eligible);
     }
 
     #[test]
@@ -184,12 +254,12 @@ mod tests {
             (Sidelines::load(1, false, dir.path().into()), Sidelines::load(2, false, dir.path().into()));
         let witness = Sidelines::load(3, true, dir.path().into());
         leader.record_status(3, leader.revision_of(3), &witness.own_header_value());
-        follower.set_maintenance(true).unwrap();
+        follower.set_maintenance(true, None).unwrap();
         leader.record_status(2, leader.revision_of(2), &follower.own_header_value());
         assert_eq!(leader.full_header_value(), "2=maintenance,3=witness");
         witness.replace_statuses(&leader.full_header_value());
         assert_eq!((witness.of(1), witness.of(2), witness.of(3)), (None, leader.of(2), leader.of(3)));
-        follower.set_maintenance(false).unwrap();
+        follower.set_maintenance(false, None).unwrap();
         leader.record_status(2, leader.revision_of(2), &follower.own_header_value());
         witness.replace_statuses(&leader.full_header_value());
         assert_eq!(witness.of(2), None);

@@ -34,7 +34,7 @@ use crate::contact::{Contacts, Greeting};
 use crate::elections::Elections;
 use crate::membership::disks::Disks;
 use crate::membership::peer_rules::{PeerRules, RELEASE};
-use crate::membership::sideline::Sidelines;
+use crate::membership::sideline::{Sidelines, Standing, Ticket};
 use crate::options::Options;
 use crate::replica::Replica;
 use crate::snapshot::SnapshotFile;
@@ -169,15 +169,33 @@ impl Network {
         self.to(target, peer, &self.heartbeats).call(wire::TRANSFER, &request, limit).await
     }
 
-    /// Turns maintenance on or off for another node.
+    /// Asks a member for a new ticket. Returns None if its release has no tickets.
+    pub async fn ask_standing(
+        &self,
+        target: NodeId,
+        peer: &Peer,
+        limit: Duration,
+    ) -> Result<Option<Standing>, PeerRequestError> {
+        match self.to(target, peer, &self.heartbeats).call(wire::STANDING, &(), limit).await {
+            Err(PeerRequestError::Status(StatusCode::NOT_FOUND)) => Ok(None),
+            response => response.map(Some),
+        }
+    }
+
+    /// Turns maintenance on or off for another node. Returns false if the ticket is void.
     pub async fn set_maintenance(
         &self,
         target: NodeId,
         peer: &Peer,
         on: bool,
+        ticket: Option<Ticket>,
         limit: Duration,
-    ) -> Result<(), PeerRequestError> {
-        self.to(target, peer, &self.heartbeats).call(wire::MAINTENANCE, &on, limit).await
+    ) -> Result<bool, PeerRequestError> {
+        let client = self.to(target, peer, &self.heartbeats);
+        match ticket {
+            Some(ticket) => client.call(wire::TICKETED_MAINTENANCE, &(on, ticket), limit).await,
+            None => client.call(wire::MAINTENANCE, &on, limit).await.map(|()| true),
+        }
     }
 }
 

@@ -38,6 +38,8 @@ pub fn router(node: RaftNode, stop: CancellationToken) -> Router {
         .route(wire::TRANSFER, post(transfer))
         .route(wire::READ_INDEX, post(read_index))
         .route(wire::MAINTENANCE, post(maintenance))
+        .route(wire::STANDING, post(standing))
+        .route(wire::TICKETED_MAINTENANCE, post(ticketed_maintenance))
         .route(wire::GREET, post(greet))
         .route(wire::AUDITION, post(audition))
         .route(wire::ALIVE, post(move || alive(stop)))
@@ -206,8 +208,21 @@ async fn audition(State(node): State<RaftNode>, headers: HeaderMap) -> Vec<u8> {
 
 async fn maintenance(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
     let on = body(&bytes)?;
-    node.set_own_maintenance(on).await.map_err(|e| Refused::Unwritten { why: e.to_string() })?;
+    node.set_own_maintenance(on, None).await.map_err(|e| Refused::Unwritten { why: e.to_string() })?;
     Ok(codec::encode(&()))
+}
+
+async fn standing(State(node): State<RaftNode>) -> Result<Vec<u8>, Refused> {
+    if node.is_stopped() {
+        return Err(Refused::Stopped);
+    }
+    Ok(codec::encode(&node.sidelines().renew_ticket()))
+}
+
+async fn ticketed_maintenance(State(node): State<RaftNode>, bytes: Bytes) -> Result<Vec<u8>, Refused> {
+    let (on, ticket) = body(&bytes)?;
+    let written = node.set_own_maintenance(on, Some(ticket)).await;
+    Ok(codec::encode(&written.map_err(|e| Refused::Unwritten { why: e.to_string() })?))
 }
 
 async fn snapshot(State(node): State<RaftNode>, headers: HeaderMap, content: Body) -> Result<Vec<u8>, Refused> {

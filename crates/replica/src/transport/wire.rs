@@ -11,7 +11,12 @@ pub(crate) const PRE_VOTE: &str = "/raft/pre-vote";
 pub(crate) const TRANSFER: &str = "/raft/transfer";
 pub(crate) const SNAPSHOT: &str = "/raft/snapshot";
 pub(crate) const READ_INDEX: &str = "/raft/read-index";
+/// Changes the maintenance mode without a ticket. Used only by and for releases before 0.5.0.
 pub(crate) const MAINTENANCE: &str = "/raft/maintenance";
+/// Asks a node for a new ticket, and whether it may take charge. Releases before 0.5.0 respond with 404.
+pub(crate) const STANDING: &str = "/raft/standing";
+/// Changes the maintenance mode, unless the ticket is void.
+pub(crate) const TICKETED_MAINTENANCE: &str = "/raft/ticketed-maintenance";
 pub(crate) const GREET: &str = "/raft/greet";
 /// Asks a follower whether it would lead better. Releases before 0.4.0 respond with 404.
 pub(crate) const AUDITION: &str = "/raft/audition";

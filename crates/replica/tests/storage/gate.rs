@@ -1,8 +1,11 @@
 //! Holds back a replica's messages, as a slow link would.
 
+use std::sync::{Arc, OnceLock};
+
 use axum::extract::{Request, State};
+use axum::http::StatusCode;
 use axum::middleware::Next;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use tokio::sync::watch;
 
 /// The messages that a closed gate holds back, by the path of their route.
@@ -14,30 +17,41 @@ pub enum Messages<'a> {
 
 /// Stands in front of a replica's peer server. Starts open.
 #[derive(Clone, Default)]
-pub struct Gate(watch::Sender<Option<Messages<'static>>>);
+pub struct Gate {
+    held: watch::Sender<Option<Messages<'static>>>,
+    hidden: Arc<OnceLock<&'static str>>,
+}
 
 impl Gate {
     pub fn close(&self, messages: Messages<'static>) {
-        self.0.send_replace(Some(messages));
+        self.held.send_replace(Some(messages));
+    }
+
+    /// Answers a route with 404, as an earlier release would.
+    pub fn hide_route(&self, path: &'static str) {
+        self.hidden.set(path).unwrap();
     }
 
     pub fn open(&self) {
-        self.0.send_replace(None);
+        self.held.send_replace(None);
     }
 
     pub async fn wait_for_message(&self) {
-        super::support::wait_for("a message at the gate", || (self.0.receiver_count() > 0).then_some(())).await;
+        super::support::wait_for("a message at the gate", || (self.held.receiver_count() > 0).then_some(())).await;
     }
 
     async fn pass(&self, message: Messages<'_>) {
-        if *self.0.borrow() == Some(message) {
-            self.0.subscribe().wait_for(Option::is_none).await.unwrap();
+        if *self.held.borrow() == Some(message) {
+            self.held.subscribe().wait_for(Option::is_none).await.unwrap();
         }
     }
 }
 
 pub async fn hold_back(State(gate): State<Gate>, request: Request, next: Next) -> Response {
     let path = request.uri().path().to_owned();
+    if gate.hidden.get().is_some_and(|hidden| *hidden == path) {
+        return StatusCode::NOT_FOUND.into_response();
+    }
     gate.pass(Messages::Requests(&path)).await;
     let response = next.run(request).await;
     gate.pass(Messages::Responses(&path)).await;

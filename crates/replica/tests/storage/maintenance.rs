@@ -8,6 +8,8 @@ use brigade_replica::{MemberError, RaftNode, Sideline};
 use super::gate::Messages;
 use super::support::{Cluster, wait_for, with_long_lease};
 
+const CHANGE: &str = "/raft/ticketed-maintenance";
+
 /// Starts a cluster in which node 1 leads, and only node 2 could replace it.
 async fn start_with_one_successor() -> (Cluster, RaftNode) {
     let cluster = Cluster::start_killable(3, |options| {
@@ -45,4 +47,70 @@ async fn simultaneous_requests_leave_one_node_in_service() {
         assert_eq!(cluster.node(second).sideline(), None);
         cluster.stop_all().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn unanswered_request_has_unknown_outcome() {
+    let mut cluster = Cluster::start_killable(2, with_long_lease).await;
+    let leader = cluster.leader().await;
+    cluster.running[&2].gate.close(Messages::Responses(CHANGE));
+    assert_eq!(leader.set_maintenance(2, true).await, Err(MemberError::TimedOut));
+    wait_for("the request to take effect", || cluster.node(2).sideline()).await;
+    assert_eq!(leader.set_maintenance(1, true).await, Err(MemberError::NobodyElse(1)));
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn delayed_request_of_former_leader_is_ignored() {
+    let (mut cluster, leader) = start_with_one_successor().await;
+    let gate = &cluster.running[&2].gate;
+    gate.close(Messages::Requests(CHANGE));
+    let (delayed, ()) = tokio::join!(leader.set_maintenance(2, true), async {
+        gate.wait_for_message().await;
+        cluster.wait_until_applied(cluster.write().await.index).await;
+        leader.transfer_leadership(Some(2)).await.unwrap();
+        cluster.leader().await.set_maintenance(1, true).await.unwrap();
+        gate.open();
+    });
+    assert_eq!(cluster.node(2).sideline(), None);
+    assert_eq!(delayed, Err(MemberError::NotLeader));
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn earlier_release_is_no_successor_after_abandoned_request() {
+    let (mut cluster, leader) = start_with_one_successor().await;
+    let gate = &cluster.running[&2].gate;
+    gate.hide_route("/raft/standing");
+    gate.close(Messages::Requests("/raft/maintenance"));
+    tokio::select! {
+        () = gate.wait_for_message() => {}
+        result = leader.set_maintenance(2, true) => panic!("the request passed the gate: {result:?}"),
+    }
+    assert_eq!(leader.set_maintenance(1, true).await, Err(MemberError::NobodyElse(1)));
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn earlier_release_is_successor_outside_maintenance() {
+    let (mut cluster, leader) = start_with_one_successor().await;
+    cluster.running[&2].gate.hide_route("/raft/standing");
+    leader.set_maintenance(2, true).await.unwrap();
+    assert_eq!(leader.set_maintenance(1, true).await, Err(MemberError::NobodyElse(1)));
+    leader.set_maintenance(2, false).await.unwrap();
+    assert_eq!(leader.set_maintenance(1, true).await, Ok(()));
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn last_eligible_node_cannot_be_removed() {
+    let (mut cluster, leader) = start_with_one_successor().await;
+    leader.set_maintenance(1, true).await.unwrap();
+    assert_eq!(leader.leave(2).await, Err(MemberError::NobodyElse(2)));
+    let witness = leader.peers().remove(&3).unwrap();
+    assert_eq!(leader.replace(2, 3, witness).await, Err(MemberError::NobodyElse(2)));
+    leader.set_maintenance(1, false).await.unwrap();
+    leader.leave(2).await.unwrap();
+    assert_eq!(leader.set_maintenance(1, true).await, Err(MemberError::NobodyElse(1)));
+    cluster.stop_all().await;
 }

@@ -63,7 +63,9 @@ async fn interrupted_replica_replacement_can_be_retried() {
     match leader.replace(dead, 4, peer.clone()).await {
         Ok(()) => {}
         // Another node has become the leader in the meantime.
-        Err(MemberError::NotLeader) => cluster.leader().await.replace(dead, 4, peer.clone()).await.unwrap(),
+        Err(MemberError::NotLeader | MemberError::TimedOut) => {
+            cluster.leader().await.replace(dead, 4, peer.clone()).await.unwrap()
+        }
         Err(error) => panic!("{error}"),
     }
     let leader = cluster.leader().await;
@@ -127,5 +129,20 @@ async fn two_node_cluster_needs_both_nodes_for_writes() {
     assert!(matches!(refused, MemberError::NoQuorum { .. }), "{refused}");
     cluster.run(other).await.unwrap();
     assert!(cluster.write().await.index > index);
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn join_interrupted_by_new_leader_has_unknown_outcome() {
+    let mut cluster = Cluster::start_killable(3, super::support::with_long_lease).await;
+    let leader = cluster.leader().await;
+    let absent = brigade_net::loopback::Claim::reserve_permanently().unwrap().to_string();
+    let peer = brigade_replica::Peer { peer: absent.clone(), api: absent };
+    let (joined, ()) = tokio::join!(leader.join(4, peer), async {
+        wait_for("the new learner", || leader.is_member(4).then_some(())).await;
+        cluster.wait_until_applied(cluster.write().await.index).await;
+        leader.transfer_leadership(Some(2)).await.unwrap();
+    });
+    assert_eq!(joined, Err(MemberError::TimedOut));
     cluster.stop_all().await;
 }
