@@ -186,6 +186,13 @@ impl Problem {
         Self::new(Kind::OutcomeUnknown, detail)
     }
 
+    /// Returns the problem for a change of the cluster that may have begun.
+    pub(crate) fn cluster_change_unknown(why: impl fmt::Display) -> Self {
+        let advice =
+            "The request may still take effect: check `brigade ctl cluster` or /v1/cluster, and repeat it if necessary";
+        Self::new(Kind::OutcomeUnknown, format!("{why}. {advice}"))
+    }
+
     /// Returns the problem for a database error, and logs the error.
     pub fn storage(error: impl fmt::Display) -> Self {
         tracing::warn!(%error, "Failed to read the database: {error}");
@@ -317,10 +324,7 @@ impl From<TransferError> for Problem {
             TransferError::OnSideline(_) => Self::new(Kind::NoSuchVoter, format!("{error}: see /v1/cluster")),
             TransferError::Nobody => Self::new(Kind::NobodyElse, error),
             TransferError::NoSuchVoter(_) => Self::new(Kind::NoSuchVoter, format!("{error}: see /v1/cluster")),
-            TransferError::TimedOut => {
-                Self::new(Kind::TransferFailed, format!("{error}: check /v1/cluster, then try again"))
-            }
-            TransferError::Stopped => Self::stopping(),
+            TransferError::TimedOut | TransferError::Stopped => Self::cluster_change_unknown(error),
         }
     }
 }
@@ -334,8 +338,7 @@ impl From<MemberError> for Problem {
             }
             MemberError::NobodyElse(_) => Self::new(Kind::NobodyElse, error),
             MemberError::LastVoter | MemberError::Refused(_) => Self::new(Kind::MembersUnchanged, error),
-            MemberError::TimedOut => Self::outcome_unknown(),
-            MemberError::Stopped => Self::stopping(),
+            MemberError::TimedOut | MemberError::Stopped => Self::cluster_change_unknown(error),
         }
     }
 }
@@ -384,5 +387,12 @@ mod tests {
                 "docs/reference/errors.md does not contain | `{word}` | {status} |"
             );
         }
+    }
+
+    #[test]
+    fn unconfirmed_cluster_change_has_unknown_outcome() {
+        let transfers = [TransferError::TimedOut, TransferError::Stopped].map(|error| Problem::from(error).kind());
+        let changes = [MemberError::TimedOut, MemberError::Stopped].map(|error| Problem::from(error).kind());
+        assert_eq!([transfers, changes], [[Kind::OutcomeUnknown; 2]; 2]);
     }
 }

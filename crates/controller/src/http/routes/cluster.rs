@@ -194,7 +194,7 @@ pub(in crate::http) async fn changed(
     tag = "cluster",
     request_body = LeaveBody,
     responses((status = 200, body = ClusterView)),
-    extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::QuorumAtRisk]))),
+    extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::NobodyElse, Kind::QuorumAtRisk]))),
 )]
 pub async fn leave(
     State(api): State<Api>,
@@ -206,7 +206,14 @@ pub async fn leave(
     let left = api.node().leave(body.node).await;
     // A node that was admitted with a code has a token and a broker password, even if it never became a member.
     if left.is_ok() && api.node().with_kitchen(|kitchen| kitchen.enrolment().members().any(|m| m.node == body.node)) {
-        api.write(asked.clone(), Command::ChangeEnrolment(EnrolmentChange::ForgetNode { node: body.node })).await?;
+        let forget = Command::ChangeEnrolment(EnrolmentChange::ForgetNode { node: body.node });
+        let unconfirmed = |_| {
+            Problem::new(
+                Kind::OutcomeUnknown,
+                "the node has left, but its credentials may still be valid: repeat the request",
+            )
+        };
+        api.write(asked.clone(), forget).await.map_err(unconfirmed)?;
     }
     changed(api, &asked, act, left).await
 }
@@ -222,7 +229,7 @@ pub async fn leave(
     tag = "cluster",
     request_body = ReplaceBody,
     responses((status = 200, body = ClusterView)),
-    extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::QuorumAtRisk, Kind::CatchingUp]))),
+    extensions(("x-problems" = json!([Kind::MembersUnchanged, Kind::NobodyElse, Kind::QuorumAtRisk, Kind::CatchingUp]))),
 )]
 pub async fn replace(
     State(api): State<Api>,
@@ -290,12 +297,17 @@ impl Api {
         self.write(asked.clone(), Command::NoteAct { act, refused }).await.map(drop)
     }
 
-    /// Records a failed cluster change in the audit log (best effort), and converts the error into a `Problem` response.
+    /// Records a failed cluster change in the audit log (best effort), and converts the error into a `Problem` response. A change with an
+    /// unknown outcome keeps only its first record.
     async fn note_refusal<E: ToString + Into<Problem>>(&self, asked: &AuditContext, act: Act, error: E) -> Problem {
         let refused = Some(error.to_string().chars().take(REFUSAL_LENGTH_MAX).collect());
+        let answer: Problem = error.into();
+        if answer.kind() == Kind::OutcomeUnknown {
+            return answer;
+        }
         if let Err(problem) = self.note(asked, act, refused).await {
             tracing::warn!(?problem, actor = asked.actor, "Failed to record a refusal in the audit log: {problem:?}");
         }
-        error.into()
+        answer
     }
 }

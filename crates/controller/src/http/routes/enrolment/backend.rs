@@ -55,7 +55,8 @@ pub async fn connect(
     check_changeable(&api)?;
     let refused = |why: String| Problem::new(Kind::BackendRefused, why);
     let link = tokio::time::timeout(BACKEND_TIMEOUT, use_code(&code, &api.sources().cluster.kitchen)).await;
-    let link = link.map_err(|_| refused("the backend did not respond in time: check the network".to_owned()))?;
+    let late = "the backend did not respond in time, and may have used up the code: check the network";
+    let link = link.map_err(|_| refused(late.to_owned()))?;
     store_link(&api, &requester, Some(link.map_err(|why| refused(why.to_string()))?)).await
 }
 
