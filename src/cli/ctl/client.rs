@@ -49,7 +49,12 @@ enum Reply {
 impl Client {
     /// Creates a client that tries the URLs in the given order, and sends the given headers.
     pub fn new(urls: Vec<String>, dialer: &Dialer, headers: HeaderMap) -> Self {
-        let http = dialer.http().timeout(TIMEOUT).default_headers(headers);
+        Self::with_silence_limit(urls, dialer, headers, TIMEOUT)
+    }
+
+    /// A download may take hours, but a replica that sends nothing for `silence_max` is given up.
+    fn with_silence_limit(urls: Vec<String>, dialer: &Dialer, headers: HeaderMap, silence_max: Duration) -> Self {
+        let http = dialer.http().timeout(TIMEOUT).read_timeout(silence_max).default_headers(headers);
         Self { urls, http: http.build().expect("a client with fixed options can always be built") }
     }
 
@@ -220,4 +225,27 @@ fn cause(error: &reqwest::Error) -> String {
     }
     let cause = escape_controls(&cause.to_string());
     hint_for_connection(&cause).map(|hint| format!("{cause}; {hint}")).unwrap_or(cause)
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn download_from_frozen_replica_is_given_up() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let urls = vec![format!("http://{}", listener.local_addr().unwrap())];
+        tokio::spawn(async move {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            stream.read_u8().await.unwrap();
+            stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 8\r\n\r\nhalf").await.unwrap();
+            std::future::pending::<()>().await;
+        });
+        let client = Client::with_silence_limit(urls, &Dialer::plain(), HeaderMap::new(), Duration::from_millis(200));
+        let result = tokio::time::timeout(TIMEOUT, client.download("/v1/cluster/backup", || Ok(Vec::new()))).await;
+        assert!(matches!(result, Ok(Err(Failure::Unreachable { .. }))), "{result:?}");
+    }
 }
