@@ -6,6 +6,8 @@ import { keepToken, keptToken } from "./token.js";
 const MEMBERS_KEY = `brigade-members${location.pathname.slice(0, -1)}`;
 const TRIES = 20;
 const RETRY_MS = 500;
+/** Longer than a replica waits for the leader. */
+const TIMEOUT_MS = 10_000;
 
 /** `fault` says why the sign-in link did not work. */
 export const session = { fault: "" };
@@ -30,7 +32,8 @@ function takeFromAddress(name) {
 async function insist(path, bearer, body) {
   const headers = { authorization: `Bearer ${bearer}`, "content-type": "application/json" };
   for (let tries = 1; ; tries += 1) {
-    const answer = await fetch(path, body ? { method: "POST", headers, body: JSON.stringify(body) } : { headers }).catch(() => null);
+    const options = { headers, signal: AbortSignal.timeout(TIMEOUT_MS) };
+    const answer = await fetch(path, body ? { ...options, method: "POST", body: JSON.stringify(body) } : options).catch(() => null);
     const isTransient = !answer || answer.status >= 500 || (answer.status === 401 && tries < 3);
     if (!isTransient || tries === TRIES) return answer;
     await new Promise(resolve => setTimeout(resolve, RETRY_MS));
