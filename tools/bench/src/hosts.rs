@@ -15,6 +15,8 @@ use brigade_net::loopback::Claim;
 
 pub(super) const HOSTS: usize = 3;
 const PORTS: usize = 3;
+/// The one of a host's `PORTS` on which a kitchen's broker listens.
+const BROKER_PORT: usize = 2;
 
 pub(super) struct Hosts {
     place: Place,
@@ -69,12 +71,26 @@ impl Hosts {
 
     /// Drops a share of the packets to and from a host. The receiver drops them, because the sender's TCP would notice a local error.
     pub async fn set_loss(&self, host: usize, pct: u32) -> Result<()> {
+        self.drop_packets(host, (pct > 0).then(|| format!("numgen random mod 100 < {pct}")), "eth0").await
+    }
+
+    /// Drops a host's traffic with all brokers, including its own, and the traffic of its broker's other clients. Packets are dropped where
+    /// they arrive, as in `set_loss`.
+    pub async fn set_brokers_cut(&self, host: usize, is_cut: bool) -> Result<()> {
+        let port = self.locate(host, BROKER_PORT).port();
+        self.drop_packets(host, is_cut.then(|| format!("tcp dport {port}")), "eth0, lo").await
+    }
+
+    /// Replaces the rule that drops packets from a host, and packets that arrive on its `own_links`. None drops nothing.
+    async fn drop_packets(&self, host: usize, condition: Option<String>, own_links: &str) -> Result<()> {
         let Place::Namespaces { subnet, .. } = &self.place else { anyhow::bail!("loopback can't lose packets") };
-        let sides = [(self.enter(host).join(" "), "eth0".to_owned()), (String::new(), format!("v{subnet}-{host}"))];
-        for (enter, link) in sides {
+        let sides =
+            [(self.enter(host).join(" "), own_links.to_owned()), (String::new(), format!("\"v{subnet}-{host}\""))];
+        for (enter, links) in sides {
             let table = format!("table ip loss{subnet}");
-            let rule = format!("iifname \"{link}\" numgen random mod 100 < {pct} drop;");
-            let rule = if pct == 0 { "" } else { &rule };
+            let rule = condition
+                .as_ref()
+                .map_or_else(String::new, |condition| format!("iifname {{ {links} }} {condition} drop;"));
             let chain = format!("chain loss {{ type filter hook prerouting priority 0; {rule} }}");
             run_script(&format!("{enter} nft 'add {table}; delete {table}; {table} {{ {chain}; }}'")).await?;
         }

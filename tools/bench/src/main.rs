@@ -77,8 +77,8 @@ struct Args {
     /// Trials per failover scenario; etcd gets one fifth as many (minimum five)
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     trials: u32,
-    /// Rows of the table of `faults` to measure [default: all seven]
-    #[arg(long, value_delimiter = ',', value_parser = clap::value_parser!(u8).range(1..=7))]
+    /// Rows of the table of `faults` to measure [default: all eight]
+    #[arg(long, value_delimiter = ',', value_parser = clap::value_parser!(u8).range(1..=8))]
     rows: Vec<u8>,
     /// Duration of each load measurement, after a 1 s warm-up
     #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=600))]
@@ -124,7 +124,7 @@ enum What {
     Failover,
     /// Recovery time of a kitchen made by `brigade init`, after its leading box is killed or goes silent
     Boxes,
-    /// Recovery time after seven faults of the leader, beside etcd; needs its own network namespace
+    /// Recovery time after eight faults of the leader, beside etcd; needs its own network namespace
     Faults,
     /// Memory and CPU usage of idle replicas, and restart time
     Idle,

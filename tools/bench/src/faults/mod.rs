@@ -5,7 +5,6 @@ mod etcd;
 mod kitchen;
 mod trial;
 
-use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -33,7 +32,7 @@ struct Case {
     goal_ms: u64,
 }
 
-const CASES: [Case; 7] = [
+const CASES: [Case; 8] = [
     Case { name: "killed", fault: Fault::Kill, sync_delays_ms: [0, 0], goal_ms: 500 },
     Case { name: "frozen", fault: Fault::Freeze, sync_delays_ms: [0, 0], goal_ms: 2_000 },
     Case { name: "starved", fault: Fault::Starve, sync_delays_ms: [0, 0], goal_ms: 5_000 },
@@ -41,6 +40,7 @@ const CASES: [Case; 7] = [
     Case { name: "killed, 40 ms syncs", fault: Fault::Kill, sync_delays_ms: [0, 40], goal_ms: 3_000 },
     Case { name: "killed, 200 ms after init", fault: Fault::Kill, sync_delays_ms: [0, 200], goal_ms: 15_000 },
     Case { name: "killed, 200 ms since init", fault: Fault::Kill, sync_delays_ms: [200, 200], goal_ms: 15_000 },
+    Case { name: "leader without brokers", fault: Fault::NoBrokers, sync_delays_ms: [0, 0], goal_ms: 5_000 },
 ];
 
 #[derive(Debug, Serialize)]
@@ -51,7 +51,8 @@ struct Comparison {
     fault: &'static str,
     goal_ms: u64,
     brigade: Trials,
-    etcd: Trials,
+    /// None if etcd has no such fault.
+    etcd: Option<Trials>,
 }
 
 #[derive(Debug, Serialize)]
@@ -62,27 +63,34 @@ struct Trials {
 }
 
 pub(super) async fn measure(trials: u32, rows: &[u8]) -> Result<Figures> {
-    let program = super::process::installed("etcd").context("etcd is not installed (Debian package: etcd-server)")?;
     let mut comparisons = Vec::new();
     let selected = (1..).zip(CASES).filter(|(row, _)| rows.is_empty() || rows.contains(row));
     let slow_trials = (trials * SLOW_TRIALS_PCT).div_ceil(100);
     let runs =
         Vec::from_iter(selected.map(|(row, case)| (case, if row <= QUICK_CASES { trials } else { slow_trials })));
     for group in runs.chunks(CASES_AT_ONCE) {
-        comparisons.extend(try_join_all(group.iter().map(|(case, count)| compare(*case, *count, &program))).await?);
+        comparisons.extend(try_join_all(group.iter().map(|(case, count)| compare(*case, *count))).await?);
     }
     Ok(Figures(comparisons))
 }
 
-async fn compare(case: Case, count: u32, etcd: &Path) -> Result<Comparison> {
+async fn compare(case: Case, count: u32) -> Result<Comparison> {
     let (brigade, etcd) = tokio::try_join!(
         async { run_trials(ProbedKitchen::open(prepare_hosts(case).await?).await?, case, count).await },
-        async { run_trials(Members::start(etcd.to_owned(), prepare_hosts(case).await?).await?, case, count).await },
+        measure_etcd(case, count),
     )
     .context(case.name)?;
     let comparison = Comparison { fault: case.name, goal_ms: case.goal_ms, brigade, etcd };
     super::print_timestamped(&comparison.to_string());
     Ok(comparison)
+}
+
+async fn measure_etcd(case: Case, count: u32) -> Result<Option<Trials>> {
+    if case.fault == Fault::NoBrokers {
+        return Ok(None);
+    }
+    let program = super::process::installed("etcd").context("etcd is not installed (Debian package: etcd-server)")?;
+    run_trials(Members::start(program, prepare_hosts(case).await?).await?, case, count).await.map(Some)
 }
 
 async fn prepare_hosts(case: Case) -> Result<Hosts> {
@@ -114,7 +122,8 @@ impl Figures {
 
 impl std::fmt::Display for Comparison {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{:26} goal {:>5}   Brigade {}   etcd {}", self.fault, self.goal_ms, self.brigade, self.etcd)
+        write!(f, "{:26} goal {:>5}   Brigade {}", self.fault, self.goal_ms, self.brigade)?;
+        self.etcd.iter().try_for_each(|etcd| write!(f, "   etcd {etcd}"))
     }
 }
 

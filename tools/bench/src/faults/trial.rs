@@ -18,6 +18,8 @@ pub(super) enum Fault {
     /// The leader runs for 30 ms in every 200 ms.
     Starve,
     Loss,
+    /// The leader's machine drops all MQTT traffic. Raft still works.
+    NoBrokers,
 }
 
 /// A system under test.
@@ -50,6 +52,7 @@ pub(super) async fn run_trial(
         Fault::Kill => cluster.signal(leader, Signal::KILL)?,
         Fault::Freeze | Fault::Starve => cluster.signal(leader, Signal::STOP)?,
         Fault::Loss => cluster.hosts().set_loss(leader, 20).await?,
+        Fault::NoBrokers => cluster.hosts().set_brokers_cut(leader, true).await?,
     }
     let ended = tokio::select! {
         ended = timeout(patience, cluster.wait_for_failover(leader)) => ended.ok().transpose()?,
@@ -58,8 +61,10 @@ pub(super) async fn run_trial(
     if ended.is_none() {
         cluster.explain_failure().await?;
     }
-    if fault == Fault::Loss {
-        cluster.hosts().set_loss(leader, 0).await?;
+    match fault {
+        Fault::Loss => cluster.hosts().set_loss(leader, 0).await?,
+        Fault::NoBrokers => cluster.hosts().set_brokers_cut(leader, false).await?,
+        Fault::Kill | Fault::Freeze | Fault::Starve => {}
     }
     cluster.restart(leader).await?;
     Ok(ended.map(|ended| ended - began))
