@@ -17,4 +17,6 @@ pub mod loopback;
 #[cfg(feature = "server")]
 pub mod secret;
 pub mod shutdown;
+#[cfg(feature = "server")]
+mod silence;
 pub mod tls;

@@ -61,8 +61,9 @@ impl Listener {
     /// Accepts the next connection. The caller must serve it with `Permit::run`.
     pub async fn accept(&mut self) -> (TcpStream, Permit) {
         let (stream, address) = self.accept_stream().await;
-        // Nagle's algorithm could delay each message by up to 40 ms. This call fails only if the connection is already broken.
+        // Nagle's algorithm could delay each message by up to 40 ms. These calls fail only if the connection is already broken.
         let _ = stream.set_nodelay(true);
+        let _ = crate::silence::limit_silence(&stream);
         if self.permits.available_permits() == 0 {
             self.table.lock().evict_connection();
         }
