@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 29] = [
+const CHAPTERS: [fn(&mut Line); 30] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
