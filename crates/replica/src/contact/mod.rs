@@ -8,6 +8,7 @@ mod agreed_time;
 mod audition;
 mod book;
 mod moves;
+mod mutes;
 mod outages;
 mod removal;
 mod wall_clock;
@@ -73,6 +74,8 @@ pub(crate) struct Contacts {
     /// Log index of the latest membership that included this replica.
     member_at: Mutex<Option<u64>>,
     slowness: Mutex<audition::Slowness>,
+    /// When each member failed to take over, if it has not called since.
+    mutes: Mutex<BTreeMap<NodeId, tokio::time::Instant>>,
 }
 
 impl Contacts {
@@ -140,6 +143,7 @@ impl RaftNode {
 
     pub(crate) fn answer_greeting(&self, from: NodeId, greeting: Greeting) -> Greeting {
         if from != self.node_id() && self.is_member(from) {
+            self.contacts().mutes.lock().remove(&from);
             self.disks().add_used_ids(&greeting.used_ids);
             self.contacts().peer_clocks.lock().record(from, greeting.wall_ms, boottime_ms());
             self.contacts().book.lock().requests.insert(from, greeting);

@@ -95,7 +95,11 @@ impl RaftNode {
     /// term. Called repeatedly while a sidelined node is the leader. Never called on a node that is in charge.
     pub async fn hand_back_leadership(&self) {
         let Some(to) = self.find_successor() else { return };
-        match self.transfer_leadership(Some(to)).await {
+        let transferred = self.transfer_leadership(Some(to)).await;
+        if transferred.as_ref().ok() != Some(&to) {
+            self.note_failed_takeover(to);
+        }
+        match transferred {
             Ok(leader) => {
                 tracing::info!("This node is a witness or in maintenance, and has handed leadership to node {leader}")
             }
@@ -112,7 +116,8 @@ impl RaftNode {
         let replication = metrics.replication.as_ref()?;
         let stored = |id: &NodeId| replication.get(id).copied().flatten();
         let is_from_this_term = |id: &NodeId| stored(id).is_some_and(|at| at.leader_id.term == metrics.current_term);
-        self.eligible_successors().into_iter().filter(is_from_this_term).max_by_key(|id| stored(id).map(|at| at.index))
+        let callers = self.eligible_successors().into_iter().filter(|id| !self.may_be_mute(*id));
+        callers.filter(is_from_this_term).max_by_key(|id| stored(id).map(|at| at.index))
     }
 
     /// Returns the time since this node last heard from a leader or granted a vote. Returns None if it has done neither since it started.
