@@ -10,6 +10,7 @@ mod directory;
 mod firmware;
 pub mod runtime;
 pub mod session;
+mod succession;
 mod verifier;
 
 pub use brigade_protocol as protocol;

@@ -15,6 +15,7 @@ use super::brokers::Brokers;
 use super::directory::Directory;
 use super::firmware::Device;
 use super::session::{Output, Session};
+use super::succession::Succession;
 use super::verifier::Verifier;
 use brigade_mqtt::{self as mqtt, Client, Event, Publication, Qos, Remedy, Silence};
 use brigade_net::clock;
@@ -109,6 +110,7 @@ pub struct Runtime<D> {
     dialled_at: Millis,
     /// Set once the connection is subscribed.
     silence: Option<Silence>,
+    succession: Succession,
     brokers: Brokers,
     requires_tls: bool,
     /// Topics that the device subscribes to.
@@ -149,6 +151,7 @@ impl<D: Device> Runtime<D> {
             link,
             dialled_at,
             silence,
+            succession: Succession::default(),
             brokers,
             requires_tls,
             topics,
@@ -215,6 +218,10 @@ impl<D: Device> Runtime<D> {
                 info!(device.id = %self.options.device, "Device {} leaves a broker that does not respond", self.options.device);
                 self.switch_broker(now);
             }
+            None if self.brokers.has_alternative() && self.succession.is_overdue(now) => {
+                info!(device.id = %self.options.device, "Device {} leaves a broker that has no new leader", self.options.device);
+                self.switch_broker(now);
+            }
             Some(_) | None => {}
         }
     }
@@ -264,6 +271,11 @@ impl<D: Device> Runtime<D> {
             && let Err(rejection) = verifier.check_message(self.session.fence(), name, topic.leaf(), payload)
         {
             return self.log_rejection(now, name, rejection);
+        }
+        if topic.leaf() == Leaf::Lease {
+            self.succession.note_lease();
+        } else if topic.leaf() == Leaf::Leader && !message.is_retained() {
+            self.succession.note_announcement(now, payload, self.session.fence());
         }
         let answered_before = self.session.answered_at();
         let mut outputs = self.session.receive_bytes(now, topic.leaf(), message.is_retained(), payload);
@@ -342,6 +354,7 @@ impl<D: Device> Runtime<D> {
     fn switch_broker(&mut self, now: Millis) {
         self.session.disconnected();
         self.silence = None;
+        self.succession.note_switch(now);
         self.link = Link::Down { retry_at: now + draw_random() % (self.brokers.switch(now) + 1) };
         let mut suggested = self.directory.brokers.borrow().clone();
         suggested.retain(|url| uses_tls(url) || !self.requires_tls);
