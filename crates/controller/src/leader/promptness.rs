@@ -29,6 +29,8 @@ const CHECKS: u32 = 10;
 /// The node is slow once this many of its last `ROUNDS` were bad. A single pause, however long, spoils at most two.
 const BAD_ROUNDS: usize = 4;
 const ROUNDS: usize = 6;
+/// Fewer bad rounds are enough if the process itself ran on time in them. Its link is then at fault, which also delays the handover.
+const LOSSY_ROUNDS: usize = 3;
 
 /// Number of bad rounds without a recovery after which a node that has no successor warns staff.
 const ANNOUNCE_ROUNDS: u32 = 20;
@@ -45,12 +47,19 @@ pub(super) struct Promptness {
     missed: u32,
     /// For each voter, the number of checks at which its response was overdue.
     overdue: BTreeMap<NodeId, u32>,
-    /// For each recent round, whether it was bad.
-    rounds: VecDeque<bool>,
+    /// Number of checks that this process ran on time.
+    punctual: u32,
+    rounds: VecDeque<Round>,
     /// Number of bad rounds since the last good one after which the node was not slow.
     unrecovered: u32,
     /// The nodes that would hand over again at once, because they lack a broker or disk space.
     unfit: BTreeSet<NodeId>,
+}
+
+#[derive(Clone, Copy)]
+struct Round {
+    is_bad: bool,
+    is_punctual: bool,
 }
 
 impl Promptness {
@@ -90,14 +99,16 @@ impl Promptness {
     fn end_round(&mut self, has_majority: bool, voters: usize) -> bool {
         let (arrived, missed) = (take(&mut self.arrived), take(&mut self.missed));
         let late = take(&mut self.overdue).into_values().filter(|checks| checks * MISSED_ONE_IN >= CHECKS).count();
+        let is_punctual = take(&mut self.punctual) == CHECKS;
         if !has_majority {
             self.rounds.clear();
             return false;
         }
         let is_bad = missed * MISSED_ONE_IN >= arrived || 2 * late >= voters;
-        self.rounds.push_front(is_bad);
+        self.rounds.push_front(Round { is_bad, is_punctual });
         self.rounds.truncate(ROUNDS);
-        let is_slow = self.rounds.iter().filter(|is_bad| **is_bad).count() >= BAD_ROUNDS;
+        let bad = || self.rounds.iter().filter(|round| round.is_bad);
+        let is_slow = bad().count() >= BAD_ROUNDS || bad().filter(|round| round.is_punctual).count() >= LOSSY_ROUNDS;
         self.unrecovered = if is_bad || is_slow { self.unrecovered + u32::from(is_bad) } else { 0 };
         is_slow
     }
@@ -146,6 +157,7 @@ async fn watch_round(shared: &Shared) {
         let is_missed = due.elapsed() > late || is_quorum_overdue(&shared.node);
         let (overdue, mut promptness) = (shared.node.list_silent_voters(late), shared.promptness.lock());
         promptness.count_heartbeat(is_missed);
+        promptness.punctual += u32::from(due.elapsed() <= late / 5);
         overdue.into_iter().for_each(|voter| *promptness.overdue.entry(voter).or_default() += 1);
     }
 }
@@ -175,9 +187,22 @@ mod tests {
             let mut promptness =
                 Promptness { arrived: 10, overdue: (2..).zip(overdue).collect(), ..Default::default() };
             promptness.end_round(true, 3);
-            promptness.rounds[0]
+            promptness.rounds[0].is_bad
         };
         assert_eq!([[10, 0], [10, 1], [2, 2]].map(is_bad), [false, false, true]);
+    }
+
+    #[test]
+    fn lossy_link_is_judged_sooner_than_starved_process() {
+        let count_rounds = |punctual| {
+            let mut promptness = Promptness::default();
+            (1..10).find(|_| {
+                promptness.count_heartbeat(true);
+                promptness.punctual = punctual;
+                promptness.end_round(true, 3)
+            })
+        };
+        assert_eq!([CHECKS, CHECKS - 1].map(count_rounds), [Some(3), Some(4)]);
     }
 
     #[test]
