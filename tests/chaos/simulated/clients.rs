@@ -30,6 +30,8 @@ pub const REPAIRED: &str = "repaired";
 pub const HEADLINES: &str = "headlines.jsonl";
 /// The clients save the kitchen's report in this file before they exit.
 pub const REPORT: &str = "report.json";
+/// While a headline reports a leader without brokers, the clients append the answers of other routes to this file.
+pub const ANSWERS: &str = "answers.txt";
 /// If this environment variable is set, the clients put a node into maintenance.
 pub const MAINTENANCE: &str = "WITH_MAINTENANCE";
 
@@ -94,10 +96,21 @@ async fn watch_headline(api: Arc<Api>, machine: u64) {
         if let (Some(level), Some(messages)) = (headline["level"].as_str(), headline["messages"].as_array()) {
             let keys = messages.iter().map(|it| it["key"].as_str().unwrap().replace("headline.", "")).collect();
             let look = Look { machine, span_ms: asked_ms..boottime_ms(), level: level.to_owned(), keys };
+            if look.says("no_broker") && std::env::var_os(MAINTENANCE).is_some() {
+                record_other_answers(&api, machine).await;
+            }
             file.write_all(format!("{}\n", json!(look)).as_bytes()).unwrap();
         }
         sleep(LOOK_PAUSE).await;
     }
+}
+
+async fn record_other_answers(api: &Api, machine: u64) {
+    let ready = api.get(machine, "/readyz").await.status;
+    let control = api.get(machine, "/readyz?control=true").await.status;
+    let quote = api.send(Method::POST, machine, "/v1/quotes", &json!({ "items": ["quick"] })).await.problem();
+    let mut file = File::options().create(true).append(true).open(ANSWERS).unwrap();
+    file.write_all(format!("box {machine}: {ready} {control} {quote}\n").as_bytes()).unwrap();
 }
 
 /// Waits until all orders are closed, and reads each one last time.

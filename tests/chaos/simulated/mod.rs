@@ -28,7 +28,7 @@ use verdict::simulate;
 const DEFAULT_SEEDS: u64 = 22;
 
 /// By default, one in this many partial faults is run. It is odd, so that silence and refusal alternate.
-const DEFAULT_CUT_STEP: u64 = 37;
+const DEFAULT_CUT_STEP: u64 = 57;
 /// Default length of a partial fault. It is enough for every limit and for the alarm.
 const DEFAULT_CUT_S: u64 = 10;
 

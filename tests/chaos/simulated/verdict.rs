@@ -3,9 +3,10 @@
 use anyhow::{Result, bail, ensure};
 use brigade_check_history::{History, judge};
 
-use super::clients::{HEADLINES, REPORT};
+use super::clients::{ANSWERS, HEADLINES, REPORT};
 use super::files::{BOXES, choose_raft};
 use super::liveness::{check_service, measure_failover_ms};
+use super::partial::Service;
 use super::run::Run;
 use super::scenario::Scenario;
 use super::truth::{Look, check_headlines, check_report};
@@ -64,6 +65,11 @@ fn judge_run(run: &mut Run, scenario: &Scenario) -> Result<Outcome> {
     if scenario.find_cut().is_some() {
         check_alarms(&looks, has_controller)?;
         check_report(&history, &serde_json::from_str(&run.read_file(REPORT)?)?)?;
+    }
+    if !has_controller && scenario.find_cut().is_some_and(|cut| cut.service == Service::Mqtt) {
+        let answers = run.read_file(ANSWERS)?;
+        let agrees = |machine| answers.contains(&format!("box {machine}: 200 503 kitchen-out-of-order"));
+        ensure!(BOXES.into_iter().all(agrees), "a route contradicts the headline: {answers}");
     }
     if let (Some(goal), Some(fault)) = (scenario.goal, run.injected.last()) {
         waited_ms = measure_failover_ms(&history, fault)?;

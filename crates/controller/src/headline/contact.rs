@@ -12,6 +12,8 @@ pub(crate) enum Elsewhere {
     Unknown,
     /// This replica, at this API address, has contact with a leader.
     Controlled { node: NodeId, address: String },
+    /// This replica has contact with a leader, but reports that the devices stand still.
+    Standstill { node: NodeId },
     /// At least half of the voters lack a leader, so no majority can have one.
     Uncontrolled,
 }
@@ -22,6 +24,7 @@ pub(crate) struct Answer {
     pub node: NodeId,
     pub address: String,
     pub has_contact: bool,
+    pub is_standing_still: bool,
     pub is_witness: bool,
 }
 
@@ -32,6 +35,7 @@ impl Elsewhere {
         let undecided = voters.iter().filter(|node| !is_leaderless(node)).count();
         // A witness stands outside the kitchen, so staff may be unable to reach it.
         match answers.iter().filter(|answer| answer.has_contact).min_by_key(|answer| answer.is_witness) {
+            Some(answer) if answer.is_standing_still => Self::Standstill { node: answer.node },
             Some(answer) => Self::Controlled { node: answer.node, address: answer.address.clone() },
             None if !voters.is_empty() && 2 * undecided <= voters.len() => Self::Uncontrolled,
             None => Self::Unknown,
@@ -44,8 +48,13 @@ mod tests {
     use super::*;
 
     fn conclude(voters: u64, answers: &[(NodeId, bool)]) -> Elsewhere {
-        let answer =
-            |&(node, has_contact)| Answer { node, address: format!("box{node}"), has_contact, is_witness: node == 2 };
+        let answer = |&(node, has_contact)| Answer {
+            node,
+            address: format!("box{node}"),
+            has_contact,
+            is_standing_still: node == 5,
+            is_witness: node == 2,
+        };
         Elsewhere::conclude(1, &(1..=voters).collect(), answers.iter().map(answer).collect())
     }
 
@@ -57,6 +66,11 @@ mod tests {
         assert_eq!(conclude(5, &[(3, false), (4, false)]), Elsewhere::Uncontrolled);
         assert_eq!(conclude(2, &[]), Elsewhere::Uncontrolled);
         assert_eq!(conclude(0, &[]), Elsewhere::Unknown, "a new node knows no members yet");
+    }
+
+    #[test]
+    fn leader_elsewhere_is_not_control_during_standstill() {
+        assert_eq!(conclude(5, &[(5, true)]), Elsewhere::Standstill { node: 5 });
     }
 
     #[test]

@@ -324,7 +324,7 @@ impl Facts {
 
     /// Says that the kitchen has no controller only if that is certain. Staff who obey would otherwise stop a working kitchen.
     fn describe_lost_control(&self) -> Vec<Message> {
-        if self.replica.is_cut_off && self.elsewhere != Elsewhere::Uncontrolled {
+        if self.replica.is_cut_off && self.elsewhere == Elsewhere::Unknown {
             return ["headline.unsure", "headline.look"].map(Message::new).into();
         }
         if self.has_yielded {

@@ -309,6 +309,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let http = brigade_net::tls::PeerHttp::new(&shared.options.peer_dialer);
     let mut reports: (Millis, Vec<HeartbeatReport>) = (0, Vec::new());
     let mut detector = ImpairmentDetector::default();
+    let mut refreshed_at = 0;
     let mut unheard = Suspicion::default();
     let mut observer = Observer::default();
     loop {
@@ -324,6 +325,9 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
             let urls: Vec<String> = locate_reports(&shared.node, &shared.options.peer_dialer).into_values().collect();
             reports = (mono, ask_others(&http, &urls).await);
             shared.promptness.lock().note_reports(&reports.1);
+        }
+        if refreshed_at + ASK_OTHERS_MS <= mono {
+            refreshed_at = mono;
             refresh_headline(&shared, &mut observer);
         }
         let hearing = MonitorInput {

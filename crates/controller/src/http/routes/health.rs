@@ -11,12 +11,12 @@ use brigade_net::clock::wall_ms;
 use brigade_replica::Sideline;
 
 use super::headline;
-use crate::headline::{ReplicaFacts, describe_backend_problem, describe_isolation, find_backend_problem};
+use crate::headline::{Control, ReplicaFacts, describe_backend_problem, describe_isolation, find_backend_problem};
 use crate::http::access::{Caller, who};
 use crate::http::extract::Query;
 use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
-use crate::http::state::neighbours::CUT_OFF_HEADER;
+use crate::http::state::neighbours::{CUT_OFF_HEADER, STANDSTILL_HEADER};
 use crate::http::state::observation::{cut_off, observe};
 use crate::http::views::cluster::ReadyView;
 
@@ -77,14 +77,18 @@ pub async fn readyz(
     let mut warnings = warnings(&api, &replica);
     let mut reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off.clone()).collect();
     let findings = if demands.control { &mut reasons } else { &mut warnings };
-    findings.extend(describe_standstill(&api, &replica).filter(|_| cut_off.is_none()));
+    // A start or an election needs nobody's attention.
+    let is_relevant = demands.control || replica.is_control_lost || replica.control == Control::DevicesOff;
+    findings.extend(describe_standstill(&api, &replica).filter(|_| is_relevant && cut_off.is_none()));
+    let is_standing_still = api.node().with_kitchen(|kitchen| replica.is_standing_still(kitchen, wall_ms()));
+    let header = cut_off.as_ref().map(|_| CUT_OFF_HEADER).or(is_standing_still.then_some(STANDSTILL_HEADER));
     // This route requires no token, but the full headline can contain device and staff names. Show the full headline only to callers that
     // have access to `/v1/headline`.
     let headline = match caller.is_permitted_by(who(&Method::GET, "/v1/headline")) {
         true => Some(headline::read(&api, replica).body),
         false => cut_off.is_some().then(|| describe_isolation(replica, api.find_elsewhere())),
     };
-    let headers = cut_off.iter().map(|_| (CUT_OFF_HEADER, HeaderValue::from_static("true"))).collect();
+    let headers = header.into_iter().map(|name| (name, HeaderValue::from_static("true"))).collect();
     let headline = headline.map(|headline| headline.text);
     let status = if reasons.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, headers, Json(ReadyView { ready: reasons.is_empty(), reasons, warnings, headline }))

@@ -19,6 +19,9 @@ use crate::headline::contact::{Answer, Elsewhere};
 /// Header of a `/readyz` response from a replica that has no contact with a leader. A replica can also be unready for other reasons.
 pub const CUT_OFF_HEADER: HeaderName = HeaderName::from_static("brigade-cut-off");
 
+/// Header of a `/readyz` response from a replica that has a leader, but whose devices obey no controller.
+pub(crate) const STANDSTILL_HEADER: HeaderName = HeaderName::from_static("brigade-standstill");
+
 const ASK_EVERY: Duration = Duration::from_millis(300);
 const ASK_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time without a leader after which the others are asked. During a normal election, their answers would be out of date at once.
@@ -52,6 +55,7 @@ async fn ask(api: &Api, node: NodeId, peer: Peer) -> Option<Answer> {
         node,
         address: host_of(&peer.api).unwrap_or(&peer.api).to_owned(),
         has_contact,
+        is_standing_still: response.headers().contains_key(STANDSTILL_HEADER),
         is_witness: api.node().sideline_of(node) == Some(Sideline::Witness),
     })
 }
@@ -64,7 +68,9 @@ impl Api {
 
     /// Returns a replica that can pass a request on to the leader, if this replica can't.
     pub(in crate::http) async fn find_relay(&self) -> Option<(NodeId, Peer)> {
-        let Elsewhere::Controlled { node, .. } = self.find_elsewhere() else { return None };
+        let (Elsewhere::Controlled { node, .. } | Elsewhere::Standstill { node }) = self.find_elsewhere() else {
+            return None;
+        };
         cut_off(self).await?;
         self.node().peers().remove_entry(&node)
     }

@@ -216,3 +216,23 @@ fn statistics(kitchen: &Kitchen) -> BTreeMap<String, u64> {
     let facts = facts.into_iter().filter_map(|(name, value)| Some((name, value?)));
     counts.into_iter().chain(facts).map(|(name, count)| (name.to_owned(), count)).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn report_promises_nothing_during_standstill() {
+        let quotes = [("funghi".parse().unwrap(), Default::default())].into();
+        let report = Report { state: "NORMAL".to_owned(), quotes, ..Report::default() };
+        let [during_failover, later] = [false, true].map(|is_control_lost| {
+            admit_standstill(
+                report.clone(),
+                &Kitchen::default(),
+                &ReplicaFacts { is_control_lost, ..Default::default() },
+            )
+        });
+        assert_eq!(during_failover, report);
+        assert_eq!((later.state.as_str(), later.quotes.len()), (OUT_OF_ORDER, 0));
+    }
+}
