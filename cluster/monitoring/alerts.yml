@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: no replica is in charge, so devices get no instructions"
           action: "Run brigade ctl cluster status. A majority of the replicas and at least one broker must be running"
+      - alert: BrigadeStandstill
+        expr: max by (kitchen) (brigade_under_control) == 0
+        for: 15s
+        labels: { severity: page }
+        annotations:
+          summary: "Kitchen {{ $labels.kitchen }}: the devices obey no controller"
+          action: "Run brigade ctl status, which names the cause"
       - alert: BrigadeOutOfOrder
         expr: |
           max by (kitchen, stage) (brigade_capacity_up{stage!="inspect"}) == 0 and max by (kitchen, stage) (brigade_capacity) > 0

@@ -35,3 +35,20 @@ tests:
             exp_annotations:
               summary: "Kitchen k1: robot3 has failed in more than one of 200 steps for a day"
               action: "Run brigade ctl report to see what went wrong, and have it serviced"
+  - name: a standstill pages only if no replica sees the devices obey
+    interval: 1m
+    input_series:
+      - series: 'brigade_under_control{kitchen="k1", instance="a"}'
+        values: "0x30"
+      - series: 'brigade_under_control{kitchen="k2", instance="b"}'
+        values: "0x30"
+      - series: 'brigade_under_control{kitchen="k2", instance="c"}'
+        values: "1x30"
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: BrigadeStandstill
+        exp_alerts:
+          - exp_labels: { severity: page, kitchen: k1 }
+            exp_annotations:
+              summary: "Kitchen k1: the devices obey no controller"
+              action: "Run brigade ctl status, which names the cause"
