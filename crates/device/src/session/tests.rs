@@ -609,9 +609,9 @@ fn unconditional_task_never_starts_after_lease_expires() {
 #[test]
 fn device_switches_broker_after_three_unanswered_heartbeats() {
     let mut bench = Bench::new(BeforeOven);
-    bench.pass(3_500);
+    bench.pass(3_300);
     assert_eq!(bench.next_brokers, 0);
-    bench.pass(500);
+    bench.pass(100);
     assert_eq!(bench.next_brokers, 1);
     let mut answered = Bench::new(BeforeOven);
     for _ in 0..10 {
