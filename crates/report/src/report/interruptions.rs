@@ -19,6 +19,9 @@ const AFTERMATH_MS: u64 = 60_000;
 /// The log records the devices' return up to this long after their first lease.
 const LAG_MS: u64 = 2_000;
 
+/// A longer pause is a standstill that a failover has ended. It matters only during service.
+const FAILOVER_MS: u64 = 5_000;
+
 /// A time in which the kitchen did not work normally.
 pub(crate) struct Break {
     pub kind: &'static str,
@@ -67,7 +70,8 @@ fn add_standstill(breaks: &mut Vec<Break>, span: Range<u64>) {
     };
     let parts: Vec<Break> = breaks.extract_if(.., |it| is_part(it)).collect();
     let find = |kind| parts.iter().rfind(|it| it.kind == kind);
-    breaks.push(match (find("outage"), find("failover")) {
+    let ending = find("failover").filter(|it| span.end <= it.span.end + FAILOVER_MS);
+    breaks.push(match (find("outage"), ending) {
         // A node that has restarted can't date a lease from before its start.
         (Some(outage), _) => {
             Break { kind: "outage", span: outage.span.start.min(span.start)..span.end, message: outage.message.clone() }
@@ -85,7 +89,8 @@ fn add_standstill(breaks: &mut Vec<Break>, span: Range<u64>) {
 pub(super) fn list_interruptions(source: &dyn Source, history: &History, states: &States) -> Vec<Interruption> {
     let open = list_open_orders(source, history);
     let service: Spans = history.find_service().iter().chain(open.iter().cloned()).collect();
-    let is_relevant = |it: &Break| it.kind == "failover" || service.clip(it.span.clone()).next().is_some();
+    let is_plain_failover = |it: &Break| it.kind == "failover" && (!it.is_pause() || measure(&it.span) <= FAILOVER_MS);
+    let is_relevant = |it: &Break| is_plain_failover(it) || service.clip(it.span.clone()).next().is_some();
     let breaks = list_breaks(&history.notes, states).into_iter().filter(is_relevant);
     breaks.map(|it| assess(it, history, &open)).collect()
 }
