@@ -20,7 +20,7 @@ pub enum Control {
     Unknown,
     /// The leader reaches no broker, although another node does.
     NoBroker,
-    /// The devices ask for leases, and get none.
+    /// The devices of a whole stage ask for leases in vain, or no instruction arrives.
     Unanswered,
     /// No node hears from any device.
     Silent,
@@ -59,7 +59,7 @@ impl ReplicaFacts {
             _ if self.is_cut_off => return None,
             _ if self.is_leader_sidelined => ("headline.sidelined", "headline.start_node"),
             Control::NoBroker => ("headline.no_broker", "headline.network"),
-            Control::Unanswered => ("headline.unheard", "headline.network"),
+            Control::Unanswered => ("headline.unheard", "headline.brokers"),
             Control::Unobserved | Control::Obeyed | Control::DevicesOff | Control::Unknown | Control::Silent => {
                 return None;
             }

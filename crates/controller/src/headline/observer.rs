@@ -56,8 +56,9 @@ pub struct ReplicaFacts {
 }
 
 impl Observer {
-    /// Sets the evidence for the next observations.
-    pub(crate) fn note_control(&mut self, control: Control) {
+    /// Sets the evidence for the next observations. A standstill may have begun before this observer.
+    pub(crate) fn note_control(&mut self, control: Control, standstill_since: Option<Millis>) {
+        self.uncontrolled.0 = self.uncontrolled.0.or(standstill_since);
         self.control = control;
     }
 

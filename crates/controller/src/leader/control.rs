@@ -3,23 +3,23 @@
 //! A device accepts leases only from the newest epoch, and confirms them in its heartbeats. A node that hears no confirmation itself, such
 //! as a witness, asks the others. The answer must never affect votes or leases.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 use tracing::info;
 
-use brigade_kitchen::{Command, Device, Kitchen, Life, Millis, NodeId, Standing};
+use brigade_kitchen::{Command, Device, Kitchen, Life, Millis, Standing};
 use brigade_net::clock::boottime_ms;
-use brigade_net::tls::{Dialer, PeerHttp};
+use brigade_net::tls::Dialer;
 use brigade_replica::RaftNode;
 
 use super::Status;
-use super::heartbeats::{HeartbeatRecorder, HeartbeatReport, fetch_report, locate_reports};
+use super::hearsay::Peers;
+use super::heartbeats::HeartbeatRecorder;
 use super::receipts::Leased;
 use crate::headline::Control;
 
@@ -31,12 +31,6 @@ const SPARE_MS: Millis = 1_500;
 
 /// Devices with quicker heartbeats get the times of this interval, because a failover is no quicker for them.
 const HEARTBEAT_MS_MIN: Millis = 1_000;
-
-/// Timeout for another node's report. It includes a TLS handshake with a distant witness.
-const ASK_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// Age at which another node's report is dropped.
-const REPORT_MS_MAX: Millis = 3_000;
 
 /// Number of attempts to record a standstill, one a second. Reports count a repeated record once.
 const RECORD_ATTEMPTS: usize = 5;
@@ -59,16 +53,21 @@ pub(crate) async fn follow(
         let mut receipts = recorder.lock_receipts().take();
         node.with_kitchen(|kitchen| receipts.retain(|leased| kitchen.device(&leased.device).is_some_and(is_own)));
         peers.collect(now).into_iter().for_each(|at| evidence.note_hearsay(at));
-        for standstill in receipts.iter().filter_map(|leased| evidence.note_lease(leased)) {
+        let mut ended: Vec<_> = receipts.iter().filter_map(|leased| evidence.note_lease(leased)).collect();
+        let suspected = find_neglect(&node, &recorder, now);
+        let is_urgent = evidence.is_overdue(0, now) || suspected.or(evidence.neglected_since).is_some();
+        if evidence.heartbeat_ms.is_some() {
+            peers.ask(&node, is_urgent, now);
+        }
+        ended.extend(evidence.note_neglect(if node.is_leading() { suspected } else { peers.find_neglect() }, now));
+        for standstill in ended {
             records.spawn(record_standstill(node.clone(), standstill));
         }
         while records.try_join_next().is_some() {}
         recorder.lock_receipts().obeyed_at = evidence.obeyed_at;
-        if evidence.is_overdue(0, now) {
-            peers.ask(&node, now);
-        }
+        recorder.lock_receipts().neglected_since = evidence.neglected_since;
         let control = conclude(&node, &evidence, now).unwrap_or_else(|| peers.find_cause(&node, recorder.report()));
-        status.send_if_modified(|status| std::mem::replace(&mut status.control, control) != control);
+        status.send_if_modified(|status| status.set_control(control, now));
         sleep(CHECK_EVERY).await;
     }
 }
@@ -77,10 +76,20 @@ fn is_own(device: &Device) -> bool {
     device.standing != Standing::Retired && device.uncontrolled.is_none()
 }
 
+fn list_switched_on(kitchen: &Kitchen) -> impl Iterator<Item = &Device> {
+    kitchen.devices().filter(|device| is_own(device) && device.life != Life::Lost)
+}
+
+fn find_neglect(node: &RaftNode, recorder: &HeartbeatRecorder, now: Millis) -> Option<Millis> {
+    let kitchen = node.kitchen();
+    let devices: Vec<&Device> = list_switched_on(&kitchen).collect();
+    let receipts = recorder.lock_receipts();
+    receipts.waits.find_starved_stage(&devices, now).or(receipts.unconfirmed_since)
+}
+
 /// Returns None if no device is expected to send heartbeats.
 fn find_quickest_heartbeat_ms(kitchen: &Kitchen) -> Option<Millis> {
-    let expected = kitchen.devices().filter(|device| is_own(device) && device.life != Life::Lost);
-    expected.map(|device| device.facts.heartbeat_ms.max(HEARTBEAT_MS_MIN)).min()
+    list_switched_on(kitchen).map(|device| device.facts.heartbeat_ms.max(HEARTBEAT_MS_MIN)).min()
 }
 
 /// Returns None if devices should have confirmed a lease, and none has.
@@ -91,8 +100,12 @@ fn conclude(node: &RaftNode, evidence: &Evidence, now: Millis) -> Option<Control
         Some(Control::Unobserved)
     } else if evidence.heartbeat_ms.is_none() {
         Some(Control::DevicesOff)
+    } else if evidence.is_overdue(SPARE_MS, now) {
+        None
+    } else if evidence.neglected_since.is_some() && !evidence.is_overdue(SPARE_MS / 3, now) {
+        Some(Control::Unanswered)
     } else {
-        (!evidence.is_overdue(SPARE_MS, now)).then_some(Control::Obeyed)
+        Some(Control::Obeyed)
     }
 }
 
@@ -120,6 +133,10 @@ struct Evidence {
     /// The number of this node's current tenure, and the check before its start.
     tenure: Option<(u64, Millis)>,
     checked_at: Millis,
+    /// Start of a standstill that `neglect` has found.
+    neglected_since: Option<Millis>,
+    /// True if all leases were missing during it, so that `note_lease` measures it.
+    is_total: bool,
 }
 
 impl Evidence {
@@ -161,64 +178,21 @@ impl Evidence {
         (leased.at > before + normal_ms).then_some(before..leased.at)
     }
 
+    /// Returns the standstill that has just ended, if this node is in charge.
+    fn note_neglect(&mut self, since: Option<Millis>, now: Millis) -> Option<Range<Millis>> {
+        if since.is_some() {
+            self.neglected_since = self.neglected_since.or(since);
+            self.is_total |= self.is_overdue(SPARE_MS / 3, now);
+            return None;
+        }
+        let began = self.neglected_since.take()?;
+        (!std::mem::take(&mut self.is_total) && self.tenure.is_some()).then_some(began..now)
+    }
+
     /// Returns true if a device should have confirmed a lease more than `spare_ms` ago.
     fn is_overdue(&self, spare_ms: Millis, now: Millis) -> bool {
         let latest = self.obeyed_at.max(self.idle_at);
         self.heartbeat_ms.is_some_and(|heartbeat_ms| latest.is_none_or(|at| now > at + 2 * heartbeat_ms + spare_ms))
-    }
-}
-
-/// The other nodes' reports. Each node is asked on its own, so that a silent one delays nothing.
-struct Peers {
-    http: PeerHttp,
-    dialer: Dialer,
-    requests: JoinSet<(NodeId, Millis, Option<HeartbeatReport>)>,
-    asked: BTreeSet<NodeId>,
-    /// Each node's latest report, with the time of the request.
-    reports: BTreeMap<NodeId, (Millis, HeartbeatReport)>,
-}
-
-impl Peers {
-    fn new(dialer: Dialer) -> Self {
-        let http = PeerHttp::new(&dialer);
-        Self { http, dialer, requests: JoinSet::new(), asked: BTreeSet::new(), reports: BTreeMap::new() }
-    }
-
-    fn ask(&mut self, node: &RaftNode, now: Millis) {
-        for (peer, url) in locate_reports(node, &self.dialer) {
-            if self.asked.insert(peer) {
-                let request = timeout(ASK_TIMEOUT, fetch_report(self.http.clone(), url));
-                self.requests.spawn(async move { (peer, now, request.await.ok().flatten()) });
-            }
-        }
-    }
-
-    /// Returns the times of the leases that the other nodes know of. An age counts from the request, so evidence never grows younger.
-    fn collect(&mut self, now: Millis) -> Vec<Millis> {
-        while let Some(Ok((peer, asked_at, report))) = self.requests.try_join_next() {
-            self.asked.remove(&peer);
-            self.reports.extend(report.map(|report| (peer, (asked_at, report))));
-        }
-        self.reports.retain(|_, (asked_at, _)| now < *asked_at + REPORT_MS_MAX);
-        self.reports.values().filter_map(|(asked_at, report)| asked_at.checked_sub(report.obeyed_ms?)).collect()
-    }
-
-    /// Returns the reason why no device has confirmed a lease.
-    fn find_cause(&self, node: &RaftNode, own: HeartbeatReport) -> Control {
-        let own = own.with_node_state(node);
-        let all = || self.reports.values().map(|(_, report)| report).chain([&own]);
-        let leader = node.leader().and_then(|leader| all().find(|report| report.node == leader.node));
-        // The age of a lease tells a device that keeps asking from one that fell silent just after its last lease.
-        let is_asking = |report: &HeartbeatReport| {
-            let limit_ms = report.obeyed_ms.map_or(Millis::MAX, |ms| ms / 2).min(2 * REPORT_MS_MAX);
-            report.ages_ms.values().any(|age| *age < limit_ms)
-        };
-        match leader {
-            None => Control::Unknown,
-            Some(leader) if !leader.listening && all().any(|report| report.listening) => Control::NoBroker,
-            Some(_) if all().any(is_asking) => Control::Unanswered,
-            Some(_) => Control::Silent,
-        }
     }
 }
 

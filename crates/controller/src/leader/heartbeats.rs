@@ -36,6 +36,9 @@ pub struct HeartbeatReport {
     /// Time since a device last received a lease, as far as the replica knows, in milliseconds.
     #[serde(default)]
     pub obeyed_ms: Option<Millis>,
+    /// Time for which the kitchen has stood still although some devices get leases, in milliseconds.
+    #[serde(default)]
+    pub neglected_ms: Option<Millis>,
 }
 
 impl HeartbeatReport {
@@ -63,7 +66,8 @@ impl HeartbeatRecorder {
         let links = self.links.lock().clone();
         let listening = links.is_some_and(|l| l.subscribed_at().is_some());
         let obeyed_ms = self.lock_receipts().obeyed_at.map(|at| now.saturating_sub(at));
-        HeartbeatReport { listening, ages_ms, obeyed_ms, ..HeartbeatReport::default() }
+        let neglected_ms = self.lock_receipts().neglected_since.map(|at| now.saturating_sub(at));
+        HeartbeatReport { listening, ages_ms, obeyed_ms, neglected_ms, ..HeartbeatReport::default() }
     }
 
     /// Returns the latest `Pulse` of each device that this replica has heard from.
@@ -97,8 +101,9 @@ impl HeartbeatRecorder {
 
     /// Records the receipt in the heartbeat that has just been recorded. Uptimes date it correctly even if it was delayed.
     pub(super) fn record_receipt(&self, device: &DeviceId, receipt: Receipt) {
-        let pulse = self.lock_pulses().get(device).cloned();
-        let (Some(pulse), Receipt::At(leased_up_ms)) = (pulse, receipt) else { return };
+        let Some(pulse) = self.lock_pulses().get(device).cloned() else { return };
+        self.lock_receipts().waits.note_heartbeat(device, receipt, pulse.heard_ms);
+        let Receipt::At(leased_up_ms) = receipt else { return };
         let date = |up_ms: Millis| pulse.heard_ms.saturating_sub(pulse.up_ms.saturating_sub(up_ms));
         let leased = Leased { device: device.clone(), at: date(leased_up_ms), booted_at: date(0), is_inferred: false };
         self.lock_receipts().add(leased);

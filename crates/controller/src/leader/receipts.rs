@@ -6,6 +6,7 @@ use brigade_kitchen::{Device, DeviceId, Millis};
 use brigade_protocol::Receipt;
 
 use super::memory::DEVICES_MAX;
+use super::neglect::Waits;
 
 /// Maximum number of receipts between two checks. A device sends only a few in that time.
 const WAITING_MAX: usize = 4 * DEVICES_MAX;
@@ -30,6 +31,11 @@ pub(super) struct Receipts {
     pub obeyed_at: Option<Millis>,
     /// When this node last sent a lease.
     pub answered_at: Millis,
+    pub waits: Waits,
+    /// Since when no instruction of this node's tenure has arrived.
+    pub unconfirmed_since: Option<Millis>,
+    /// Since when the kitchen has stood still although some devices get leases, according to the leader.
+    pub neglected_since: Option<Millis>,
 }
 
 /// The answers on one connection of a device that does not confirm its leases.

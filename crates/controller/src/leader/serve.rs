@@ -26,7 +26,7 @@ use super::promptness::is_quorum_overdue;
 use super::status::BrokerStatus;
 use super::tenure::{EndOfTenure, Shared};
 use super::throttle::Throttle;
-use super::{dispatch as deciding, lease, room, tickets};
+use super::{dispatch as deciding, lease, neglect, room, tickets};
 
 /// Interval at which the dispatch and monitor tasks run if nothing wakes them.
 const TICK: Duration = Duration::from_millis(200);
@@ -50,8 +50,11 @@ const ASK_OTHERS_MS: Millis = 1_000;
 /// How long this node's leases may go unconfirmed during a standstill before it hands over, in milliseconds.
 const UNHEARD_MS: Millis = 600;
 
+/// Time that a new leader has to end a standstill.
+const TURN_MS: Millis = 2_000;
+
 /// After a longer standstill, each node has had its turn, so the fault is not one node's.
-const UNHEARD_MS_MAX: Millis = 10_000;
+const UNHEARD_MS_MAX: Millis = 6_000;
 
 /// Limits warnings about invalid messages to a burst of 100, followed by one per second. A separate limit is needed because messages with
 /// invalid topics bypass `Throttle`.
@@ -216,9 +219,10 @@ fn is_tablet(device: &Device) -> bool {
 
 /// Computes the headline if the kitchen has any tablets. The heartbeat handler only copies the result. If that handler computed the
 /// headline's forecasts itself, it would delay the leases for other devices.
-fn refresh_headline(shared: &Shared, observer: &mut Observer) {
+pub(super) fn refresh_headline(shared: &Shared, observer: &mut Observer) {
     let backend_problem = shared.status.borrow().backend_problem;
-    observer.note_control(shared.status.borrow().control);
+    let (control, since) = shared.status.borrow().read_control();
+    observer.note_control(control, since);
     let replica = observer.observe(&shared.node, backend_problem, false);
     shared.replica_facts.lock().clone_from(&replica);
     if !shared.node.kitchen().devices().any(is_tablet) {
@@ -345,6 +349,9 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
         if let Some(better) = room::successor(shared.node.space().is_low(), in_charge_ms, &eligible) {
             return EndOfTenure::StorageLow(better);
         }
+        if in_charge_ms >= neglect::CONFIRM_MS {
+            check_instructions(&shared);
+        }
         let successor = choose_successor(&shared.node.kitchen(), &eligible);
         *shared.successor.lock() = successor;
         if unheard.observe(successor.is_some() && is_unheard(&shared, hearing.mono), hearing.mono) >= UNHEARD_MS {
@@ -359,12 +366,20 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     }
 }
 
-/// Returns true if this node sends leases in vain, for example because a broker's access list discards them.
+fn check_instructions(shared: &Shared) {
+    let now = shared.node.now();
+    let mono = boottime_ms();
+    let lost_ms = neglect::measure_lost_instructions(&shared.node.kitchen(), &shared.memory(), now, mono);
+    shared.recorder.lock_receipts().unconfirmed_since = lost_ms.map(|ms| mono.saturating_sub(ms));
+}
+
+/// Returns true if this node sends leases or instructions in vain, for example because a broker's access list discards them.
 fn is_unheard(shared: &Shared, now: Millis) -> bool {
     let is_unanswered = shared.status.borrow().control == Control::Unanswered && shared.quorum.holds();
+    let since = shared.status.borrow().standstill_since;
     let receipts = shared.recorder.lock_receipts();
-    let is_answering = receipts.answered_at >= shared.since_ms && now < receipts.answered_at + HEARTBEAT_MS;
-    is_unanswered && is_answering && receipts.obeyed_at.is_some_and(|at| now < at + UNHEARD_MS_MAX)
+    let is_answering = receipts.answered_at >= shared.since_ms + TURN_MS && now < receipts.answered_at + HEARTBEAT_MS;
+    is_unanswered && is_answering && since.is_some_and(|at| now < at + UNHEARD_MS_MAX)
 }
 
 async fn judge_devices(shared: &Shared, hearing: &MonitorInput) {

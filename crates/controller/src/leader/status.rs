@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use brigade_kitchen::{DeviceId, Epoch, NodeId};
 use brigade_protocol::recall::Recall;
 
+use crate::headline::Control;
+
 pub use brigade_api::kitchen::status::BackendProblem;
 
 /// Whether a node is in charge of the devices, along with its connections and counters.
@@ -16,7 +18,9 @@ pub struct Status {
     pub epoch: Option<Epoch>,
     pub node: NodeId,
     /// Whether the devices obey a controller, which may be another node. Every replica knows it.
-    pub control: crate::headline::Control,
+    pub control: Control,
+    /// Since when `control` has shown a standstill, in milliseconds (CLOCK_BOOTTIME).
+    pub standstill_since: Option<u64>,
     /// Connection status of each configured broker.
     pub brokers: Vec<BrokerStatus>,
     /// State of the connection to the main backend. None before the first exchange.
@@ -39,6 +43,18 @@ pub struct Status {
     pub cloned_nodes: Vec<NodeId>,
     /// The public keys that each paired device has last reported to this node, joined by commas.
     pub device_keys: BTreeMap<DeviceId, String>,
+}
+
+impl Status {
+    pub(crate) fn read_control(&self) -> (Control, Option<u64>) {
+        (self.control, self.standstill_since)
+    }
+
+    /// Returns true if the value has changed.
+    pub(super) fn set_control(&mut self, control: Control, now: u64) -> bool {
+        self.standstill_since = control.is_standstill().then(|| self.standstill_since.unwrap_or(now));
+        std::mem::replace(&mut self.control, control) != control
+    }
 }
 
 /// Status of this node's connection to one broker.

@@ -66,7 +66,7 @@ impl fmt::Display for EndOfTenure {
             Self::Replaced => "another node is the leader",
             Self::NoBroker => "it can't reach any broker, but another replica can",
             Self::Deaf => "another replica hears from more devices",
-            Self::Unheard => "the devices do not receive its leases",
+            Self::Unheard => "the devices do not receive its leases or its instructions",
             Self::StorageLow(_) => "its disk is nearly full, and another replica's is not",
             Self::Slow(_) => "it answers the devices late, and another replica would do better",
             Self::Maintenance => "it is in maintenance",
@@ -200,6 +200,8 @@ impl Tenure {
             return EndOfTenure::Broken;
         }
         tasks.spawn(serve::dispatch(shared.clone()));
+        // The first report to the backend must not deny a standstill that began before this tenure.
+        serve::refresh_headline(shared, &mut crate::headline::Observer::default());
         tasks.spawn(deadlines::run(shared.node.clone(), shared.epoch));
         tasks.spawn(backend_sync::run(shared.clone()));
         tasks.spawn(rules::run(shared.clone()));
@@ -233,6 +235,7 @@ impl Tenure {
             s.storage_low.clear();
             s.brokers.iter_mut().for_each(|b| b.connected = false);
         });
+        shared.recorder.lock_receipts().unconfirmed_since = None;
         shared.links.announce(shared.epoch, LeaderState::Down);
         let (to, answer) = match end {
             EndOfTenure::Requested(request) => (request.to, Some(request.answer)),

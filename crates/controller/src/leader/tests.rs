@@ -9,13 +9,14 @@ use brigade_kitchen::{
 };
 use brigade_protocol::{
     self as protocol, Action, ActionFacts, CancelClass, Conn, ConnState, DeviceKind, Facts, Fence, Heartbeat, Id, Leaf,
-    Mode, Op, Payload, State, Topic, ZoneOp, encode,
+    Mode, Op, Payload, Receipt, State, Topic, ZoneOp, encode,
 };
 
 use super::dispatch::{self, Outgoing};
 use super::intake::{self, MessageAction};
 use super::memory::{DEVICES_MAX, Memory, Pulse};
 use super::monitor::{self, MonitorInput};
+use super::neglect::{Waits, measure_lost_instructions};
 use super::{lease, memory};
 
 /// A kitchen with two robots and an oven, plus the leader's in-memory state.
@@ -544,4 +545,44 @@ fn observation_is_recorded_as_unsure_unless_it_names_its_pizza() {
     assert_eq!(read("cam1", None, "FAIL"), Some((pizza, protocol::Verdict::Unsure)));
     assert_eq!(read("cam1", Some(pizza.to_string()), "PASS"), None);
     assert_eq!(read("robot1", Some(pizza.to_string()), "FAIL"), None);
+}
+
+#[test]
+fn stage_is_starved_only_while_its_devices_ask_in_vain() {
+    let scene = Scene::new();
+    let devices: Vec<_> = scene.kitchen.devices().collect();
+    let mut waits = Waits::default();
+    let mut beat = |receipt, now| {
+        waits.note_heartbeat(&robot(), receipt, now);
+        waits.find_starved_stage(&devices, now)
+    };
+    assert_eq!([2_000, 3_000, 4_000].map(|now| beat(Receipt::Unsupported, now)), [None; 3]);
+    assert_eq!([6_000, 7_000, 8_000].map(|now| beat(Receipt::At(5_000), now)), [None, None, Some(5_000)]);
+    assert_eq!(waits.find_starved_stage(&devices, 11_000), None, "the robot has been switched off");
+    waits.note_heartbeat(&robot(), Receipt::At(8_000), 8_010);
+    assert_eq!(waits.find_starved_stage(&devices, 8_010), None);
+}
+
+#[test]
+fn instructions_count_as_lost_only_if_two_devices_confirm_none() {
+    let mut scene = Scene::new();
+    let measure = |scene: &Scene, now| measure_lost_instructions(&scene.kitchen, &scene.memory, now, 4_000);
+    scene.due(4_000);
+    assert_eq!(measure(&scene, 4_000), None);
+    let device: DeviceId = "robot3".parse().unwrap();
+    let facts = intake::to_facts(&facts(DeviceKind::BeforeOven));
+    scene.apply_in_tenure(Command::RecordFacts { device: device.clone(), boot: BOOT, facts });
+    scene.apply_in_tenure(Command::RecordReport { device, report: scene.report(1) });
+    let device: DeviceId = "oven2".parse().unwrap();
+    let facts = intake::to_facts(&self::facts(DeviceKind::Oven));
+    scene.apply_in_tenure(Command::RecordFacts { device: device.clone(), boot: BOOT, facts });
+    scene.apply_in_tenure(Command::RecordReport { device, report: scene.report(1) });
+    let order = NewOrder::new("o2".parse().unwrap(), vec!["margherita".parse().unwrap()]);
+    scene.apply_in_tenure(Command::PlaceOrder(order));
+    assert_eq!(starts(&scene.due(4_000)), 1, "the second robot is instructed too");
+    assert_eq!([3_999, 4_000].map(|now| measure(&scene, now)), [None, Some(3_000)]);
+    let newest = scene.kitchen.outbox().map(|instruction| instruction.id).max().unwrap();
+    let results = [(newest, protocol::CommandResult::Done)].into();
+    scene.memory.reports.insert("robot3".parse().unwrap(), Report { results, ..scene.report(2) });
+    assert_eq!(measure(&scene, 4_000), None);
 }

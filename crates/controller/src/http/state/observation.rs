@@ -18,9 +18,9 @@ const SILENCE_MS: u64 = 1_000;
 pub fn observe(api: &Api, is_cut_off: bool) -> ReplicaFacts {
     let backend_problem = api.sources().leader.borrow().backend_problem;
     let cloned_nodes = api.sources().leader.borrow().cloned_nodes.clone();
-    let control = api.sources().leader.borrow().control;
+    let (control, since) = api.sources().leader.borrow().read_control();
     let mut observer = api.0.observer.lock();
-    observer.note_control(control);
+    observer.note_control(control, since);
     ReplicaFacts { cloned_nodes, ..observer.observe(api.node(), backend_problem, is_cut_off) }
 }
 
