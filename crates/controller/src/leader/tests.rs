@@ -569,20 +569,13 @@ fn instructions_count_as_lost_only_if_two_devices_confirm_none() {
     let measure = |scene: &Scene, now| measure_lost_instructions(&scene.kitchen, &scene.memory, now, 4_000);
     scene.due(4_000);
     assert_eq!(measure(&scene, 4_000), None);
-    let device: DeviceId = "robot3".parse().unwrap();
-    let facts = intake::to_facts(&facts(DeviceKind::BeforeOven));
-    scene.apply_in_tenure(Command::RecordFacts { device: device.clone(), boot: BOOT, facts });
-    scene.apply_in_tenure(Command::RecordReport { device, report: scene.report(1) });
-    let device: DeviceId = "oven2".parse().unwrap();
-    let facts = intake::to_facts(&self::facts(DeviceKind::Oven));
-    scene.apply_in_tenure(Command::RecordFacts { device: device.clone(), boot: BOOT, facts });
-    scene.apply_in_tenure(Command::RecordReport { device, report: scene.report(1) });
-    let order = NewOrder::new("o2".parse().unwrap(), vec!["margherita".parse().unwrap()]);
-    scene.apply_in_tenure(Command::PlaceOrder(order));
-    assert_eq!(starts(&scene.due(4_000)), 1, "the second robot is instructed too");
+    let device: DeviceId = "robot2".parse().unwrap();
+    let directive = brigade_kitchen::Directive::Hold;
+    scene.apply(None, Command::DirectDevice { device: device.clone(), directive, actor: "cook".to_owned() });
+    assert!(scene.due(4_000).iter().any(|outgoing| outgoing.device == device));
     assert_eq!([3_999, 4_000].map(|now| measure(&scene, now)), [None, Some(3_000)]);
     let newest = scene.kitchen.outbox().map(|instruction| instruction.id).max().unwrap();
     let results = [(newest, protocol::CommandResult::Done)].into();
-    scene.memory.reports.insert("robot3".parse().unwrap(), Report { results, ..scene.report(2) });
+    scene.memory.reports.insert(device, Report { results, ..scene.report(2) });
     assert_eq!(measure(&scene, 4_000), None);
 }
