@@ -29,7 +29,7 @@ const CHECK_EVERY: Duration = Duration::from_millis(200);
 /// much longer, which covers a failover.
 const SPARE_MS: Millis = 1_500;
 
-/// Devices with quicker heartbeats get the times of this interval, because a failover is no quicker for them.
+/// Shorter heartbeat intervals are rounded up to this one, because the limits must still cover a failover.
 const HEARTBEAT_MS_MIN: Millis = 1_000;
 
 /// Number of attempts to record a standstill, one a second. Reports count a repeated record once.
@@ -169,7 +169,7 @@ impl Evidence {
         let before = before.filter(|before| leased.booted_at <= *before)?;
         let (_, since) = self.tenure.filter(|(_, since)| *since <= leased.at)?;
         let heartbeat_ms = self.heartbeat_ms.unwrap_or(HEARTBEAT_MS_MIN);
-        // One lost heartbeat is no standstill, unless the leader has changed. Hearsay can be two intervals behind.
+        // Tolerate one lost heartbeat, unless the leader has changed. An inferred lease may be known only from an older report.
         let normal_ms = match (leased.is_inferred, before < since) {
             (true, _) => 2 * heartbeat_ms + SPARE_MS,
             (false, true) => 5 * heartbeat_ms / 4,

@@ -1,4 +1,4 @@
-//! Collects the evidence that devices receive leases. A sent lease is no evidence. `control` draws the conclusions.
+//! Collects the evidence that devices receive leases. Sending one does not prove that. `control` draws the conclusions.
 
 use std::collections::{BTreeMap, VecDeque};
 

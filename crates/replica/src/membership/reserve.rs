@@ -1,6 +1,6 @@
 //! Checks that another voter may take charge, before a node enters maintenance (`maintenance`) or is removed (`changes`).
 //!
-//! Announced statuses are no proof, because a request for maintenance may still be in the network, or wait for a disk. The leader therefore
+//! An announced status may be stale, because a request for maintenance may still be in the network, or wait for a disk. The leader therefore
 //! asks each node. A node that answers draws a new ticket, and from then on ignores requests with an earlier one.
 //!
 //! The leader fetches a node's ticket before it asks the others. The node on which it relies can thus enter maintenance only with a later

@@ -77,7 +77,7 @@ pub async fn readyz(
     let mut warnings = warnings(&api, &replica);
     let mut reasons: Vec<String> = reasons(&api).into_iter().chain(cut_off.clone()).collect();
     let findings = if demands.control { &mut reasons } else { &mut warnings };
-    // A start or an election needs nobody's attention.
+    // Don't warn during a start or an election, because both end by themselves.
     let is_relevant = demands.control || replica.is_control_lost || replica.control == Control::DevicesOff;
     findings.extend(describe_standstill(&api, &replica).filter(|_| is_relevant && cut_off.is_none()));
     let is_standing_still = api.node().with_kitchen(|kitchen| replica.is_standing_still(kitchen, wall_ms()));
