@@ -47,8 +47,11 @@ pub(crate) async fn follow(
     let mut records = JoinSet::new();
     loop {
         let now = boottime_ms();
-        let (is_in_charge, tenure) = (status.borrow().in_charge, status.borrow().tenures);
-        evidence.note_tenure(is_in_charge.then_some(tenure), now);
+        let tenure = {
+            let status = status.borrow();
+            status.in_charge.then_some(status.tenures)
+        };
+        evidence.note_tenure(tenure, now);
         evidence.note_devices(node.with_kitchen(find_quickest_heartbeat_ms), now);
         let mut receipts = recorder.lock_receipts().take();
         node.with_kitchen(|kitchen| receipts.retain(|leased| kitchen.device(&leased.device).is_some_and(is_own)));
