@@ -105,7 +105,7 @@ fn conclude(node: &RaftNode, evidence: &Evidence, now: Millis) -> Option<Control
         Some(Control::DevicesOff)
     } else if evidence.is_overdue(SPARE_MS, now) {
         None
-    } else if evidence.neglected_since.is_some() && !evidence.is_overdue(SPARE_MS / 3, now) {
+    } else if evidence.was_partial {
         Some(Control::Unanswered)
     } else {
         Some(Control::Obeyed)
@@ -140,6 +140,8 @@ struct Evidence {
     neglected_since: Option<Millis>,
     /// True if all leases were missing during it, so that `note_lease` measures it.
     is_total: bool,
+    /// True if other devices had leases during it, so that it is more than an ordinary failover.
+    was_partial: bool,
 }
 
 impl Evidence {
@@ -185,9 +187,12 @@ impl Evidence {
     fn note_neglect(&mut self, since: Option<Millis>, now: Millis) -> Option<Range<Millis>> {
         if since.is_some() {
             self.neglected_since = self.neglected_since.or(since);
-            self.is_total |= self.is_overdue(SPARE_MS / 3, now);
+            let is_total = self.is_overdue(SPARE_MS / 3, now);
+            self.is_total |= is_total;
+            self.was_partial |= !is_total;
             return None;
         }
+        self.was_partial = false;
         let began = self.neglected_since.take()?;
         (!std::mem::take(&mut self.is_total) && self.tenure.is_some()).then_some(began..now)
     }
@@ -220,6 +225,18 @@ mod tests {
         let standstills: Vec<_> = leases.iter().filter_map(|leased| evidence.note_lease(leased)).collect();
         assert_eq!(standstills, [10_000..17_000, 20_000..25_000]);
         assert_eq!(evidence.note_lease(&Leased { booted_at: 89_000, ..lease(90_000) }), None, "it was switched off");
+    }
+
+    #[test]
+    fn partial_standstill_is_still_reported_when_it_becomes_total() {
+        let mut evidence = take_charge_at(10_000);
+        evidence.note_lease(&lease(10_000));
+        let checks = [(Some(7_000), 10_500), (Some(7_000), 13_000), (None, 13_200), (Some(10_000), 13_400)];
+        let reported = checks.map(|(since, now)| {
+            evidence.note_neglect(since, now);
+            evidence.was_partial
+        });
+        assert_eq!(reported, [true, true, false, false]);
     }
 
     #[test]

@@ -53,7 +53,7 @@ const UNHEARD_MS: Millis = 600;
 /// Time that a new leader has to end a standstill.
 const TURN_MS: Millis = 2_000;
 
-/// After a longer standstill, each node has had its turn, so the fault is not one node's.
+/// A longer standstill has outlasted a handover, so more handovers are unlikely to end it.
 const UNHEARD_MS_MAX: Millis = 6_000;
 
 /// Limits warnings about invalid messages to a burst of 100, followed by one per second. A separate limit is needed because messages with
