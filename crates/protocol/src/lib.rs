@@ -44,7 +44,7 @@ pub use topic::{Leaf, Topic, controller_filters, device_filters};
 pub use brigade_types::ids::ProgramId;
 pub use brigade_types::{
     Action, ClusterId, CommandResult, Condition, Content, Conveyor, DeviceId, DeviceKind, Epoch, InstructionId, Item,
-    Lane, Layout, Millis, Mode, NodeId, Photo, Report, TaskState, Verdict, dish, ids, item,
+    Lane, Layout, Millis, Mode, NodeId, Photo, Report, TaskState, Verdict, allergens, dish, ids, item,
 };
 
 /// Protocol version, sent in every `v` field.

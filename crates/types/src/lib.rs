@@ -1,5 +1,6 @@
 //! Types shared by the kitchen and the device protocol: IDs, vocabulary, order items and device reports.
 
+pub mod allergens;
 pub mod booking;
 mod cluster_id;
 mod conveyor;

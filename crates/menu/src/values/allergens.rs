@@ -6,48 +6,12 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+pub(crate) use brigade_types::allergens::vocabulary::ALLERGENS;
+use brigade_types::allergens::vocabulary::{OTHER_FOODS, PARTS};
 use brigade_types::ids::is_id;
 
 use super::{fold, is_one_of, make_id};
 
-/// The tags that the pages translate, each with its other names. They are the allergens of Regulation (EU) 1169/2011, Annex II, which
-/// include the nine of the USA.
-pub(crate) const ALLERGENS: [(&str, &str); 14] = [
-    ("celery", "sellerie"),
-    ("crustaceans", "crustacean|crustacea|crustacean shellfish|krebstiere|krebstier|krustentiere"),
-    ("eggs", "egg|ei|eier|eiern|huhnerei"),
-    ("fish", "fisch|fische"),
-    ("gluten", "glutenhaltig|glutenhaltiges getreide|glutenhaltige getreide|cereals containing gluten"),
-    ("lupin", "lupins|lupine|lupinen"),
-    ("milk", "dairy|cows milk|milch|kuhmilch"),
-    ("molluscs", "mollusc|mollusk|mollusks|molluscan shellfish|weichtiere|weichtier"),
-    ("mustard", "senf"),
-    ("nuts", "nut|tree nuts|tree nut|treenuts|nuss|nusse|nussen|baumnusse|schalenfruchte|schalenfruchten"),
-    ("peanuts", "peanut|groundnuts|ground nuts|erdnuss|erdnusse|erdnussen"),
-    ("sesame", "sesame seeds|sesame seed|sesam|sesamsamen"),
-    ("soy", "soya|soybean|soybeans|soy beans|soya beans|soyabeans|soja|sojabohnen"),
-    ("sulphites", "sulphite|sulfites|sulfite|sulfit|sulphit|sulphur dioxide|sulfur dioxide|schwefeldioxid|so2"),
-];
-
-/// Names that cover only a part of an allergen, or parts of several. A dish without wheat may still contain gluten.
-const PARTS: [(&str, &str); 7] = [
-    ("gluten", "wheat|rye|barley|oats|spelt|kamut|cereals|weizen|roggen|gerste|hafer|dinkel|getreide"),
-    ("milk", "lactose|laktose"),
-    (
-        "nuts",
-        "almond|almonds|hazelnut|hazelnuts|walnut|walnuts|cashew|cashews|cashew nuts|pecan|pecans|pecan nuts|brazil nuts|pistachio|\
-         pistachios|macadamia|macadamias|mandel|mandeln|haselnuss|haselnusse|walnuss|walnusse|cashewnusse|pekannusse|paranusse|pistazien",
-    ),
-    ("crustaceans", "shrimp|shrimps|prawn|prawns|crab|lobster|garnelen|krabben|hummer"),
-    ("molluscs", "mussels|clams|oysters|squid|muscheln|austern|tintenfisch"),
-    ("crustaceans molluscs", "shellfish|shell fish|schalentiere|meeresfruchte"),
-    ("crustaceans fish molluscs", "seafood"),
-];
-
-/// Foods that menus declare although the law does not ask for it. They keep their names.
-const OTHER_FOODS: &str = "pork|beef|garlic|onion|onions|kiwi|corn|maize|tomato|tomatoes|mushrooms|honey|alcohol|gelatine|yeast|coconut|\
-                           buckwheat|peas|legumes|pine nuts|schwein|schweinefleisch|knoblauch|zwiebeln|mais|tomaten|pilze|honig|alkohol|\
-                           hefe|kokos|buchweizen|erbsen|hulsenfruchte|pinienkerne";
 /// Words that only join the names.
 const FILLERS: &str = "contains|contain|containing|contained|allergen|allergens|allergy|allergies|and|or|also|of|with|including|incl|\
                        products|thereof|enthalt|enthalten|enthaltene|allergene|allergie|allergien|und|oder|auch|von|mit|sowie|inkl|\
