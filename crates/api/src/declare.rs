@@ -6,7 +6,28 @@
 /// Defines types for clients, which also get the given derive. Exports the macro `$name`, which defines the same types in a server.
 ///
 /// The aliases in [`crate::fields`] have a different meaning on each side. The server must import all other names that the types use.
+///
+/// A client's type can't gain a field after its release. The server passes later fields of the first struct as the arguments of `$name`.
 macro_rules! declare {
+    ($name:ident, $derive:meta; $(#[$($meta:tt)*])* pub struct $first:ident { $($fields:tt)* } $($item:item)*) => {
+        declare!(@open ($) $name, $derive; [$(#[$($meta)*])* pub struct $first] { $($fields)* } $($item)*);
+    };
+    (@open ($d:tt) $name:ident, $derive:meta; [$($head:tt)*] { $($fields:tt)* } $($item:item)*) => {
+        #[$derive] $($head)* { $($fields)* }
+        $(#[$derive] $item)*
+
+        #[doc(hidden)]
+        #[macro_export]
+        macro_rules! $name {
+            ($d($d later:tt)*) => {
+                #[allow(unused_imports, reason = "not every type uses an alias")]
+                use $crate::fields::server::*;
+
+                $($head)* { $($fields)* $d($d later)* }
+                $($item)*
+            };
+        }
+    };
     ($name:ident, $derive:meta; $($item:item)*) => {
         $(#[$derive] $item)*
 

@@ -7,6 +7,7 @@
 #[macro_use]
 mod declare;
 
+pub mod allergy;
 pub mod backend;
 mod field_error;
 pub mod fields;

@@ -21,6 +21,7 @@ mod serve;
 pub mod shares;
 mod stream;
 pub mod telemetry;
+pub mod ticket;
 pub mod timestamp;
 pub mod webhook;
 

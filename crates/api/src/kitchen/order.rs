@@ -132,17 +132,21 @@ declare! {
     }
 }
 
-/// An item as staff and guests know it.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-pub struct LineView {
-    /// Name of the dish.
-    pub title: String,
-    /// True if staff add the dish when they hand the order out.
-    pub side: bool,
-    /// Name of the size. Empty if the item has none.
-    pub size: String,
-    /// Names of the item's options, in the same order.
-    pub options: Vec<String>,
-    /// Declared allergens of the dish and its options.
-    pub allergens: Vec<String>,
+declare! {
+    define_line_view, derive();
+
+    /// An item as staff and guests know it.
+    #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+    pub struct LineView {
+        /// Name of the dish.
+        pub title: String,
+        /// True if staff add the dish when they hand the order out.
+        pub side: bool,
+        /// Name of the size. Empty if the item has none.
+        pub size: String,
+        /// Names of the item's options, in the same order.
+        pub options: Vec<String>,
+        /// Declared allergens of the dish and its options.
+        pub allergens: Vec<String>,
+    }
 }
