@@ -42,7 +42,9 @@ pub use access::{NewToken, Role, Token, TokenHash};
 pub use assignment::{AssignedOrder, Assignment, BackendAnswer, BackendStanding};
 pub use attempt::{Attempt, AttemptState, Outcome};
 pub use audit::{AuditContext, AuditOutcome, AuditRecord};
-pub use brigade_types::{ClusterId, Conveyor, Item, Layout, Photo, dish, ids, item, report, text, vocabulary};
+pub use brigade_types::{
+    ClusterId, Conveyor, Item, Layout, Photo, allergens, dish, ids, item, report, text, vocabulary,
+};
 pub use brigade_types::{Ticket, booking, formula, hours, ticket};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};

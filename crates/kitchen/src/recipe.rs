@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::allergens::AllergenDetails;
 use super::dish::{Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange, Times};
 use super::ids::{Millis, OptionId, RecipeId};
 use super::is_zero;
@@ -81,6 +82,13 @@ pub struct Recipe {
     /// numbers must never be reused.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub is_removed: bool,
+    /// True until a person has confirmed imported allergens. This field and the next two were added in rules version 10.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub allergens_unconfirmed: bool,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub allergen_details: AllergenDetails,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
 }
 
 /// Camera inspections after each step. The pizza waits for the verdict.
@@ -118,6 +126,7 @@ impl Recipe {
         crate::text::refuse_controls("title", &self.title)?;
         self.list_option_titles().try_for_each(|title| crate::text::refuse_controls("title", title))?;
         crate::text::refuse_controls("category", &self.category)?;
+        self.check_allergen_kinds()?;
         crate::dish::check_params(&self.params)?;
         crate::text::refuse_controls("oven_program", &self.oven_program)
     }
@@ -212,6 +221,9 @@ pub fn built_in_menu() -> Vec<Recipe> {
         category: String::new(),
         holding_ms: None,
         is_removed: false,
+        allergens_unconfirmed: false,
+        allergen_details: Default::default(),
+        option_allergen_details: Default::default(),
     };
     vec![
         recipe("margherita", "Margherita", 45, 150, 30),

@@ -133,6 +133,8 @@ impl Rules {
     pub const CARGO: Self = Self(10);
     /// The journal has the times in which no device had a lease (`journal::notes`).
     pub const STANDSTILLS: Self = Self(10);
+    /// Orders name allergens to avoid (`orders::allergies`), and a dish's allergens have details and may be unconfirmed.
+    pub const ALLERGIES: Self = Self(10);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(10);
 }
@@ -342,6 +344,8 @@ predicates! {
     describes_cargo: Self::CARGO,
     /// Standstills are recorded as the devices saw them.
     records_standstills: Self::STANDSTILLS,
+    /// Orders have allergies, and an added allergen reaches the orders that are ready.
+    knows_allergies: Self::ALLERGIES,
 }
 
 impl Rules {

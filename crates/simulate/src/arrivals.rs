@@ -49,6 +49,9 @@ pub fn reference_menu(pizzas: usize, seed: u64) -> Vec<Recipe> {
         category: String::new(),
         holding_ms: None,
         is_removed: false,
+        allergens_unconfirmed: false,
+        allergen_details: Default::default(),
+        option_allergen_details: Default::default(),
     };
     (0..pizzas).map(&mut recipe).collect()
 }

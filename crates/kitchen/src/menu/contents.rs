@@ -26,6 +26,9 @@ pub struct Details {
 impl Recipe {
     /// Returns the oldest rules version that supports this recipe.
     pub fn since(&self) -> Rules {
+        if self.has_allergen_details() {
+            return Rules::ALLERGIES;
+        }
         let has_new_size = self.sizes.values().any(|size| size.discount.is_some() || !size.times.is_empty());
         if has_new_size || !self.category.is_empty() {
             return Rules::WHOLE_MENUS;

@@ -15,6 +15,7 @@ mod outlook;
 mod prices;
 mod recipes;
 mod refills;
+mod statements;
 mod stock;
 mod supply;
 

@@ -60,6 +60,9 @@ pub fn quick(id: &str, gate: Gate) -> Recipe {
         category: String::new(),
         holding_ms: None,
         is_removed: false,
+        allergens_unconfirmed: false,
+        allergen_details: Default::default(),
+        option_allergen_details: Default::default(),
     }
 }
 

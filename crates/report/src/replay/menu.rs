@@ -110,6 +110,9 @@ fn measure_recipe(number: usize, recipe: Recipe, steps: &[&Step]) -> Recipe {
         bake_temp_c: None,
         holding_ms: None,
         is_removed: false,
+        allergens_unconfirmed: false,
+        allergen_details: Default::default(),
+        option_allergen_details: Default::default(),
         ..recipe
     }
 }

@@ -8,6 +8,7 @@ use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use brigade_api::menu::MenuFinding;
+use brigade_kitchen::allergens::AllergenDetails;
 use brigade_kitchen::dish::{
     Allergens, Amounts, DishKind, FreeParams, Price, RecipeOption, RecipeSize, TemperatureRange,
 };
@@ -18,7 +19,17 @@ pub use brigade_menu::{AllSettings, SettingsBody};
 
 brigade_api::define_recipe_view!();
 
-brigade_api::define_recipe_bodies!();
+brigade_api::define_recipe_bodies! {
+    /// True if no person has confirmed the allergens, so that they may be wrong. Send false to confirm them. Default: unchanged.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub allergens_unconfirmed: Option<bool>,
+    /// The kinds of the allergens, and those that the dish only may contain.
+    #[serde(default, skip_serializing_if = "AllergenDetails::is_empty")]
+    pub allergen_details: AllergenDetails,
+    /// The same details for the options, keyed by ID.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
+}
 
 impl PartialSchema for RecipeView {
     fn schema() -> RefOr<Schema> {
@@ -65,6 +76,9 @@ impl RecipeBody {
             kind: Some(recipe.kind).filter(|kind| !kind.is_pizza()),
             category: recipe.category.clone(),
             holding_ms: recipe.holding_ms,
+            allergens_unconfirmed: recipe.allergens_unconfirmed.then_some(true),
+            allergen_details: recipe.allergen_details.clone(),
+            option_allergen_details: recipe.option_allergen_details.clone(),
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
@@ -94,6 +108,9 @@ impl RecipeBody {
             category: self.category,
             holding_ms: self.holding_ms,
             is_removed: false,
+            allergens_unconfirmed: self.allergens_unconfirmed.unwrap_or(false),
+            allergen_details: self.allergen_details,
+            option_allergen_details: self.option_allergen_details,
             gates: Gates { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },
         }
     }
