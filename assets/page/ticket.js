@@ -1,28 +1,38 @@
 // An order as the person who makes or hands it out must see it. The kitchen's page, the tablet, the wall and the stand-in's page all use it.
 // It never shortens or hides an allergen, a removal or a note: a long ticket grows. It has only spans, so that it can fill a button.
 
+/** @import { Statement } from "./statement.js" */
+
 import { h } from "./dom.js";
+import { describeStatement } from "./statement.js";
 import { t } from "./text.js";
 import { describeChoice, listAllergens } from "./words.js";
 
 /**
  * @typedef {{ title: string, quantity?: number, part?: string }} Choice
- * @typedef {{ title: string, side?: boolean, size?: string | null, choices: Choice[], allergens?: string[], note?: string | null }} Dish
- * @typedef {{ number?: string, dishes: Dish[], note?: string | null }} Ticket
+ * @typedef {Statement & { title: string, side?: boolean, size?: string | null, choices: Choice[], note?: string | null }} Dish
+ * @typedef {{ number?: string, dishes: Dish[], note?: string | null, avoid_allergens?: string[] }} Ticket
  */
 
 /** @param {Ticket} ticket */
-export const drawTicket = ({ number, dishes, note }) => h("span.ticket-body", {}, number && h("b.ticket-number", {}, number),
-  countDishes(dishes).map(drawDish), note && drawNote("ticket.order_note", note));
+export const drawTicket = ({ number, dishes, note, avoid_allergens }) => h("span.ticket-body", {}, number && h("b.ticket-number", {}, number),
+  drawBand(avoid_allergens), countDishes(dishes).map(drawDish), note && drawNote("ticket.order_note", note));
+
+/**
+ * Returns the red band of a guest's allergy, or false without one.
+ * @param {string[]} [avoided]
+ */
+export const drawBand = (avoided = []) => avoided.length > 0 && h("b.allergy-band", { key: "band" }, t("ticket.allergy", { allergens: listAllergens(avoided) }));
 
 /**
  * Returns a line for each of a dish's choices, its note and its allergens. Removals come first.
  * @param {Dish} dish
  */
-export function drawWishes({ choices, allergens = [], note }) {
+export function drawWishes({ choices, note, ...statement }) {
+  const allergens = describeStatement(statement);
   const draw = (/** @type {Choice} */ choice) => h(choice.quantity === 0 ? "b.ticket-removal" : "span.ticket-choice", {}, describeChoice(choice.title, choice));
   return [...[...choices].sort((a, b) => Number(b.quantity === 0) - Number(a.quantity === 0)).map(draw), note ? drawNote("ticket.note", note) : false,
-    allergens.length > 0 && h("span.ticket-allergens", {}, t("ticket.allergens", { allergens: listAllergens(allergens) }))];
+    allergens.length > 0 && h("span.ticket-allergens", {}, t("ticket.allergens", { allergens }))];
 }
 
 /**

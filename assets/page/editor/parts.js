@@ -4,11 +4,11 @@
 
 import { h } from "../dom.js";
 import { amountsInput, field, numberInput, textInput, tick, timeInput } from "../fields.js";
+import { ALLERGENS } from "../statement.js";
 import { capital, t, translate } from "../text.js";
 import { compareNames, countMinorDigits } from "../words.js";
 
-/** The allergens of Regulation (EU) 1169/2011. */
-export const ALLERGENS = ["gluten", "milk", "eggs", "fish", "crustaceans", "molluscs", "nuts", "peanuts", "soy", "sesame", "celery", "mustard", "lupin", "sulphites"];
+export { ALLERGENS };
 /** The times of a pizza, each with the unit in which it is edited. */
 export const TIMES = /** @type {const} */ ({ bake_ms: "min", prep_ms: "min", finish_ms: "min", transfer_ms: "s", window_ms: "min", stale_ms: "min" });
 

@@ -41,6 +41,7 @@ pub const DESIGN: &[File] = assets![
     "icon.svg",
     "manifest.webmanifest",
     "page/dom.js",
+    "page/statement.js",
     "page/text.js",
     "page/ticket.js",
     "page/words.js",
