@@ -1,8 +1,11 @@
 // The operator's actions. Stopping the kitchen and handing out an order act at once. All others are confirmed in a dialog.
 
+import { decideConflict } from "./allergy-actions.js";
 import { confirm, describeFailure, illustrate } from "./dialog.js";
+import { listItems } from "./items.js";
 import { ask, askAny } from "./link.js";
-import { left, listItems, nameDish, store } from "./store.js";
+import { describeStatement, labelStatement } from "./statement.js";
+import { left, nameDish, store } from "./store.js";
 import { capital, t, translate } from "./text.js";
 import { clock, describeChoice, formatTime, listAllergens, nameOrder } from "./words.js";
 
@@ -77,9 +80,9 @@ const countTexts = texts => [...new Set(texts)].map(text => `${texts.filter(othe
 
 /** Returns a line for each pizza, one for each kind of side, and one for the order's note. A guest's text always comes last. */
 function listWishes(o) {
-  const describe = item => [item.title, item.allergens.length && t("menu.contains", { allergens: listAllergens(item.allergens) }), describeWishes(item)].filter(Boolean).join(" · ");
+  const describe = item => [item.title, describeStatement(item) && labelStatement(item), describeWishes(item)].filter(Boolean).join(" · ");
   const items = listItems(o), sides = countTexts(items.filter(item => item.side).map(describe));
-  return [...items.filter(item => !item.side).map(describe), ...sides, o.note && `“${o.note}”`].filter(Boolean);
+  return [o.allergy && t("ticket.allergy", { allergens: listAllergens(o.allergy.avoid) }), ...items.filter(item => !item.side).map(describe), ...sides, o.note && `“${o.note}”`].filter(Boolean);
 }
 
 const titleOrder = o => t("orders.one", { order: nameOrder(o) });
@@ -135,6 +138,7 @@ export const removeSide = (o, at) => confirm(titleOrder(o), [{ label: t("orders.
   path: `/v1/orders/${o.id}/items`, body: { items: o.items.filter((_, n) => n !== at), previous_items: o.items } }], listWishes(o), t("dialog.close"));
 
 export function decide(incident, decision) {
+  if (incident.kind === "allergy_conflict") return decideConflict(incident, decision);
   const label = nameDecision(incident, decision), danger = decision === "take_over";
   const only = { label, note: danger && t("decision.take_over.note"), danger, signed: true, reason: label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, place: decision === "on_device" };
   // These incidents need an engineer, who needs the kitchen's full text.
@@ -146,4 +150,4 @@ export function decide(incident, decision) {
 export const transfer = node => confirm(t("cluster.replica", { node }), [choice("transfer", "/v1/cluster/transfer", { body: { to: node } })]);
 
 /** Another arm is sent in after this answer, so its button says what the person confirms. */
-export const nameDecision = (incident, decision) => (incident.kind === "robot_in_the_way" ? t("decision.robot_out") : translate("decision", decision));
+export const nameDecision = (incident, decision) => (incident.kind === "robot_in_the_way" ? t("decision.robot_out") : translate(incident.kind === "allergy_conflict" ? "allergy.decision" : "decision", decision));

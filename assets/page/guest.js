@@ -1,7 +1,9 @@
 // Shows a guest the progress of their order. If the replica that served the page fails, the page asks the others.
 
 import { h, patch } from "./dom.js";
+import { listItems, toDish } from "./items.js";
 import { t, translate } from "./text.js";
+import { drawTicket } from "./ticket.js";
 import { formatTime } from "./words.js";
 
 const STEPS = ["accepted", "preparing", "baking", "packing", "ready"];
@@ -37,7 +39,9 @@ function draw() {
     order.failure && h("p", {}, translate("guest.failure", order.failure)),
     h("p.time", { class: isOld && "warn" }, isOld ? t("guest.old", { time: formatTime(readAt) }) : isReady ? t("guest.collect") : order.expected_at && t("guest.expected", { time: formatTime(order.expected_at) })),
     h("ol.steps", {}, at >= 0 && STEPS.map((step, n) => h("li", { class: (n < at || isReady) && "done", "aria-current": n === at && !isReady && "step" }, translate("guest", step)))),
-    h("ul", {}, order.pizzas.map(name => h("li", {}, name)))];
+    // A replica of an earlier release sends only the names.
+    order.items ? drawTicket({ dishes: listItems(order).map(item => toDish({ ...item, side: false })), note: order.note, avoid_allergens: order.avoid_allergens }) : h("ul", {}, order.pizzas.map(name => h("li", {}, name))),
+    h("p.traces", { class: !order.avoid_allergens?.length && "soft" }, t("allergy.shared"), " ", t("guest.mistake"))];
 }
 
 addEventListener("hashchange", () => location.reload());

@@ -27,7 +27,7 @@ const DRAW_MS = 100;
 /** Figures for tests and troubleshooting: events, redraws, and the delay of the latest event according to the kitchen's clock. */
 const counts = (globalThis.brigade = { link, store, draws: 0, behindMs: 0, drawMs: 0 });
 
-const counter = lazy(async () => (await import("./counter/form.js")).createCounter(ask, changed));
+const counter = lazy(async () => (await import("./counter/form.js")).createCounter(ask, changed, async avoid => (await ask(`/v1/menu/conflicts?avoid=${avoid}`)).json.items));
 const picture = lazy(async () => (await import("./picture/scene.js")).drawPicture);
 const editor = lazy(async () => (await import("./editor/view.js")).createEditor({ request: (path, options) => request(link.at + path, options), changed }));
 const setup = lazy(async () => (await import("./setup/view.js")).drawSetup);

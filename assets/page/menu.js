@@ -1,12 +1,15 @@
 // The menu and the stock, with the actions to mark something as sold out and to enter deliveries.
 
+import { may } from "./access.js";
 import { choice } from "./actions.js";
 import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
 import { link } from "./link.js";
+import { drawRecipientsButton } from "./recipients.js";
+import { describeStatement, isUnconfirmed, mergeStatements, stateTopping } from "./statement.js";
 import { findRecipe, left, listeners, store } from "./store.js";
 import { t } from "./text.js";
-import { formatTime, listAllergens, matches, table } from "./words.js";
+import { formatTime, matches, table } from "./words.js";
 
 const findMark = (kind, id) => store.menu?.marks.find(mark => mark.kind === kind && mark.id === id);
 const describeLack = (lack, id) => (lack.until ? t("menu.sold_out_until", { time: formatTime(lack.until) }) : t("menu.sold_out")) + (lack.id === id ? "" : ` (${lack.id})`);
@@ -20,7 +23,7 @@ let search = "", found = null;
 function findRows() {
   const inputs = [store.menu, store.ingredients, search];
   if (!found?.inputs.every((input, n) => input === inputs[n])) {
-    found = { inputs, offers: store.menu.items.filter(o => matches(search, o.title || o.recipe, o.category)),
+    found = { inputs, unconfirmed: store.menu.items.filter(isUnconfirmed).length, offers: store.menu.items.filter(o => matches(search, o.title || o.recipe, o.category)),
       options: listOptions().filter(([id, offers]) => matches(search, offers[0].title || id)), stock: (store.ingredients ?? []).filter(i => matches(search, nameIngredient(i.id))) };
   }
   return found;
@@ -28,9 +31,10 @@ function findRows() {
 
 export function menu() {
   if (!store.menu) return [];
-  const { offers, options, stock } = findRows();
+  const { offers, options, stock, unconfirmed } = findRows();
   const part = (heads, rows, draw) => rows.length > 0 && [table(heads, rows.slice(0, ROWS_MAX).map(draw)), rows.length > ROWS_MAX && h("p.soft", {}, t("page.more", { count: rows.length - ROWS_MAX }))];
-  return [store.menu.items.length > 12 && h("input", { key: "search", type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search"), value: search, oninput(event) { search = event.target.value; listeners.changed(); } }),
+  return [unconfirmed > 0 && h("p.warn", { key: "unconfirmed" }, t("unconfirmed.count", { count: unconfirmed }), " ", may("/v1/menu/document", "PUT") ? h("a", { href: "#menu" }, t("unconfirmed.open")) : t("unconfirmed.ask_admin")),
+    store.menu.items.length > 12 && h("input", { key: "search", type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search"), value: search, oninput(event) { search = event.target.value; listeners.changed(); } }),
     part(["column.recipe", "column.status", "column.allergens"], offers, offerRow), part(["column.option", "column.status", "column.allergens"], options, optionRow),
     part(["column.ingredient", "column.status", "column.level", "column.reserved", "column.hoppers"], stock, stockRow)].flat().filter(Boolean);
 }
@@ -41,12 +45,16 @@ export const nameIngredient = id => (findRecipe(id)?.kind === "side" && findReci
 const status = (lack, id, otherwise) => h("td", { class: lack && "bad" }, lack ? describeLack(lack, id) : otherwise || t("menu.available"));
 
 const offerRow = o => h("tr", { key: o.recipe }, button("recipe", o.recipe, o.title),
-  status(o.sold_out, o.recipe, o.left !== undefined && t("menu.left", { count: o.left })), h("td", {}, listAllergens(o.allergens) || t("menu.undeclared")));
+  status(o.sold_out, o.recipe, o.left !== undefined && t("menu.left", { count: o.left })),
+  h("td", {}, h("div.row", {}, h("span", { class: isUnconfirmed(o) && "warn" }, describeStatement(o) || t("menu.undeclared")), drawRecipientsButton([o.recipe]))));
 
 function listOptions() {
   const byId = new Map();
-  for (const [id, offer] of store.menu.items.flatMap(o => [...Object.entries(o.sizes), ...Object.entries(o.options)])) (byId.get(id) ?? byId.set(id, []).get(id)).push(offer);
-  return [...byId].map(([id, offers]) => [id, offers, listAllergens(offers.flatMap(o => o.allergens))]);
+  for (const dish of store.menu.items) {
+    const toppings = Object.entries(dish.options).map(([id, offer]) => [id, { ...offer, ...stateTopping(dish, id) }]);
+    for (const [id, offer] of [...Object.entries(dish.sizes), ...toppings]) (byId.get(id) ?? byId.set(id, []).get(id)).push(offer);
+  }
+  return [...byId].map(([id, offers]) => [id, offers, describeStatement(mergeStatements(offers))]);
 }
 
 const optionRow = ([id, offers, allergens]) => h("tr", { key: id }, button("option", id, offers[0].title),

@@ -2,11 +2,14 @@
 
 import { may } from "./access.js";
 import { cancelOrder, changePizza, editOrder, remake, removeSide, showTimeline } from "./actions.js";
+import { describeAllergy, hasConflict } from "./allergy.js";
+import { drawAddendumButton } from "./allergy-actions.js";
 import { h } from "./dom.js";
 import { isLate, isStopped } from "./headline.js";
-import { left, listItems, store, toDish } from "./store.js";
+import { listItems, toDish } from "./items.js";
+import { left, store } from "./store.js";
 import { t, translate } from "./text.js";
-import { drawNote, drawWishes } from "./ticket.js";
+import { drawAllergy, drawNote, drawWishes } from "./ticket.js";
 import { formatTime, minutes, nameOrder, table, tone } from "./words.js";
 
 /** Returns the open orders, oldest first. Their order does not change, so that buttons stay in place. */
@@ -19,12 +22,14 @@ export function orders() {
 function order(o) {
   const [level, time] = describeTime(o);
   const remade = o.discarded.filter(d => d.reason !== "CANCELLED").map(d => (d.held_too_long ? t("spoiled.held") : translate("spoiled", d.reason)));
-  return h("li.order", { key: o.id, "data-tone": level },
+  return h("li.order", { key: o.id, "data-tone": hasConflict(o) ? "bad" : level },
     h("div.row", {}, h("button.order-name.one-line", { title: [t("timeline.show"), o.id, o.reference].filter(Boolean).join(" · "), onclick: () => showTimeline(o) }, nameOrder(o)), o.priority > 0 && h("small.warn", {}, t("orders.urgent")),
       h("span.promise.end", { title: t("orders.promised", { time: formatTime(o.promised_at) }) }, time),
       may(`/v1/orders/${o.id}/cancellation`) && h("button.quiet", { onclick: () => cancelOrder(o) }, t("orders.cancel"))),
-    h("ul.chips", {}, listItems(o).map((item, n) => (o.pizzas[n] ? chip(o.pizzas[n], item, o) : sideChip(item, n, o))),
-      may(`/v1/orders/${o.id}/items`, "PUT") && h("li.chip", { key: "add" }, h("button.edit", { onclick: () => editOrder(o) }, t("orders.edit")))),
+    drawAllergy(describeAllergy(o)),
+    h("ul.chips", { key: "items" }, listItems(o).map((item, n) => (o.pizzas[n] ? chip(o.pizzas[n], item, o) : sideChip(item, n, o))),
+      may(`/v1/orders/${o.id}/items`, "PUT") && h("li.chip", { key: "add" }, h("button.edit", { onclick: () => editOrder(o) }, t("orders.edit"))),
+      h("li", { key: "allergy" }, drawAddendumButton(o))),
     o.note && drawNote("ticket.order_note", o.note),
     remade.length > 0 && h("small.warn", {}, t("orders.remade", { reasons: [...new Set(remade)].join(", ") })));
 }
@@ -38,8 +43,8 @@ function describeTime(o) {
   return o.ready_at_p50 > o.promised_at ? ["warn", t("orders.will_be_late", { time })] : ["", t("orders.ready_at", { time })];
 }
 
-/** Returns what the guest has asked for. The dish's allergens are on its ticket once the order is ready. */
-const drawOwnWishes = item => [item.size && ` · ${item.size}`, h("span.ticket-dish.wishes", {}, drawWishes({ ...toDish(item), allergens: [] }))].filter(Boolean);
+/** Returns what the guest has asked for. The dish's allergens are on its ticket once the order is ready, but "ask staff" appears at once. */
+const drawOwnWishes = item => [item.size && ` · ${item.size}`, h("span.ticket-dish.wishes", {}, drawWishes({ ...toDish(item), allergens: [], allergen_details: {} }))].filter(Boolean);
 
 /** Returns the element for a pizza. If the pizza has been started and the role permits it, its name is a button that reports it as bad. */
 const chip = (p, item, o) => h("li.chip", { key: p.id, "data-tone": tone(p.state), "data-id": p.id },

@@ -2,6 +2,7 @@
 // repeat the kitchen's calculations. Reads go to the replica that sent the event, and each kind of read has a minimum interval.
 
 import { access } from "./access.js";
+import { listItems } from "./items.js";
 import { ask, isMember, leave, learn, link } from "./link.js";
 
 export const store = { pizzas: new Map(), ready: new Map(), failovers: [], last: null, events: 0, readAt: performance.now() };
@@ -161,16 +162,6 @@ export const findRecipe = id => recipes.get(id);
 
 /** Returns the title of a dish, or its ID if it has none. A dish that has left the menu is still named in its orders. */
 export const nameDish = id => (findRecipe(id)?.title ?? listItems(store.open?.find(o => o.pizzas.some(p => p.recipe === id))).find(item => item.recipe === id)?.title) || id;
-
-/** Returns the items of an order, each with its names and allergens. `options` has the choices, and `optionNames` their titles. */
-export const listItems = o => (o?.items ?? []).map((item, n) => {
-  const { options: optionNames = [], ...line } = o.lines?.[n] ?? {}, fields = typeof item === "string" ? { recipe: item } : item;
-  return { title: fields.recipe, allergens: [], options: [], ...fields, ...line, optionNames };
-});
-
-/** Returns one of `listItems` in the form that `ticket.js` draws. */
-export const toDish = ({ title, side, size, options, optionNames, allergens, note }) =>
-  ({ title, side, size, choices: options.map(({ id, quantity, part }, n) => ({ title: optionNames[n] ?? id, quantity, part })), allergens, note });
 
 /** Returns all known pizzas by ID: the pizzas in open orders, and those that were read separately. */
 export const idPizzas = () => new Map([...store.pizzas, ...(store.open ?? []).flatMap(o => o.pizzas.map(p => [p.id, p]))]);

@@ -11,12 +11,19 @@ import { describeChoice, listAllergens } from "./words.js";
 /**
  * @typedef {{ title: string, quantity?: number, part?: string }} Choice
  * @typedef {Statement & { title: string, side?: boolean, size?: string | null, choices: Choice[], note?: string | null }} Dish
- * @typedef {{ number?: string, dishes: Dish[], note?: string | null, avoid_allergens?: string[] }} Ticket
+ * @typedef {{ number?: string, dishes: Dish[], note?: string | null, avoid_allergens?: string[], conflicts?: string[], acceptances?: string[] }} Ticket
  */
 
 /** @param {Ticket} ticket */
-export const drawTicket = ({ number, dishes, note, avoid_allergens }) => h("span.ticket-body", {}, number && h("b.ticket-number", {}, number),
-  drawBand(avoid_allergens), countDishes(dishes).map(drawDish), note && drawNote("ticket.order_note", note));
+export const drawTicket = ({ number, dishes, note, ...allergy }) => h("span.ticket-body", {}, number && h("b.ticket-number", {}, number),
+  drawAllergy(allergy), countDishes(dishes).map(drawDish), note && drawNote("ticket.order_note", note));
+
+/**
+ * Returns the band, the open conflicts and the accepted ones.
+ * @param {Omit<Ticket, "dishes">} ticket
+ */
+export const drawAllergy = ({ avoid_allergens, conflicts = [], acceptances = [] }) =>
+  [drawBand(avoid_allergens), conflicts.map(text => h("b.conflict", {}, text)), acceptances.map(text => h("span.ticket-accepted", {}, text))];
 
 /**
  * Returns the red band of a guest's allergy, or false without one.

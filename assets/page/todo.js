@@ -2,14 +2,18 @@
 
 import { may } from "./access.js";
 import { decide, nameDecision, handOut, holdAll, rejectReady, undoHandOut } from "./actions.js";
+import { describeAllergy, hasConflict } from "./allergy.js";
+import { drawAddendumButton } from "./allergy-actions.js";
 import { describeRider, riders } from "./belt.js";
 import { h } from "./dom.js";
 import { findPrecaution, isLost, isOld, needsHands } from "./headline.js";
+import { listItems, toDish } from "./items.js";
 import { labelButton } from "./labels.js";
 import { lazy } from "./lazy.js";
 import { describeSlot, isInUse, readLane } from "./line.js";
 import { aboutArticle } from "./menu.js";
-import { ahead, canUndo, idPizzas, left, listItems, store, toDish } from "./store.js";
+import { drawRecipientsButton } from "./recipients.js";
+import { ahead, canUndo, idPizzas, left, store } from "./store.js";
 import { sayMessage, t } from "./text.js";
 import { countLines, drawTicket } from "./ticket.js";
 import { clock, formatTime, nameOrder } from "./words.js";
@@ -24,7 +28,10 @@ const listQuestions = () => (store.incidents ?? []).filter((i, _, all) => !isTwi
 /** Returns the question about an order's pizzas that are past their holding limit. It takes the place of the order's ticket. */
 export const findHoldingQuestion = o => store.incidents?.find(i => i.kind === "holding_limit" && i.order === o.id);
 
-const listTickets = () => (store.handout ?? []).filter(o => !findHoldingQuestion(o));
+/** The kinds of questions that stop a hand-out. */
+const BLOCKING = ["holding_limit", "allergy_conflict"];
+
+const listTickets = () => (store.handout ?? []).filter(o => !store.incidents?.some(i => BLOCKING.includes(i.kind) && i.order === o.id));
 
 const holdButton = () => h("button.danger", { key: "hold", disabled: !may("/v1/kitchen/hold"), onclick: holdAll }, t("todo.hold"));
 
@@ -62,15 +69,16 @@ export const questions = () => listQuestions().map(i => h("article.card.question
   i.photo && h("div.evidence", { key: "photo" }, drawPhoto(i.photo.path)),
   h("p.text", { role: "alert" }, sayMessage(i.message, isOld() || isLost())), describeHeldOrder(i),
   h("div.row", {}, i.message.values.variant === "hold" && holdButton(), i.ingredient && !i.device && h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", i.ingredient) }, t("todo.stock")),
-    i.decisions.map(d => h("button.main", { key: d, disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, nameDecision(i, d))),
+    i.kind === "allergen_added" && drawRecipientsButton(i.recipes ?? []),
+    i.decisions.map(d => h("button", { key: d, class: i.kind === "allergy_conflict" && d === "hand_out" ? "bad" : "main", disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, nameDecision(i, d))),
     h("small.soft", {}, i.decides_itself_in_ms === undefined ? t("todo.since", { time: formatTime(i.raised_at) }) : t("todo.automatic", { time: clock(left(i.decides_itself_in_ms, "incidents")) })))));
 
-export const toTicket = o => ({ number: nameOrder(o), dishes: listItems(o).map(toDish), note: o.note });
+export const toTicket = o => ({ number: nameOrder(o), dishes: listItems(o).map(toDish), note: o.note, ...describeAllergy(o) });
 
-/** Returns the ticket that a holding question replaces. */
+/** Returns the ticket of the order whose hand-out a question stops. */
 function describeHeldOrder(i) {
-  const o = i.kind === "holding_limit" && store.handout?.find(ready => ready.id === i.order);
-  return o && h("div", { key: "order" }, drawTicket(toTicket(o)));
+  const o = BLOCKING.includes(i.kind) && [store.handout, store.open, store.later].flat().find(known => known?.id === i.order);
+  return o && h("div", { key: "order" }, drawTicket(toTicket(o)), drawAddendumButton(o));
 }
 
 /** Returns the number of columns that a ticket fills. It grows wider before it grows higher, so that the page below it stays in place. */
@@ -79,10 +87,10 @@ function countColumns(ticket) {
   return lines <= 5 ? 1 : lines <= 14 ? 2 : 4;
 }
 
-export const tickets = () => listTickets().map(o => h("article.card.ticket", { key: o.id, "data-tone": "good", style: { "--span": countColumns(toTicket(o)) } },
-  h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o) },
-    drawTicket(toTicket(o)), o.reference && h("small.reference", {}, o.reference), h("small.good", {}, t("todo.hand_out"))),
-  h("div.row", {}, h("small.soft.one-line", {}, t("todo.since", { time: formatTime(o.ended_at) })), o.pizzas.length > 0 && labelButton(o),
+export const tickets = () => listTickets().map(o => h("article.card.ticket", { key: o.id, "data-tone": hasConflict(o) ? "bad" : "good", style: { "--span": countColumns(toTicket(o)) } },
+  h("button.handout", { disabled: hasConflict(o) || !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o) },
+    drawTicket(toTicket(o)), o.reference && h("small.reference", {}, o.reference), hasConflict(o) ? h("b.bad", {}, t("allergy.stop")) : h("small.good", {}, t("todo.hand_out"), h("span.soft", {}, ` · ${t("todo.since", { time: formatTime(o.ended_at) })}`))),
+  h("div.row", {}, drawAddendumButton(o), o.pizzas.length > 0 && labelButton(o),
     o.pizzas.length > 0 && may(`/v1/pizzas/${o.pizzas[0].id}/remake`) && h("button.quiet.reject", { onclick: () => rejectReady(o), title: t("todo.reject"), "aria-label": t("todo.reject") }, "…"))));
 
 export const undoable = () => (store.collected ?? []).filter(o => canUndo(o) && may(`/v1/orders/${o.id}/collection/undo`))

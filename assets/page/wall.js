@@ -1,5 +1,6 @@
 // The wall screen: the live picture, and the orders in letters that can be read from two metres, without buttons. If some do not fit, it shows how many more there are.
 
+import { hasConflict } from "./allergy.js";
 import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
 import { left, store } from "./store.js";
@@ -30,7 +31,7 @@ function tickets(all, isLong) {
   // The area of a text grows with the square of its size.
   const scale = Math.min(1, Math.max(0.6, Math.sqrt(room.lines / heights[0]) * 0.9));
   return h("section.wall-tickets", { key: "tickets", "aria-label": t("wall.ready"), class: isLong && "long", style: { "--scale": scale } },
-    shown.map(ticket => h("article.card", { "data-tone": "good" }, drawTicket(ticket))), more > 0 && h("p.soft", {}, t("page.more", { count: more })));
+    shown.map(ticket => h("article.card", { "data-tone": ticket.conflicts.length > 0 ? "bad" : "good" }, drawTicket(ticket))), more > 0 && h("p.soft", {}, t("page.more", { count: more })));
 }
 
 function steps() {
@@ -48,7 +49,8 @@ function numbers() {
     all.length ? h("ul.wall-ready", {}, all.slice(0, READY_MAX).map(readyOrder)) : h("p.wall-word.soft", {}, "–"));
 }
 
-const readyOrder = o => h("li", { key: o.id, class: findHoldingQuestion(o) && "bad" }, nameBriefly(o), findHoldingQuestion(o) && h("small", {}, t("wall.too_old")));
+const readyOrder = o => h("li", { key: o.id, class: (hasConflict(o) || findHoldingQuestion(o)) && "bad" }, nameBriefly(o),
+  hasConflict(o) ? h("small", {}, t("allergy.stop")) : findHoldingQuestion(o) && h("small", {}, t("wall.too_old")));
 
 /** Returns the number of text lines left for open orders. Ready orders with short IDs take half a line each. */
 function lines() {

@@ -1,15 +1,20 @@
 // The basket while it changes an existing order. It sends only what was changed, and never overwrites a change from elsewhere.
 
 /** @import { OfferView, OrderView } from "kitchen-api" */
+/** @import { Order } from "../allergy.js" */
+/** @import { Conflicts } from "./conflicts.js" */
 /** @import { Ask } from "./form.js" */
 
+import { describeConflicts } from "../allergy.js";
 import { h } from "../dom.js";
 import { describeProblem, t } from "../text.js";
+import { drawBand } from "../ticket.js";
 import { nameOrder } from "../words.js";
+import { Guard } from "./guard.js";
 import { KeptLine } from "./kept.js";
-import { countItems, formatTotal } from "./line.js";
+import { countItems, formatTotal, listConflicts } from "./line.js";
 
-/** @typedef {{ order: OrderView, close: () => void }} Edit */
+/** @typedef {{ order: OrderView & Order, close: () => void }} Edit */
 
 /**
  * Returns a time as the values of a date input and a time input.
@@ -29,29 +34,37 @@ export class Change {
   /**
    * @param {Edit} edit
    * @param {OfferView[]} offers
-   * @param {{ ask: Ask, changed: () => void }} page
+   * @param {{ ask: Ask, changed: () => void, conflicts: Conflicts }} page
    */
   constructor(edit, offers, page) {
     const { order } = edit;
     this.edit = edit;
     this.page = page;
+    this.guard = new Guard(page, { fixed: order.allergy?.avoid });
     /** @type {import("./line.js").Line[]} */
     this.lines = order.items.map((_, n) => new KeptLine(order, n, offers));
     this.before = { note: order.note ?? "", ...splitTime(order.ready_at) };
     this.fields = { ...this.before };
   }
 
+  /** An order keeps an allergen that its dish has since lost, so the menu alone does not show all of its conflicts. */
+  #listConflicts() {
+    const found = listConflicts(this.lines, this.page.conflicts);
+    return found.length > 0 ? [...new Set([...found, ...describeConflicts(this.edit.order)])] : [];
+  }
+
   draw() {
+    const conflicts = this.#listConflicts();
     const { lines, fields, edit: { order, close }, page: { changed } } = this, hasStarted = order.status !== "ACCEPTED";
     const field = (/** @type {keyof typeof fields} */ name, /** @type {object} */ more) => h("label.field", { key: name }, t(`counter.${name}`), h("input", { name, autocomplete: "off",
-      value: this.before[name], disabled: hasStarted, oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { fields[name] = target.value.trim(); changed(); }, ...more }));
+      value: this.before[name], disabled: hasStarted && name !== "note", oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { fields[name] = target.value.trim(); changed(); }, ...more }));
     return h("form.panel.basket.open.changing", { key: `change ${order.id}`, inert: this.isBusy, onsubmit: (/** @type {SubmitEvent} */ event) => { event.preventDefault(); this.save(); } },
       h("div.row", {}, h("h2", {}, t("counter.change", { order: nameOrder(order) })), h("button.quiet.end", { type: "button", onclick: close }, t("dialog.cancel"))),
-      h("ul.cart", { key: "cart" }, lines.map(line => line.draw(changed, () => lines.splice(lines.indexOf(line), 1)))),
+      drawBand(this.guard.avoid), h("ul.cart", { key: "cart" }, lines.map(line => line.draw(changed, () => lines.splice(lines.indexOf(line), 1), this.page.conflicts))),
       h("div.guest-fields", { key: "fields" }, field("note", { maxlength: 3000 }), field("time", { type: "time" }), fields.time && field("date", { type: "date", required: true })),
       hasStarted && h("small.soft", { key: "started" }, t("counter.order_started")),
-      this.fault && h("p.bad", { key: "fault", role: "alert" }, this.fault),
-      h("button.main", { key: "save", type: "submit", disabled: this.isBusy || countItems(lines) === 0 }, [t("counter.save"), formatTotal(lines)].filter(Boolean).join(" · ")));
+      this.guard.drawOverride(conflicts), this.fault && h("p.bad", { key: "fault", role: "alert" }, this.fault),
+      h("button.main", { key: "save", type: "submit", disabled: this.isBusy || countItems(lines) === 0 || !this.guard.permits(conflicts) }, [t("counter.save"), formatTotal(lines)].filter(Boolean).join(" · ")));
   }
 
   async save() {
@@ -68,15 +81,19 @@ export class Change {
     const { fields, before, edit: { order }, page: { ask } } = this, path = `/v1/orders/${order.id}`, items = this.lines.map(line => line.toItem());
     const isMoved = fields.time !== before.time || (Boolean(fields.time) && fields.date !== before.date), readyAt = fields.time ? new Date(`${fields.date}T${fields.time}`) : null;
     if (isMoved && readyAt && !(readyAt.getTime() > Date.now())) return t("counter.time_passed");
-    const details = { ...(fields.note !== before.note && { note: fields.note }), ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }) };
+    const allergy = await this.guard.prepareFields(() => this.#listConflicts());
+    if (!allergy) return t("problem.allergen-conflict");
+    const details = { ...allergy, ...(fields.note !== before.note && { note: fields.note }), ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }) };
     if (isSame(details, {})) {
       await ask(`${path}/items`, { method: "PUT", body: { items, previous_items: order.items }, limitMs: 15_000 });
       return "";
     }
     // This route has no `previous_items`, and a note that was added elsewhere may name an allergy.
     const { json: now } = await ask(path);
-    if (!isSame([now.items, now.note, now.ready_at], [order.items, order.note, order.ready_at])) return t("counter.changed_elsewhere");
-    await ask(path, { method: "PATCH", body: { items, ...details }, limitMs: 15_000 });
+    if (!isSame([now.items, now.note, now.ready_at, now.allergy], [order.items, order.note, order.ready_at, order.allergy])) return t("counter.changed_elsewhere");
+    // The order may be ready by now. It then still takes an allergy or a note, but no items.
+    const hasOtherItems = items.length !== order.items.length || this.lines.some(line => line.isNew);
+    await ask(path, { method: "PATCH", body: { ...(hasOtherItems && { items }), ...details }, limitMs: 15_000 });
     return "";
   }
 }

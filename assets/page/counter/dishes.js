@@ -1,10 +1,13 @@
 // The dishes at the counter, with a search and a choice of category.
 
 /** @import { OfferView } from "kitchen-api" */
+/** @import { Conflicts } from "./conflicts.js" */
 
 import { h } from "../dom.js";
+import { describeStatement, isUnconfirmed, labelStatement } from "../statement.js";
 import { t } from "../text.js";
-import { compareNames, formatPrice, listAllergens, matches } from "../words.js";
+import { compareNames, formatPrice, matches } from "../words.js";
+import { drawMark } from "./guard.js";
 
 /** Number of dishes that are drawn. The search finds the others. */
 const SHOWN_MAX = 150;
@@ -23,8 +26,10 @@ export class DishList {
   /**
    * @param {(offer: OfferView) => void} add
    * @param {() => void} changed
+   * @param {Conflicts} conflicts
    */
-  constructor(add, changed) {
+  constructor(add, changed, conflicts) {
+    this.conflicts = conflicts;
     this.add = add;
     this.changed = changed;
   }
@@ -43,18 +48,19 @@ export class DishList {
    * @param {{ items: OfferView[], sold_out?: OfferView[] } | undefined} menu
    * @param {(recipe: string) => number} countChosen
    * @param {boolean} isBusy
+   * @param {{ button: unknown, panel: unknown }} allergy
    */
-  draw(menu, countChosen, isBusy) {
+  draw(menu, countChosen, isBusy, allergy) {
     const { offers, categories } = this.#sort(menu), category = categories.includes(this.category) ? this.category : "";
     // A search covers all categories.
     const found = offers.filter(offer => (this.search ? matches(this.search, nameOffer(offer), offer.category) : !category || offer.category === category));
     const tab = (/** @type {string} */ name) => h("button", { key: name, "aria-pressed": String(name === category && !this.search), onclick: () => this.#choose(name) }, name || t("counter.all"));
-    return h("div.offers", {},
+    return h("div.offers", { inert: isBusy },
       h("div.finder", {}, h("input", { type: "search", name: "search", "aria-label": t("counter.search"), placeholder: t("counter.search"), autocomplete: "off", value: this.search,
         oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { this.search = target.value.trim(); this.changed(); },
         onkeydown: (/** @type {KeyboardEvent} */ { key }) => { if (key === "Enter" && found.length === 1 && !found[0].sold_out && !isBusy) this.add(found[0]); } }),
-      categories.length > 1 && h("div.categories", {}, ["", ...categories.slice(0, 40)].map(tab))),
-      h("div.dishes", { class: offers.length > 12 && "many" }, found.slice(0, SHOWN_MAX).map(offer => this.#drawDish(offer, countChosen(offer.recipe), isBusy)),
+      allergy.button, categories.length > 1 && h("div.categories", {}, ["", ...categories.slice(0, 40)].map(tab))),
+      allergy.panel, h("div.dishes", { key: "dishes", class: offers.length > 12 && "many" }, found.slice(0, SHOWN_MAX).map(offer => this.#drawDish(offer, countChosen(offer.recipe), isBusy)),
         found.length > SHOWN_MAX && h("p.soft", { key: "more" }, t("page.more", { count: found.length - SHOWN_MAX })),
         menu && found.length === 0 && h("p.soft", { key: "none" }, t("counter.nothing_found"))));
   }
@@ -74,7 +80,8 @@ export class DishList {
   #drawDish(offer, chosen, isBusy) {
     return h("button.dish", { key: offer.recipe, disabled: isBusy || Boolean(offer.sold_out), onclick: () => this.add(offer) },
       drawIcon(offer), h("span.chosen", { hidden: !chosen }, `${chosen} ×`), h("span", {}, nameOffer(offer)),
-      h("small", {}, offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency)), h("small.soft", {}, listAllergens(offer.allergens)));
+      h("small", {}, offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency)),
+      h("small.soft", {}, isUnconfirmed(offer) ? labelStatement(offer) : describeStatement(offer)), drawMark(this.conflicts.find(offer.recipe)));
   }
 }
 

@@ -1,39 +1,55 @@
 // The order form for the counter. The pages of kitchens and of the main backend both use it.
 
 /** @import { GuestLink, OfferView, OrderView } from "kitchen-api" */
+/** @import { Order } from "../allergy.js" */
 /** @import { Edit } from "./change.js" */
+/** @import { ReadConflicts } from "./conflicts.js" */
 
+import { Addendum } from "../addendum.js";
+import { describeAllergy } from "../allergy.js";
 import { h, loadStyles } from "../dom.js";
+import { ALLERGENS } from "../statement.js";
 import { describeProblem, t } from "../text.js";
+import { drawAllergy, drawBand } from "../ticket.js";
 import { drawOrderId } from "../token.js";
 import { formatTime, nameOrder } from "../words.js";
 import { Change } from "./change.js";
+import { Conflicts, estimateConflicts } from "./conflicts.js";
 import { DishList } from "./dishes.js";
-import { Line, countItems, formatTotal } from "./line.js";
+import { Guard } from "./guard.js";
+import { Line, countItems, formatTotal, listConflicts } from "./line.js";
 
 await loadStyles("counter.css");
 
 const PRIVATE_HOST = /^(localhost|[^.]+|.*\.(local|lan|internal|home\.arpa)|(10|127|192\.168|172\.(1[6-9]|2\d|3[01]))(\.\d+)+)$/;
 const PENDING = `brigade-order${location.pathname}`;
+const ALLERGY = `brigade-allergy${location.pathname}`;
 
 /** @typedef {(path: string, options?: any) => Promise<{ json: any }>} Ask */
 
-/** The ID is kept until the order is confirmed, even across a reload, so that a retry can't place it twice. */
-const startDraft = () => ({ id: sessionStorage.getItem(PENDING) ?? drawOrderId(), lines: /** @type {Line[]} */ ([]), time: "", isOpen: false, isBusy: false, fault: "" });
+/**
+ * The ID is kept until the order is confirmed, even across a reload, so that a retry can't place it twice. The allergy is kept as long.
+ * @param {ConstructorParameters<typeof Guard>[0]} page
+ */
+function startDraft(page) {
+  const added = sessionStorage.getItem(ALLERGY)?.split(",").filter(tag => ALLERGENS.includes(tag));
+  const guard = new Guard(page, { added, store: tags => sessionStorage.setItem(ALLERGY, tags.join()) });
+  return { id: sessionStorage.getItem(PENDING) ?? drawOrderId(), lines: /** @type {Line[]} */ ([]), guard, time: "", isOpen: false, isBusy: false, fault: "" };
+}
 
 /**
  * Returns a function that draws the form for a menu. With an edit, the basket changes that order instead of placing a new one.
  * @param {Ask} ask Sends a request.
  * @param {() => void} changed Redraws the page.
+ * @param {ReadConflicts} [readConflicts]
  */
-export function createCounter(ask, changed) {
-  const counter = new Counter(ask, changed);
+export function createCounter(ask, changed, readConflicts = estimateConflicts) {
+  const counter = new Counter(ask, changed, readConflicts);
   return (/** @type {{ items: OfferView[], sold_out?: OfferView[] } | undefined} */ menu, /** @type {Edit | null} */ edit = null) => counter.draw(menu, edit);
 }
 
 class Counter {
-  draft = startDraft();
-  /** @type {{ order: OrderView, link?: GuestLink, isLocal: boolean, total: string } | null} */
+  /** @type {{ order: Order, link?: GuestLink, isLocal: boolean, total: string } | null} */
   receipt = null;
   /** @type {Change | null} */
   change = null;
@@ -41,11 +57,14 @@ class Counter {
   /**
    * @param {Ask} ask
    * @param {() => void} changed
+   * @param {ReadConflicts} readConflicts
    */
-  constructor(ask, changed) {
+  constructor(ask, changed, readConflicts) {
     this.ask = ask;
     this.changed = changed;
-    this.dishes = new DishList(offer => this.add(offer), changed);
+    this.conflicts = new Conflicts(readConflicts, changed);
+    this.draft = startDraft({ conflicts: this.conflicts, changed });
+    this.dishes = new DishList(offer => this.add(offer), changed, this.conflicts);
   }
 
   /**
@@ -67,25 +86,59 @@ class Counter {
    */
   draw(menu, edit) {
     if (this.change?.edit !== edit) this.change = edit && menu ? new Change(edit, [...menu.items, ...menu.sold_out ?? []], this) : null;
-    const { lines, isBusy } = this.change ?? this.draft, top = document.querySelector(".counter")?.getBoundingClientRect().top ?? 0;
+    const { lines, isBusy, guard } = this.change ?? this.draft, top = document.querySelector(".counter")?.getBoundingClientRect().top ?? 0;
+    this.conflicts.follow(menu, guard.avoid);
+    const allergy = { button: this.drawAllergyButton(guard), panel: guard.drawPanel() };
     const countChosen = (/** @type {string} */ recipe) => countItems(lines.filter(line => line.offer.recipe === recipe));
-    return [h("div.counter", { style: { "--top": `${Math.round(top + scrollY)}px` } }, h("h2.unseen", {}, t("counter.menu")), this.dishes.draw(menu, countChosen, isBusy),
-      this.change?.draw() ?? (this.receipt ? drawReceipt(this.receipt, () => { this.receipt = null; this.changed(); }) : this.drawBasket()))];
+    return [h("div.counter", { style: { "--top": `${Math.round(top + scrollY)}px` } }, h("h2.unseen", {}, t("counter.menu")), this.dishes.draw(menu, countChosen, isBusy, allergy),
+      this.change?.draw() ?? (this.receipt ? drawReceipt(this.receipt, () => { this.receipt = null; this.changed(); }, () => this.amendReceipt()) : this.drawBasket()))];
+  }
+
+  /**
+   * Beside a receipt, the button says that it is not about that order.
+   * @param {Guard} guard
+   */
+  drawAllergyButton(guard) {
+    const onclick = () => {
+      guard.isPicking = !guard.isPicking;
+      this.receipt = null;
+      this.changed();
+    };
+    return h("button.allergy-button", { key: "allergy", class: guard.avoid.length > 0 && "on", "aria-expanded": String(guard.isPicking), onclick }, t(this.receipt && !this.change ? "allergy.button_next" : "allergy.button"));
+  }
+
+  amendReceipt() {
+    const { receipt } = this;
+    if (receipt) new Addendum(receipt.order, this.ask, order => { receipt.order = order; this.changed(); });
+  }
+
+  /**
+   * Forgets a guest who has left without ordering.
+   * @param {HTMLFormElement | null} form
+   */
+  clear(form) {
+    form?.reset();
+    sessionStorage.removeItem(ALLERGY);
+    this.draft = startDraft(this);
+    this.changed();
   }
 
   drawBasket() {
+    const { guard } = this.draft;
+    const conflicts = listConflicts(this.draft.lines, this.conflicts);
     const { draft } = this, { lines } = draft, count = countItems(lines);
     const field = (/** @type {string} */ name, /** @type {object} */ more) => h("label.field", { key: name }, t(`counter.${name}`), h("input", { name, autocomplete: "off", ...more }));
     const today = new Date(Date.now() - new Date().getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
     return h("form.panel.basket", { key: "basket", inert: draft.isBusy, class: draft.isOpen && "open", onsubmit: (/** @type {SubmitEvent} */ event) => this.place(event) },
       h("div.row", {}, h("h2", {}, t("counter.order")),
+        guard.avoid.length > 0 && h("button.quiet.end", { key: "clear", type: "button", onclick: (/** @type {{ target: HTMLButtonElement }} */ { target }) => this.clear(target.form) }, t("counter.clear")),
         h("button.quiet.end.unfold", { type: "button", "aria-expanded": String(draft.isOpen), onclick: () => { draft.isOpen = !draft.isOpen; this.changed(); } }, t(draft.isOpen ? "dialog.close" : "counter.show"))),
-      count > 0 ? h("ul.cart", { key: "cart" }, lines.map(line => line.draw(this.changed, () => lines.splice(lines.indexOf(line), 1)))) : h("p.soft.cart", { key: "empty" }, t("counter.empty")),
+      drawBand(guard.avoid), count > 0 ? h("ul.cart", { key: "cart" }, lines.map(line => line.draw(this.changed, () => lines.splice(lines.indexOf(line), 1), this.conflicts))) : h("p.soft.cart", { key: "empty" }, t("counter.empty")),
       h("div.guest-fields", { key: "fields" }, field("guest_name", { maxlength: 100 }),
         field("time", { type: "time", oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { draft.time = target.value; this.changed(); } }),
         field("note", { maxlength: 3000 }), draft.time && field("date", { type: "date", value: today, min: today, required: true })),
-      draft.fault && h("p.bad", { key: "fault", role: "alert" }, draft.fault),
-      h("button.main", { key: "place", type: "submit", disabled: draft.isBusy || count === 0 }, [t("counter.place", { count }), formatTotal(lines)].filter(Boolean).join(" · ")));
+      guard.drawOverride(conflicts), draft.fault && h("p.bad", { key: "fault", role: "alert" }, draft.fault),
+      h("button.main", { key: "place", type: "submit", disabled: draft.isBusy || count === 0 || !guard.permits(conflicts) }, [t("counter.place", { count }), formatTotal(lines)].filter(Boolean).join(" · ")));
   }
 
   /** @param {SubmitEvent} event */
@@ -98,14 +151,20 @@ class Counter {
       return this.changed();
     }
     Object.assign(draft, { isBusy: true, fault: "" });
-    sessionStorage.setItem(PENDING, draft.id);
     this.changed();
+    const allergy = await draft.guard.prepareFields(() => listConflicts(draft.lines, this.conflicts));
+    if (!allergy) {
+      Object.assign(draft, { isBusy: false, fault: t("problem.allergen-conflict") });
+      return this.changed();
+    }
+    sessionStorage.setItem(PENDING, draft.id);
     try {
-      const body = { guest_name, note, ready_at: readyAt?.toISOString(), items: draft.lines.map(line => line.toItem()) };
+      const body = { guest_name, note, ready_at: readyAt?.toISOString(), items: draft.lines.map(line => line.toItem()), ...allergy };
       const { json: placed } = await this.ask(path, { method: "PUT", body, limitMs: 15_000 });
       sessionStorage.removeItem(PENDING);
+      sessionStorage.removeItem(ALLERGY);
       const link = await this.fetchLink(path);
-      [this.draft, this.receipt] = [startDraft(), { order: await this.awaitNumber(placed, path), ...link, total: formatTotal(draft.lines) }];
+      [this.draft, this.receipt] = [startDraft(this), { order: await this.awaitNumber(placed, path), ...link, total: formatTotal(draft.lines) }];
     } catch (error) {
       Object.assign(draft, { fault: await this.explain(/** @type {any} */ (error), path), isBusy: false });
     }
@@ -157,10 +216,12 @@ class Counter {
 /**
  * @param {NonNullable<Counter["receipt"]>} receipt
  * @param {() => void} close
+ * @param {() => void} amend
  */
-const drawReceipt = ({ order, link, isLocal, total }, close) => h("div.panel.receipt", { key: order.id, role: "status" },
+const drawReceipt = ({ order, link, isLocal, total }, close, amend) => h("div.panel.receipt", { key: order.id, role: "status" },
   h("p.good", {}, t("counter.placed", { count: order.items.length })), h("h3.wish", {}, nameOrder(order)), total && h("b", {}, total),
+  drawAllergy(describeAllergy(order)), order.note && h("p.wish", {}, t("ticket.order_note", order)),
   h("p", {}, order.status === "READY" ? t("wall.ready") : order.ready_at_p50 && !order.ready_at ? t("orders.ready_at", { time: formatTime(order.ready_at_p50) }) : t("orders.promised", { time: formatTime(order.promised_at) })),
   link && [h("svg", { viewBox: `-4 -4 ${link.qr_size + 8} ${link.qr_size + 8}`, "shape-rendering": "crispEdges", role: "img", "aria-label": t("counter.link") }, h("path", { d: link.qr_path })),
     h("a", { href: link.url, target: "_blank" }, t("counter.link")), isLocal && h("small.soft", {}, t("counter.local_link"))],
-  h("button", { onclick: close }, t("counter.next")));
+  h("div.row", { key: "buttons" }, h("button.add-allergy", { onclick: amend }, t("allergy.add")), h("button", { onclick: close }, t("counter.next"))));

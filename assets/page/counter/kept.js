@@ -1,10 +1,12 @@
 // A line of the basket for an item that an order already has. Unless it is edited, the item is sent back exactly as it came.
 
 /** @import { OfferView, OrderView } from "kitchen-api" */
+/** @import { Conflicts } from "./conflicts.js" */
 
 import { h } from "../dom.js";
+import { labelStatement } from "../statement.js";
 import { t } from "../text.js";
-import { describeChoice, listAllergens } from "../words.js";
+import { describeChoice } from "../words.js";
 import { Line } from "./line.js";
 
 /** @typedef {{ id: string, quantity?: number, part?: string }} Option */
@@ -30,6 +32,15 @@ export class KeptLine extends Line {
     return !this.kept.isFixed && super.isPlain;
   }
 
+  get isNew() {
+    return JSON.stringify(this.toItem()) !== JSON.stringify(this.kept.fields);
+  }
+
+  listAdded() {
+    const { isFixed, fields: { options = [] } } = this.kept;
+    return isFixed ? options.filter(({ quantity }) => quantity !== 0).map(({ id }) => id) : super.listAdded();
+  }
+
   toItem() {
     const { quantity, ...item } = super.toItem();
     return /** @type {ReturnType<Line["toItem"]>} */ ({ ...(this.kept.isFixed || JSON.stringify(item) === this.kept.asShown ? this.kept.fields : item), quantity });
@@ -38,15 +49,16 @@ export class KeptLine extends Line {
   /**
    * @param {() => void} changed
    * @param {() => void} remove
+   * @param {Conflicts} conflicts
    */
-  draw(changed, remove) {
+  draw(changed, remove, conflicts) {
     const { fields: { options = [], note }, names, isFixed } = this.kept;
-    if (!isFixed) return super.draw(changed, remove);
+    if (!isFixed) return super.draw(changed, remove, conflicts);
     const wishes = [names.size, ...options.map((option, n) => describeChoice(names.options[n] ?? option.id, option)), note && `“${note}”`].filter(Boolean).join(", ");
     return h("li", { key: this.key },
       h("div.row.head", {}, h("b", {}, names.title), this.hasStarted ? h("span.end.soft", {}, t("counter.started"))
         : h("button.quiet.end", { type: "button", onclick: () => { remove(); changed(); } }, t("orders.remove_dish", { dish: names.title }))),
-      wishes && h("p", {}, wishes), h("small.soft.allergens", {}, t("menu.contains", { allergens: listAllergens(names.allergens) || t("menu.undeclared") })));
+      wishes && h("p", {}, wishes), h("small.soft.allergens", {}, labelStatement(names)), this.describeConflicts(conflicts).map(({ text }) => h("b.conflict", {}, text)));
   }
 }
 

@@ -1,11 +1,15 @@
 // One line of the basket: a dish with its number, size, toppings and note.
 
 /** @import { OfferView, OptionOffer } from "kitchen-api" */
+/** @import { Conflicts } from "./conflicts.js" */
 
+import { describeCauses } from "../allergy.js";
 import { h } from "../dom.js";
+import { describeStatement, labelStatement, mergeStatements, stateTopping } from "../statement.js";
 import { t } from "../text.js";
-import { compareNames, describeChoice, formatPrice, listAllergens } from "../words.js";
+import { compareNames, describeChoice, formatPrice } from "../words.js";
 import { nameOffer } from "./dishes.js";
+import { drawMark } from "./guard.js";
 
 const COUNT_MAX = 99;
 let added = 0;
@@ -32,6 +36,11 @@ export class Line {
     return this.size === this.usualSize && this.choices.size === 0 && !this.note;
   }
 
+  /** True unless the order already has this item. */
+  get isNew() {
+    return true;
+  }
+
   toItem() {
     const options = [...this.choices].map(([id, choice]) => ({ id, ...choice }));
     return { recipe: this.offer.recipe, size: this.size || undefined, options, note: this.note.trim() || undefined, quantity: this.count > 1 ? this.count : undefined };
@@ -45,19 +54,34 @@ export class Line {
   }
 
   /** Leaving a topping out removes no allergen, because traces may remain. */
-  listAllergens() {
-    const added = [...this.choices].filter(([, { quantity }]) => quantity > 0).flatMap(([id]) => this.offer.options?.[id].allergens ?? []);
-    return listAllergens([...this.offer.allergens ?? [], ...added]);
+  listAdded() {
+    return [...this.choices].filter(([, { quantity }]) => quantity > 0).map(([id]) => id);
+  }
+
+  /**
+   * Returns a sentence for the dish and for each added topping, if it conflicts or could not be compared.
+   * @param {Conflicts} conflicts
+   */
+  describeConflicts(conflicts) {
+    return [undefined, ...this.listAdded()].flatMap(id => {
+      const found = conflicts.find(this.offer.recipe, id);
+      const name = nameOffer(this.offer) + (id ? ` + ${this.offer.options?.[id]?.title || id}` : "");
+      return found?.length === 0 ? [] : [{ text: `${name}: ${found ? describeCauses(found) : t("allergy.unchecked")}`, isKnown: Boolean(found) }];
+    });
   }
 
   /**
    * @param {() => void} changed
    * @param {() => void} remove
+   * @param {Conflicts} conflicts
    */
-  draw(changed, remove) {
+  draw(changed, remove, conflicts) {
     const { offer, sizes, options, count } = this, name = nameOffer(offer), chosen = [...this.choices].map(([id, choice]) => describeChoice(offer.options?.[id].title || id, choice));
     const on = (/** @type {(value: string) => void} */ edit) => (/** @type {{ target: HTMLInputElement }} */ { target }) => { edit(target.value); changed(); };
     const step = (/** @type {string} */ sign, /** @type {string} */ key, /** @type {() => void} */ act) => h("button.step-count", { type: "button", "aria-label": t(key, { name }), onclick: on(act) }, sign);
+    // The dish may have gained an allergen since it was chosen.
+    const present = conflicts.offers.get(offer.recipe) ?? offer;
+    const drawAllergens = (/** @type {string} */ id) => [describeStatement(stateTopping(present, id)) && h("small.soft.declared", {}, labelStatement(stateTopping(present, id))), drawMark(conflicts.find(offer.recipe, id))];
     return h("li", { key: this.key },
       h("div.row.head", {}, h("b", {}, name), h("span.end", {}, offer.price && formatPrice(this.sumPrice(), offer.price.currency))),
       h("div.row", {}, step("−", "counter.fewer", () => (count > 1 ? this.count-- : remove())), h("b", {}, count), step("+", "counter.more", () => { this.count = Math.min(COUNT_MAX, count + 1); }),
@@ -65,26 +89,40 @@ export class Line {
           sizes.map(([id, size]) => h("option", { value: id, selected: id === this.size, disabled: Boolean(size.sold_out) }, size.title || id))),
         h("button.quiet.end.wishes", { key: "wishes", type: "button", "aria-expanded": String(this.showsToppings), onclick: on(() => { this.showsToppings = !this.showsToppings; }) }, t(options.length > 0 ? "counter.toppings" : "counter.add_note"))),
       !this.showsToppings && (chosen.length > 0 || this.note) && h("p", { key: "chosen" }, [...chosen, this.note && `“${this.note}”`].filter(Boolean).join(", ")),
-      this.showsToppings && h("div.toppings-list", { key: "toppings" }, options.map(([id, option]) => this.#drawTopping(id, option, on)),
+      this.showsToppings && h("div.toppings-list", { key: "toppings" }, options.map(([id, option]) => this.#drawTopping(id, option, on, drawAllergens(id))),
         h("input", { "aria-label": t("counter.item_note"), placeholder: t("counter.item_note"), maxlength: 3000, value: this.note, oninput: on(note => { this.note = note; }) })),
-      h("small.soft.allergens", { key: "allergens" }, t("menu.contains", { allergens: this.listAllergens() || t("menu.undeclared") })));
+      h("small.soft.allergens", { key: "allergens" }, labelStatement(mergeStatements([present, ...this.listAdded().map(id => stateTopping(present, id))]))),
+      this.describeConflicts(conflicts).filter(({ isKnown }) => !isKnown || !this.isNew).map(({ text }) => h("b.conflict", {}, text)));
   }
 
   /**
    * @param {string} id
    * @param {OptionOffer} option
    * @param {(edit: (value: string) => void) => unknown} on
+   * @param {unknown} allergens
    */
-  #drawTopping(id, option, on) {
+  #drawTopping(id, option, on, allergens) {
     const name = option.title || id, choice = this.choices.get(id), price = this.offer.price && option.surcharge && formatPrice(option.surcharge, this.offer.price.currency);
     const offer = (/** @type {number} */ quantity, /** @type {string} */ text) => h("option", { value: quantity, selected: quantity === choice?.quantity, disabled: quantity > 0 && Boolean(option.sold_out) }, text);
     const setQuantity = (/** @type {string} */ value) => (value ? this.choices.set(id, { part: choice?.part ?? "whole", quantity: Number(value) }) : this.choices.delete(id));
-    return h("div.topping", { key: id }, h("span", {}, name, " ", h("small.soft", {}, option.sold_out ? t("menu.sold_out") : price || "")),
+    return h("div.topping", { key: id }, h("span", {}, name, " ", h("small.soft", {}, option.sold_out ? t("menu.sold_out") : price || ""), allergens),
       choice && !this.offer.kind && h("select", { key: "part", "aria-label": `${name}: ${t("counter.part")}`, onchange: on(part => { choice.part = part; }) },
         ["whole", "left", "right"].map(part => h("option", { value: part, selected: part === choice.part }, t(`counter.${part}`)))),
       h("select", { key: "quantity", "aria-label": name, onchange: on(setQuantity) }, h("option", { value: "" }, "–"),
         Array.from({ length: option.quantity_max ?? 0 }, (_, n) => offer(n + 1, `${n + 1} ×`)), offer(0, t("counter.none"))));
   }
+}
+
+/**
+ * Returns the conflicts that need an override. One override covers the whole order, so it also names those of the items that are not new.
+ * There is none while a new item is unchecked: the kitchen then refuses a conflict.
+ * @param {Line[]} lines
+ * @param {Conflicts} conflicts
+ */
+export function listConflicts(lines, conflicts) {
+  const added = lines.filter(line => line.isNew).flatMap(line => line.describeConflicts(conflicts));
+  const needsOverride = added.length > 0 && added.every(({ isKnown }) => isKnown);
+  return needsOverride ? [...new Set(lines.flatMap(line => line.describeConflicts(conflicts)).map(({ text }) => text))] : [];
 }
 
 /** @param {Line[]} lines */

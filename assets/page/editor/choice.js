@@ -5,7 +5,9 @@
 import { h } from "../dom.js";
 import { field, numberInput } from "../fields.js";
 import { t } from "../text.js";
-import { TIMES, drawAllergens, drawIngredients, drawName, drawTime, moneyInput } from "./parts.js";
+import { drawAllergens } from "./allergen-fields.js";
+import { TIMES, drawIngredients, drawName, drawTime, moneyInput } from "./parts.js";
+import { inheritDoubt } from "./statements.js";
 
 /**
  * Adds a size or a topping to every pizza that lacks it.
@@ -14,7 +16,9 @@ import { TIMES, drawAllergens, drawIngredients, drawName, drawTime, moneyInput }
  * @param {string} id
  */
 export function offerEverywhere(draft, list, id) {
-  for (const pizza of Object.values(draft.menu.dishes).filter(dish => !dish.kind)) pizza[list] = { [id]: {}, ...pizza[list] };
+  const pizzas = Object.values(draft.menu.dishes).filter(dish => !dish.kind && !Object.hasOwn(dish[list] ?? {}, id));
+  if (list === "options") inheritDoubt(draft.menu, id, pizzas);
+  for (const pizza of pizzas) pizza[list] = { [id]: {}, ...pizza[list] };
   draft.noteEdit();
 }
 
@@ -27,7 +31,11 @@ export function drawChoice(draft, list, id) {
   const choice = draft.menu[list][id], dishes = Object.values(draft.menu.dishes), isSize = list === "sizes";
   /** @type {Fields[]} */
   const offers = dishes.map(dish => dish[list]?.[id]).filter(Boolean), differing = offers.filter(own => Object.keys(own).length > 0);
-  const unify = () => { differing.forEach(own => Object.keys(own).forEach(name => delete own[name])); draft.noteEdit(); };
+  const unify = () => {
+    if (!isSize) inheritDoubt(draft.menu, id, dishes.filter(dish => dish.options?.[id]));
+    differing.forEach(own => Object.keys(own).forEach(name => delete own[name]));
+    draft.noteEdit();
+  };
   const whole = (/** @type {string} */ name, /** @type {number} */ usual, /** @type {object} */ more) => field(t(`field.${name}`), numberInput(choice[name], value => draft.set(choice, name, value), { name, usual, ...more }));
   return [
     h("div.fields", {}, drawName(draft, choice, 50),

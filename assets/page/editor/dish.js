@@ -6,7 +6,9 @@ import { h } from "../dom.js";
 import { field, numberInput, selectInput, textInput, tick, timeInput } from "../fields.js";
 import { t } from "../text.js";
 import { formatPrice } from "../words.js";
-import { drawAllergens, drawIngredients, drawName, drawTime, moneyInput, sortEntries } from "./parts.js";
+import { drawAllergens } from "./allergen-fields.js";
+import { drawIngredients, drawName, drawTime, moneyInput, sortEntries } from "./parts.js";
+import { inheritDoubt } from "./statements.js";
 
 /** Number of sizes or toppings that are listed, besides those that the dish offers. */
 const OFFERS_MAX = 150;
@@ -68,8 +70,10 @@ function drawMachineFields(draft, dish) {
  * @param {"sizes" | "options"} list
  */
 function listOffers(draft, dish, list) {
-  const offer = (/** @type {string} */ id, /** @type {boolean} */ isOffered) =>
+  const offer = (/** @type {string} */ id, /** @type {boolean} */ isOffered) => {
+    if (isOffered && list === "options") inheritDoubt(draft.menu, id, [dish]);
     draft.set(dish, list, isOffered ? { ...dish[list], [id]: {} } : Object.fromEntries(Object.entries(dish[list]).filter(([other]) => other !== id)));
+  };
   return sortEntries(draft.menu[list], list === "sizes").filter(([id], n) => n < OFFERS_MAX || dish[list]?.[id])
     .map(([id, shared]) => ({ id, shared, own: /** @type {Fields | undefined} */ (dish[list]?.[id]), box: tick(shared.title, Boolean(dish[list]?.[id]), isOffered => offer(id, isOffered), { value: id }) }));
 }

@@ -5,6 +5,7 @@
 import { describeProblem, t } from "../text.js";
 import { fold } from "../words.js";
 import { isSame, mergeMenus, takeDishes } from "./merge.js";
+import { toDocument, toDraft } from "./statements.js";
 
 /**
  * @typedef {Record<string, any>} Fields A dish, a size or a topping, as in the API.
@@ -101,7 +102,7 @@ export class Draft {
    * @param {Menu} [menu] The draft, if it differs from the view.
    */
   adopt(view, menu) {
-    Object.assign(this, { base: view, menu: menu ?? structuredClone(view.menu), currency: view.currency ?? this.currency, isEdited: Boolean(menu), generation: this.generation + 1 });
+    Object.assign(this, { base: view, menu: menu ?? toDraft(view.menu), currency: view.currency ?? this.currency, isEdited: Boolean(menu), generation: this.generation + 1 });
   }
 
   /** Reads the menu, and discards the draft. */
@@ -117,7 +118,7 @@ export class Draft {
   takeFrom = kitchen => this.run(async () => {
     if (!this.host.locateMenu) return;
     /** @type {MenuDocumentView} */
-    const served = await this.ask(this.host.locateMenu(kitchen)), count = takeDishes(this.menu, /** @type {Menu} */ (served.menu));
+    const served = await this.ask(this.host.locateMenu(kitchen)), count = takeDishes(this.menu, toDraft(served.menu));
     if (count > 0) this.redraw();
     Object.assign(this, { currency: this.base?.currency ?? served.currency ?? this.currency, news: t(count > 0 ? "editor.taken" : "editor.none_taken", { count, kitchen }) });
   });
@@ -135,11 +136,11 @@ export class Draft {
   async readPreview(upload = null) {
     const query = upload && new URLSearchParams({ keep: String(upload.keep), currency: upload.currency, columns: JSON.stringify(Object.fromEntries([...upload.columns].filter(([, meaning]) => meaning))) });
     /** @type {MenuPreview} */
-    const preview = await (upload ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file }) : this.ask("/v1/menu/previews", { body: this.menu }));
+    const preview = await (upload ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file }) : this.ask("/v1/menu/previews", { body: toDocument(this.menu) }));
     if (upload || !this.base || preview.revision === this.base.revision) return void Object.assign(this, { preview, upload });
     /** @type {MenuDocumentView} */
     const latest = await this.ask("/v1/menu/document");
-    const { menu, conflicts } = mergeMenus(/** @type {Menu} */ (this.base.menu), this.menu, /** @type {Menu} */ (latest.menu));
+    const { menu, conflicts } = mergeMenus(toDraft(this.base.menu), this.menu, toDraft(latest.menu));
     this.conflicts = [...new Set([...this.conflicts, ...conflicts])];
     this.news = isSame(this.base.menu, latest.menu) ? "" : t("editor.merged");
     this.adopt(latest, menu);

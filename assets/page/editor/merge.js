@@ -2,6 +2,8 @@
 
 /** @import { Menu } from "./draft.js" */
 
+import { limitConfirmations, mergeEdits } from "./statements.js";
+
 /** @param {unknown} value */
 const isObject = value => typeof value === "object" && value !== null && !Array.isArray(value);
 
@@ -32,7 +34,9 @@ export function mergeMenus(base, mine, theirs) {
     for (const id of Object.values(menu.dishes).flatMap(dish => Object.keys(dish[list] ?? {}))) menu[list][id] ??= mine[list][id] ?? theirs[list][id];
   }
   const name = (/** @type {string[]} */ [list, id]) => [mine, theirs].map(side => /** @type {any} */ (side)[list][id]?.title).find(Boolean) ?? id;
-  return { menu: structuredClone(menu), conflicts: [...new Set(paths.map(name))] };
+  const merged = structuredClone(menu);
+  limitConfirmations(merged, [mine, theirs]);
+  return { menu: merged, conflicts: [...new Set(paths.map(name))] };
 }
 
 /**
@@ -47,8 +51,10 @@ function mergeValues(base, mine, theirs, path, conflicts) {
   if (isSame(base, mine)) return theirs;
   if (isSame(base, theirs) || isSame(mine, theirs)) return mine;
   if (isObject(mine) && isObject(theirs)) {
-    const merged = listKeys(mine, theirs).map(key => [key, mergeValues(base?.[key], mine[key], theirs[key], [...path, key], conflicts)]);
-    return Object.fromEntries(merged.filter(([, value]) => value !== undefined));
+    // The list of a dish or a shared topping is merged together with its details.
+    const statement = path.length === 2 && (mine.allergens || theirs.allergens) ? mergeEdits(base ?? {}, mine, theirs) : {};
+    const merged = listKeys(mine, theirs).filter(key => !Object.hasOwn(statement, key)).map(key => [key, mergeValues(base?.[key], mine[key], theirs[key], [...path, key], conflicts)]);
+    return Object.fromEntries([...merged, ...Object.entries(statement)].filter(([, value]) => value !== undefined));
   }
   // An allergen stays unless one of the two has removed it.
   if (path.at(-1) === "allergens") {
@@ -74,6 +80,8 @@ export function takeDishes(menu, other) {
         const shared = menu[list][id], whole = { ...other[list][id], .../** @type {object} */ (own) }, names = Object.keys({ ...shared, ...whole });
         const valueOf = (/** @type {string} */ name) => /** @type {Record<string, unknown>} */ (whole)[name] ?? null;
         dish[list][id] = Object.fromEntries(names.filter(name => !isSame(shared[name] ?? null, valueOf(name))).map(name => [name, valueOf(name)]));
+        // A later "may contain" for the shared list must not weaken the dish's own.
+        if ("allergens" in dish[list][id]) dish[list][id].allergen_details = valueOf("allergen_details");
       }
     }
     menu.dishes[dishId] = dish;

@@ -3,9 +3,9 @@
 /** @import { Draft, Fields } from "./draft.js" */
 
 import { h } from "../dom.js";
-import { amountsInput, field, numberInput, textInput, tick, timeInput } from "../fields.js";
+import { amountsInput, field, numberInput, textInput, timeInput } from "../fields.js";
 import { ALLERGENS } from "../statement.js";
-import { capital, t, translate } from "../text.js";
+import { t } from "../text.js";
 import { compareNames, countMinorDigits } from "../words.js";
 
 export { ALLERGENS };
@@ -53,19 +53,3 @@ export const drawTime = (draft, entry, name, required) => field(t(`field.${name}
  */
 export const drawIngredients = (draft, entry, placeholder) => h("div.wide", {}, field(t("field.uses"),
   amountsInput(entry.uses, uses => draft.set(entry, "uses", Object.keys(uses).length > 0 ? uses : undefined), { name: "uses", placeholder })));
-
-/**
- * Returns a box for each known allergen, and a field for any others.
- * @param {Draft} draft
- * @param {Fields} entry
- */
-export function drawAllergens(draft, entry) {
-  const read = () => /** @type {string[]} */ (entry.allergens ?? []), store = (/** @type {string[]} */ tags) => draft.set(entry, "allergens", [...new Set(tags)].sort());
-  const others = textInput(read().filter(tag => !ALLERGENS.includes(tag)).join(", "), () => {}, { name: "other_allergens", pattern: "[\\w.:,\\- ]*", "aria-label": t("editor.other_allergens"), placeholder: t("editor.other_allergens"),
-    oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
-      const ticked = [...target.closest("fieldset")?.querySelectorAll(":checked") ?? []].map(box => /** @type {HTMLInputElement} */ (box).value);
-      store([...ticked, ...target.value.toLowerCase().split(/[\s,]+/).filter(Boolean)]);
-    } });
-  const box = (/** @type {string} */ tag) => tick(capital(translate("allergen", tag)), read().includes(tag), has => store(has ? [...read(), tag] : read().filter(other => other !== tag)), { value: tag });
-  return h("fieldset", {}, h("legend", {}, t("field.allergens")), h("div.ticks", {}, ALLERGENS.map(box), others));
-}

@@ -11,6 +11,8 @@ import { drawDish } from "./dish.js";
 import { Draft } from "./draft.js";
 import { sortEntries } from "./parts.js";
 import { drawPreview } from "./preview.js";
+import { inheritDoubt } from "./statements.js";
+import { drawUnconfirmed } from "./unconfirmed.js";
 
 /** @typedef {{ id: string, name: string }} Kitchen */
 
@@ -60,12 +62,13 @@ class Editor {
   /**
    * Shows another entry or list, unless the present form has an invalid field.
    * @param {Partial<Pick<Editor, "list" | "chosen" | "search">>} change
+   * @param {boolean} [scrolls] True if the form may be out of view.
    */
-  show(change) {
+  show(change, scrolls = innerWidth < 800) {
     if (!isFormValid()) return;
     Object.assign(this, change);
     this.draft.host.changed();
-    if (change.chosen && innerWidth < 800) setTimeout(() => document.querySelector(".entry")?.scrollIntoView({ block: "end" }), 200);
+    if (change.chosen && scrolls) setTimeout(() => document.querySelector(".entry")?.scrollIntoView({ block: "end" }), 200);
   }
 
   drawEditor() {
@@ -74,7 +77,8 @@ class Editor {
       `${t(name === "dishes" ? "editor.dishes" : `field.${name}`)} (${Object.keys(draft.menu[name]).length})`);
     return h("div", { key: "editor", inert: draft.isBusy }, h("h2.unseen", {}, t("view.menu")),
       h("div.row.tools", {}, h("div.tabs", {}, LISTS.map(tab)), this.drawFileTools()),
-      h("div.columns", {}, this.drawList(ids, chosen),
+      drawUnconfirmed(draft, id => this.show({ list: "dishes", chosen: id }, true), () => isFormValid() && draft.check()),
+      h("div.columns", { key: "columns" }, this.drawList(ids, chosen),
         chosen ? h("form.panel.entry", { key: `${draft.generation} ${list} ${chosen}`, onsubmit: (/** @type {Event} */ event) => event.preventDefault() },
           list === "dishes" ? drawDish(draft, entries[chosen]) : drawChoice(draft, list, chosen),
           h("p.row", { key: "remove" }, list === "dishes" && h("button", { type: "button", onclick: () => this.add(t("editor.copy_of", { name: entries[chosen].title }), entries[chosen]) }, t("editor.copy")),
@@ -151,6 +155,7 @@ class Editor {
     const pizzas = Object.values(draft.menu.dishes).filter(dish => !dish.kind);
     const listUsual = (/** @type {"sizes" | "options"} */ name) => Object.fromEntries(Object.keys(draft.menu[name]).filter(id => 2 * pizzas.filter(pizza => pizza[name]?.[id]).length >= pizzas.length).map(id => [id, {}]));
     const start = original ?? (list === "dishes" ? { ...draft.base?.defaults, sizes: listUsual("sizes"), options: listUsual("options") } : {});
+    if (!original) for (const id of Object.keys(start.options ?? {})) inheritDoubt(draft.menu, id, [start]);
     this.chosen = draft.add(list, { ...structuredClone(start), title });
     if (list !== "dishes") offerEverywhere(draft, list, this.chosen);
     draft.redraw();

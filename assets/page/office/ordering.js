@@ -36,11 +36,11 @@ export function draw(data) {
 }
 
 /**
- * Returns a function like `ask`, which adds the kitchen to each order.
+ * Returns a function like `ask`, which adds the kitchen to each new order.
  * @param {string} kitchen
  */
-const askFor = kitchen => (/** @type {string} */ path, /** @type {{ body?: object }} */ options = {}) =>
-  ask(path, options.body ? { ...options, body: { ...options.body, kitchen } } : options);
+const askFor = kitchen => (/** @type {string} */ path, /** @type {{ method?: string, body?: object }} */ options = {}) =>
+  ask(path, options.method === "PUT" ? { ...options, body: { ...options.body, kitchen } } : options);
 
 /** @param {OverviewPage} found */
 const drawChoice = found => [h("h2", {}, t("office.which_kitchen")), search.draw(found),

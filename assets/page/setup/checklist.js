@@ -8,7 +8,7 @@ import { store } from "../store.js";
 import { t } from "../text.js";
 
 /** @type {Record<string, string>} */
-const PLACES = { menu: "menu", devices: "people", hours: "setup", people: "people", nodes: "people", backups: "setup/backups", alerts: "setup/alerts", pizza: "counter" };
+const PLACES = { menu: "menu", allergens: "menu", devices: "people", hours: "setup", people: "people", nodes: "people", backups: "setup/backups", alerts: "setup/alerts", pizza: "counter" };
 const HIDDEN = "checklist-hidden";
 
 /** @type {{ checklist?: Checklist, kitchen?: { demo_url?: string } }} */

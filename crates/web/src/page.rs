@@ -52,16 +52,22 @@ pub const DESIGN: &[File] = assets![
 
 /// Files for the counter, the menu editor and the guest's page. Kitchens and the main backend serve the same files.
 pub const ORDERING: &[File] = assets![
+    "allergy.css",
     "counter.css",
     "forms.css",
     "guest.html",
     "ordering.css",
+    "page/addendum.js",
+    "page/allergy.js",
     "page/counter/change.js",
+    "page/counter/conflicts.js",
     "page/counter/dishes.js",
     "page/counter/form.js",
+    "page/counter/guard.js",
     "page/counter/kept.js",
     "page/counter/line.js",
     "page/editor/additions.js",
+    "page/editor/allergen-fields.js",
     "page/editor/choice.js",
     "page/editor/columns.js",
     "page/editor/dish.js",
@@ -70,9 +76,13 @@ pub const ORDERING: &[File] = assets![
     "page/editor/merge.js",
     "page/editor/parts.js",
     "page/editor/preview.js",
+    "page/editor/statements.js",
+    "page/editor/unconfirmed.js",
     "page/editor/view.js",
     "page/fields.js",
     "page/guest.js",
+    "page/items.js",
+    "page/modal.js",
     "page/token.js",
 ];
 

@@ -1,0 +1,34 @@
+// The actions on an order's allergy on the kitchen's page: adding one, and deciding about a conflict.
+
+/** @import { Order } from "./allergy.js" */
+
+import { may } from "./access.js";
+import { Addendum } from "./addendum.js";
+import { describeConflicts } from "./allergy.js";
+import { confirm, describeFailure } from "./dialog.js";
+import { h } from "./dom.js";
+import { ask } from "./link.js";
+import { t, translate } from "./text.js";
+import { listAllergens, nameOrder } from "./words.js";
+
+/** @param {Order} order */
+export const drawAddendumButton = order => may(`/v1/orders/${order.id}`, "PATCH")
+  && h("button.quiet.add-allergy", { key: "allergy", onclick: () => new Addendum(order, ask) }, t("allergy.add"));
+
+/**
+ * Asks to confirm a decision about an order's conflicts. It is sent only if they are still those that the dialog shows.
+ * @param {{ id: number, order: string }} incident
+ * @param {string} decision
+ */
+export async function decideConflict(incident, decision) {
+  const label = translate("allergy.decision", decision);
+  const read = async () => /** @type {Order} */ ((await ask(`/v1/orders/${incident.order}`)).json);
+  const order = await read().catch(error => confirm(label, [], [describeFailure(error)]));
+  if (!order) return;
+  const shown = describeConflicts(order);
+  const danger = decision === "hand_out";
+  const findObstacle = async () => (describeConflicts(await read()).every(conflict => shown.includes(conflict)) ? "" : t("counter.changed_elsewhere"));
+  // An override gets no suggested reason, so that two taps are not enough for it.
+  const only = { label, note: t(`allergy.decision.${decision}.note`), danger, signed: true, reason: !danger && label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, findObstacle };
+  confirm(`${nameOrder(order)} · ${t("ticket.allergy", { allergens: listAllergens(order.allergy?.avoid) })}`, [only], shown);
+}
