@@ -4,10 +4,12 @@ import http.client
 import json
 import ssl
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import closing
 from typing import Any, TypedDict, cast
 from urllib.parse import quote, urlsplit
+
+from .allergy import Allergy, Line, build_allergy_fields
 
 PAUSE_SECONDS = 0.2
 ATTEMPT_SECONDS = 10
@@ -19,6 +21,9 @@ Item = str | dict[str, Any]
 class OptionalOrderFields(TypedDict, total=False):
     promised_in_ms: int | None
     reason: str | None
+    note: str
+    lines: list[Line]
+    allergy: Allergy
 
 
 class Order(OptionalOrderFields):
@@ -50,14 +55,28 @@ class Kitchen:
         self._tls, self._timeout, self._current = ssl.create_default_context(cafile=ca), timeout, 0
 
     def place_order(
-        self, id: str, items: Sequence[Item], *, note: str = "", priority: int = 0, promise_ms: int | None = None, **fields: str
+        self, id: str, items: Sequence[Item], *, note: str = "", priority: int = 0, promise_ms: int | None = None,
+        avoid_allergens: Iterable[str] = (), accept_allergen_conflicts: bool = False, **fields: str
     ) -> Order:
         """Orders one pizza per recipe in `items`. Repeating the call with the same ID never creates a second order.
 
-        `fields` can be `ready_at`, `display_number`, `guest_name` and `reference`.
+        `fields` can be `ready_at`, `display_number`, `guest_name` and `reference`. A dish that conflicts with `avoid_allergens`
+        raises `allergen-conflict`, unless `accept_allergen_conflicts` is true.
         """
-        body = {"items": items, "priority": priority, "promise_ms": promise_ms, **fields}
+        allergy = build_allergy_fields(avoid_allergens, accept_allergen_conflicts)
+        body = {"items": items, "priority": priority, "promise_ms": promise_ms, **allergy, **fields}
         return self._request_order("PUT", id, body={**body, "note": note} if note else body)
+
+    def edit_order(
+        self, id: str, *, items: Sequence[Item] | None = None, note: str | None = None,
+        avoid_allergens: Iterable[str] = (), accept_allergen_conflicts: bool = False
+    ) -> Order:
+        """Replaces the items or the note, and adds allergens to avoid. A note or an allergy can be added until the hand-out.
+
+        A late allergy is never refused for a conflict, so check `allergy["conflicts"]` in the result.
+        """
+        changes = {name: value for name, value in [("items", items), ("note", note)] if value is not None}
+        return self._request_order("PATCH", id, body={**changes, **build_allergy_fields(avoid_allergens, accept_allergen_conflicts)})
 
     def get_order(self, id: str) -> Order:
         return self._request_order("GET", id)
