@@ -128,6 +128,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "JOURNAL" => applied.archive.iter().any(|row| Series::Notes.read_wall(&row.key).is_some()),
         "STOPPED_ROBOTS" => after.attempts().any(|attempt| attempt.id.task.is_home()),
         "STANDSTILLS" => matches!(entry.command, Command::NoteStandstill { .. }) && !applied.archive.is_empty(),
+        "ALLERGIES" => step.asks(|question| matches!(question, Question::AllergyConflict { .. })),
         "OVEN_DOORS" => after.attempts().any(|attempt| after.settings().one_door_ovens.contains(&attempt.device)),
         "CARGO" => after.outbox().any(|it| matches!(&it.op, brigade_kitchen::Op::Start(task) if task.params.oven.is_some() && task.params.recipe.is_some())),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),

@@ -242,13 +242,29 @@ pub struct NewOrder {
     /// Requested ready time of a scheduled order, in milliseconds since 1970. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub ready_wall: Option<u64>,
+    /// The guest's allergy. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub allergy: crate::allergens::Allergy,
+    /// The caller's decision to accept all conflicts with the allergy. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub consent: Option<crate::order::RemakeRequest>,
 }
 
 impl NewOrder {
     /// Creates an order that is to be made as soon as possible. The order has normal priority and the site's default promised time.
     pub fn new(id: OrderId, items: Vec<crate::Item>) -> Self {
         let (note, ticket) = Default::default();
-        Self { id, items, note, priority: 0, promise_ms: None, ticket, ready_wall: None }
+        Self {
+            id,
+            items,
+            note,
+            priority: 0,
+            promise_ms: None,
+            ticket,
+            ready_wall: None,
+            allergy: Default::default(),
+            consent: None,
+        }
     }
 }
 

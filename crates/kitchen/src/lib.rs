@@ -111,6 +111,7 @@ struct Scratch {
     instructions: u32,
     /// None unless the entry has replaced a recipe.
     removed_allergens: Option<menu::Removals>,
+    allergies: orders::allergies::Pending,
     journal: journal::Draft,
 }
 
@@ -135,6 +136,7 @@ pub struct Kitchen {
     numbering: orders::Numbering,
     pizzas: orders::Pizzas,
     holding: orders::Holding,
+    counter: orders::Counter,
     attempts: work::Attempts,
     outbox: work::Outbox,
     devices: devices::Devices,
@@ -179,9 +181,11 @@ impl Kitchen {
             people::record_request(self, entry, asked, &result, archive);
         }
         menu::report_removed_allergens(self, entry, archive);
+        orders::allergies::spread_added_allergens(self, archive);
         let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));
         orders::apply_retention_limits(self, archive);
         schedule::settle(self);
+        orders::allergies::review_allergies(self, archive);
         journal::record_entry(self, entry, before, archive);
         let rows = self.drain_rows();
         let scratch = std::mem::take(&mut self.scratch);

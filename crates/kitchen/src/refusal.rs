@@ -150,4 +150,14 @@ pub enum Refusal {
         /// Description of the problem and how to fix it.
         what: String,
     },
+    /// Dishes conflict with the guest's allergy. Since rules version 10.
+    #[error("the guest has an allergy, but {}. {}", crate::allergens::describe_conflicts(.conflicts), advise_on_conflicts(*.is_hand_out))]
+    AllergenConflict { conflicts: std::collections::BTreeSet<crate::allergens::Conflict>, is_hand_out: bool },
+}
+
+fn advise_on_conflicts(is_hand_out: bool) -> &'static str {
+    match is_hand_out {
+        true => "Ask the guest, and decide the order's allergy_conflict incident",
+        false => "Choose other dishes, or ask the guest and set accept_allergen_conflicts",
+    }
 }

@@ -377,11 +377,18 @@ impl Command {
     pub fn since(&self) -> Rules {
         match self {
             Self::RecordFacts { facts, .. } if facts.home.is_some() || facts.aborts_transfers => Rules::STOPPED_ROBOTS,
+            Self::PlaceOrder(new) if !new.allergy.is_empty() || new.consent.is_some() => Rules::ALLERGIES,
+            Self::TakeAssignment(new) if !new.allergy.is_empty() => Rules::ALLERGIES,
+            Self::ChangeOrder { change: OrderChange::Edit(edit) | OrderChange::BackendEdit { edit, .. }, .. }
+                if !edit.allergy.is_empty() || edit.consent.is_some() =>
+            {
+                Rules::ALLERGIES
+            }
             Self::NoteStandstill { .. } => Rules::STANDSTILLS,
             Self::RecordClearReport { .. } => Rules::STOPPED_ROBOTS,
             Self::RecordFacts { facts, .. } if facts.declares_layout() => Rules::LAYOUTS,
             Self::RecordReport { report, .. } if report.tasks.iter().any(|task| task.photo.is_some()) => Rules::PHOTOS,
-            Self::EditMenu(_) => Rules::WHOLE_MENUS,
+            Self::EditMenu(edit) => edit.since(),
             Self::SetBusinessDay(_) => Rules::DAILY_NUMBERS,
             Self::WriteOffPizza { .. } => Rules::REOPENED_ORDERS,
             Self::DecideIncident { decision: Decision::HandOut | Decision::Remake | Decision::WriteOff, .. } => {

@@ -30,6 +30,8 @@ fn entries() -> Vec<LogEntry> {
         Command::TakeCharge { node: 2, incarnation: 1, gap_measured: true, kitchen: String::new() },
         Command::DeadlinesDue,
         Command::PlaceOrder(NewOrder {
+            allergy: Default::default(),
+            consent: None,
             id: "o1".parse().expect("a valid ID"),
             items: vec!["margherita".parse().expect("a valid ID"); 3],
             note: String::new(),

@@ -78,6 +78,9 @@ pub struct AssignedOrder {
     /// Opaque text that the backend asks for if its database forgets the order. Since rules version 8.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub receipt: String,
+    /// The guest's allergy. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub allergy: crate::allergens::Allergy,
 }
 
 /// The kitchen's view of the main backend.

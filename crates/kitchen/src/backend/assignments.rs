@@ -88,6 +88,8 @@ pub(crate) fn take_assignment(
         promise_ms: Some(assigned.promise_ms),
         ticket: assigned.ticket.clone(),
         ready_wall: assigned.ready_wall,
+        allergy: assigned.allergy.clone(),
+        consent: None,
     };
     match orders::admit(kitchen, &new, Source::Backend) {
         Ok(()) => {
@@ -121,6 +123,7 @@ fn known_assignment(
         let status = order.status;
         assign(kitchen, &assigned.id, Assignment::new(assigned.assignment));
         kitchen.orders.keep_receipt(&assigned.id, &assigned.receipt);
+        orders::allergies::add_allergy(kitchen, &assigned.id, &assigned.allergy, archive);
         return Some((status, String::new()));
     }
     let known = archived_order(archive, &assigned.id)?.order;

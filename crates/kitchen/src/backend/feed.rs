@@ -57,6 +57,9 @@ pub enum News {
         /// The order's note, labels and time. Since rules version 8.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         details: Option<Box<crate::ticket::OrderDetails>>,
+        /// The guest's allergy. Since rules version 10.
+        #[serde(default, skip_serializing_if = "crate::is_zero")]
+        allergy: crate::allergens::Allergy,
     },
     /// The kitchen is about to start a backend order. It will not start the order until the backend has acknowledged this notification.
     Starting { order: OrderId, assignment: u64 },

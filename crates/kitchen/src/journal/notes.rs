@@ -123,7 +123,9 @@ impl Question {
     pub fn find_concern(&self) -> (Option<&OrderId>, Option<PizzaId>) {
         match self {
             Self::ItemFails { order, pizza, .. } => (Some(order), Some(*pizza)),
-            Self::OrderOverdue { order } | Self::HoldingLimit { order, .. } => (Some(order), None),
+            Self::OrderOverdue { order } | Self::HoldingLimit { order, .. } | Self::AllergyConflict { order, .. } => {
+                (Some(order), None)
+            }
             Self::WhereIsPizza { pizza }
             | Self::JudgePizza { pizza, .. }
             | Self::RemoveFromCounter { pizza }
@@ -142,6 +144,7 @@ impl Question {
             | Self::NoOven(_)
             | Self::Cleaning { .. }
             | Self::AllergenRemoved(_)
+            | Self::AllergenAdded(_)
             | Self::MenuRestored { .. } => (None, None),
         }
     }

@@ -72,9 +72,11 @@ pub(super) fn note_removals(kitchen: &mut Kitchen, new: &Recipe) {
     let Some(old) = kitchen.recipes.get(&new.id).filter(|_| kitchen.rules().reports_removed_allergens()) else {
         return;
     };
+    // The tag that stood for "unconfirmed" under older rules is no allergen.
+    let own = if kitchen.rules().knows_allergies() { old.state_allergens().allergens } else { old.allergens.clone() };
     let removals = kitchen.scratch.removed_allergens.get_or_insert_default();
     let of_options = old.options.iter().map(|(id, option)| (Some(id.clone()), &option.allergens));
-    let lists: Vec<(Option<OptionId>, &Allergens)> = of_options.chain([(None, &old.allergens)]).collect();
+    let lists: Vec<(Option<OptionId>, &Allergens)> = of_options.chain([(None, &own)]).collect();
     for (option, allergens) in lists {
         let list = Declaration { recipe: new.id.clone(), option };
         for allergen in allergens.iter().filter(|allergen| !list.is_safe_in(new, allergen)) {

@@ -97,16 +97,15 @@ impl Recipe {
         item.options.iter().filter(|c| c.is_added()).filter_map(|c| Some((c, self.options.get(&c.id)?)))
     }
 
-    /// Returns an item's allergens. Omitting a topping never removes an allergen, because traces may remain.
+    /// Returns an item's allergens as they are stored before rules version 10.
     pub(crate) fn list_allergens(&self, item: &Item) -> Allergens {
         self.list_added(item).flat_map(|(_, option)| &option.allergens).chain(&self.allergens).cloned().collect()
     }
 }
 
 impl Recipes {
-    pub(crate) fn find_contents(&self, pizza: &Pizza, rules: Rules) -> (Amounts, Allergens) {
-        let item = pizza.item();
-        self.get(&pizza.recipe).map(|r| (r.sum_ingredients(&item, rules), r.list_allergens(&item))).unwrap_or_default()
+    pub(crate) fn sum_uses(&self, pizza: &Pizza, rules: Rules) -> Amounts {
+        self.get(&pizza.recipe).map(|recipe| recipe.sum_ingredients(&pizza.item(), rules)).unwrap_or_default()
     }
 }
 

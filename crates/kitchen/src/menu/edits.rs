@@ -8,7 +8,7 @@ use super::{Article, announce_change, check_recipe, knows_article, remove_recipe
 use crate::ids::IngredientId;
 use crate::message::{Denial, Detail};
 use crate::table::{Table, owns_rows};
-use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply};
+use crate::{Event, Kitchen, Recipe, RecipeId, Refusal, Reply, Rules};
 
 /// Maximum number of staged parts. It bounds the state that an abandoned draft leaves behind.
 pub const PARTS_MAX: u32 = 512;
@@ -60,6 +60,16 @@ pub(crate) struct Drafts {
 owns_rows!(Drafts, (u64, u32), MenuPart);
 
 impl MenuEdit {
+    /// Returns the oldest rules version that supports this edit.
+    pub(crate) fn since(&self) -> Rules {
+        match self {
+            Self::Stage { part, .. } | Self::Save { last: part, .. } => {
+                part.recipes.iter().map(Recipe::since).fold(Rules::WHOLE_MENUS, Rules::max)
+            }
+            Self::Count(_) => Rules::WHOLE_MENUS,
+        }
+    }
+
     /// Returns the action and the object for the audit log. Staging changes nothing, so it is not recorded.
     pub(crate) fn describe(&self) -> Option<(&'static str, String)> {
         match self {

@@ -8,7 +8,10 @@ use crate::{Kitchen, Millis, PizzaState};
 pub(crate) fn pizzas_match_items(k: &Kitchen) -> Result<(), String> {
     for pizza in k.pizzas.values() {
         let ordered = k.orders.get(&pizza.order).and_then(|order| order.find_item(pizza.id));
-        let (item, (uses, allergens)) = (pizza.item(), k.recipes.find_contents(pizza, k.rules()));
+        let item = pizza.item();
+        let uses = k.recipes.sum_uses(pizza, k.rules());
+        let allergens =
+            k.recipes.get(&pizza.recipe).map(|recipe| recipe.state_item_allergens(&item).allergens).unwrap_or_default();
         let is_known = k.recipes.get(&pizza.recipe).is_some_and(|recipe| recipe.find_unknown_option(&item).is_none());
         if !is_known || ordered != Some(&item) || pizza.uses != uses || !pizza.allergens.is_superset(&allergens) {
             return Err(format!("{} is {item:?} with {:?}, but the order has {ordered:?}", pizza.id, pizza.allergens));

@@ -206,6 +206,11 @@ pub(crate) fn check_recipe(kitchen: &Kitchen, recipe: &Recipe) -> Result<(), Den
 
 /// Returns the event for the change, or None if the recipe is unchanged.
 fn store_recipe(kitchen: &mut Kitchen, recipe: &Recipe) -> Option<Event> {
+    let recipe = &mut recipe.clone();
+    if kitchen.rules().knows_allergies() {
+        recipe.reconcile_allergens(kitchen.recipes.get(&recipe.id));
+    }
+    orders::allergies::note_recipe(kitchen, recipe);
     allergens::note_removals(kitchen, recipe);
     let version = kitchen.recipes.put(recipe)?;
     kitchen.pizzas.recipes_changed();

@@ -50,6 +50,14 @@ pub(crate) enum Hint {
     NoLongerChangeable,
     #[error("it has been started, so its time and note can no longer be changed")]
     OrderStarted,
+    #[error("it has been started, so its time, its number and its names can no longer be changed")]
+    TimeFixed,
+    #[error("the allergy was NOT recorded. If the guest has the food, warn them now")]
+    TooLateForAllergy,
+    #[error(
+        "a new one would have the same conflict. Correct the recipe first, or choose write_off and order another dish"
+    )]
+    RemakeWouldConflict,
     #[error("work on it has not started")]
     NotStarted,
     #[error("work on it has not started: decide incident {incident}")]

@@ -151,4 +151,6 @@ pub(crate) enum Ending {
     RobotClear,
     #[error("the stopped robot was sent home")]
     RobotSentHome,
+    #[error("no conflict is left without a decision")]
+    NoConflict,
 }

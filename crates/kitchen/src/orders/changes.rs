@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::editing::{self, Edit};
-use super::{holding, identity, later, lifecycle, opening, placing, sides};
+use super::{allergies, counter, holding, identity, later, lifecycle, opening, placing, sides};
 use crate::feed::News;
 use crate::message::{Denial, Hint, Message, OrderReason};
 use crate::order::archive_key;
@@ -35,7 +35,7 @@ pub enum OrderChange {
     /// Replaces the list of items at the main backend's request, and reports the result. `number` increases with each request. If
     /// `revision` is given, it must equal the result of `Order::count_edits`.
     BackendItems { assignment: u64, number: u64, items: Vec<Item>, revision: Option<u64> },
-    /// Edits an order. Only the items can change once it has started. Since rules version 8.
+    /// Edits an order. Its time and its labels are fixed once it has started. Since rules version 8.
     Edit(Edit),
     /// Like `BackendItems`, but for an edit. Since rules version 8.
     BackendEdit { assignment: u64, number: u64, edit: Edit, revision: Option<u64> },
@@ -87,14 +87,17 @@ pub(crate) fn change_order(
 ) -> Result<Reply, Denial> {
     let order = kitchen.orders.find_known(id, archive).ok_or_else(|| Refusal::UnknownOrder { order: id.clone() })?;
     let reply = match change {
-        OrderChange::Items { items, previous } => replace_items(kitchen, &order, items, previous.as_deref()),
+        OrderChange::Items { items, previous } => {
+            allergies::check_edit(kitchen, &order, &Edit { items: Some(items.clone()), ..Edit::default() })?;
+            replace_items(kitchen, &order, items, previous.as_deref())
+        }
         OrderChange::BackendItems { assignment, number, items, revision } => {
             let edit = Edit { items: Some(items.clone()), ..Edit::default() };
-            return edit_for_backend(kitchen, &order, *assignment, *number, &edit, *revision);
+            return edit_for_backend(kitchen, &order, *assignment, *number, &edit, *revision, archive);
         }
-        OrderChange::Edit(edit) => editing::edit_order(kitchen, &order, edit, Source::Local),
+        OrderChange::Edit(edit) => editing::edit_locally(kitchen, &order, edit, archive),
         OrderChange::BackendEdit { assignment, number, edit, revision } => {
-            return edit_for_backend(kitchen, &order, *assignment, *number, edit, *revision);
+            return edit_for_backend(kitchen, &order, *assignment, *number, edit, *revision, archive);
         }
         OrderChange::CancelPizza { pizza } => cancel_pizza(kitchen, &order, *pizza, archive),
         OrderChange::UndoCollection => return undo_collection(kitchen, &order, archive),
@@ -112,28 +115,43 @@ fn edit_for_backend(
     number: u64,
     edit: &Edit,
     revision: Option<u64>,
+    archive: &dyn Archive,
 ) -> Result<Reply, Denial> {
     let is_new = order.is_assigned(assignment) && number > order.changes.answered;
-    let Some(open) = kitchen.orders.get_mut(&order.id).filter(|_| is_new) else { return Ok(Reply::Unchanged) };
-    open.changes.answered = number;
+    if !is_new || !counter::update_order(kitchen, &order.id, archive, |order| order.changes.answered = number) {
+        return Ok(Reply::Unchanged);
+    }
     let is_stale = revision.is_some_and(|revision| revision != order.count_edits());
     let result = if is_stale && edit.items.as_ref().is_some_and(|items| !are_same_items(&order.list_items(), items)) {
         Err(refuse(order, Hint::StaleItems))
     } else {
-        editing::edit_order(kitchen, order, edit, Source::Backend)
+        editing::edit_order(kitchen, order, edit, Source::Backend, archive)
     };
+    // The guest has the allergy even if the rest of the edit is refused.
+    let is_added = allergies::add_allergy(kitchen, &order.id, &edit.allergy, archive);
     finish_order_change(kitchen, &order.id, result.as_ref().err());
-    result
+    result.map(|reply| if is_added { Reply::Done } else { reply })
 }
 
 /// Reports the order's current items to the backend, and then closes the order if all its remaining pizzas are packed.
 pub(super) fn finish_order_change(kitchen: &mut Kitchen, id: &OrderId, refusal: Option<&Denial>) {
-    let Some(order) = kitchen.orders.get(id) else { return };
+    let ready = counter::find_just_changed(kitchen, id);
+    let Some(order) = kitchen.orders.get(id).or(ready.as_ref()) else { return };
+    kitchen.scratch.allergies.request_review(order);
     if let Some(assignment) = order.assignment.map(|a| a.number) {
         let (status, items, answered) = (order.status, order.list_items(), order.changes.answered);
         let refusal = refusal.map(|denial| kitchen.store_text(Message::Refusal(denial.clone())));
         let details = kitchen.rules().edits_orders().then(|| Box::new(order.describe_details(kitchen.now())));
-        let news = News::Items { order: id.clone(), assignment, status, items, answered, refusal, details };
+        let news = News::Items {
+            order: id.clone(),
+            assignment,
+            status,
+            items,
+            answered,
+            refusal,
+            details,
+            allergy: order.allergy.clone(),
+        };
         kitchen.feed.push(news, &kitchen.clock);
     }
     placing::end_order_if_ready(kitchen, id);
@@ -287,6 +305,7 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
         return Err(refuse(order, Hint::UndoExpired { minutes: UNDO_MS / 60_000 }));
     };
     (archived.order.status, archived.order.collected) = (OrderStatus::Ready, None);
+    kitchen.update_allergens(&mut archived);
     kitchen.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
     let packed = archived.pizzas.iter().filter_map(|pizza| holding::describe_packed(kitchen, &archived.order, pizza));
     holding::watch_pizzas(kitchen, packed.collect::<Vec<_>>());

@@ -6,11 +6,11 @@ use brigade_types::booking;
 use serde::{Deserialize, Serialize};
 
 use super::changes::{self, refuse};
-use super::{later, opening, overdue, placing};
+use super::{allergies, counter, later, opening, overdue, placing};
 use crate::dish::RESERVE_AHEAD_MS;
 use crate::message::{Denial, Ending, Hint};
 use crate::ticket::{OrderDetails, are_same_items};
-use crate::{Delay, Event, Item, Kitchen, Millis, Order, OrderStatus, Reply, Source, Ticket, menu, people};
+use crate::{Archive, Delay, Event, Item, Kitchen, Millis, Order, OrderStatus, Reply, Source, Ticket, menu, people};
 
 /// The new values of an order. A part that is None stays as it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +19,12 @@ pub struct Edit {
     pub note: Option<String>,
     pub ticket: Option<Ticket>,
     pub time: Option<Timing>,
+    /// Allergens and decisions to add to the guest's allergy. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub allergy: crate::allergens::Allergy,
+    /// The caller's decision to accept all conflicts with the allergy. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub consent: Option<crate::order::RemakeRequest>,
 }
 
 /// The time of an order. The fields have the same meaning as in `NewOrder`.
@@ -36,7 +42,29 @@ impl Order {
     }
 }
 
-pub(super) fn edit_order(kitchen: &mut Kitchen, order: &Order, edit: &Edit, source: Source) -> Result<Reply, Denial> {
+/// Applies the edit of a shop or of staff, with its allergy.
+pub(super) fn edit_locally(
+    kitchen: &mut Kitchen,
+    order: &Order,
+    edit: &Edit,
+    archive: &dyn Archive,
+) -> Result<Reply, Denial> {
+    allergies::check_edit(kitchen, order, edit)?;
+    let reply = edit_order(kitchen, order, edit, Source::Local, archive)?;
+    let is_added = allergies::add_allergy(kitchen, &order.id, &edit.allergy, archive);
+    let is_accepted =
+        edit.consent.as_ref().is_some_and(|word| allergies::accept_all(kitchen, &order.id, word, archive));
+    Ok(if is_added || is_accepted { Reply::Done } else { reply })
+}
+
+/// Applies everything but the edit's allergy.
+pub(super) fn edit_order(
+    kitchen: &mut Kitchen,
+    order: &Order,
+    edit: &Edit,
+    source: Source,
+    archive: &dyn Archive,
+) -> Result<Reply, Denial> {
     let present = order.list_items();
     let items = edit.items.as_ref().unwrap_or(&present);
     let (note, ticket) = (edit.note.as_ref().unwrap_or(&order.note), edit.ticket.as_ref().unwrap_or(&order.ticket));
@@ -44,9 +72,12 @@ pub(super) fn edit_order(kitchen: &mut Kitchen, order: &Order, edit: &Edit, sour
     if time.is_none() && (note, ticket) == (&order.note, &order.ticket) {
         return changes::replace_items(kitchen, order, items, None);
     }
-    changes::check_open(order)?;
-    if order.status != OrderStatus::Accepted {
-        return Err(refuse(order, Hint::OrderStarted));
+    let takes_late_notes = kitchen.rules().knows_allergies();
+    if !(takes_late_notes && time.is_none() && *ticket == order.ticket && order.awaits_hand_out()) {
+        changes::check_open(order)?;
+        if order.status != OrderStatus::Accepted {
+            return Err(refuse(order, if takes_late_notes { Hint::TimeFixed } else { Hint::OrderStarted }));
+        }
     }
     crate::item::validate_note(note)?;
     ticket.validate()?;
@@ -54,9 +85,10 @@ pub(super) fn edit_order(kitchen: &mut Kitchen, order: &Order, edit: &Edit, sour
         Some(time) => move_order(kitchen, order, items, time, source)?,
         None => drop(changes::replace_items(kitchen, order, items, None)?),
     }
-    let edited = kitchen.orders.get_mut(&order.id).expect("an order that has not started stays open");
-    edited.changes.placed_details.get_or_insert_with(|| Box::new(order.describe_details(order.placed_at)));
-    (edited.note, edited.ticket) = (note.clone(), ticket.clone());
+    counter::update_order(kitchen, &order.id, archive, |edited| {
+        edited.changes.placed_details.get_or_insert_with(|| Box::new(order.describe_details(order.placed_at)));
+        (edited.note, edited.ticket) = (note.clone(), ticket.clone());
+    });
     if are_same_items(items, &present) {
         kitchen.event(Event::OrderAmended { order: order.id.clone(), pizzas: order.items.len() as u32 });
     }

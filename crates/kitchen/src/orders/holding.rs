@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// Time after which an unanswered incident is closed. Otherwise, incidents for uncollected orders would accumulate.
-const UNANSWERED_MS: Millis = 24 * 3_600_000;
+pub(super) const UNANSWERED_MS: Millis = 24 * 3_600_000;
 
 /// A packed pizza whose recipe has a limit. Before rules version 9, its row was removed at the limit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -89,6 +89,9 @@ fn has_expired(kitchen: &Kitchen, early: &EarlyCancellation) -> bool {
 }
 
 fn find_difference(known: &Order, new: &NewOrder, age_ms: Millis) -> Option<&'static str> {
+    if !new.allergy.avoid.is_subset(&known.allergy.avoid) {
+        return Some("avoid_allergens");
+    }
     // A retry may arrive after the order has been changed, so also accept the original items and details.
     let present = known.list_items();
     let items = known.changes.placed.as_ref().filter(|placed| are_same_items(placed, &new.items)).unwrap_or(&present);

@@ -1,6 +1,6 @@
 //! Manages the pizza lifecycle, including discards and remakes.
 
-use super::{holding, placing};
+use super::{allergies, holding, placing};
 use crate::event::Event;
 use crate::ids::{PizzaId, RecipeId};
 use crate::incident::Question;
@@ -16,7 +16,7 @@ pub(super) fn add_pizza(kitchen: &mut Kitchen, mut pizza: Pizza) {
     if kitchen.rules().plans_with_futures() {
         pizza.work_ms = 0;
     }
-    (pizza.uses, pizza.allergens) = kitchen.recipes.find_contents(&pizza, kitchen.rules());
+    fill_pizza(kitchen, &mut pizza);
     kitchen.pizzas.open += u32::from(pizza.is_open());
     let waiting = waiting_of(kitchen, &pizza);
     kitchen.pizzas.insert(pizza, waiting);
@@ -32,20 +32,30 @@ pub(super) fn take_pizza(kitchen: &mut Kitchen, id: PizzaId) -> Option<Pizza> {
     Some(pizza)
 }
 
-/// Updates the open pizzas after their recipe has changed. If a pizza has already been started, its allergen list includes the
-/// allergens of both the old and the new recipe.
+/// Gives a pizza the ingredients and allergens of its present recipe. One that has been started also keeps its earlier allergens.
+pub(super) fn fill_pizza(kitchen: &Kitchen, pizza: &mut Pizza) {
+    if pizza.state == PizzaState::Queued {
+        pizza.allergens.clear();
+        pizza.allergen_remarks = None;
+    }
+    pizza.uses = kitchen.recipes.sum_uses(pizza, kitchen.rules());
+    kitchen.extend_pizza(pizza);
+}
+
+/// Updates the open pizzas after their recipe has changed.
 pub(crate) fn update_contents(kitchen: &mut Kitchen, recipe: &RecipeId) {
-    let pizzas = kitchen.pizzas.list_of(recipe);
-    let changed = pizzas
-        .map(|p| (p, kitchen.recipes.find_contents(p, kitchen.rules())))
-        .filter(|(p, new)| p.uses != new.0 || p.allergens != new.1);
-    for (id, (uses, allergens)) in changed.map(|(pizza, new)| (pizza.id, new)).collect::<Vec<_>>() {
-        let pizza = kitchen.pizzas.get_mut(&id).expect("it was listed above");
-        if pizza.state == PizzaState::Queued {
-            pizza.allergens.clear();
-        }
-        pizza.allergens.extend(allergens);
-        pizza.uses = uses;
+    let is_outdated = |pizza: &&Pizza| {
+        let (allergens, remarks) = kitchen.extend_allergens(&pizza.item(), Default::default());
+        pizza.uses != kitchen.recipes.sum_uses(pizza, kitchen.rules())
+            || pizza.allergens != allergens
+            || pizza.allergen_remarks != remarks
+    };
+    for mut pizza in kitchen.pizzas.list_of(recipe).filter(is_outdated).cloned().collect::<Vec<_>>() {
+        let id = pizza.id;
+        let before = pizza.state_allergens();
+        fill_pizza(kitchen, &mut pizza);
+        allergies::note_contents(kitchen, &pizza.order, recipe, pizza.state_allergens().list_added(&before));
+        *kitchen.pizzas.get_mut(&id).expect("it was listed above") = pizza;
         index_pizza(kitchen, id);
     }
 }
@@ -144,6 +154,7 @@ pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason,
     };
     if let Some(order) = kitchen.orders.get_mut(&order) {
         order.discarded.push(record);
+        kitchen.scratch.allergies.request_review(order);
     }
     kitchen.event(Event::PizzaDiscarded { pizza: id, order, reason, remade_as });
     if pizza.custody == Custody::Counter && reason != DiscardReason::Cancelled {

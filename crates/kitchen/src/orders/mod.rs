@@ -2,7 +2,9 @@
 //!
 //! Start by reading `advance` in the `pizza` module. That function defines all states of a pizza and the transitions between them.
 
+pub mod allergies;
 pub mod changes;
+mod counter;
 pub mod editing;
 pub mod food_safety;
 mod holding;
@@ -29,6 +31,7 @@ pub mod stranded;
 
 // Entry points for other folders.
 pub(crate) use changes::change_order;
+pub(crate) use counter::Counter;
 pub(crate) use holding::{Holding, ask_about_held_pizzas, check_holding_decision, follow_holding_decision};
 pub(crate) use identity::{cancel_or_remember, measure_age};
 pub(crate) use late_hand_outs::measure_holding_age;

@@ -76,7 +76,7 @@ pub enum Waiting {
     ToBeConfirmed,
 }
 
-/// A person's request to remake a pizza.
+/// The person and the reason behind a decision, such as to remake a pizza.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemakeRequest {
     pub actor: String,
@@ -187,6 +187,9 @@ pub struct Order {
     /// Present if the order has been READY, and was opened again. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reopened: Option<super::reopening::Recorded>,
+    /// The guest's allergy. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub allergy: crate::allergens::Allergy,
 }
 
 impl Order {

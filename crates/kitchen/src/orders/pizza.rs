@@ -300,6 +300,9 @@ pub struct Pizza {
     /// Allergens in the recipe and in the selected options. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergens: Allergens,
+    /// Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub allergen_remarks: Option<Box<super::allergies::AllergenRemarks>>,
     /// Ingredients used by the recipe and by the selected options. Since rules version 6.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub uses: Amounts,
@@ -362,6 +365,7 @@ impl Pizza {
             recipe: item.recipe.clone(),
             custom: (!item.is_plain()).then(|| Box::new(item)),
             allergens: Allergens::new(),
+            allergen_remarks: None,
             uses: Amounts::new(),
             recipe_version: 0,
             state: PizzaState::Queued,

@@ -1,6 +1,8 @@
 //! Places, cancels and closes orders, and records that they have been collected. Also starts and ends draining.
 
-use super::{food_safety, holding, identity, later, lifecycle, numbering, opening, overdue, retention, sides};
+use super::{
+    allergies, counter, food_safety, holding, identity, later, lifecycle, numbering, opening, overdue, retention, sides,
+};
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
 use crate::event::Event;
@@ -31,7 +33,11 @@ pub(crate) fn place_order(
             .map(|()| Reply::Placed { number: known.number, created: false });
     }
     admit(kitchen, new, Source::Local)?;
+    allergies::check_new_order(kitchen, new)?;
     add_order(kitchen, new, None, placed_by.clone());
+    if let Some(word) = &new.consent {
+        allergies::accept_all(kitchen, &new.id, word, archive);
+    }
     if let Some(reason) = identity::take_early_cancellation(kitchen, &new.id, placed_by) {
         cancel_order(kitchen, &new.id, &reason, archive)?;
     }
@@ -63,6 +69,7 @@ pub(crate) fn add_order(
         kitchen.orders.review_at = Some(now);
     }
     overdue::watch_order(kitchen, &order);
+    kitchen.scratch.allergies.request_review(&order);
     // Insert the order first, because indexing a pizza requires the `Waiting` state of its order.
     kitchen.orders.insert(order);
     for pizza in pizzas {
@@ -104,6 +111,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         daily_number: 0,
         sides: new.items.iter().filter_map(|item| sides::build_side(kitchen, item)).collect(),
         reopened: None,
+        allergy: new.allergy.clone(),
     }
 }
 
@@ -208,7 +216,7 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
     if let Some(order) = kitchen.orders.get(id) {
         return Err(Refusal::NotReady { order: id.clone(), status: order.status.as_str().to_owned() }.into());
     }
-    let Some(mut archived) = archived_order(archive, id) else {
+    let Some(mut archived) = counter::find_closed(kitchen, id, archive) else {
         return Err(Refusal::UnknownOrder { order: id.clone() }.into());
     };
     match archived.order.status {
@@ -216,6 +224,7 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
         OrderStatus::Ready => {}
         status => return Err(Refusal::NotReady { order: id.clone(), status: status.as_str().to_owned() }.into()),
     }
+    allergies::check_hand_out(kitchen, &mut archived)?;
     super::late_hand_outs::record_hand_out(kitchen, &archived)?;
     archived.order.status = OrderStatus::Collected;
     archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
@@ -340,6 +349,8 @@ pub(super) fn begin_order(kitchen: &mut Kitchen, id: &OrderId) {
 }
 
 pub(super) fn announce_order(kitchen: &mut Kitchen, order: &Order) {
+    counter::note_status(kitchen, order);
+    kitchen.scratch.allergies.request_review(order);
     kitchen.event(Event::OrderChanged { order: order.id.clone(), status: order.status });
     report_order_status(kitchen, order);
 }

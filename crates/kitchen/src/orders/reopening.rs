@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::order::{Waiting, archive_key, archive_number_key};
-use super::{changes, overdue, placing};
+use super::{changes, lifecycle, overdue, placing};
 use crate::message::{Denial, Hint};
 use crate::{ArchivedOrder, Kitchen, OrderStatus, PizzaId, Row};
 
@@ -35,7 +35,9 @@ pub(super) fn check_reopening(kitchen: &Kitchen, ArchivedOrder { order, .. }: &A
 }
 
 /// Moves a READY order back into the state. `check_reopening` must have accepted it.
-pub(super) fn reopen_order(kitchen: &mut Kitchen, ArchivedOrder { mut order, pizzas }: ArchivedOrder) {
+pub(super) fn reopen_order(kitchen: &mut Kitchen, mut ready: ArchivedOrder) {
+    kitchen.update_allergens(&mut ready);
+    let ArchivedOrder { mut order, pizzas } = ready;
     let keys = [archive_key(&order.id), archive_number_key(order.number)];
     kitchen.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
     let packed = pizzas.iter().map(|pizza| (pizza.id.item, pizza.id.generation)).collect();
@@ -46,9 +48,7 @@ pub(super) fn reopen_order(kitchen: &mut Kitchen, ArchivedOrder { mut order, piz
     placing::announce_order(kitchen, &order);
     kitchen.orders.insert(order);
     for mut pizza in pizzas {
-        let (uses, allergens) = kitchen.recipes.find_contents(&pizza, kitchen.rules());
-        pizza.uses = uses;
-        pizza.allergens.extend(allergens);
+        lifecycle::fill_pizza(kitchen, &mut pizza);
         kitchen.pizzas.insert(pizza, Waiting::ToBegin);
     }
 }

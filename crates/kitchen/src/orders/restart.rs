@@ -33,13 +33,14 @@ fn restart_order(kitchen: &mut Kitchen, mut order: Order, number: u64, old: &mut
             continue;
         }
         let mut new = Pizza::new(id, &order, previous.item(), previous.work_ms, kitchen.now());
-        (new.uses, new.allergens) = kitchen.recipes.find_contents(&new, kitchen.rules());
+        super::lifecycle::fill_pizza(kitchen, &mut new);
         kitchen.pizzas.insert(new, Waiting::ToBegin);
         if previous.state != PizzaState::Queued {
             kitchen.pizzas.discarded += 1;
             order.discarded.push(lost_pizza_record(kitchen, previous));
         }
     }
+    kitchen.scratch.allergies.request_review(&order);
     kitchen.orders.insert(order);
 }
 

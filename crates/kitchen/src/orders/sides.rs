@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::order::Waiting;
-use super::{Orders, placing};
+use super::{Orders, allergies, placing};
 use crate::dish::{Allergens, Amounts};
 use crate::{Item, Kitchen, Order, OrderId, Recipe, backend};
 
@@ -16,6 +16,9 @@ use crate::{Item, Kitchen, Order, OrderId, Recipe, backend};
 pub struct Side {
     pub item: Item,
     pub allergens: Allergens,
+    /// Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub allergen_remarks: Option<Box<super::allergies::AllergenRemarks>>,
     /// The ingredients that are reserved. Empty once they have left the stock.
     pub uses: Amounts,
 }
@@ -77,11 +80,8 @@ impl Orders {
 /// Returns the side for an item, or None if the item is a pizza.
 pub(super) fn build_side(kitchen: &Kitchen, item: &Item) -> Option<Side> {
     let recipe = kitchen.recipes.get(&item.recipe).filter(|recipe| !recipe.kind.is_pizza())?;
-    Some(Side {
-        item: item.clone(),
-        allergens: recipe.list_allergens(item),
-        uses: recipe.sum_ingredients(item, kitchen.rules()),
-    })
+    let (allergens, allergen_remarks) = kitchen.extend_allergens(item, Default::default());
+    Some(Side { item: item.clone(), allergens, allergen_remarks, uses: recipe.sum_ingredients(item, kitchen.rules()) })
 }
 
 /// Updates the sides of open orders after their recipe has changed. No allergen is removed, because staff may have put the side out.
@@ -90,13 +90,16 @@ pub(crate) fn update_sides(kitchen: &mut Kitchen, recipe: &Recipe) {
     let orders = kitchen.orders.list_with_sides().take(if recipe.kind.is_pizza() { 0 } else { usize::MAX });
     let rules = kitchen.rules();
     for id in orders.filter(is_affected).map(|order| order.id.clone()).collect::<Vec<_>>() {
-        let order = kitchen.orders.get_mut(&id).expect("it was just listed");
+        let mut order = kitchen.orders.get(&id).expect("it was just listed").clone();
         for side in order.sides.iter_mut().filter(|side| side.item.recipe == recipe.id) {
-            side.allergens.extend(recipe.list_allergens(&side.item));
+            let before = side.state_allergens();
+            kitchen.extend_side(side);
+            allergies::note_contents(kitchen, &id, &recipe.id, side.state_allergens().list_added(&before));
             if order.reopened.is_none() {
                 side.uses = recipe.sum_ingredients(&side.item, rules);
             }
         }
+        kitchen.orders.insert(order);
     }
 }
 

@@ -112,7 +112,12 @@ pub(crate) fn record_request(
     result: &Result<Reply, Denial>,
     archive: &dyn Archive,
 ) {
-    for description in describe(&entry.command).into_iter().chain(describe_withdrawals(kitchen, &entry.command)) {
+    let accepted = kitchen.scratch.allergies.accepted.take().map(|(order, conflicts)| {
+        ("accept_allergen_conflicts", format!("orders/{order}"), Some(Message::Verbatim(conflicts)))
+    });
+    for description in
+        describe(&entry.command).into_iter().chain(describe_withdrawals(kitchen, &entry.command)).chain(accepted)
+    {
         let record = build_record(kitchen, entry, asked, result, description);
         kitchen.scratch.archive.extend(kitchen.audit.append(&record, kitchen.leadership.rules(), archive));
     }

@@ -38,6 +38,8 @@ impl Question {
             | Self::RemoveFromCounter { .. }
             | Self::Refill(_)
             | Self::AllergenRemoved(_)
+            | Self::AllergenAdded(_)
+            | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }
             | Self::ColdOven { .. }
             | Self::OrderOverdue { .. }

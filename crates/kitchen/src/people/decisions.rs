@@ -27,6 +27,7 @@ impl Question {
             Self::ItemFails { .. } | Self::OrderOverdue { .. } => &[RETRY, GIVE_UP],
             Self::NoOven(_) => &[RESOLVED, GIVE_UP],
             Self::HoldingLimit { .. } => &[HAND_OUT, REMAKE, WRITE_OFF],
+            Self::AllergyConflict { .. } => &[REMAKE, WRITE_OFF, HAND_OUT],
             Self::Cleaning { .. } => &[CLEANED],
             Self::DevicesUncontrolled { cause: Uncontrolled::Foreign { .. }, .. }
             | Self::AnotherCluster { has_yielded: true, .. } => &[RESOLVED, TAKE_OVER],
@@ -38,6 +39,7 @@ impl Question {
             | Self::RemoveFromCounter { .. }
             | Self::Refill(_)
             | Self::AllergenRemoved(_)
+            | Self::AllergenAdded(_)
             | Self::MenuRestored { .. }
             | Self::PizzaFell { .. }
             | Self::RobotInTheWay { .. }

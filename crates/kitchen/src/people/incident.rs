@@ -1,7 +1,10 @@
 //! Defines incidents: problems that need human intervention. Other work continues while an incident is open.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
+use crate::allergens::{Conflict, describe_conflicts};
 use crate::disputes::Claim;
 use crate::ids::{DeviceId, Epoch, Millis, OrderId, PizzaId};
 use crate::pizza::Place;
@@ -91,6 +94,10 @@ pub enum Question {
         /// True if the kitchen still sends the robot home as soon as it can. Staff are then told to keep away from it.
         may_go_home: bool,
     },
+    /// Dishes of an order conflict with its guest's allergy, so it can't be handed out. Since rules version 10.
+    AllergyConflict { order: OrderId, conflicts: BTreeSet<Conflict> },
+    /// Orders that have not been handed out have gained an allergen. Since rules version 10.
+    AllergenAdded(crate::orders::allergies::AddedAllergens),
 }
 
 /// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
@@ -172,6 +179,11 @@ impl Question {
             Self::RobotInTheWay { robot, place, may_go_home: true } => format!(
                 "{robot} has stopped, and may still be in {place}. Keep away: it moves out by itself once it works, and no hold or other incident keeps it there. Or switch it to manual mode, move it out, then choose `resolved`"
             ),
+            Self::AllergyConflict { order, conflicts } => format!(
+                "The guest of order {order} has an allergy, but {}. Ask them, then choose `remake`, `write_off` or `hand_out`",
+                describe_conflicts(conflicts)
+            ),
+            Self::AllergenAdded(added) => added.describe(),
             Self::Refill(refill) => refill.describe(),
             Self::AllergenRemoved(removed) => removed.describe(),
             Self::MenuRestored { .. } => {

@@ -100,6 +100,8 @@ pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: 
         | Question::PizzaFell { .. }
         | Question::Refill(_)
         | Question::AllergenRemoved(_)
+        | Question::AllergenAdded(_)
+        | Question::AllergyConflict { .. }
         | Question::MenuRestored { .. }
         | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
@@ -148,8 +150,12 @@ pub(crate) fn decide_incident(
         return Err(Refusal::UnknownIncident { incident: id }.into());
     };
     check_decision(kitchen, &question, decision)?;
-    if let Question::HoldingLimit { order, .. } = &question {
-        orders::check_holding_decision(kitchen, order, decision, archive)?;
+    match &question {
+        Question::HoldingLimit { order, .. } => orders::check_holding_decision(kitchen, order, decision, archive)?,
+        Question::AllergyConflict { order, .. } => {
+            orders::allergies::check_decision(kitchen, order, decision, archive)?
+        }
+        _ => {}
     }
     let word = RemakeRequest::new(actor, reason);
     // Close the incident first, because applying the decision may close all incidents for the same pizza.
@@ -157,6 +163,9 @@ pub(crate) fn decide_incident(
     match &question {
         Question::HoldingLimit { order, pizzas } => {
             orders::follow_holding_decision(kitchen, (order, pizzas), decision, word, archive)
+        }
+        Question::AllergyConflict { order, conflicts } => {
+            orders::allergies::follow_decision(kitchen, (order, conflicts), decision, &word, archive)
         }
         Question::Cleaning { device, .. } => drop(devices::confirm_cleaning(kitchen, device, &word)?),
         _ => follow_decision(kitchen, &question, decision),

@@ -50,7 +50,12 @@ impl Incidents {
 
     /// Removes all incidents but the open ones about allergens, which still apply. Used when restoring from a backup.
     pub(crate) fn clear(&mut self) {
-        let is_kept = |incident: &&Incident| matches!(incident.question, Question::AllergenRemoved(_));
+        let is_kept = |incident: &&Incident| {
+            matches!(
+                incident.question,
+                Question::AllergenRemoved(_) | Question::AllergenAdded(_) | Question::AllergyConflict { .. }
+            )
+        };
         let kept: Vec<Incident> = self.open().filter(is_kept).cloned().collect();
         self.rows.clear();
         kept.into_iter().for_each(|incident| self.insert(incident));

@@ -44,6 +44,8 @@ impl Question {
             | Self::NoOven(_)
             | Self::HoldingLimit { .. }
             | Self::AllergenRemoved(_)
+            | Self::AllergenAdded(_)
+            | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }
             | Self::Refill(_) => false,
             Self::Cleaning { is_drained, .. } => *is_drained,

@@ -113,10 +113,11 @@ enum RowKey {
     Availability,
     Waste,
     Obstruction,
+    Counter,
 }
 
 impl RowKey {
-    const ALL: [Self; 40] = [
+    const ALL: [Self; 41] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -157,6 +158,7 @@ impl RowKey {
         Self::Availability,
         Self::Waste,
         Self::Obstruction,
+        Self::Counter,
     ];
 
     fn byte(self) -> u8 {
@@ -201,6 +203,7 @@ impl RowKey {
             Self::Availability => b'A',
             Self::Waste => b'W',
             Self::Obstruction => b'B',
+            Self::Counter => b'Q',
         }
     }
 }
@@ -292,6 +295,7 @@ macro_rules! each_table {
         $do!(Availability, availability);
         $do!(Waste, waste);
         $do!(Obstruction, obstructions);
+        $do!(Counter, counter);
     };
 }
 

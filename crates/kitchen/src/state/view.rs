@@ -148,6 +148,11 @@ impl Kitchen {
         self.recipes.values().filter(|recipe| !recipe.is_removed)
     }
 
+    /// Returns true if the recipe is on the menu, or has been.
+    pub fn has_had_recipe(&self, id: &RecipeId) -> bool {
+        self.recipes.contains(id)
+    }
+
     /// Returns a recipe from the menu.
     pub fn recipe(&self, id: &RecipeId) -> Option<&Recipe> {
         self.recipes.get(id).filter(|recipe| !recipe.is_removed)

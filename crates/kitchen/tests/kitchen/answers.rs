@@ -39,9 +39,11 @@ impl Line {
             Question::JudgePizza { .. } => Decision::Good,
             Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,
             Question::NoOven(_) => Decision::GiveUp,
-            Question::HoldingLimit { .. } => Decision::HandOut,
+            Question::HoldingLimit { .. } | Question::AllergyConflict { .. } => Decision::HandOut,
             Question::Cleaning { .. } => Decision::Cleaned,
-            Question::AllergenRemoved(_) | Question::MenuRestored { .. } => Decision::Resolved,
+            Question::AllergenRemoved(_) | Question::AllergenAdded(_) | Question::MenuRestored { .. } => {
+                Decision::Resolved
+            }
             Question::RemoveFromCounter { pizza } => {
                 self.world.counter.retain(|p| p != pizza);
                 Decision::Resolved

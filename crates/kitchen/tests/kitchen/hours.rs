@@ -72,6 +72,7 @@ fn new_hours_hand_back_backend_orders_outside_them_and_keep_local_ones() {
     let (in_ms, order) = (ready_wall - wall(&line), new_order("theirs", &["plain"]));
     book(&mut line, "ours", 1, in_ms);
     line.tenure(Command::TakeAssignment(AssignedOrder {
+        allergy: Default::default(),
         id: order.id,
         assignment: 1,
         items: order.items,
@@ -112,7 +113,6 @@ fn refused_edit_changes_nothing() {
     let before: Vec<_> = line.kitchen().orders().cloned().collect();
     let (note, items) = (Some("thin".to_owned()), Some(vec!["calzone".parse().unwrap()]));
     for (id, change) in [
-        ("started", Edit { note: note.clone(), ..Edit::default() }),
         ("started", move_to(Some(wall(&line) + HOUR))),
         ("later", Edit { note: note.clone(), ..move_to(Some(wall(&line) + 12 * HOUR)) }),
         ("later", Edit { note: note.clone(), ..move_to(Some(1)) }),

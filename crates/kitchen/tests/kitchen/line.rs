@@ -262,6 +262,7 @@ impl Line {
             ready_wall: None,
             late_ms: 0,
             receipt: String::new(),
+            allergy: Default::default(),
         };
         let lease_until = self.now + 300_000;
         self.tenure(Command::FollowBackend(BackendAnswer { lease_until, ..BackendAnswer::default() }));

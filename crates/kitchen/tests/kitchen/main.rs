@@ -5,6 +5,7 @@
 
 mod access;
 mod allergens;
+mod allergies;
 mod answers;
 mod audit;
 mod audit_records;
@@ -14,6 +15,7 @@ mod cleaning;
 mod clusters;
 mod conveyors;
 mod devices;
+mod drawn_allergies;
 mod drive;
 mod enrolment;
 mod food_safety;

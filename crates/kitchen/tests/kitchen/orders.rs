@@ -148,6 +148,8 @@ fn orders_start_by_priority_and_then_by_promised_time() {
         let items = vec!["plain".parse().expect("a valid ID")];
         let id = id.parse().expect("a valid ID");
         let new = NewOrder {
+            allergy: Default::default(),
+            consent: None,
             id,
             items,
             note: String::new(),

@@ -70,6 +70,7 @@ fn stopped_kitchen_hands_scheduled_order_back_to_backend_only_when_nearly_due() 
     let NewOrder { id, items, note, priority, ticket, .. } = new_order("b1", &["plain"]);
     let (promise_ms, ready_wall) = (48 * HOUR, Some(wall(&line) + 48 * HOUR));
     let assigned = AssignedOrder {
+        allergy: Default::default(),
         id,
         assignment: 1,
         items,

@@ -157,6 +157,7 @@ fn order_that_arrives_overdue_from_backend_waits_for_decision() {
     let NewOrder { id, items, note, priority, ticket, ready_wall, .. } = new_order("o1", &["plain"]);
     let (assignment, promise_ms, late_ms) = (1, 0, 14 * HOUR);
     let assigned = AssignedOrder {
+        allergy: Default::default(),
         id,
         assignment,
         items,

@@ -17,6 +17,8 @@ fn reason_of(line: &Line, device: &str) -> &'static str {
 fn place(line: &mut Line, id: &str, items: &[&str], promise_ms: u64) -> Reply {
     let id = id.parse().expect("a valid ID");
     let new = NewOrder {
+        allergy: Default::default(),
+        consent: None,
         id,
         items: ids(items).into_iter().map(Into::into).collect(),
         note: String::new(),

@@ -60,6 +60,7 @@ fn name_question(question: &Question) -> &'static str {
         Question::ItemFails { .. } => "item_fails",
         Question::OrderOverdue { .. } => "overdue",
         Question::HoldingLimit { .. } => "holding_limit",
+        Question::AllergyConflict { .. } => "allergy_conflict",
         Question::RemoveFromCounter { .. } | Question::RemoveFromOven { .. } => "remove",
         _ => "other",
     }

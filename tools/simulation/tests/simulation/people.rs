@@ -44,6 +44,8 @@ impl Simulation {
         let priority = if self.chance.happens(1_000) { 5 } else { 0 };
         let items = items.into_iter().map(Into::into).collect();
         let mut new = NewOrder {
+            allergy: Default::default(),
+            consent: None,
             id,
             items,
             note: String::new(),
@@ -187,7 +189,7 @@ impl Simulation {
                 self.seen.count("overdue orders decided");
                 if self.chance.happens(7_000) { Decision::Retry } else { Decision::GiveUp }
             }
-            Question::HoldingLimit { .. } => Decision::HandOut,
+            Question::HoldingLimit { .. } | Question::AllergyConflict { .. } => Decision::HandOut,
             Question::Cleaning { .. } => Decision::Cleaned,
             Question::NoOven(_) => {
                 self.seen.count("stranded orders decided");
@@ -218,6 +220,7 @@ impl Simulation {
             | Question::PizzaFell { .. }
             | Question::ColdOven { .. }
             | Question::AllergenRemoved(_)
+            | Question::AllergenAdded(_)
             | Question::MenuRestored { .. }
             | Question::RemoveFromCounter { .. } => Decision::Resolved,
         }

@@ -129,6 +129,8 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::PizzaFell { .. }
         | Question::Refill(_)
         | Question::AllergenRemoved(_)
+        | Question::AllergenAdded(_)
+        | Question::AllergyConflict { .. }
         | Question::MenuRestored { .. }
         | Question::RobotInTheWay { .. }
         | Question::ColdOven { .. }
@@ -269,6 +271,8 @@ fn incident(incident: &Incident) -> String {
         Question::Cleaning { .. } => "cleaning",
         Question::AllergenRemoved(_) => "allergen-removed",
         Question::MenuRestored { .. } => "menu-restored",
+        Question::AllergyConflict { .. } => "allergy-conflict",
+        Question::AllergenAdded(_) => "allergen-added",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };

@@ -50,3 +50,29 @@ pub fn remove_allergens(line: &mut Line) {
         line.request(brigade_kitchen::Command::PutRecipe { recipe: crate::allergens::declare("satay", own, topping) });
     }
 }
+
+pub fn serve_allergic_guests(line: &mut Line) {
+    use crate::allergens::declare;
+    use crate::allergies::{answer, collect, edit, find_conflict, place, put, with_sauce};
+    if !line.supports(Rules::ALLERGIES) {
+        return;
+    }
+    let allergen_details =
+        serde_json::from_value(json!({ "contains": { "gluten": ["wheat"] }, "may_contain": { "soy": [] } })).unwrap();
+    put(line, Recipe { allergen_details, ..declare("bianca", &["gluten"], &["nuts"]) });
+    place(line, "refused", json!(["bianca"]), &["soy"]);
+    place(line, "allergic", json!([with_sauce("bianca")]), &["milk"]);
+    edit(line, "allergic", json!({ "allergy": { "avoid": ["nuts"] }, "note": "for the son" }));
+    answer(line, find_conflict(line).unwrap(), Decision::Remake);
+    line.until("the order is ready", |line| line.end_of("allergic").is_some());
+    put(line, Recipe { allergens_unconfirmed: true, ..declare("bianca", &["gluten", "milk", "soy"], &["nuts"]) });
+    collect(line, "allergic");
+    line.finish_work();
+    for incident in line.questions() {
+        answer(
+            line,
+            incident.id,
+            if find_conflict(line) == Some(incident.id) { Decision::HandOut } else { Decision::Resolved },
+        );
+    }
+}

@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 30] = [
+const CHAPTERS: [fn(&mut Line); 31] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -43,6 +43,7 @@ const CHAPTERS: [fn(&mut Line); 30] = [
     counter::serve_whole_orders,
     counter::clean_devices,
     counter::remove_allergens,
+    counter::serve_allergic_guests,
     absence::leave_kitchen_alone,
     arms::stop_inside_ovens,
     control::stand_still,

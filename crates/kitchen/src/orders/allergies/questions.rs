@@ -1,0 +1,128 @@
+//! Asks staff about an order's conflicts, and follows their decision. An order has at most one such question.
+
+use std::collections::BTreeSet;
+
+use super::{NAMED_MAX, accept_conflicts, list_new_conflicts, list_undecided};
+use crate::allergens::{Conflict, Statement};
+use crate::incident::Subject;
+use crate::item::Choice;
+use crate::message::{Denial, Ending, Hint, OrderReason};
+use crate::order::RemakeRequest;
+use crate::orders::{changes, counter, holding, lifecycle, placing, reopening};
+use crate::{
+    Archive, ArchivedOrder, Decision, DiscardReason, Incident, Item, Kitchen, Order, OrderId, OrderStatus, Pizza,
+    PizzaId, Question, people,
+};
+
+/// Raises, replaces or closes the question of each order that the entry has changed.
+pub(crate) fn review_allergies(kitchen: &mut Kitchen, archive: &dyn Archive) {
+    for id in std::mem::take(&mut kitchen.scratch.allergies.orders) {
+        let waiting = counter::copy_waiting(kitchen, &id, archive);
+        let undecided = waiting.iter().flat_map(|waiting| list_undecided(kitchen, waiting));
+        let conflicts: BTreeSet<_> = undecided.take(NAMED_MAX).collect();
+        match find_question(kitchen, &id) {
+            Some((_, asked)) if *asked == conflicts => continue,
+            Some((incident, _)) if waiting.is_none() => people::close_incident(kitchen, incident, Ending::OrderClosed),
+            Some((incident, _)) if conflicts.is_empty() => {
+                people::close_incident(kitchen, incident, Ending::NoConflict)
+            }
+            // An answer to the old question must not accept a conflict that the person has not seen.
+            Some((incident, _)) => people::close_incident(kitchen, incident, Ending::Replaced),
+            None => {}
+        }
+        if let Some(ArchivedOrder { order, .. }) = waiting.filter(|_| !conflicts.is_empty()) {
+            let closes_at = kitchen.now().max(order.promised_at) + holding::UNANSWERED_MS;
+            let question = Question::AllergyConflict { order: id, conflicts };
+            let incident = people::raise_incident(kitchen, question, Some(closes_at));
+            kitchen.incidents.set_subject(incident, Subject::of(&order, None));
+        }
+    }
+}
+
+fn find_question<'k>(kitchen: &'k Kitchen, id: &OrderId) -> Option<(u64, &'k BTreeSet<Conflict>)> {
+    kitchen.incidents.open().find_map(|incident: &Incident| match &incident.question {
+        Question::AllergyConflict { order, conflicts } if order == id => Some((incident.id, conflicts)),
+        _ => None,
+    })
+}
+
+fn is_in_conflict(kitchen: &Kitchen, order: &Order, item: &Item, made: Statement) -> bool {
+    kitchen.list_item_conflicts(&order.allergy, item, made).iter().any(|conflict| !order.allergy.has_accepted(conflict))
+}
+
+fn list_conflicting<'o>(kitchen: &Kitchen, ArchivedOrder { order, pizzas }: &'o ArchivedOrder) -> Vec<&'o Pizza> {
+    pizzas.iter().filter(|pizza| is_in_conflict(kitchen, order, &pizza.item(), pizza.state_allergens())).collect()
+}
+
+/// Returns the pizzas whose conflicts a remake would end, each with its item without the conflicting toppings.
+fn plan_remakes(kitchen: &Kitchen, waiting: &ArchivedOrder) -> Vec<(PizzaId, Item)> {
+    let allergy = &waiting.order.allergy;
+    let plan = |pizza: &Pizza| {
+        let recipe = kitchen.recipes.get(&pizza.recipe)?;
+        let old = pizza.item();
+        let stays = |choice: &&Choice| {
+            let own = recipe.state_option_allergens(&choice.id).filter(|_| choice.is_added()).unwrap_or_default();
+            allergy.list_conflicts(&old, &own).iter().all(|conflict| allergy.has_accepted(conflict))
+        };
+        let new = Item { options: old.options.iter().filter(stays).cloned().collect(), ..old.clone() };
+        list_new_conflicts(kitchen, allergy, std::slice::from_ref(&new)).is_empty().then_some((pizza.id, new))
+    };
+    list_conflicting(kitchen, waiting).into_iter().filter_map(plan).collect()
+}
+
+pub(crate) fn check_decision(
+    kitchen: &Kitchen,
+    id: &OrderId,
+    decision: &Decision,
+    archive: &dyn Archive,
+) -> Result<(), Denial> {
+    let Some(waiting) = counter::copy_waiting(kitchen, id, archive) else { return Ok(()) };
+    holding::check_holding_decision(kitchen, id, decision, archive)?;
+    if *decision == Decision::Remake && plan_remakes(kitchen, &waiting).is_empty() {
+        return Err(changes::refuse(&waiting.order, Hint::RemakeWouldConflict));
+    }
+    Ok(())
+}
+
+pub(crate) fn follow_decision(
+    kitchen: &mut Kitchen,
+    (id, conflicts): (&OrderId, &BTreeSet<Conflict>),
+    decision: &Decision,
+    word: &RemakeRequest,
+    archive: &dyn Archive,
+) {
+    let Some(waiting) = counter::copy_waiting(kitchen, id, archive) else { return };
+    if *decision == Decision::HandOut {
+        accept_conflicts(kitchen, id, conflicts.clone(), word, archive);
+        changes::finish_order_change(kitchen, id, None);
+        // The order stays if it is not READY, or if another question holds it back.
+        return drop(placing::collect_order(kitchen, id, archive));
+    }
+    let order = &waiting.order;
+    let is_remade = *decision == Decision::Remake;
+    let (removed, added): (Vec<PizzaId>, Vec<Item>) = match is_remade {
+        true => plan_remakes(kitchen, &waiting).into_iter().unzip(),
+        false => (list_conflicting(kitchen, &waiting).iter().map(|pizza| pizza.id).collect(), Vec::new()),
+    };
+    let sides = order.sides.iter();
+    let sides = sides.filter(|side| is_remade || !is_in_conflict(kitchen, order, &side.item, side.state_allergens()));
+    let sides: Vec<Item> = sides.map(|side| side.item.clone()).collect();
+    if order.status == OrderStatus::Ready {
+        reopening::reopen_order(kitchen, waiting.clone());
+    }
+    removed.iter().for_each(|pizza| discard_pizza(kitchen, id, *pizza, word));
+    if !is_remade && sides.is_empty() && removed.len() == order.pizzas.len() {
+        return placing::end_order(kitchen, id, OrderStatus::Failed, Some(OrderReason::WrittenOff.into()));
+    }
+    changes::rewrite_items(kitchen, id, &sides, &removed, added);
+    changes::finish_order_change(kitchen, id, None);
+}
+
+/// If the pizza is packed, `discard` asks staff to take its box from the counter.
+fn discard_pizza(kitchen: &mut Kitchen, order: &OrderId, id: PizzaId, word: &RemakeRequest) {
+    let reason = if kitchen.pizzas.has_started(id) { DiscardReason::JudgedBad } else { DiscardReason::Cancelled };
+    lifecycle::discard(kitchen, id, reason, false);
+    if let Some(record) = kitchen.orders.get_mut(order).and_then(|order| order.discarded.last_mut()) {
+        record.word = Some(word.clone());
+    }
+}

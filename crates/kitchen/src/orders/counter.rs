@@ -1,0 +1,105 @@
+//! Finds and changes the orders that have not been handed out. Since rules version 10.
+//!
+//! A READY order is in the archive, which can't be searched by dish, so the latest of these orders are listed in the state.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::order::archive_key;
+use super::placing::archived_order;
+use crate::rows::{InMemory, decode, encode};
+use crate::table::{Table, owns_rows};
+use crate::{Archive, ArchivedOrder, Kitchen, Order, OrderId, OrderStatus, RecipeId, Row};
+
+/// Maximum number of listed orders. Some kitchens never record a hand-out.
+const LISTED_MAX: usize = 500;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Counter {
+    rows: Table<OrderId, Listed>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Listed {
+    /// Index of the log entry that made the order READY.
+    index: u64,
+    recipes: BTreeSet<RecipeId>,
+}
+
+owns_rows!(Counter, OrderId, Listed);
+
+impl Counter {
+    pub(super) fn list_with_any(&self, recipes: &BTreeSet<RecipeId>) -> Vec<OrderId> {
+        self.iter().filter(|(_, listed)| !listed.recipes.is_disjoint(recipes)).map(|(id, _)| id.clone()).collect()
+    }
+}
+
+impl Order {
+    /// Returns true if the order may still reach its guest.
+    pub fn awaits_hand_out(&self) -> bool {
+        self.status.is_open() || self.status == OrderStatus::Ready
+    }
+}
+
+pub(super) fn note_status(kitchen: &mut Kitchen, order: &Order) {
+    if order.status != OrderStatus::Ready || !kitchen.rules().knows_allergies() {
+        kitchen.counter.rows.remove(&order.id);
+        return;
+    }
+    if kitchen.counter.len() >= LISTED_MAX
+        && let Some(oldest) = kitchen.counter.iter().min_by_key(|(_, listed)| listed.index).map(|(id, _)| id.clone())
+    {
+        kitchen.counter.rows.remove(&oldest);
+    }
+    let items = order.items.iter().chain(order.sides.iter().map(|side| &side.item));
+    let listed = Listed { index: kitchen.index(), recipes: items.map(|item| item.recipe.clone()).collect() };
+    kitchen.counter.rows.insert(order.id.clone(), listed);
+}
+
+/// Like `archived_order`, but also sees the rows that the present entry has written.
+pub(super) fn find_closed(kitchen: &Kitchen, id: &OrderId, archive: &dyn Archive) -> Option<ArchivedOrder> {
+    let key = archive_key(id);
+    match kitchen.scratch.archive.iter().rfind(|row| row.key == key && kitchen.rules().knows_allergies()) {
+        Some(row) => Some(decode(row.value.as_ref()?).expect("this entry has encoded it")),
+        None => archived_order(archive, id),
+    }
+}
+
+pub(super) fn find_ready(kitchen: &Kitchen, id: &OrderId, archive: &dyn Archive) -> Option<ArchivedOrder> {
+    let may_be_ready = kitchen.rules().knows_allergies() && !kitchen.orders.contains(id);
+    may_be_ready.then(|| find_closed(kitchen, id, archive))?.filter(|closed| closed.order.status == OrderStatus::Ready)
+}
+
+/// Returns a READY order if the present entry has changed it.
+pub(super) fn find_just_changed(kitchen: &Kitchen, id: &OrderId) -> Option<Order> {
+    find_ready(kitchen, id, &InMemory::new()).map(|ready| ready.order)
+}
+
+/// Returns a copy of an open or READY order with its pizzas.
+pub(super) fn copy_waiting(kitchen: &Kitchen, id: &OrderId, archive: &dyn Archive) -> Option<ArchivedOrder> {
+    let Some(order) = kitchen.orders.get(id) else { return find_ready(kitchen, id, archive) };
+    let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizzas.get(id)).cloned().collect();
+    Some(ArchivedOrder { order: order.clone(), pizzas })
+}
+
+pub(super) fn store_closed(kitchen: &mut Kitchen, closed: &ArchivedOrder) {
+    kitchen.scratch.archive.push(Row { key: archive_key(&closed.order.id), value: Some(encode(closed)) });
+}
+
+/// Changes an open or READY order. Returns false if there is none.
+pub(super) fn update_order(
+    kitchen: &mut Kitchen,
+    id: &OrderId,
+    archive: &dyn Archive,
+    change: impl FnOnce(&mut Order),
+) -> bool {
+    if let Some(order) = kitchen.orders.get_mut(id) {
+        change(order);
+        return true;
+    }
+    let Some(mut ready) = find_ready(kitchen, id, archive) else { return false };
+    change(&mut ready.order);
+    store_closed(kitchen, &ready);
+    true
+}
