@@ -16,7 +16,7 @@ export const formatHour = time => HOUR.format(new Date(time));
 export function t(key, values = {}) {
   const variant = values.variant && (texts[`${key}.${values.variant}`] || texts[`variant.${values.variant}`]);
   const text = variant || (Number(values.count) === 1 && texts[`${key}.one`]) || texts[key] || key;
-  return text.replace(/{(\w+)}/g, (_, name) => (name === "allergen" && texts[`allergen.${values.allergen}`]) || values[name]);
+  return text.replace(/{(\w+)}/g, (_, name) => name === "allergen" ? String(values.allergen).replace(/[^, ]+/g, tag => texts[`allergen.${tag}`] ?? tag) : values[name]);
 }
 
 /** Translates a value from the API, such as a state. A value from a newer release is shown as it is. */

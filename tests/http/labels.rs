@@ -19,6 +19,7 @@ fn build_example() -> Label {
         notes: vec!["без лука".into(), "^XZ~JR^XA ring twice".into()],
         allergens: vec!["gluten".into(), "milk".into()],
         code: "o1/17.0.0".into(),
+        ..Label::default()
     }
 }
 
@@ -39,6 +40,24 @@ fn png_and_zpl_output_match_golden_image() {
     let dots = decode_png(&std::fs::read(path).unwrap());
     assert!(decode_png(&bitmap.encode_png()) == dots);
     assert!(bitmap.encode_zpl() == format!("^XA^PW800^LL600\n^FO0,0^GFA,60000,60000,100,{dots}^FS\n^XZ\n"));
+}
+
+#[test]
+fn allergy_is_band_across_label_and_red_in_png() {
+    let bitmap = Label { avoided: vec!["nuts".into()], ..build_example() }.draw();
+    let black_row = "FF".repeat(100);
+    assert!(bitmap.encode_zpl().contains(&black_row) && !build_example().draw().encode_zpl().contains(&black_row));
+    let mut decoder = png::Decoder::new(std::io::Cursor::new(bitmap.select_page(1).unwrap().encode_png()));
+    decoder.set_transformations(png::Transformations::EXPAND);
+    let mut pixels = vec![0; 3 * 800 * 600];
+    decoder.read_info().unwrap().next_frame(&mut pixels).unwrap();
+    assert!(pixels.chunks(3 * 800).any(|row| row == [190, 0, 0].repeat(800)));
+}
+
+#[test]
+fn unconfirmed_allergens_are_not_printed() {
+    let unconfirmed = Label { allergens_unconfirmed: true, ..build_example() };
+    assert!(unconfirmed.draw().encode_png() == Label { allergens: Vec::new(), ..build_example() }.draw().encode_png());
 }
 
 #[test]

@@ -48,3 +48,17 @@ impl AllergyView {
         })
     }
 }
+
+/// The schema of an entry in `avoid_allergens`.
+#[non_exhaustive]
+pub struct AvoidedWord;
+
+impl utoipa::PartialSchema for AvoidedWord {
+    fn schema() -> utoipa::openapi::RefOr<utoipa::openapi::Schema> {
+        let tags = brigade_types::allergens::vocabulary::ALLERGENS.map(|(tag, _)| tag);
+        let text = utoipa::openapi::ObjectBuilder::new().schema_type(utoipa::openapi::Type::String);
+        text.enum_values(Some(tags)).description(Some("An allergen that a guest can avoid.")).into()
+    }
+}
+
+impl ToSchema for AvoidedWord {}

@@ -58,7 +58,7 @@ fn build_offer(kitchen: &Kitchen, recipe: &Recipe, reserved: &Amounts) -> Offer 
         kind: recipe.kind,
         category: recipe.category.clone(),
         price: recipe.price.clone(),
-        allergens: recipe.allergens.clone(),
+        allergens: recipe.state_allergens().list_tags(),
         sold_out: check(plain()),
         left: kitchen.count_pizzas_left(&recipe.uses, reserved).map(|(pizzas, _)| pizzas),
         sizes: sizes.collect(),

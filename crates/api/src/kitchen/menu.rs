@@ -49,17 +49,21 @@ declare! {
     }
 }
 
-/// A recipe with its sizes, options and availability.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct OfferView {
-    /// Recipe ID.
-    pub recipe: String,
-    #[serde(flatten, serialize_with = "write_offer", deserialize_with = "read_offer")]
-    pub offer: Offer,
+declare! {
+    define_offer_view, derive();
+
+    /// A recipe with its sizes, options and availability.
+    #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+    pub struct OfferView {
+        /// Recipe ID.
+        pub recipe: String,
+        #[serde(flatten, serialize_with = "write_offer", deserialize_with = "read_offer")]
+        pub offer: Offer,
+    }
 }
 
 /// Reads an offer. A price with unknown fields is dropped, because `Price` rejects them, and a newer release may add one. So is an unknown kind.
-pub(crate) fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D::Error> {
+pub fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Offer, D::Error> {
     let mut fields = Map::deserialize(deserializer)?;
     let price = fields.remove("price").and_then(|price| Price::deserialize(price).ok());
     let kind = fields.remove("kind").and_then(|kind| Deserialize::deserialize(kind).ok()).unwrap_or_default();
@@ -73,7 +77,7 @@ pub(crate) fn read_offer<'de, D: Deserializer<'de>>(deserializer: D) -> Result<O
 }
 
 /// Writes an offer for shops, to which a discount is a negative surcharge. A shop that adds up surcharges then needs no change.
-pub(crate) fn write_offer<S: Serializer>(offer: &Offer, serializer: S) -> Result<S::Ok, S::Error> {
+pub fn write_offer<S: Serializer>(offer: &Offer, serializer: S) -> Result<S::Ok, S::Error> {
     if offer.sizes.values().all(|size| size.discount.is_none()) {
         return offer.serialize(serializer);
     }

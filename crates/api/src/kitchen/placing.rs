@@ -8,6 +8,7 @@ use brigade_types::text::{read_line, read_optional_line};
 use brigade_types::{Item, Millis};
 
 use crate::Timestamp;
+use crate::fields::read_nullable;
 
 declare! {
     define_new_order_body, derive(Serialize);
@@ -74,23 +75,27 @@ pub struct ItemsBody {
     pub reason: Option<String>,
 }
 
-/// The new values of an order. Omitted fields stay as they are.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-#[schema(examples(json!({ "note": "Nut allergy" })))]
-pub struct EditBody {
-    /// The complete list of items, including unchanged ones, in any order.
-    #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
-    #[schema(min_items = 1, max_items = 1_000)]
-    pub items: Option<Vec<Item>>,
-    /// The guest's note for the whole order. An empty text removes the note.
-    #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
-    #[schema(max_length = 3_000)]
-    pub note: Option<String>,
-    /// Time at which the order should be ready, at most 30 days ahead. Null means as soon as possible.
-    #[serde(default, deserialize_with = "crate::fields::read_nullable", skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Timestamp>)]
-    pub ready_at: Option<Option<Timestamp>>,
+declare! {
+    define_edit_body, derive();
+
+    /// The new values of an order. Omitted fields stay as they are.
+    #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    #[schema(examples(json!({ "note": "With napkins" })))]
+    pub struct EditBody {
+        /// The complete list of items, including unchanged ones, in any order.
+        #[serde(default, deserialize_with = "read_optional_items", skip_serializing_if = "Option::is_none")]
+        #[schema(min_items = 1, max_items = 1_000)]
+        pub items: Option<Vec<Item>>,
+        /// The guest's note for the whole order. An empty text removes the note.
+        #[serde(default, deserialize_with = "read_optional_line", skip_serializing_if = "Option::is_none")]
+        #[schema(max_length = 3_000)]
+        pub note: Option<String>,
+        /// Time at which the order should be ready, at most 30 days ahead. Null means as soon as possible.
+        #[serde(default, deserialize_with = "read_nullable", skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<Timestamp>)]
+        pub ready_at: Option<Option<Timestamp>>,
+    }
 }
 
 /// A request to remake or write off a bad pizza. The person's name and reason are recorded with the pizza.

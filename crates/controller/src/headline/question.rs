@@ -5,6 +5,7 @@ use brigade_kitchen::menu::{Declaration, RemovedAllergen};
 use brigade_kitchen::{Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
 
+use super::allergies;
 use super::reach::apply_clearance;
 use crate::names::{find_number, name_option};
 pub use crate::names::{name_order, name_recipe};
@@ -86,6 +87,11 @@ fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
         .with("recipe", name_recipe(recipe, kitchen))
         .with("orders", join(orders.iter().map(name_open))),
         Question::AllergenRemoved(removed) => describe_removal(removed, kitchen),
+        Question::AllergenAdded(added) => allergies::describe_addition(added, kitchen),
+        Question::AllergyConflict { order, conflicts } => {
+            let number = recall_subject(question, kitchen).and_then(|subject| find_number(&subject));
+            allergies::describe_conflicts(conflicts, kitchen).with("order", number.unwrap_or_else(|| name_open(order)))
+        }
         Question::MenuRestored { as_of_wall } => {
             Message::new("question.menu_restored").with("date", format!("{:.10}", brigade_web::rfc3339(*as_of_wall)))
         }

@@ -66,6 +66,8 @@ problems! {
     NotOnMenu = 404 "not-on-menu" "Not on the menu",
     /// A recipe, option or ingredient is sold out. `sold_out` identifies it, and `until`, if present, says when it will be available again.
     SoldOut = 409 "sold-out" "Sold out",
+    /// A dish conflicts with the guest's allergy. Choose another dish, or ask the guest and accept the conflict.
+    AllergenConflict = 409 "allergen-conflict" "Allergen conflict",
     /// The order can no longer be cancelled. `order_status` contains its status.
     PointOfNoReturn = 409 "point-of-no-return" "Too late to cancel",
     /// The order can't be collected in its current status. `order_status` contains that status.
@@ -214,6 +216,7 @@ impl From<Refusal> for Problem {
                 problem.with("until", until_wall.map(brigade_web::rfc3339))
             }
             Refusal::NotOnMenu { .. } => of(Kind::NotOnMenu),
+            Refusal::AllergenConflict { .. } => of(Kind::AllergenConflict),
             Refusal::MenuChanged => of(Kind::VersionChanged),
             Refusal::DeliveryKeyReused { .. } => of(Kind::IdempotencyKeyReused),
             Refusal::IdempotencyKeyReused { order } => of(Kind::IdempotencyKeyReused).with("order", order.as_str()),

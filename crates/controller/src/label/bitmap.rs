@@ -1,20 +1,26 @@
-//! A monochrome bitmap and its file encodings.
+//! A monochrome bitmap and its file encodings. A band is red in PNG, and black in ZPL.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
 
 use super::Stock;
 
 /// Maximum size of a graphic field in ZPL.
 const FIELD_BYTES_MAX: usize = 99_999;
+/// White, black, and a red that is dark enough for a monochrome printer.
+const PALETTE: [[u8; 3]; 3] = [[255, 255, 255], [0, 0, 0], [190, 0, 0]];
 
 /// One or more labels, one below the other.
 pub struct Bitmap {
     stock: Stock,
     /// One bit per dot, stored row by row. A set bit is black.
     dots: Vec<u8>,
+    band_rows: BTreeSet<usize>,
 }
 
 impl Bitmap {
     pub(crate) fn new(stock: Stock) -> Self {
-        Self { stock, dots: vec![0; stock.width.div_ceil(8) * stock.height] }
+        Self { stock, dots: vec![0; stock.width.div_ceil(8) * stock.height], band_rows: BTreeSet::new() }
     }
 
     fn count_row_bytes(&self) -> usize {
@@ -31,7 +37,24 @@ impl Bitmap {
 
     /// Returns one label. The first has the number 1.
     pub fn select_page(&self, number: usize) -> Option<Self> {
-        Some(Self { stock: self.stock, dots: self.list_pages().nth(number.checked_sub(1)?)?.to_vec() })
+        let dots = self.list_pages().nth(number.checked_sub(1)?)?.to_vec();
+        let top = (number - 1) * self.stock.height;
+        let band_rows = self.band_rows.range(top..top + self.stock.height).map(|row| row - top).collect();
+        Some(Self { stock: self.stock, dots, band_rows })
+    }
+
+    /// Inverts rows, so that their text is white on a band.
+    pub(crate) fn make_band(&mut self, rows: Range<usize>) {
+        let row_bytes = self.count_row_bytes();
+        self.dots.chunks_mut(row_bytes).take(rows.end).skip(rows.start).flatten().for_each(|byte| *byte = !*byte);
+        self.band_rows.extend(rows);
+    }
+
+    /// Returns each dot's position in `PALETTE`.
+    fn list_colours(&self) -> Vec<u8> {
+        let rows = self.dots.chunks(self.count_row_bytes()).enumerate();
+        let rows = rows.map(|(y, row)| (row, 1 + u8::from(self.band_rows.contains(&y))));
+        rows.flat_map(|(row, ink)| (0..self.stock.width).map(move |x| ink * (row[x / 8] >> (7 - x % 8) & 1))).collect()
     }
 
     /// Fills a rectangle with black. Labels are added if necessary.
@@ -49,10 +72,16 @@ impl Bitmap {
         let (mut file, density) = (Vec::new(), self.stock.dots_per_metre as u32);
         let mut encoder =
             png::Encoder::new(&mut file, self.stock.width as u32, (self.count_pages() * self.stock.height) as u32);
-        encoder.set_depth(png::BitDepth::One);
         encoder.set_pixel_dims(Some(png::PixelDimensions { xppu: density, yppu: density, unit: png::Unit::Meter }));
-        let inverted: Vec<u8> = self.dots.iter().map(|byte| !byte).collect();
-        let written = encoder.write_header().and_then(|mut writer| writer.write_image_data(&inverted));
+        let data: Vec<u8> = if self.band_rows.is_empty() {
+            encoder.set_depth(png::BitDepth::One);
+            self.dots.iter().map(|byte| !byte).collect()
+        } else {
+            encoder.set_color(png::ColorType::Indexed);
+            encoder.set_palette(PALETTE.as_flattened());
+            self.list_colours()
+        };
+        let written = encoder.write_header().and_then(|mut writer| writer.write_image_data(&data));
         written.expect("the data matches the dimensions, and is written to memory");
         file
     }

@@ -10,6 +10,7 @@ mod text;
 use qrcodegen::{QrCode, QrCodeEcc};
 
 use brigade_api::{Language, Message};
+use brigade_kitchen::allergens::{AllergenDetails, Statement};
 
 pub use bitmap::Bitmap;
 pub use stock::Stock;
@@ -34,6 +35,12 @@ pub struct Label {
     pub extras: String,
     pub notes: Vec<String>,
     pub allergens: Vec<String>,
+    pub allergen_details: AllergenDetails,
+    pub allergens_unconfirmed: bool,
+    /// Allergens that the guest avoids.
+    pub avoided: Vec<String>,
+    /// Those of them with which this pizza conflicts, whether or not somebody has accepted that.
+    pub conflicts: Vec<String>,
     /// Content of the QR code. If it is too long to encode, the QR code is omitted.
     pub code: String,
 }
@@ -62,6 +69,10 @@ impl Label {
         pen.write_plain(&self.position, heading.min(2));
         (pen.top, pen.width) = (pen.top.max(code_size), stock.width - 2 * margin);
         pen.draw_rule();
+        if !self.avoided.is_empty() {
+            pen.write_band(&self.describe_allergy(language), heading);
+            pen.write_plain(&Message::new("label.shared").translate(language), detail.min(2));
+        }
         pen.write_bold(&self.dish, heading);
         pen.write_plain(&self.extras, detail);
         pen.write_bold(&self.describe_allergens(language), detail);
@@ -74,14 +85,35 @@ impl Label {
 
     /// Returns the allergen text for the label. A recipe that declares no allergens may still contain some, so the label never says "none".
     fn describe_allergens(&self, language: Language) -> String {
-        let name = |tag: &String| {
-            let message = Message::new(&format!("allergen.{tag}"));
-            Some(message.translate(language)).filter(|name| *name != message.key).unwrap_or_else(|| tag.clone())
-        };
-        let names: Vec<_> = self.allergens.iter().map(name).collect();
-        let key = if names.is_empty() { "label.ask_allergens" } else { "label.allergens" };
-        Message::new(key).with("names", names.join(", ")).translate(language)
+        let tags = self.allergens.iter().filter_map(|tag| tag.parse().ok()).collect();
+        let statement = Statement::new(tags, self.allergen_details.clone(), self.allergens_unconfirmed);
+        if statement.is_unconfirmed || statement.allergens.is_empty() {
+            return Message::new("label.ask_allergens").translate(language);
+        }
+        let (contained, possible) = statement.format_lists(|tag| name_allergen(tag, language));
+        let lists = [("label.allergens", contained), ("label.may_contain", possible)]
+            .into_iter()
+            .filter(|(_, names)| !names.is_empty());
+        lists
+            .map(|(key, names)| Message::new(key).with("names", names).translate(language))
+            .collect::<Vec<_>>()
+            .join(". ")
     }
+
+    /// Returns the text of the band, which is empty if the guest has no allergy.
+    fn describe_allergy(&self, language: Language) -> String {
+        let lists = [("label.allergy", &self.avoided), ("label.conflict", &self.conflicts)];
+        let describe = |(key, tags): (&str, &Vec<String>)| {
+            let names: Vec<_> = tags.iter().map(|tag| name_allergen(tag, language)).collect();
+            (!names.is_empty()).then(|| Message::new(key).with("names", names.join(", ")).translate(language))
+        };
+        lists.into_iter().filter_map(describe).collect::<Vec<_>>().join(". ")
+    }
+}
+
+fn name_allergen(tag: &str, language: Language) -> String {
+    let message = Message::new(&format!("allergen.{tag}"));
+    Some(message.translate(language)).filter(|name| *name != message.key).unwrap_or_else(|| tag.to_owned())
 }
 
 fn draw_code(bitmap: &mut Bitmap, text: &str, left: usize, area_size: usize) {

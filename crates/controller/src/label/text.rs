@@ -23,12 +23,14 @@ pub struct Pen {
     stock: Stock,
     /// Names the box at the top of each further label.
     heading: String,
+    /// True while lines are written in white on a band.
+    is_in_band: bool,
 }
 
 impl Pen {
     pub fn new(stock: Stock, width: usize, heading: String) -> Self {
         let (top, font) = (stock.convert(MARGIN / 2), Box::new(Unifont::open()));
-        Self { bitmap: Bitmap::new(stock), top, width, font, stock, heading }
+        Self { bitmap: Bitmap::new(stock), top, width, font, stock, heading, is_in_band: false }
     }
 
     /// Returns the largest scale at which the text fits on one line.
@@ -64,6 +66,12 @@ impl Pen {
         self.write_paragraph(text, scale, scale + scale.div_ceil(2));
     }
 
+    pub fn write_band(&mut self, text: &str, scale: usize) {
+        self.is_in_band = true;
+        self.write_bold(text, scale);
+        self.is_in_band = false;
+    }
+
     /// Draws a paragraph. `stroke` is the width of a glyph's vertical strokes, in dots.
     fn write_paragraph(&mut self, text: &str, scale: usize, stroke: usize) {
         let (scale, stroke) = (self.stock.convert(scale), self.stock.convert(stroke));
@@ -71,7 +79,11 @@ impl Pen {
         let directions = ParagraphBidiInfo::new(&text, None);
         for line in self.break_lines(&text, self.width / scale) {
             self.make_room(GLYPH_HEIGHT * scale);
+            let top = self.top;
             self.draw_line(&directions.reorder_line(line), scale, stroke);
+            if self.is_in_band {
+                self.bitmap.make_band(top..self.top);
+            }
         }
     }
 

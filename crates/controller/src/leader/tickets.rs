@@ -29,14 +29,20 @@ fn describe_pizza(kitchen: &Kitchen, id: PizzaId) -> Option<Value> {
     let pizza = kitchen.pizza(id)?;
     let (order, item) = (kitchen.order(&pizza.order)?, pizza.item());
     let describe = |choice: &Choice| json!({ "title": name_option(&item, &choice.id, kitchen), "quantity": choice.quantity, "part": choice.part });
+    let statement = pizza.state_allergens();
     let dish = json!({
         "title": name_recipe(&item.recipe, kitchen),
         "size": name_size(&item, kitchen),
         "choices": item.options.iter().map(describe).collect::<Vec<_>>(),
-        "allergens": pizza.allergens,
+        // A tablet of an earlier release shows only this list.
+        "allergens": statement.list_tags(),
+        "allergen_details": statement.details,
+        "allergens_unconfirmed": statement.is_unconfirmed,
         "note": item.note,
     });
-    Some(json!({ "number": name_order(order), "dishes": [dish], "note": order.note }))
+    Some(
+        json!({ "number": name_order(order), "dishes": [dish], "note": order.note, "avoid_allergens": order.allergy.avoid }),
+    )
 }
 
 /// The digest keeps a tablet from joining parts from before and after an edit.

@@ -82,7 +82,7 @@ pub const OPEN: [Rule; 9] = [
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 105] = [
+pub const RULES: [Rule; 107] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -141,7 +141,9 @@ pub const RULES: [Rule; 105] = [
     ("GET", "/v1/recipes/{id}", READ_ORDERS),
     ("PUT", "/v1/recipes/{id}", ADMIN_ONLY),
     ("DELETE", "/v1/recipes/{id}", ADMIN_ONLY),
+    ("GET", "/v1/recipes/{id}/orders", READ_KITCHEN),
     ("GET", "/v1/menu", READ_ORDERS),
+    ("GET", "/v1/menu/conflicts", READ_ORDERS),
     ("POST", "/v1/menu/sold-out", OPERATE),
     ("POST", "/v1/menu/available", OPERATE),
     ("GET", "/v1/menu/document", READ_MENU),

@@ -10,6 +10,7 @@ use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_protocol::exchange::Step;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Signer, Stage, Subject};
+use brigade_web::ticket::GuestTicket;
 
 use super::orders::unknown;
 use crate::forecasts::find_step;
@@ -20,6 +21,7 @@ use crate::http::problems::{Kind, Problem};
 use crate::http::state::Api;
 use crate::http::state::observation::cut_off;
 use crate::http::state::peers;
+use crate::http::views::order::OrderView;
 use crate::http::views::time::rfc3339;
 use crate::names::{find_number, name_recipe};
 
@@ -53,7 +55,7 @@ pub async fn issue_link(
     Ok(found.map(|_| link))
 }
 
-/// `GET /guest/{id}`: shows the progress of an order to the holder of its guest link.
+/// `GET /guest/{id}`: shows the progress and the ticket of an order to the holder of its guest link.
 ///
 /// An invalid key gets the same response as an unknown order.
 #[utoipa::path(
@@ -63,7 +65,7 @@ pub async fn issue_link(
     tag = "orders",
     security(()),
     params(("id" = IdText, Path, description = "Order ID, chosen by the client."), GuestQuery),
-    responses((status = 200, body = GuestView)),
+    responses((status = 200, body = GuestTicket)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage, Kind::NoLeader, Kind::Stopping]))),
 )]
 pub async fn show(
@@ -78,19 +80,26 @@ pub async fn show(
     let signer = find_signer(&api, query.signer_id()).ok_or_else(|| unknown(&id))?;
     let is_signed =
         |order: &Order| signer.has_signed(Subject { id: id.as_str(), placed_wall: order.placed_wall }, &query);
-    let open = |order: &Order, kitchen: &Kitchen, now| {
-        is_signed(order).then(|| GuestView { expected_at: expect(&api, order, kitchen, now), ..view(order, kitchen) })
-    };
-    let closed = |ArchivedOrder { order, .. }: &ArchivedOrder| {
-        is_signed(order).then(|| api.node().with_kitchen(|kitchen| view(order, kitchen)))
-    };
-    let view = api.find_order_on_replica(&id, open, closed).await?.or(|| unknown(&id))?.body;
     let cluster = &api.sources().cluster;
-    let kitchen = cluster.site.title.as_ref().unwrap_or(&cluster.kitchen).clone();
-    Ok((
-        [(header::CACHE_CONTROL, "no-store")],
-        Json(GuestView { kitchen, replicas: list_replicas(&api, &headers), ..view }),
-    ))
+    let replicas = list_replicas(&api, &headers);
+    let complete = |order: &Order, progress: GuestView, ticket: OrderView| {
+        let kitchen = cluster.site.title.as_ref().unwrap_or(&cluster.kitchen).clone();
+        let progress = GuestView { kitchen, replicas: replicas.clone(), ..progress };
+        GuestTicket::new(progress, ticket.items, ticket.lines, &order.note, &order.allergy)
+    };
+    let open = |order: &Order, kitchen: &Kitchen, now| {
+        is_signed(order).then(|| {
+            let progress = GuestView { expected_at: expect(&api, order, kitchen, now), ..view(order, kitchen) };
+            complete(order, progress, OrderView::open(order, kitchen, now))
+        })
+    };
+    let closed = |closed @ ArchivedOrder { order, .. }: &ArchivedOrder| {
+        is_signed(order).then(|| {
+            complete(order, api.node().with_kitchen(|kitchen| view(order, kitchen)), api.describe_closed(closed))
+        })
+    };
+    let ticket = api.find_order_on_replica(&id, open, closed).await?.or(|| unknown(&id))?.body;
+    Ok(([(header::CACHE_CONTROL, "no-store")], Json(ticket)))
 }
 
 /// Returns a signer for guest links, based on the token with this ID. Returns None if the token is unknown or has expired. When tokens are

@@ -126,6 +126,8 @@ async fn find_label(
 fn build_label(kitchen: &Kitchen, language: Language, order: &Order, pizza: &Pizza) -> Option<Label> {
     let (item, ticket) = (pizza.item(), order.ticket.clone());
     let position = order.pizzas.iter().position(|id| *id == pizza.id)?;
+    let statement = pizza.state_allergens();
+    let conflicts = kitchen.list_item_conflicts(&order.allergy, &item, statement.clone());
     Some(Label {
         number: name_order(order),
         guest_name: ticket.guest_name,
@@ -136,7 +138,11 @@ fn build_label(kitchen: &Kitchen, language: Language, order: &Order, pizza: &Piz
         dish: name_recipe(&item.recipe, kitchen),
         extras: translate_extras(&item, kitchen, language),
         notes: vec![item.note, order.note.clone()],
-        allergens: pizza.allergens.iter().map(ToString::to_string).collect(),
+        allergens: statement.allergens.iter().map(ToString::to_string).collect(),
+        allergen_details: statement.details,
+        allergens_unconfirmed: statement.is_unconfirmed,
+        avoided: order.allergy.avoid.iter().map(ToString::to_string).collect(),
+        conflicts: conflicts.iter().map(|conflict| conflict.allergen.to_string()).collect(),
         code: format!("{}/{}", order.id, pizza.id),
     })
 }

@@ -151,7 +151,9 @@ pub async fn export(
 }
 
 fn copy_menu(kitchen: &Kitchen) -> (Menu, u64) {
-    (collect_menu(kitchen.recipes().cloned()), kitchen.menu_revision())
+    let mut menu = collect_menu(kitchen.recipes().cloned());
+    menu.values_mut().for_each(|recipe| recipe.reconcile_allergens(None));
+    (menu, kitchen.menu_revision())
 }
 
 /// Reviews a change, also against this kitchen's ovens and open orders. Also returns the present menu and its revision.
@@ -204,6 +206,8 @@ fn split_change(review: Review) -> Vec<MenuPart> {
 
 /// Stages the parts one by one, so that orders are accepted between them. Only the last entry changes the menu.
 async fn save_parts(api: &Api, asked: AuditContext, mut parts: Vec<MenuPart>, revision: u64) -> Result<(), Problem> {
+    let rules = api.node().with_kitchen(Kitchen::rules);
+    parts.iter_mut().flat_map(|part| &mut part.recipes).for_each(|recipe| recipe.fit_allergens_to(rules));
     let (draft, last, staged) = (rand::random(), parts.pop().unwrap_or_default(), parts.len() as u32);
     for (part, number) in parts.into_iter().zip(0..) {
         api.write(asked.clone(), Command::EditMenu(MenuEdit::Stage { draft, number, part })).await?;

@@ -2,6 +2,7 @@
 
 mod address;
 pub(super) mod alerts;
+mod allergies;
 mod audit;
 mod backend;
 mod backup;
@@ -134,6 +135,8 @@ fn kitchen_routes() -> OpenApiRouter<Api> {
         .routes(routes!(recipes::list))
         .routes(routes!(recipes::show, recipes::put, menu::remove_recipe))
         .routes(routes!(menu::show))
+        .routes(routes!(allergies::list_conflicts))
+        .routes(routes!(allergies::list_recipients))
         .routes(routes!(menu::mark_sold_out))
         .routes(routes!(menu::mark_available))
         .routes(routes!(ingredients::list))

@@ -1,11 +1,21 @@
 //! Handlers for editing an order, changing its items, cancelling one pizza, and undoing a collection.
 
 use axum::extract::State;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
-use brigade_api::kitchen::placing::{EditBody, ItemsBody};
+use brigade_api::Timestamp;
+use brigade_api::allergy::AvoidedWord;
+use brigade_api::fields::read_nullable;
+use brigade_api::kitchen::placing::ItemsBody;
+use brigade_kitchen::allergens::{Allergy, read_avoided};
+use brigade_kitchen::dish::Allergens;
+use brigade_kitchen::item::{Item, read_optional_items};
+use brigade_kitchen::text::read_optional_line;
 use brigade_kitchen::{AuditContext, Command, Edit, OrderChange, OrderId, PizzaId, Timing};
 use brigade_protocol::Id as IdText;
 
+use super::allergies::sign_consent;
 use super::orders::check_items;
 use super::pizzas::find_order_id;
 use crate::http::access::Caller;
@@ -16,9 +26,20 @@ use crate::http::requester::{Requester, Word};
 use crate::http::state::Api;
 use crate::http::views::order::OrderView;
 
-/// `PATCH /v1/orders/{id}`: edits the time, the note or the items of an order.
+brigade_api::define_edit_body! {
+    /// Allergens to add to those that the guest avoids. None is ever removed. Requires rules version 10.
+    #[serde(default, deserialize_with = "read_avoided")]
+    #[schema(value_type = Vec<AvoidedWord>)]
+    pub avoid_allergens: Allergens,
+    /// Accept all conflicts that the edited order has with its allergy. The decision is recorded.
+    #[serde(default)]
+    pub accept_allergen_conflicts: bool,
+}
+
+/// `PATCH /v1/orders/{id}`: edits the time, the note or the items of an order, or adds an allergy.
 ///
-/// The time and the note can be edited until the first pizza is started. If any part is refused, nothing changes.
+/// The time can be edited until the first pizza is started, and the note and the allergy until the hand-out. If any part is refused,
+/// nothing changes.
 #[utoipa::path(
     patch,
     path = "/v1/orders/{id}",
@@ -29,21 +50,24 @@ use crate::http::views::order::OrderView;
     responses((status = 200, body = OrderView, description = "The order now matches the request.")),
     extensions(("x-problems" = json!([
         Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenClosed,
-        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn edit(
     State(api): State<Api>,
     requester: Requester,
     Id(Existing(id)): Id<Existing<OrderId>>,
-    Json(EditBody { items, note, ready_at }): Json<EditBody>,
+    Json(EditBody { items, note, ready_at, avoid_allergens, accept_allergen_conflicts }): Json<EditBody>,
 ) -> Result<Answer<OrderView>, Problem> {
     let new_note = note.as_deref().unwrap_or_default();
     brigade_kitchen::item::check_note(new_note).map_err(|why| Problem::new(Kind::Invalid, why))?;
     items.as_deref().map_or(Ok(()), |items| check_items(items, new_note))?;
     let time = ready_at.map(|time| Timing { ready_wall: time.map(|time| time.0), promise_ms: None });
-    let edit = OrderChange::Edit(Edit { items, note, ticket: None, time });
-    change(&api, requester.context_from_headers()?, id, edit).await
+    let asked = requester.context_from_headers()?;
+    let consent = accept_allergen_conflicts.then(|| sign_consent(&asked));
+    let edit =
+        OrderChange::Edit(Edit { items, note, ticket: None, time, allergy: Allergy::new(avoid_allergens), consent });
+    change(&api, asked, id, edit).await
 }
 
 /// `PUT /v1/orders/{id}/items`: adds, changes or removes items in an open order.
@@ -60,7 +84,7 @@ pub async fn edit(
     responses((status = 200, body = OrderView, description = "The order's items now match the request.")),
     extensions(("x-problems" = json!([
         Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut,
-        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage,
+        Kind::CapacityExceeded, Kind::KitchenDraining, Kind::RulesTooOld, Kind::TimeLimit, Kind::Storage, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn replace_items(

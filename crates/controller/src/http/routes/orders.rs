@@ -7,15 +7,19 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use brigade_api::Timestamp;
+use brigade_api::allergy::AvoidedWord;
+use brigade_kitchen::allergens::{Allergy, read_avoided};
+use brigade_kitchen::dish::Allergens;
 use brigade_kitchen::item::read_items;
 use brigade_kitchen::order::archive_key;
 use brigade_kitchen::rows::decode;
 use brigade_kitchen::text::read_line;
 use brigade_kitchen::{
-    ArchivedOrder, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
+    ArchivedOrder, AuditContext, Command, Item, Kitchen, Millis, NewOrder, Order, OrderId, Refusal, Reply, Ticket,
 };
 use brigade_protocol::Id as IdText;
 
+use super::allergies::sign_consent;
 use crate::forecasts::Forecast;
 use crate::http::access::Caller;
 use crate::http::answer::Answer;
@@ -26,7 +30,15 @@ use crate::http::state::Api;
 use crate::http::views::order::OrderView;
 use crate::http::views::priced::PricedOrder;
 
-brigade_api::define_new_order_body!();
+brigade_api::define_new_order_body! {
+    /// Allergens that the guest avoids. Requires rules version 10.
+    #[serde(default, deserialize_with = "read_avoided")]
+    #[schema(value_type = Vec<AvoidedWord>)]
+    pub avoid_allergens: Allergens,
+    /// Place the order even if its dishes conflict with `avoid_allergens`. The decision is recorded.
+    #[serde(default)]
+    pub accept_allergen_conflicts: bool,
+}
 
 impl NewOrderBody {
     /// Rejects an order that is too large or has conflicting fields, so that it never reaches the log.
@@ -46,10 +58,12 @@ impl NewOrderBody {
         }
     }
 
-    fn into_order(self, id: OrderId) -> NewOrder {
+    fn into_order(self, id: OrderId, asked: &AuditContext) -> NewOrder {
         let (ticket, ready_wall) = (self.ticket(), self.ready_at.map(|time| time.0));
         let Self { items, note, priority, promise_ms, .. } = self;
-        NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall }
+        let allergy = Allergy::new(self.avoid_allergens);
+        let consent = (self.accept_allergen_conflicts && !allergy.is_empty()).then(|| sign_consent(asked));
+        NewOrder { id, items, note, priority, promise_ms, ticket, ready_wall, allergy, consent }
     }
 }
 
@@ -88,7 +102,7 @@ pub(in crate::http) fn check_items(items: &[Item], note: &str) -> Result<(), Pro
         Kind::UnknownRecipe, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::KitchenDraining,
         Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
-        Kind::OrderEnded, Kind::KitchenClosed,
+        Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn place(
@@ -100,8 +114,9 @@ pub async fn place(
 ) -> Result<Response, Problem> {
     api.refuse_if_disk_nearly_full(&id)?;
     body.check()?;
-    let new = body.into_order(id.clone());
-    let created = match api.write(requester.context_from_headers()?, Command::PlaceOrder(new)).await? {
+    let asked = requester.context_from_headers()?;
+    let new = body.into_order(id.clone(), &asked);
+    let created = match api.write(asked, Command::PlaceOrder(new)).await? {
         Reply::Placed { created, .. } => created,
         Reply::Done | Reply::Unchanged | Reply::InCharge { .. } | Reply::Refused(_) => false,
     };
@@ -151,7 +166,7 @@ pub async fn place(
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::KitchenDraining, Kind::TimeLimit, Kind::Storage, Kind::StorageLow,
         Kind::UnknownOption, Kind::SoldOut, Kind::RulesTooOld,
-        Kind::OrderEnded, Kind::KitchenClosed,
+        Kind::OrderEnded, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn create(
@@ -250,7 +265,7 @@ pub async fn cancel(
     params(("id" = IdText, Path, description = "Order ID, chosen by the client.")),
     request_body = Option<Word>,
     responses((status = 200, body = OrderView, description = "The order was collected.")),
-    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::OrderState, Kind::TimeLimit, Kind::Storage]))),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::NotReady, Kind::OrderState, Kind::AllergenConflict, Kind::TimeLimit, Kind::Storage]))),
 )]
 pub async fn collect(
     State(api): State<Api>,
@@ -315,13 +330,19 @@ impl Api {
 
     /// Builds the view of a closed order. The caller must not hold the kitchen's lock.
     pub(in crate::http) fn describe_closed(&self, archived: &ArchivedOrder) -> OrderView {
-        self.node().with_kitchen(|kitchen| OrderView::archived(archived).with_lines(&archived.order, kitchen))
+        self.node().with_kitchen(|kitchen| {
+            OrderView::archived(archived).with_lines(&archived.order, archived.pizzas.iter(), kitchen)
+        })
     }
 
     /// Returns an order from the archive.
     pub(in crate::http) fn archived(&self, id: &OrderId) -> Result<Option<ArchivedOrder>, Problem> {
         let bytes = self.node().archive_get(&archive_key(id)).map_err(Problem::storage)?;
-        bytes.map(|bytes| decode(&bytes).map_err(Problem::storage)).transpose()
+        let Some(mut closed) = bytes.map(|bytes| decode(&bytes).map_err(Problem::storage)).transpose()? else {
+            return Ok(None);
+        };
+        self.node().with_kitchen(|kitchen| kitchen.update_allergens(&mut closed));
+        Ok(Some(closed))
     }
 }
 

@@ -81,9 +81,14 @@ pub async fn put(
         // A client may send back the response to its last request.
         fields.remove("warnings").is_some() || *fields != sent
     })?;
-    let recipe = body.named(id.clone());
+    let (before, rules) = api.node().with_kitchen(|kitchen| (kitchen.recipe(&id).cloned(), kitchen.rules()));
+    // A client that does not know the flag must not confirm the allergens by leaving it out.
+    let allergens_unconfirmed =
+        body.allergens_unconfirmed.or(before.as_ref().map(|old| old.state_allergens().is_unconfirmed));
+    let mut recipe = RecipeBody { allergens_unconfirmed, ..body }.named(id.clone());
     recipe.check_texts().map_err(|why| Problem::new(Kind::Invalid, why))?;
-    let before = api.node().with_kitchen(|kitchen| kitchen.recipe(&id).cloned());
+    recipe.reconcile_allergens(before.as_ref());
+    recipe.fit_allergens_to(rules);
     let (is_new, warnings) = (before.is_none(), brigade_menu::list_warnings(before.as_ref(), &recipe));
     if is_new && api.node().with_kitchen(|kitchen| kitchen.recipes().count()) >= DISHES_MAX {
         return Err(Problem::new(Kind::Invalid, format!("the menu has {DISHES_MAX} dishes: remove one first")));

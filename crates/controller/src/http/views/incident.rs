@@ -15,7 +15,11 @@ use crate::headline::reach::write_cleared_prompt;
 
 pub use brigade_api::kitchen::incident::{AnswerView, DecisionWord, PlaceBody};
 
-brigade_api::define_incident_views!();
+brigade_api::define_incident_views! {
+    /// The dishes that have gained an allergen.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recipes: Vec<String>,
+}
 
 impl IncidentView {
     pub fn of(incident: &Incident, kitchen: &Kitchen, now: Millis) -> Self {
@@ -30,6 +34,7 @@ impl IncidentView {
             order: None,
             orders: Vec::new(),
             recipe: None,
+            recipes: Vec::new(),
             device: None,
             ingredient: None,
             devices: Vec::new(),
@@ -90,15 +95,19 @@ impl IncidentView {
                 self.ingredient = Some(refill.ingredient.to_string());
                 self.device = refill.device.as_ref().map(ToString::to_string);
             }
-            Question::OrderOverdue { order } | Question::HoldingLimit { order, .. } => {
-                self.order = Some(order.to_string())
-            }
+            Question::OrderOverdue { order }
+            | Question::HoldingLimit { order, .. }
+            | Question::AllergyConflict { order, .. } => self.order = Some(order.to_string()),
             Question::NoOven(Stranded { recipe, cause, orders }) => {
                 (self.recipe, self.orders) =
                     (Some(recipe.to_string()), orders.iter().map(ToString::to_string).collect());
                 if let Misfit::Conveyor { oven, .. } = cause {
                     self.device = Some(oven.to_string());
                 }
+            }
+            Question::AllergenAdded(added) => {
+                self.recipes = added.recipes.iter().map(ToString::to_string).collect();
+                self.orders = added.orders.keys().map(ToString::to_string).collect();
             }
             Question::AllergenRemoved(removed) => {
                 self.recipe = removed.from.first().map(|list| list.recipe.to_string())
@@ -133,6 +142,8 @@ fn kind(question: &Question) -> &'static str {
         Question::Cleaning { .. } => "cleaning",
         Question::AllergenRemoved(_) => "allergen_removed",
         Question::MenuRestored { .. } => "menu_restored",
+        Question::AllergyConflict { .. } => "allergy_conflict",
+        Question::AllergenAdded(_) => "allergen_added",
     }
 }
 

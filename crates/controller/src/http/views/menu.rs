@@ -2,22 +2,44 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_api::kitchen::menu::{read_offer, write_offer};
 use brigade_kitchen::Kitchen;
+use brigade_kitchen::allergens::AllergenDetails;
+use brigade_kitchen::ids::OptionId;
 use brigade_kitchen::menu::Outlook;
-use brigade_protocol::offer::SoldOut;
+use brigade_protocol::offer::{Offer, SoldOut};
 
 use crate::offers::{describe_sold_out, list_offers};
 
-pub use brigade_api::kitchen::menu::OfferView;
+brigade_api::define_offer_view! {
+    /// The kinds of the allergens, and those that it only may contain.
+    #[serde(default, skip_serializing_if = "AllergenDetails::is_empty")]
+    pub allergen_details: AllergenDetails,
+    /// True if `allergens` may be wrong. Show "ask staff" instead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allergens_unconfirmed: bool,
+    /// The details of the options' allergens, keyed by ID.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub option_allergen_details: BTreeMap<OptionId, AllergenDetails>,
+}
 
 brigade_api::define_menu_views!();
 
 impl MenuView {
     pub fn of(kitchen: &Kitchen) -> Self {
-        let items = list_offers(kitchen).into_iter().map(|(id, offer)| OfferView { recipe: id.into(), offer });
+        let items = kitchen.recipes().zip(list_offers(kitchen).into_values()).map(|(recipe, offer)| {
+            let statement = recipe.state_allergens();
+            OfferView {
+                recipe: recipe.id.to_string(),
+                offer: Offer { allergens: statement.allergens, ..offer },
+                allergen_details: statement.details,
+                allergens_unconfirmed: statement.is_unconfirmed,
+                option_allergen_details: recipe.option_allergen_details.clone(),
+            }
+        });
         let marks = kitchen.marks().map(|(article, mark)| describe_sold_out(article, Some(*mark)));
         Self { items: items.collect(), marks: marks.collect() }
     }

@@ -3,9 +3,11 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use brigade_api::allergy::AllergyView;
+use brigade_kitchen::allergens::Statement;
 use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::orders::changes::UNDO_MS;
-use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus};
+use brigade_kitchen::{ArchivedOrder, Item, Kitchen, Millis, Order, OrderStatus, Pizza};
 
 use crate::forecasts::Forecast;
 use crate::names::{name_option, name_recipe, name_size};
@@ -15,32 +17,53 @@ use super::time::{rfc3339, until};
 use super::word;
 use super::words::{ClassicStatusWord, OrderStatusWord, PizzaStateWord, SourceWord, SpoiledWord};
 
-pub use brigade_api::kitchen::order::LineView;
+pub use brigade_web::ticket::LineView;
 
-brigade_api::define_order_views!();
+brigade_api::define_order_views! {
+    /// The guest's allergy. Omitted if the order names none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allergy: Option<AllergyView>,
+}
 
 impl OrderView {
     /// Builds the view of an open order.
     pub fn open(order: &Order, kitchen: &Kitchen, now: Millis) -> Self {
         let pizzas = order.pizzas.iter().filter_map(|id| kitchen.pizza(*id));
-        let mut view = Self::of(order, pizzas.map(|p| PizzaView::of(p, now)).collect());
+        let mut view = Self::of(order, pizzas.clone().map(|p| PizzaView::of(p, now)).collect());
         view.promised_in_ms = Some(-order.measure_lateness(now));
-        view.with_lines(order, kitchen)
+        view.with_lines(order, pizzas, kitchen)
     }
 
-    /// Adds the names of the items, which only the kitchen's recipes have.
-    pub(in crate::http) fn with_lines(mut self, order: &Order, kitchen: &Kitchen) -> Self {
-        let of_sides = order.sides.iter().map(|side| side.allergens.iter().map(ToString::to_string).collect());
-        let of_pizzas =
-            (0..order.items.len()).map(|n| self.pizzas.get(n).map(|pizza| pizza.allergens.clone()).unwrap_or_default());
-        let describe = |(n, (item, allergens)): (usize, (&Item, Vec<String>))| LineView {
-            title: name_recipe(&item.recipe, kitchen),
-            side: n >= order.items.len(),
-            size: name_size(item, kitchen).unwrap_or_default(),
-            options: item.options.iter().map(|choice| name_option(item, &choice.id, kitchen)).collect(),
-            allergens,
+    /// Adds the names of the items and the conflicts with the allergy, for which the kitchen's recipes are needed.
+    pub(in crate::http) fn with_lines<'a>(
+        mut self,
+        order: &Order,
+        pizzas: impl Iterator<Item = &'a Pizza> + Clone,
+        kitchen: &Kitchen,
+    ) -> Self {
+        let of_pizzas = order.pizzas.iter().zip(&order.items).scan(pizzas.clone().peekable(), |rest, (id, item)| {
+            // A closed order has no row for a discarded pizza.
+            let by_recipe = || kitchen.recipe(&item.recipe).map(|recipe| recipe.state_item_allergens(item));
+            Some(
+                rest.next_if(|pizza| pizza.id == *id)
+                    .map(Pizza::state_allergens)
+                    .or_else(by_recipe)
+                    .unwrap_or_default(),
+            )
+        });
+        let statements = of_pizzas.chain(order.sides.iter().map(|side| side.state_allergens()));
+        let describe = |(n, (item, statement)): (usize, (&Item, Statement))| {
+            let line = LineView {
+                title: name_recipe(&item.recipe, kitchen),
+                side: n >= order.items.len(),
+                size: name_size(item, kitchen).unwrap_or_default(),
+                options: item.options.iter().map(|choice| name_option(item, &choice.id, kitchen)).collect(),
+                ..LineView::default()
+            };
+            line.with_allergens(statement)
         };
-        self.lines = self.items.iter().zip(of_pizzas.chain(of_sides)).enumerate().map(describe).collect();
+        self.lines = self.items.iter().zip(statements).enumerate().map(describe).collect();
+        self.allergy = AllergyView::of(&order.allergy, kitchen.list_conflicts(order, pizzas));
         self
     }
 
@@ -78,6 +101,7 @@ impl OrderView {
             daily_number: Some(order.daily_number).filter(|number| *number > 0),
             items: order.list_items(),
             lines: Vec::new(),
+            allergy: None,
             note: Some(order.note.clone()).filter(|note| !note.is_empty()),
             placed_at: rfc3339(order.placed_wall),
             promised_at: rfc3339(order.promised_wall()),

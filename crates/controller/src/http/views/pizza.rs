@@ -3,6 +3,7 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use brigade_kitchen::allergens::AllergenDetails;
 use brigade_kitchen::order::DiscardedPizza;
 use brigade_kitchen::pizza::Judgement;
 use brigade_kitchen::{Custody, Item, Millis, Order, Pizza, Place};
@@ -13,12 +14,20 @@ use super::words::{CustodyWord, PizzaStateWord, SpoiledWord, VerdictWord};
 
 pub use brigade_api::kitchen::pizza::WordView;
 
-brigade_api::define_pizza_views!();
+brigade_api::define_pizza_views! {
+    /// The kinds of the allergens, and those that it only may contain.
+    #[serde(default, skip_serializing_if = "AllergenDetails::is_empty")]
+    pub allergen_details: AllergenDetails,
+    /// True if `allergens` may be wrong. Show "ask staff" instead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allergens_unconfirmed: bool,
+}
 
 impl PizzaView {
     /// Builds the view of an item's current pizza. If the order is closed, this is the item's last pizza.
     pub fn of(pizza: &Pizza, now: Millis) -> Self {
         let span = |moment: Option<Millis>| moment.map(|m| until(m, now));
+        let statement = pizza.state_allergens();
         let (custody, place, to) = custody(&pizza.custody);
         Self {
             id: pizza.id.to_string(),
@@ -26,7 +35,9 @@ impl PizzaView {
             recipe: pizza.recipe.to_string(),
             extras: describe_extras(pizza.custom.as_deref()),
             note: find_note(pizza.custom.as_deref()),
-            allergens: pizza.allergens.iter().map(ToString::to_string).collect(),
+            allergens: statement.allergens.iter().map(ToString::to_string).collect(),
+            allergen_details: statement.details,
+            allergens_unconfirmed: statement.is_unconfirmed,
             state: word(&pizza.state),
             since_ms: until(now, pizza.since),
             custody,
@@ -55,6 +66,8 @@ impl PizzaView {
             extras: describe_extras(item),
             note: find_note(item),
             allergens: Vec::new(),
+            allergen_details: AllergenDetails::default(),
+            allergens_unconfirmed: false,
             state: "DISCARDED".to_owned(),
             since_ms: until(now, discarded.at),
             custody: "nobody",

@@ -33,7 +33,11 @@ brigade_api::define_recipe_bodies! {
 
 impl PartialSchema for RecipeView {
     fn schema() -> RefOr<Schema> {
-        brigade_api::kitchen::recipe::RecipeView::schema()
+        let mut schema = brigade_api::kitchen::recipe::RecipeView::schema();
+        if let (RefOr::T(Schema::Object(view)), RefOr::T(Schema::Object(body))) = (&mut schema, RecipeBody::schema()) {
+            view.properties.extend(body.properties);
+        }
+        schema
     }
 }
 
@@ -66,7 +70,7 @@ impl RecipeBody {
             stale_ms: recipe.stale_ms,
             finish_ms: recipe.finish_ms,
             oven_program: recipe.oven_program.clone(),
-            allergens: recipe.allergens.clone(),
+            allergens: recipe.state_allergens().allergens,
             uses: recipe.uses.clone(),
             sizes: recipe.sizes.clone(),
             options: recipe.options.clone(),
@@ -76,7 +80,7 @@ impl RecipeBody {
             kind: Some(recipe.kind).filter(|kind| !kind.is_pizza()),
             category: recipe.category.clone(),
             holding_ms: recipe.holding_ms,
-            allergens_unconfirmed: recipe.allergens_unconfirmed.then_some(true),
+            allergens_unconfirmed: recipe.state_allergens().is_unconfirmed.then_some(true),
             allergen_details: recipe.allergen_details.clone(),
             option_allergen_details: recipe.option_allergen_details.clone(),
             gates: GatesBody { prep: gates.prep.into(), bake: gates.bake.into(), finish: gates.finish.into() },

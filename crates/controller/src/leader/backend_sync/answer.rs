@@ -160,6 +160,7 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
         .filter_map(|a| {
             let (id, items, note) = (order_id(&a.order)?, a.items.clone(), a.note.clone());
             Some(AssignedOrder {
+                allergy: Default::default(),
                 id,
                 assignment: a.assignment,
                 items,
@@ -207,7 +208,13 @@ fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
         None => OrderChange::BackendItems { assignment, number, items, revision },
         Some(details) => {
             let time = Some(Timing { ready_wall: details.ready_wall, promise_ms: Some(details.promise_ms) });
-            let edit = Edit { items: Some(items), note: Some(details.note), ticket: Some(details.ticket), time };
+            let edit = Edit {
+                items: Some(items),
+                note: Some(details.note),
+                ticket: Some(details.ticket),
+                time,
+                ..Edit::default()
+            };
             OrderChange::BackendEdit { assignment, number, edit, revision }
         }
     };

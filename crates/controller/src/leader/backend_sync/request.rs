@@ -84,7 +84,7 @@ fn outcome(outcome: &FeedOutcome) -> Outcome {
             daily_number: Some(*daily_number).filter(|number| *number > 0),
             reopened: *is_reopened,
         },
-        KitchenNews::Items { order, assignment, status, items, answered, refusal, details } => {
+        KitchenNews::Items { order, assignment, status, items, answered, refusal, details, allergy: _ } => {
             let refusal = refusal.as_deref().map(brigade_kitchen::render_text);
             let change =
                 Some(ItemReport { items: items.clone(), answered: *answered, refusal, details: details.clone() });

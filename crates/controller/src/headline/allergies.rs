@@ -1,0 +1,32 @@
+//! The sentences for staff about a guest's allergy and about added allergens. `question.rs` calls them.
+
+use std::collections::BTreeSet;
+
+use brigade_kitchen::Kitchen;
+use brigade_kitchen::allergens::{Cause, Conflict};
+use brigade_kitchen::orders::allergies::AddedAllergens;
+use brigade_web::Message;
+
+use super::question::join;
+use crate::names::{find_number, name_option, name_recipe};
+
+pub(super) fn describe_conflicts(conflicts: &BTreeSet<Conflict>, kitchen: &Kitchen) -> Message {
+    let name = |Conflict { recipe, options, .. }: &Conflict| {
+        let toppings = options.iter().map(|id| format!(" + {}", name_option(&recipe.clone().into(), id, kitchen)));
+        name_recipe(recipe, kitchen) + &toppings.collect::<String>()
+    };
+    let is_certain = conflicts.iter().any(|conflict| conflict.cause == Cause::Contains);
+    Message::new(if is_certain { "question.allergy_conflict" } else { "question.allergy_doubt" })
+        .with("dishes", join(conflicts.iter().map(name).collect::<BTreeSet<_>>()))
+        .with("allergen", join(conflicts.iter().map(|conflict| &conflict.allergen).collect::<BTreeSet<_>>()))
+}
+
+pub(super) fn describe_addition(added: &AddedAllergens, kitchen: &Kitchen) -> Message {
+    let mut orders: Vec<_> = added.orders.iter().collect();
+    orders.sort_by_key(|(_, subject)| subject.daily_number);
+    let numbers = orders.iter().map(|(id, subject)| find_number(subject).unwrap_or_else(|| id.to_string()));
+    Message::new(if added.has_more { "question.allergen_added_to_many" } else { "question.allergen_added" })
+        .with("dishes", join(added.recipes.iter().map(|id| name_recipe(id, kitchen))))
+        .with("allergen", join(&added.allergens))
+        .with("orders", join(numbers))
+}
