@@ -57,15 +57,16 @@ pub async fn run(session: &Session, menu: Menu, out: Out<'_>) -> Result<(), Fail
         }
         Menu::Available(Article { kind, id }) => post("/v1/menu/available", json!({ "kind": kind, "id": id })).await?,
     };
-    session.print(out, &answer, describe)
+    session.print(out, &answer, |menu| describe(menu, &answer))
 }
 
-pub fn describe(menu: &MenuView) -> String {
-    let row = |OfferView { recipe, offer }: &OfferView| {
+pub fn describe(menu: &MenuView, json: &serde_json::Value) -> String {
+    let row = |(n, OfferView { recipe, offer }): (usize, &OfferView)| {
         let [sizes, options] = [&offer.sizes, &offer.options].map(|choices| list_choices(offer, choices));
-        [text(recipe), describe_status(offer), text(offer.left), text(&offer.allergens), sizes, options]
+        let allergens = super::allergies::describe_allergens(&json["items"][n]);
+        [text(recipe), describe_status(offer), text(offer.left), allergens, sizes, options]
     };
-    table(["RECIPE", "STATUS", "LEFT", "ALLERGENS", "SIZES", "OPTIONS"], menu.items.iter().map(row))
+    table(["RECIPE", "STATUS", "LEFT", "ALLERGENS", "SIZES", "OPTIONS"], menu.items.iter().enumerate().map(row))
 }
 
 fn describe_status(offer: &Offer) -> String {

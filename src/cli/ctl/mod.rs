@@ -6,6 +6,7 @@
 //! Exit codes: 0 success, 1 refused or failed, 2 invalid arguments (clap), 3 no replica reachable.
 
 mod alarm;
+mod allergies;
 mod audit;
 mod backend;
 mod backup;

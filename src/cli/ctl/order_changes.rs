@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use brigade_api::kitchen::order::OrderView;
 
+use super::allergies::AllergyOptions;
 use super::confirm::Confirm;
 use super::item::Pizzas;
 use super::order_names::resolve_order;
@@ -19,8 +20,8 @@ pub enum Change {
     /// Replace an order's items; you must keep any pizzas already started.
     #[command(name = "change")]
     Replace(Items),
-    /// Change the time or note of an order that has not started.
-    #[command(group = clap::ArgGroup::new("edit").required(true).multiple(true))]
+    /// Change an order's time or note, or add an allergy.
+    #[command(group = clap::ArgGroup::new("edit").required(true).multiple(true).args(["avoid", "accept_allergen_conflicts"]))]
     Edit {
         /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
@@ -33,6 +34,8 @@ pub enum Change {
         /// New note for the whole order; an empty text removes it.
         #[arg(long, group = "edit")]
         note: Option<String>,
+        #[command(flatten)]
+        allergy: AllergyOptions,
     },
     /// Cancel one pizza, even if it has been started.
     CancelPizza {
@@ -54,6 +57,8 @@ pub struct Items {
     id: String,
     #[command(flatten)]
     pizzas: Pizzas,
+    #[command(flatten)]
+    allergy: AllergyOptions,
 }
 
 /// Sends the change and returns the updated order.
@@ -66,17 +71,18 @@ pub async fn send(session: &Session, mut change: Change) -> Result<Value, Failur
         *id = resolve_order(session, id).await?;
     }
     let (method, path, body) = match change {
-        Change::Add(Items { id, pizzas }) => {
+        Change::Add(Items { id, pizzas, allergy }) => {
             let previous = session.client.get_as::<OrderView>(&path(&id)).await?.items;
             let items: Vec<Value> = previous.iter().map(|item| json!(item)).chain(pizzas.into_items()).collect();
-            (Method::PUT, format!("{}/items", path(&id)), json!({ "items": items, "previous_items": previous }))
+            request_items(&id, &allergy, json!({ "items": items, "previous_items": previous }))
         }
-        Change::Replace(Items { id, pizzas }) => {
-            (Method::PUT, format!("{}/items", path(&id)), json!({ "items": pizzas.into_items() }))
+        Change::Replace(Items { id, pizzas, allergy }) => {
+            request_items(&id, &allergy, json!({ "items": pizzas.into_items() }))
         }
-        Change::Edit { id, ready_at, now, note } => {
+        Change::Edit { id, ready_at, now, note, allergy } => {
             let time = (now || ready_at.is_some()).then(|| ("ready_at", json!(ready_at)));
-            (Method::PATCH, path(&id), Value::from_iter(time.into_iter().chain(note.map(|note| ("note", json!(note))))))
+            let body = Value::from_iter(time.into_iter().chain(note.map(|note| ("note", json!(note)))));
+            (Method::PATCH, path(&id), allergy.add_to(body))
         }
         Change::CancelPizza { pizza, confirm } => {
             confirm.ask(&format!("cancel pizza {pizza}, and throw it away if it has been started"))?;
@@ -85,4 +91,12 @@ pub async fn send(session: &Session, mut change: Change) -> Result<Value, Failur
         Change::Uncollect { id } => (Method::POST, format!("{}/collection/undo", path(&id)), json!({})),
     };
     session.client.send(method, &path, body).await
+}
+
+/// Only an edit can carry an allergy or a decision together with the items.
+fn request_items(id: &str, allergy: &AllergyOptions, body: Value) -> (Method, String, Value) {
+    match allergy.is_empty() {
+        true => (Method::PUT, format!("{}/items", path(id)), body),
+        false => (Method::PATCH, path(id), allergy.add_to(json!({ "items": body["items"] }))),
+    }
 }

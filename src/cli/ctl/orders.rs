@@ -9,6 +9,7 @@ use brigade_api::kitchen::order::{OrderPage, OrderView};
 use brigade_api::kitchen::pizza::PizzaView;
 use brigade_api::kitchen::placing::RemakeBody;
 
+use super::allergies::{self, AllergyOptions};
 use super::confirm::Confirm;
 use super::item::Pizzas;
 use super::order_names::resolve_order;
@@ -43,6 +44,11 @@ pub enum Orders {
     Timeline {
         /// Order ID or number, such as 22 or 22@yesterday.
         id: String,
+    },
+    /// List the guests who received a dish in the last 24 hours.
+    Received {
+        /// Recipe ID.
+        recipe: String,
     },
     /// Place an order.
     Place {
@@ -116,12 +122,15 @@ pub struct Details {
     /// Kitchen that must make the order; only for the main backend.
     #[arg(long, value_name = "ID")]
     kitchen: Option<String>,
+    #[command(flatten)]
+    allergy: AllergyOptions,
 }
 
 impl Details {
     /// Adds the optional order fields to `body`. Unset fields are omitted, because earlier releases reject fields that they don't
     /// recognize.
     fn add_to(self, body: &mut Value) {
+        *body = self.allergy.add_to(body.take());
         let fields = [
             ("ready_at", self.ready_at),
             ("display_number", self.display_number),
@@ -156,36 +165,40 @@ pub async fn run(session: &Session, orders: Orders, out: Out<'_>) -> Result<(), 
                 body["promise_ms"] = s.saturating_mul(1_000).into();
             }
             let order = session.client.send(Method::PUT, &path(&id), body).await?;
-            session.print(out, &order, describe)
+            print_order(session, out, &order)
+        }
+        Orders::Received { recipe } => {
+            let answer = session.client.get(&format!("/v1/recipes/{}/orders", escape(&recipe))).await?;
+            session.print(out, &answer, allergies::list_recipients)
         }
         Orders::Change(change) => {
             let order = super::order_changes::send(session, change).await?;
-            session.print(out, &order, describe)
+            print_order(session, out, &order)
         }
         Orders::Cancel { id, confirm } => {
             let id = resolve_order(session, &id).await?;
             confirm.ask(&format!("cancel order {id}, and throw away any pizzas that have been started"))?;
             let path = format!("{}/cancellation", path(&id));
             let order = session.client.send(Method::POST, &path, json!({})).await?;
-            session.print(out, &order, describe)
+            print_order(session, out, &order)
         }
         Orders::Collect { id } => {
             let path = format!("{}/collection", path(&resolve_order(session, &id).await?));
             let order = session.client.send(Method::POST, &path, json!({})).await?;
-            session.print(out, &order, describe)
+            print_order(session, out, &order)
         }
         Orders::Remake { pizza, confirm } => {
             let body = sign_rejection(session)?;
             confirm.ask(&format!("throw away pizza {pizza}, and make it again"))?;
             let path = format!("/v1/pizzas/{}/remake", escape(&pizza));
             let remade = session.client.send(Method::POST, &path, body).await?;
-            session.print(out, &remade, |pizza| pizzas(std::slice::from_ref(pizza)))
+            session.print(out, &remade, |pizza| pizzas(std::slice::from_ref(pizza), &json!([remade])))
         }
         Orders::WriteOff { pizza, confirm } => {
             let body = sign_rejection(session)?;
             confirm.ask(&format!("throw away pizza {pizza}, and not make it again"))?;
             let path = format!("/v1/pizzas/{}/write-off", escape(&pizza));
-            session.print(out, &session.client.send(Method::POST, &path, body).await?, describe)
+            print_order(session, out, &session.client.send(Method::POST, &path, body).await?)
         }
     }
 }
@@ -202,7 +215,9 @@ async fn show(session: &Session, id: &str, out: Out<'_>) -> Result<(), Failure> 
     let attempts = attempts(&parse(&history).unwrap_or_default());
     answer["history"] = history;
     let failures = if session.json { String::new() } else { timeline::describe_failures(session, id).await };
-    session.print(out, &answer, |order| format!("{}\n{}\n{attempts}{failures}", describe(order), pizzas(&order.pizzas)))
+    session.print(out, &answer, |order| {
+        format!("{}\n{}\n{attempts}{failures}", describe(order, &answer), pizzas(&order.pizzas, &answer["pizzas"]))
+    })
 }
 
 fn list(page: &OrderPage) -> String {
@@ -229,9 +244,13 @@ fn list(page: &OrderPage) -> String {
     }
 }
 
-fn describe(o: &OrderView) -> String {
+fn print_order(session: &Session, out: Out<'_>, order: &Value) -> Result<(), Failure> {
+    session.print(out, order, |view| describe(view, order))
+}
+
+fn describe(o: &OrderView, json: &Value) -> String {
     let status = format!("{} ({})", describe_status(o), text(&o.classic_status));
-    pairs(&[
+    let mut lines = vec![
         ("order", text(&o.id)),
         ("number", text(o.number)),
         ("daily number", text(o.daily_number)),
@@ -245,7 +264,9 @@ fn describe(o: &OrderView) -> String {
         ("promised", describe_promise(o)),
         ("ended", describe_end(o)),
         ("reason", text(&o.reason)),
-    ])
+    ];
+    lines.extend(allergies::describe_allergy(json));
+    pairs(&lines)
 }
 
 fn describe_promise(order: &OrderView) -> String {
@@ -276,12 +297,20 @@ fn describe_guest(order: &OrderView) -> String {
     text([&order.display_number, &order.guest_name].into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>())
 }
 
-fn pizzas(all: &[PizzaView]) -> String {
-    let row = |p: &PizzaView| {
+fn pizzas(all: &[PizzaView], json: &Value) -> String {
+    let row = |(n, p): (usize, &PizzaView)| {
         let place = if p.place.is_none() { text(&p.custody) } else { text(&p.place) };
-        [text(&p.id), text(&p.recipe), text(&p.state), place, span(p.since_ms), span(p.burns_in_ms), text(&p.allergens)]
+        [
+            text(&p.id),
+            text(&p.recipe),
+            text(&p.state),
+            place,
+            span(p.since_ms),
+            span(p.burns_in_ms),
+            allergies::describe_allergens(&json[n]),
+        ]
     };
-    table(["PIZZA", "RECIPE", "STATE", "WHERE", "SINCE", "BURNS IN", "ALLERGENS"], all.iter().map(row))
+    table(["PIZZA", "RECIPE", "STATE", "WHERE", "SINCE", "BURNS IN", "ALLERGENS"], all.iter().enumerate().map(row))
 }
 
 fn attempts(history: &HistoryView) -> String {

@@ -70,7 +70,7 @@ pub async fn run(session: &Session, recipes: Recipes, out: Out<'_>) -> Result<()
         Recipes::Remove { id, confirm } => {
             confirm.ask(&format!("take recipe {id} off the menu"))?;
             let answer = session.client.send(Method::DELETE, &path(&id), serde_json::json!({})).await?;
-            session.print(out, &answer, super::menu::describe)
+            session.print(out, &answer, |menu| super::menu::describe(menu, &answer))
         }
         Recipes::Put { id, file, confirm } => {
             let mut recipe = JsonFile::read(&file)?;
