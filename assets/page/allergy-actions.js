@@ -11,24 +11,26 @@ import { ask } from "./link.js";
 import { t, translate } from "./text.js";
 import { listAllergens, nameOrder } from "./words.js";
 
-/** @param {Order} order */
-export const drawAddendumButton = order => may(`/v1/orders/${order.id}`, "PATCH")
-  && h("button.quiet.add-allergy", { key: "allergy", onclick: () => new Addendum(order, ask) }, t("allergy.add"));
+/**
+ * @param {Order} order
+ * @param {boolean} [isNarrow]
+ */
+export const drawAddendumButton = (order, isNarrow = false) => may(`/v1/orders/${order.id}`, "PATCH")
+  && h("button.quiet.add-allergy", { key: "allergy", onclick: () => new Addendum(order, ask) }, t(isNarrow ? "allergy.button" : "allergy.add"));
 
 /**
- * Asks to confirm a decision about an order's conflicts. It is sent only if they are still those that the dialog shows.
+ * Asks to confirm a decision about an order's conflicts. If they change meanwhile, the kitchen replaces the incident, and refuses the decision.
  * @param {{ id: number, order: string }} incident
  * @param {string} decision
  */
 export async function decideConflict(incident, decision) {
   const label = translate("allergy.decision", decision);
-  const read = async () => /** @type {Order} */ ((await ask(`/v1/orders/${incident.order}`)).json);
-  const order = await read().catch(error => confirm(label, [], [describeFailure(error)]));
+  /** @type {Order | undefined} */
+  const order = await ask(`/v1/orders/${incident.order}`).then(({ json }) => json, error => confirm(label, [], [describeFailure(error)]));
   if (!order) return;
-  const shown = describeConflicts(order);
   const danger = decision === "hand_out";
-  const findObstacle = async () => (describeConflicts(await read()).every(conflict => shown.includes(conflict)) ? "" : t("counter.changed_elsewhere"));
+  const explain = (/** @type {{ type?: string }} */ { type }) => decision === "remake" && type?.endsWith(":order-state") && t("allergy.no_remake");
   // An override gets no suggested reason, so that two taps are not enough for it.
-  const only = { label, note: t(`allergy.decision.${decision}.note`), danger, signed: true, reason: !danger && label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, findObstacle };
-  confirm(`${nameOrder(order)} · ${t("ticket.allergy", { allergens: listAllergens(order.allergy?.avoid) })}`, [only], shown);
+  const only = { label, note: t(`allergy.decision.${decision}.note`), danger, signed: true, reason: !danger && label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, explain };
+  confirm(`${nameOrder(order)} · ${t("ticket.allergy", { allergens: listAllergens(order.allergy?.avoid) })}`, [only], describeConflicts(order));
 }

@@ -14,7 +14,7 @@ let asked = null, opened = 0;
  *
  * A choice has `label`, `note`, `path`, `method`, `body` and `danger`. With `place`, the dialog also asks for a device's lane, and with `field`
  * for one more value. With `signed`, name and reason are required; `reason` suggests one. `after` receives the response.
- * `findObstacle` runs just before the request, and can return a text that says why it must not be sent.
+ * `explain` can return a better text for a problem than the general one.
  */
 export function confirm(title, all, facts = [], close = t("dialog.cancel")) {
   const choices = all.filter(choice => may(choice.path, choice.method));
@@ -93,16 +93,12 @@ async function carryOut(event) {
   Object.assign(asked, { busy: true, fault: "" });
   draw();
   try {
-    const obstacle = await chosen.findObstacle?.();
-    if (obstacle) asked.fault = obstacle;
-    else {
-      const { json } = await ask(chosen.path, { body, method: chosen.method, limitMs: 10_000 });
-      await chosen.after?.(json);
-      dialog.close();
-    }
+    const { json } = await ask(chosen.path, { body, method: chosen.method, limitMs: 10_000 });
+    await chosen.after?.(json);
+    dialog.close();
   } catch (error) {
     asked.owners = error.problem?.owners ?? [];
-    if (!asked.owners.length) asked.fault = describeFailure(error);
+    if (!asked.owners.length) asked.fault = (error.problem && chosen.explain?.(error.problem)) || describeFailure(error);
   }
   asked.busy = false;
   draw();

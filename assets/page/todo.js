@@ -71,7 +71,7 @@ export const questions = () => listQuestions().map(i => h("article.card.question
   h("div.row", {}, i.message.values.variant === "hold" && holdButton(), i.ingredient && !i.device && h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", i.ingredient) }, t("todo.stock")),
     i.kind === "allergen_added" && drawRecipientsButton(i.recipes ?? []),
     i.decisions.map(d => h("button", { key: d, class: i.kind === "allergy_conflict" && d === "hand_out" ? "bad" : "main", disabled: !may(`/v1/incidents/${i.id}/decision`), onclick: () => decide(i, d) }, nameDecision(i, d))),
-    h("small.soft", {}, i.decides_itself_in_ms === undefined ? t("todo.since", { time: formatTime(i.raised_at) }) : t("todo.automatic", { time: clock(left(i.decides_itself_in_ms, "incidents")) })))));
+    h("small.soft", {}, i.decides_itself_in_ms === undefined || i.kind === "allergy_conflict" ? t("todo.since", { time: formatTime(i.raised_at) }) : t("todo.automatic", { time: clock(left(i.decides_itself_in_ms, "incidents")) })))));
 
 export const toTicket = o => ({ number: nameOrder(o), dishes: listItems(o).map(toDish), note: o.note, ...describeAllergy(o) });
 
@@ -87,10 +87,12 @@ function countColumns(ticket) {
   return lines <= 5 ? 1 : lines <= 14 ? 2 : 4;
 }
 
+/** A ticket has a conflict only while its question is missing. The kitchen then refuses the hand-out, and asks again. */
 export const tickets = () => listTickets().map(o => h("article.card.ticket", { key: o.id, "data-tone": hasConflict(o) ? "bad" : "good", style: { "--span": countColumns(toTicket(o)) } },
-  h("button.handout", { disabled: hasConflict(o) || !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o) },
-    drawTicket(toTicket(o)), o.reference && h("small.reference", {}, o.reference), hasConflict(o) ? h("b.bad", {}, t("allergy.stop")) : h("small.good", {}, t("todo.hand_out"), h("span.soft", {}, ` · ${t("todo.since", { time: formatTime(o.ended_at) })}`))),
-  h("div.row", {}, drawAddendumButton(o), o.pizzas.length > 0 && labelButton(o),
+  h("button.handout", { disabled: !may(`/v1/orders/${o.id}/collection`), onclick: () => handOut(o) },
+    drawTicket(toTicket(o)), o.reference && h("small.reference", {}, o.reference),
+    hasConflict(o) ? h("b.bad", {}, t("allergy.ask_again")) : h("small.good.one-line", {}, t("todo.hand_out"), h("span.soft", {}, ` · ${formatTime(o.ended_at)}`))),
+  h("div.row", {}, drawAddendumButton(o, countColumns(toTicket(o)) === 1), o.pizzas.length > 0 && labelButton(o),
     o.pizzas.length > 0 && may(`/v1/pizzas/${o.pizzas[0].id}/remake`) && h("button.quiet.reject", { onclick: () => rejectReady(o), title: t("todo.reject"), "aria-label": t("todo.reject") }, "…"))));
 
 export const undoable = () => (store.collected ?? []).filter(o => canUndo(o) && may(`/v1/orders/${o.id}/collection/undo`))

@@ -113,11 +113,12 @@ class Counter {
   }
 
   /**
-   * Forgets a guest who has left without ordering.
+   * Forgets a guest who has left without ordering. The next order gets a new ID, so that it can't pass as a retry of theirs.
    * @param {HTMLFormElement | null} form
    */
   clear(form) {
     form?.reset();
+    sessionStorage.removeItem(PENDING);
     sessionStorage.removeItem(ALLERGY);
     this.draft = startDraft(this);
     this.changed();
