@@ -39,7 +39,7 @@ const ROLES: [(Role, &str, &str); 9] = [
         "dish dishname recipe pizzaname pizza itemname menuitem item productname product lineitemname artikelname artikel \
          gericht produkt itemdescription description name",
     ),
-    (Role::Size, "size", "size pizzasize itemsize pricepointname variation größe grösse groesse"),
+    (Role::Size, "size", "size pizzasize itemsize pricepointname variation variant größe grösse groesse"),
     (Role::Quantity, "quantity", "quantity qty lineitemquantity itemquantity quantitysold qtysold count menge anzahl"),
     (Role::Category, "category", "category pizzacategory itemcategory menugroup kategorie warengruppe type"),
     (Role::Status, "status", "void voided cancelled canceled orderstatus status eventtype"),

@@ -48,6 +48,7 @@ struct Reader<'a> {
     cancelled: BTreeSet<String>,
     /// The sum of the parts so far, in thousandths, for each dish that was split between checks. The key is date, order, dish and size.
     splits: BTreeMap<[String; 4], i64>,
+    decimal_mark: Option<char>,
     /// Lines that were left out, by reason.
     skipped: BTreeMap<&'static str, Vec<usize>>,
 }
@@ -61,7 +62,17 @@ pub fn read_sales(
     let folded = ignored.iter().map(|name| fold_name(name)).collect();
     let sides = sides.iter().map(|name| fold_name(name)).collect();
     let (matched, cancelled, splits, skipped) = Default::default();
-    let mut reader = Reader { table, ignored: folded, sides, matched, last: None, cancelled, splits, skipped };
+    let mut reader = Reader {
+        table,
+        ignored: folded,
+        sides,
+        matched,
+        last: None,
+        cancelled,
+        splits,
+        skipped,
+        decimal_mark: table.find_decimal_mark(),
+    };
     let read = |row: Row| reader.read_row(&row).map_err(blame_line(row.line)).transpose();
     let sales = table.list_rows().filter_map(read).collect::<Result<_, _>>()?;
     if let Some(name) = ignored.iter().find(|name| !reader.matched.contains(&fold_name(name))) {
@@ -88,7 +99,11 @@ impl Reader<'_> {
         if !self.sides.is_empty() && self.sides.contains(&fold_name(cell(Role::Dish))) {
             return self.skip(row, "with a side of the menu");
         }
-        let share = if table.has_column(Role::Quantity) { parse_quantity(cell(Role::Quantity))? } else { WHOLE };
+        let share = if table.has_column(Role::Quantity) {
+            parse_quantity(cell(Role::Quantity), self.decimal_mark)?
+        } else {
+            WHOLE
+        };
         if share <= 0 || self.is_cancelled(row) || is_order_cancelled {
             return self.skip(row, "with a cancellation, a refund or a quantity of 0");
         }
@@ -156,7 +171,8 @@ impl Reader<'_> {
         let read = |row| fold_name(self.table.read_cell(row, Role::Status));
         let status = read(row);
         let word = if ["true", "yes", "y", "1"].contains(&status.as_str()) { read(&self.table.header) } else { status };
-        CANCELLED.contains(&word.as_str())
+        // Loyverse gives a refund the status "Closed", like a sale.
+        [word, fold_name(self.table.read_receipt_type(row))].iter().any(|word| CANCELLED.contains(&word.as_str()))
     }
 
     /// Returns the date as written, and the time. Some tills write them only in the first row of an order.
@@ -189,8 +205,8 @@ impl Reader<'_> {
     }
 }
 
-/// Parses `2`, `2x`, `2,00` or `0.5` as thousandths. Rejects three decimals after a whole, because `2.000` means 2000 in many countries.
-fn parse_quantity(text: &str) -> Result<i64, String> {
+/// Parses `2`, `2x`, `2,00` or `0.5` as thousandths. `2.000` means 2000 in many countries, so it needs the file's `decimal_mark`.
+fn parse_quantity(text: &str, decimal_mark: Option<char>) -> Result<i64, String> {
     let number = text.trim_matches(['x', 'X', '×', ' ']);
     let (whole, decimals) = number.split_once(['.', ',']).unwrap_or((number, ""));
     let thousandths = format!("{decimals:0<3.3}")
@@ -198,7 +214,7 @@ fn parse_quantity(text: &str) -> Result<i64, String> {
         .ok()
         .filter(|_| decimals.bytes().all(|digit| digit.is_ascii_digit()));
     match (whole.parse::<i64>(), thousandths) {
-        (Ok(1..), Some(_)) if decimals.len() == 3 => {
+        (Ok(1..), Some(_)) if decimals.len() == 3 && !decimal_mark.is_some_and(|mark| number.contains(mark)) => {
             Err(format!("the quantity {text:?} could be {whole} or {whole}{decimals}: write it without a separator"))
         }
         (Ok(..=QUANTITY_MAX), Some(_)) if whole.starts_with('-') => Ok(-WHOLE),

@@ -9,6 +9,8 @@ use super::dishes::{clean_name, fold_name};
 const SEPARATORS: [u8; 4] = *b",;\t|";
 /// Number of rows in which the header is expected. Titles and export details may precede it.
 pub const HEADER_ROWS_MAX: usize = 50;
+/// Number of rows from which the form of numbers is taken.
+const SAMPLED_ROWS: usize = 200;
 
 pub struct Table<'a> {
     text: &'a str,
@@ -84,6 +86,33 @@ impl Table<'_> {
     /// Returns a cell, or an empty string if the row or the table lacks it.
     pub fn read_cell<'r>(&self, row: &'r Row, role: Role) -> &'r str {
         self.layout.get(&role).and_then(|column| row.cells.get(*column)).map_or("", String::as_str)
+    }
+
+    pub fn read_receipt_type<'r>(&self, row: &'r Row) -> &'r str {
+        let column = self.header.cells.iter().position(|name| name.eq_ignore_ascii_case("receipt type"));
+        column.and_then(|column| row.cells.get(column)).map_or("", String::as_str)
+    }
+
+    /// Returns the decimal mark of the prices in the first rows, if they agree. Loyverse writes each quantity with three decimals.
+    pub fn find_decimal_mark(&self) -> Option<char> {
+        let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+        let rows: Vec<Row> = self.list_rows().take(SAMPLED_ROWS).collect();
+        let is_used = |mark: &char| {
+            let has_decimals = |cell: &str, count| {
+                cell.trim_matches(['-', '$', '€', '£', ' '])
+                    .split_once(*mark)
+                    .is_some_and(|(whole, part)| is_digits(whole) && is_digits(part) && part.len() == count)
+            };
+            let cells = rows.iter().flat_map(|row| row.cells.iter().enumerate());
+            // A time such as 18.30 says nothing about numbers.
+            let mut others = cells.filter(|(column, _)| !self.layout.values().any(|used| used == column));
+            others.any(|(_, cell)| has_decimals(cell, 2))
+                || rows.iter().all(|row| {
+                    !self.read_receipt_type(row).is_empty() && has_decimals(self.read_cell(row, Role::Quantity), 3)
+                })
+        };
+        let mut used = ['.', ','].into_iter().filter(is_used);
+        used.next().filter(|_| used.next().is_none())
     }
 
     /// Rejects a row whose cells may have shifted, or which swallowed the rows after it.

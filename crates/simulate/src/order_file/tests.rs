@@ -160,3 +160,14 @@ fn split_dishes_are_added_up_and_cancelled_order_is_left_out_whole() {
     let thirds = format!("order,time,dish,qty\n{}", "1,18:00,Funghi,0.333\n".repeat(6));
     assert!(parse(thirds).describe().contains("with 2 pizzas"));
 }
+
+#[test]
+fn quantity_with_three_decimals_follows_decimal_mark_of_prices() {
+    let sales = include_str!("../../../../tests/golden/inputs/orders-loyverse.csv");
+    let refunded = format!("{sales}24/07/2026 19:30,1-1004,Refund,Pizzas,10002,Funghi,,1.000,9.50,Closed\n");
+    for file in [sales, &refunded, &sales.replace(',', ";").replace('.', ",")] {
+        assert!(parse(file).describe().starts_with("Read 2 orders with 4 pizzas"), "{file}");
+    }
+    let mixed = parse_with("time;dish;qty;price\n18:00;Funghi;1.000;9,50", &Options::default());
+    assert!(mixed.err().unwrap().contains("could be 1 or 1000"));
+}
