@@ -16,6 +16,7 @@ mod items;
 pub mod json;
 pub mod kitchen;
 pub mod menu;
+pub mod menu_reading;
 mod message;
 mod timestamp;
 mod wall;

@@ -6,8 +6,10 @@ use serde_json::Value;
 
 use brigade_api::menu::{Fields, MenuDifference, MenuDocument};
 use brigade_kitchen::Recipe;
+use brigade_types::allergens::Statement;
 
 use crate::document::{Shared, describe_recipe, expand_dish};
+use crate::statements::{DETAILS, OPTION_DETAILS, UNCONFIRMED};
 use crate::values::{format_amounts, format_duration, format_list, format_money, read_title};
 use crate::{Menu, list_briefly, name_recipe};
 
@@ -54,8 +56,8 @@ pub fn describe_prices(dish: &Fields, document: &MenuDocument) -> String {
 
 pub(crate) fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
     let currencies = [old, new].map(|recipe| recipe.price.as_ref().map_or("", |price| &price.currency));
+    let mut changes = compare_details(old, new);
     let [mut old, mut new] = [old, new].map(describe_recipe);
-    let mut changes = Vec::new();
     for kind in Shared::ALL {
         let [before, after]: [BTreeMap<&String, &Fields>; 2] = [&old, &new].map(|dish| kind.list_in(dish).collect());
         let list_lacking = |own: &BTreeMap<&String, &Fields>, other: &BTreeMap<&String, &Fields>| {
@@ -71,6 +73,7 @@ pub(crate) fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
         new.remove(kind.field());
     }
     for fields in [&mut old, &mut new] {
+        fields.retain(|name, _| name != DETAILS && name != OPTION_DETAILS);
         let gates = fields.remove("gates").unwrap_or_default();
         fields.extend(
             gates.as_object().into_iter().flatten().map(|(step, gate)| (format!("gates.{step}"), gate.clone())),
@@ -78,6 +81,18 @@ pub(crate) fn compare_recipes(old: &Recipe, new: &Recipe) -> Vec<Change> {
         fields.entry("kind").or_insert("pizza".into());
     }
     [compare_fields("", &old, &new, currencies), changes].concat()
+}
+
+/// Compares the kinds of allergens and "may contain", for the dish and each topping that it still offers.
+fn compare_details(old: &Recipe, new: &Recipe) -> Vec<Change> {
+    let of_options = new.options.iter().map(|(id, option)| {
+        (option.title.as_str(), [old, new].map(|recipe| recipe.state_option_allergens(id).unwrap_or_default()))
+    });
+    let all = [("", [old, new].map(Recipe::state_allergens))].into_iter().chain(of_options);
+    let show = |statement: Statement| Statement::new(statement.allergens, statement.details, false).to_string();
+    all.filter(|(_, [before, after])| before.details != after.details)
+        .map(|(part, [before, after])| [part.to_owned(), DETAILS.to_owned(), show(before), show(after)])
+        .collect()
 }
 
 /// Returns a size or a topping with all its values, such as `Tuna (1.50 EUR, allergens fish)`.
@@ -99,7 +114,8 @@ fn describe_field(name: &str, value: &Value, currency: &str) -> Option<String> {
 
 /// Returns what a dish has besides its name, kind, category, price and allergens: its own values, then each size and each topping.
 pub fn describe_details(dish: &Fields, document: &MenuDocument) -> Vec<(&'static str, String)> {
-    const SUMMARISED: [&str; 7] = ["title", "kind", "category", "price", "allergens", "sizes", "options"];
+    const SUMMARISED: [&str; 10] =
+        [DETAILS, OPTION_DETAILS, UNCONFIRMED, "title", "kind", "category", "price", "allergens", "sizes", "options"];
     let dish = expand_dish(dish, document);
     let currency = dish.get("price").and_then(|price| price["currency"].as_str()).unwrap_or_default();
     let own = dish.iter().filter(|(name, _)| !SUMMARISED.contains(&name.as_str()));
@@ -138,6 +154,7 @@ fn format_value(field: &str, value: &Value, currency: &str) -> String {
         ("uses_pct", _) => format!("{value} %"),
         ("bake_temp_c", _) => format!("{}–{} °C", value["min"], value["max"]),
         (_, Value::Number(ms)) if field.ends_with("_ms") => format_duration(ms.as_u64().unwrap_or(0)),
+        (UNCONFIRMED, _) => "yes".to_owned(),
         (_, Value::Array(_)) => format_list(value),
         (_, Value::String(text)) => text.clone(),
         _ => value.to_string(),

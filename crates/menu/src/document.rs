@@ -54,8 +54,12 @@ impl Shared {
 
 /// Returns the menu as a document, with the facts that an editor needs.
 pub fn describe_menu(menu: &Menu, revision: u64) -> MenuDocumentView {
+    describe_dishes(menu, revision, describe_recipe)
+}
+
+pub(crate) fn describe_dishes(menu: &Menu, revision: u64, describe: impl Fn(&Recipe) -> Fields) -> MenuDocumentView {
     let currency = find_commonest(menu.values().filter_map(|recipe| Some(recipe.price.as_ref()?.currency.clone())));
-    let menu = share_choices(menu);
+    let menu = share_choices(menu.iter().map(|(id, recipe)| (id.to_string(), describe(recipe))).collect());
     MenuDocumentView { revision, currency, defaults: find_defaults(&menu), menu, warnings: Vec::new() }
 }
 
@@ -73,8 +77,7 @@ pub fn describe_recipe(recipe: &Recipe) -> Fields {
     fields
 }
 
-fn share_choices(menu: &Menu) -> MenuDocument {
-    let dishes = menu.iter().map(|(id, recipe)| (id.to_string(), describe_recipe(recipe))).collect();
+fn share_choices(dishes: BTreeMap<String, Fields>) -> MenuDocument {
     let mut document = MenuDocument { dishes, ..MenuDocument::default() };
     for kind in Shared::ALL {
         let mut uses = BTreeMap::<&String, Vec<&Fields>>::new();

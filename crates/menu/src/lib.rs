@@ -10,6 +10,7 @@ mod review;
 mod schemas;
 mod settings;
 mod sheet;
+mod statements;
 mod values;
 mod warnings;
 
@@ -23,7 +24,8 @@ pub use losses::Losses;
 pub use review::Review;
 pub use schemas::describe_entries;
 pub use settings::{AllSettings, SettingsBody};
-pub use sheet::{export_menu, import_menu, import_sheet, is_workbook};
+pub use sheet::{export_menu, find_entry, import_menu, import_sheet, is_workbook, read_spreadsheet};
+pub use values::{format_allergens, read_allergens};
 pub use warnings::list_warnings;
 
 /// Maximum size of a spreadsheet or a menu document, in bytes.

@@ -16,8 +16,18 @@ use crate::{list_names, name_recipe};
 /// Number of kitchens that a warning names.
 const KITCHENS_MAX: usize = 20;
 /// Fields that have warnings of their own, or that a kitchen may set for itself.
-const UNLISTED_FIELDS: [&str; 9] =
-    ["allergens", "sizes", "options", "kind", "price", "surcharge", "title", "category", "quantity_max"];
+const UNLISTED_FIELDS: [&str; 10] = [
+    "allergens",
+    "allergens_unconfirmed",
+    "sizes",
+    "options",
+    "kind",
+    "price",
+    "surcharge",
+    "title",
+    "category",
+    "quantity_max",
+];
 
 type Key = ((bool, bool), String, BTreeMap<String, String>);
 

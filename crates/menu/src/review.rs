@@ -6,8 +6,9 @@ use serde_json::Value;
 
 use brigade_api::Message;
 use brigade_api::menu::{Fields, MenuDocument, MenuFinding, MenuPreview};
-use brigade_kitchen::backend::configuration::{Fault, read_recipe};
-use brigade_kitchen::{Recipe, RecipeId};
+use brigade_api::menu_reading::{ImportPreview, Reading};
+use brigade_kitchen::backend::configuration::{Fault, check_recipe, read_recipe};
+use brigade_kitchen::{Recipe, RecipeId, Rules};
 
 use crate::document::{Shared, describe_recipe, expand_dish, measure_recipes};
 use crate::sheet::Record;
@@ -28,6 +29,7 @@ pub struct Review {
     pub(crate) document: MenuDocument,
     /// The row of each dish, if the menu comes from a file.
     pub(crate) rows: BTreeMap<String, Record>,
+    pub(crate) reading: Reading,
 }
 
 impl Review {
@@ -61,11 +63,17 @@ impl Review {
             if before.is_some_and(|recipe| describe_recipe(recipe) == fields) {
                 continue;
             }
-            match read_dish(id, fields) {
+            match read_dish(id, fields, before) {
                 Ok(recipe) => self.changed.extend((before != Some(&recipe)).then_some(recipe)),
                 Err(fault) => self.errors.push(self.blame(id, &fault)),
             }
         }
+    }
+
+    /// Expresses the allergens in the fields that a kitchen with these rules has, so that an import works during an upgrade.
+    pub fn fit_allergens_to(&mut self, present: &Menu, rules: Rules) {
+        self.changed.iter_mut().for_each(|recipe| recipe.fit_allergens_to(rules));
+        self.changed.retain(|recipe| present.get(&recipe.id) != Some(recipe));
     }
 
     /// Adds an error for each changed recipe that `check` refuses.
@@ -106,6 +114,14 @@ impl Review {
         (!texts.is_empty()).then(|| list_briefly(&texts))
     }
 
+    /// Like `into_preview`, and also says how the file was read.
+    pub fn into_import_preview(mut self, present: &Menu, revision: u64) -> ImportPreview {
+        let mut whole = ImportPreview::default();
+        whole.reading = std::mem::take(&mut self.reading);
+        whole.preview = self.into_preview(present, revision);
+        whole
+    }
+
     /// Describes the change. `present` must be the menu that was reviewed, and `revision` its revision.
     pub fn into_preview(self, present: &Menu, revision: u64) -> MenuPreview {
         let mut preview =
@@ -121,14 +137,16 @@ impl Review {
     }
 }
 
-fn read_dish(id: &str, mut fields: Fields) -> Result<Recipe, Fault> {
+fn read_dish(id: &str, mut fields: Fields, before: Option<&Recipe>) -> Result<Recipe, Fault> {
     brigade_types::dish::clean_titles(&mut fields);
     let refuse = |field: &str, why: String| Fault { field: field.to_owned(), why };
     id.parse::<RecipeId>().map_err(|error| refuse("id", error.to_string()))?;
     let mut body = Value::Object(fields);
     brigade_api::json::make_numbers_whole(&mut body);
-    let recipe =
+    let mut recipe =
         read_recipe(id, &body).map_err(|fault| refuse(&fault.field, brigade_api::wording::reword_error(&fault.why)))?;
+    recipe.reconcile_allergens(before);
+    check_recipe(&recipe)?;
     if recipe.is_removed { Err(refuse("is_removed", "leave the dish out instead".to_owned())) } else { Ok(recipe) }
 }
 

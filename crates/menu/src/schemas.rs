@@ -5,11 +5,14 @@ use serde_json::{Map, Value, json};
 use utoipa::{PartialSchema, ToSchema};
 
 use brigade_api::kitchen::recipe::RecipeBody;
+use brigade_api::menu_reading::Reading;
 use brigade_protocol::Id;
+use brigade_types::allergens::AllergenDetails;
 use brigade_types::dish::{AMOUNT_MAX, DishKind, Times};
 
 use crate::AllSettings;
 use crate::document::Shared;
+use crate::statements::{DETAILS, OPTION_DETAILS, UNCONFIRMED};
 
 /// Gives the entries their schemas, in the description of a kitchen's API or the main backend's.
 pub fn describe_entries(description: &mut Value) {
@@ -20,6 +23,8 @@ pub fn describe_entries(description: &mut Value) {
     description["paths"]["/v1/menu/import-previews"]["post"]["requestBody"]["required"] = false.into();
     let schemas = &mut description["components"]["schemas"];
     schemas["MenuToSave"] = describe_menu_to_save(draft.clone());
+    schemas["MenuPreview"]["properties"]["reading"] = refer_to("MenuReading");
+    schemas["MenuReading"] = expand_schema::<Reading>();
     schemas["MenuDraft"] = draft;
     schemas["MenuDish"] = describe_dish();
     limit_surcharge(&mut schemas["RecipeSize"]);
@@ -85,6 +90,15 @@ fn describe_recipe() -> Value {
     recipe["properties"]["id"] = json!({ "description": "Ignored." });
     recipe["properties"]["version"] = json!({ "description": "Ignored." });
     recipe["properties"]["kind"] = json!(DishKind::schema());
+    recipe["properties"][UNCONFIRMED] =
+        json!({ "type": "boolean", "description": "True until a person has checked the allergens." });
+    recipe["properties"][DETAILS] = expand_schema::<AllergenDetails>();
+    recipe["properties"][OPTION_DETAILS] = json!({
+        "type": "object",
+        "description": "The details of each option's allergens.",
+        "propertyNames": Id::schema(),
+        "additionalProperties": expand_schema::<AllergenDetails>(),
+    });
     limit_surcharge(&mut recipe["properties"]["sizes"]["additionalProperties"]);
     for owner in ["", "/properties/sizes/additionalProperties", "/properties/options/additionalProperties"] {
         if let Some(amount) = recipe.pointer_mut(&format!("{owner}/properties/uses/additionalProperties")) {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use brigade_api::Message;
 use brigade_api::menu::MenuFinding;
 use brigade_kitchen::{Gate, Millis, Recipe, RecipeId};
+use brigade_types::allergens::ASK_STAFF;
 use brigade_types::dish::{Allergens, Times};
 use brigade_types::ids::OptionId;
 
@@ -86,6 +87,7 @@ fn check_declared(new: &Recipe) -> Option<Message> {
 fn list_oddities(recipe: &Recipe) -> Vec<Message> {
     let allergens = recipe.allergens.iter().chain(recipe.options.values().flat_map(|option| &option.allergens));
     let mut messages: Vec<Message> = allergens.filter_map(|tag| check_allergen(tag.as_str())).collect();
+    messages.extend(recipe.state_allergens().is_unconfirmed.then(|| Message::new("warning.allergens_unconfirmed")));
     if recipe.kind.is_pizza() {
         let all = recipe.sizes.values().map(|size| size.times).chain([Times(recipe.list_times().map(Some))]);
         let times = all.flat_map(|times| Times::NAMES.into_iter().zip(times.0).zip(USUAL_MS));
@@ -97,7 +99,7 @@ fn list_oddities(recipe: &Recipe) -> Vec<Message> {
 
 fn check_allergen(tag: &str) -> Option<Message> {
     let known = || ALLERGENS.iter().map(|(tag, _)| *tag);
-    if known().any(|known| known == tag) {
+    if tag == ASK_STAFF || known().any(|known| known == tag) {
         return None;
     }
     let message = match find_allergen(tag).or_else(|| find_similar(tag, known())) {
@@ -133,7 +135,10 @@ pub(crate) fn list_lost_allergens<'a>(
     new: &Recipe,
 ) -> Vec<Message> {
     let list_lost = |key: &'static str, old: &Allergens, new: &Allergens| {
-        old.difference(new).map(|tag| Message::new(key).with("allergen", tag)).collect::<Vec<_>>()
+        old.difference(new)
+            .filter(|tag| tag.as_str() != ASK_STAFF)
+            .map(|tag| Message::new(key).with("allergen", tag))
+            .collect::<Vec<_>>()
     };
     let mut messages = list_lost("warning.allergen_removed", of_dish, &new.allergens);
     for (before, after) in of_options.filter_map(|(id, before)| Some((before, new.options.get(id)?))) {

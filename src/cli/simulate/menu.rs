@@ -58,7 +58,13 @@ impl Menu {
         if let Some(errors) = review.describe_errors() {
             bail!("{}", escape_controls(&errors));
         }
-        review.warnings.iter().for_each(|warning| eprintln!("Warning: {}", escape_controls(&warning.to_string())));
+        // A simulation serves no guest.
+        let is_relevant = |key: &str| !key.starts_with("warning.unread") && key != "warning.allergens_unconfirmed";
+        review
+            .warnings
+            .iter()
+            .filter(|warning| is_relevant(&warning.message.key))
+            .for_each(|warning| eprintln!("Warning: {}", escape_controls(&warning.to_string())));
         Self::given(review.changed)
     }
 

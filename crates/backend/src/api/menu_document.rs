@@ -6,10 +6,9 @@ use axum::{Extension, Json as JsonBody};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use brigade_api::menu::{
-    MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, MenuSheetQuery, SheetFile,
-};
-use brigade_menu::{FILE_BYTES_MAX, Review, describe_menu, export_menu, import_sheet};
+use brigade_api::menu::{MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, SheetFile};
+use brigade_api::menu_reading::{ImportPreview, ReadingQuery};
+use brigade_menu::{FILE_BYTES_MAX, Review, describe_menu, export_menu, read_spreadsheet};
 use brigade_web::menu::{convert, offer_file};
 
 use super::extract::{Json, Operator, Query};
@@ -73,29 +72,30 @@ pub async fn preview(
     Operator(_): Operator,
     Json(document): Json<MenuDocument>,
 ) -> Result<JsonBody<MenuPreview>, Problem> {
-    Ok(JsonBody(backend.configurations.preview_menu(|present| Review::new(present, document)).await?))
+    Ok(JsonBody(backend.configurations.preview_menu(|present| Review::new(present, document)).await?.preview))
 }
 
 /// `POST /v1/menu/import-previews`: reads a CSV or xlsx file and shows what it would change, without saving it.
 ///
-/// To import the file, send the preview's `revision` and `menu` to `PUT /v1/menu/document`.
+/// To import the file, send the preview's `revision` and `menu` to `PUT /v1/menu/document`. If the file has text that Brigade
+/// does not understand, a warning quotes it, and the dishes have `allergens_unconfirmed`.
 #[utoipa::path(
     post,
     path = "/v1/menu/import-previews",
     operation_id = "preview_menu_import",
     tag = "operation",
-    params(MenuSheetQuery),
+    params(ReadingQuery),
     request_body(content = inline(SheetFile), content_type = "application/octet-stream"),
     responses((status = 200, body = MenuPreview)),
 )]
 pub async fn preview_import(
     State(backend): State<Backend>,
     Operator(_): Operator,
-    Query(query): Query<MenuSheetQuery>,
+    Query(query): Query<ReadingQuery>,
     request: Request,
-) -> Result<JsonBody<MenuPreview>, Problem> {
+) -> Result<JsonBody<ImportPreview>, Problem> {
     let (_, file) = brigade_web::extract::body(request, &()).await?;
-    Ok(JsonBody(backend.configurations.preview_menu(move |present| import_sheet(present, &file, &query)).await?))
+    Ok(JsonBody(backend.configurations.preview_menu(move |present| read_spreadsheet(present, &file, &query)).await?))
 }
 
 /// `GET /v1/menu/export`: returns the menu for all kitchens as a CSV or xlsx file.

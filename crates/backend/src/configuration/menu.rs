@@ -4,7 +4,8 @@ use serde_json::Value;
 
 use brigade_api::Message;
 use brigade_api::backend::rollout::RolloutBody;
-use brigade_api::menu::{MenuDocumentBody, MenuFinding, MenuPreview};
+use brigade_api::menu::{MenuDocumentBody, MenuFinding};
+use brigade_api::menu_reading::ImportPreview;
 use brigade_kitchen::backend::configuration::read_recipe;
 use brigade_kitchen::{Recipe, RecipeId};
 use brigade_menu::{Menu, Review, collect_menu, describe_recipe};
@@ -31,7 +32,7 @@ impl Configurations {
     pub(crate) async fn preview_menu(
         &self,
         read: impl FnOnce(&Menu) -> Review + Send + 'static,
-    ) -> Result<MenuPreview, ConfigurationError> {
+    ) -> Result<ImportPreview, ConfigurationError> {
         let (present, revision) = self.read_menu().await?;
         let (mut review, present) = convert(move || (read(&present), present)).await;
         if review.errors.is_empty() && !review.is_unchanged() {
@@ -46,7 +47,7 @@ impl Configurations {
                 Err(error) => return Err(error),
             }
         }
-        Ok(convert(move || review.into_preview(&present, revision)).await)
+        Ok(convert(move || review.into_import_preview(&present, revision)).await)
     }
 
     /// Starts a rollout with the differences between a menu and the present one. Returns the warnings.

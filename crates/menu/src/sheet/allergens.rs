@@ -1,49 +1,66 @@
 //! Gives a dish or a topping the allergens that its rows declare, in lists and in marks.
 
-use std::collections::BTreeSet;
-
-use serde_json::{Value, json};
-
 use brigade_api::Message;
 use brigade_api::menu::Fields;
+use brigade_types::allergens::Statement;
 
 use super::columns::{Column, Kind};
 use super::import::Import;
 use super::marks::Mark;
 use super::records::Record;
 use crate::document::Shared;
-use crate::values::{Declared, declares_none, parse_allergens};
+use crate::statements::{read_statement, write_statement};
+use crate::values::{ALLERGENS, declares_none, read_allergens, weaken_statement};
 
 impl Import {
     /// The allergens of all sizes count for the whole dish. An allergen for which the table has no column stays as it is.
+    ///
+    /// `entry` must still have its old name and category.
     pub(super) fn apply_allergens(&mut self, rows: &[&Record], kind: Kind, entry: &mut Fields) {
-        let present = entry.get("allergens").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str);
-        let present: BTreeSet<String> = present.map(str::to_owned).collect();
-        let mut tags: BTreeSet<String> = present.iter().filter(|tag| !is_asked(rows[0], tag)).cloned().collect();
+        let present = read_statement(entry);
+        let mut statement = present.clone();
+        statement.allergens.retain(|tag| !is_asked(rows[0], tag.as_str()));
+        statement.details.retain(|tag| !is_asked(rows[0], tag.as_str()));
+        statement.is_unconfirmed = present.is_unconfirmed && !states_all(rows[0]);
+        let mut filled = Vec::new();
         for (n, record) in rows.iter().enumerate() {
             for (at, column) in record.list_columns().filter(|(_, column)| column.is_about_allergens()) {
-                match read_cell(record, (at, column), kind, n == 0) {
-                    Ok(Some(declared)) => {
-                        if declared.has_traces && !declared.tags.is_subset(&present) {
-                            self.doubt(Message::new("warning.traces"), &rows[0].read_text(&Column::Name));
-                        }
-                        tags.extend(declared.tags);
-                    }
-                    Ok(None) => {}
+                match read_cell(record, (at, column), kind, n == 0, self.query.free_from) {
+                    Ok(declared) => filled.extend(declared),
                     Err(message) => self.attempt(|_| Err(record.blame_at(at, message).into())),
                 }
             }
         }
-        entry.remove("allergens");
-        entry.extend((!tags.is_empty()).then(|| ("allergens".to_owned(), json!(tags))));
+        for declared in filled {
+            // Merging would tidy the details, and an export must import without a difference.
+            if statement == Statement::default() { statement = declared } else { statement.merge(&declared) }
+        }
+        let doubtful = rows.iter().filter(|record| self.check_labels(record, kind, entry, &statement)).count();
+        if self.query.confirm_allergens {
+            // A list of prices says nothing about an earlier doubt.
+            statement.is_unconfirmed &= !rows[0].list_columns().any(|(_, column)| column.is_about_allergens());
+        } else {
+            statement.is_unconfirmed |= doubtful > 0;
+        }
+        if kind != Kind::Choice(Shared::Sizes) {
+            write_statement(entry, &statement);
+        }
     }
+}
+
+/// Returns true if a row answers for every allergen, so that nothing remains of an unconfirmed list. Empty cells alone are no answer.
+fn states_all(record: &Record) -> bool {
+    ALLERGENS.iter().all(|(tag, _)| is_asked(record, tag))
+        && record.list_cells().any(|(column, _, text)| column.is_about_allergens() && !text.is_empty())
 }
 
 /// Returns true if the table says whether a dish has this allergen.
 fn is_asked(record: &Record, tag: &str) -> bool {
     record.list_columns().any(|(_, column)| match column {
         Column::Allergens { has_traces } => !has_traces,
-        Column::Mark(named) => named.tags.contains(tag) && !named.is_part && !named.has_traces,
+        Column::Mark(named) => {
+            named.statement.allergens.iter().any(|own| own.as_str() == tag) && !named.is_part && !named.has_traces
+        }
         _ => false,
     })
 }
@@ -54,7 +71,8 @@ fn read_cell(
     (at, column): (usize, &Column),
     kind: Kind,
     is_first: bool,
-) -> Result<Option<Declared>, Message> {
+    is_free_from: bool,
+) -> Result<Option<Statement>, Message> {
     let (text, marks) = (record.read_at(at), record.marks());
     if kind == Kind::Choice(Shared::Sizes) {
         let says_no = declares_none(text) || matches!(Mark::read(text), Some(Mark::No | Mark::Dash));
@@ -66,17 +84,13 @@ fn read_cell(
         };
     }
     match column {
+        Column::Mark(named) if is_free_from && !named.has_traces => marks.read_reversed(named, text),
         Column::Mark(_) if text.is_empty() => {
             let is_open = is_first && marks.expects_answer(at) && record.read_text(&Column::ForDish).is_empty();
             if is_open { Err(Message::new("import.open_mark")) } else { Ok(None) }
         }
         Column::Mark(named) => marks.read(named, text),
-        _ if text.is_empty() || declares_none(text) => Ok(None),
-        _ => {
-            let refuse = |part: String| Message::new("import.bad_allergen").with("text", format!("{part:.60}"));
-            let declared = parse_allergens(text).map_err(refuse)?;
-            let has_traces = declared.has_traces || *column == Column::Allergens { has_traces: true };
-            Ok(Some(Declared { has_traces, ..declared }))
-        }
+        Column::Allergens { has_traces: true } => Ok(Some(weaken_statement(&read_allergens(text)?))),
+        _ => read_allergens(text).map(Some),
     }
 }

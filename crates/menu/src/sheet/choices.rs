@@ -6,6 +6,7 @@ use brigade_api::Message;
 use brigade_api::menu::Fields;
 
 use super::columns::{Column, Kind};
+use super::confirmation::Subject;
 use super::import::{Checked, Import, read_id};
 use super::records::Record;
 use crate::DISHES_MAX;
@@ -29,11 +30,12 @@ impl Import {
         if entry.is_empty() {
             self.explain_kind(record, Kind::Choice(kind));
         }
-        self.apply_cells(record, Kind::Choice(kind), &mut entry);
         self.apply_allergens(&[record], Kind::Choice(kind), &mut entry);
+        self.apply_cells(record, Kind::Choice(kind), &mut entry);
         self.apply_surcharge(record, kind, &mut entry);
         self.choices[kind as usize].add(&id, read_title(&id, &entry));
         self.listed[kind as usize].push(id.clone());
+        self.subjects.extend((kind == Shared::Options).then(|| Subject::Topping(id.clone())));
         kind.of_mut(&mut self.after).insert(id, entry);
         Ok(())
     }
@@ -55,8 +57,8 @@ impl Import {
             dish.and_then(|dish| dish.get(kind.field())?.get(&id)?.as_object().cloned()).unwrap_or_default()
         };
         let mut entry = merge_choice(kind.of(&self.after).get(&id), &find_own(self.before.menu.dishes.get(&dish)));
-        self.apply_cells(record, Kind::Choice(kind), &mut entry);
         self.apply_allergens(&[record], Kind::Choice(kind), &mut entry);
+        self.apply_cells(record, Kind::Choice(kind), &mut entry);
         self.apply_surcharge(record, kind, &mut entry);
         let mut own = find_own(self.after.dishes.get(&dish));
         for (column, _, _) in record.list_cells().filter(|(.., text)| !text.is_empty()) {
@@ -68,6 +70,9 @@ impl Import {
                 _ => continue,
             };
             own.insert(field.to_owned(), entry.get(field).cloned().unwrap_or_default());
+        }
+        if own.contains_key("allergens") {
+            self.subjects.push(Subject::Own { dish: dish.clone(), topping: id.clone() });
         }
         let offers =
             self.after.dishes.get_mut(&dish).expect("it was looked up above").entry(kind.field()).or_insert(json!({}));

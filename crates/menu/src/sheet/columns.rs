@@ -1,7 +1,7 @@
 //! The columns of a menu's spreadsheet, and the kinds of its rows.
 
 use crate::document::Shared;
-use crate::values::{Declared, has_word, is_one_of};
+use crate::values::{Declared, fold, has_word, is_one_of};
 
 /// The subject of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +33,8 @@ pub(super) enum Column {
     Mark(Declared),
     /// A mark for a row that is no longer sold.
     Archived,
+    /// A row that says no here is not sold.
+    Available,
     /// The sizes or toppings that a dish offers.
     Offers(Shared),
     Plain(&'static Plain),
@@ -91,6 +93,14 @@ const SIDE_WORDS: &str = "side|sides|drink|drinks|beverage|beverages|soda|sodas|
 const TOPPING_NAMES: &str = "extra|extras|add ons|addons|extra zutaten|extrazutaten|extrabelag|extrabelage";
 
 impl Kind {
+    /// Returns true if a text says nothing besides a kind.
+    pub fn is_named(text: &str) -> bool {
+        is_one_of(text, TOPPING_NAMES)
+            || text.split(' ').all(|word| {
+                word.chars().all(char::is_alphabetic) && !fold(word).contains(' ') && Self::guess(word).is_some()
+            })
+    }
+
     /// Returns the kind that a word such as `drinks` suggests.
     pub fn guess(text: &str) -> Option<Self> {
         if is_one_of(text, TOPPING_NAMES) {

@@ -9,6 +9,7 @@ use brigade_api::Message;
 use brigade_api::menu::Fields;
 
 use super::columns::{Column, Kind};
+use super::confirmation::Subject;
 use super::grid::clean_cell;
 use super::import::{Checked, Import, read_id};
 use super::records::Record;
@@ -93,8 +94,8 @@ impl Import {
         }
         let (kind, is_new) = (find_dish_kind(first, before.as_ref())?, before.is_none());
         let mut dish = self.start_dish(before, kind);
-        self.apply_cells(first, kind, &mut dish);
         self.apply_allergens(rows, kind, &mut dish);
+        self.apply_cells(first, kind, &mut dish);
         if is_new {
             self.explain_kind(first, kind);
         }
@@ -113,6 +114,7 @@ impl Import {
         }
         self.apply_prices(rows, &mut dish)?;
         rows[1..].iter().try_for_each(|row| self.apply_size_row(first, row, &mut dish))?;
+        self.subjects.push(Subject::Dish(id.to_owned()));
         self.after.dishes.insert(id.to_owned(), dish);
         Ok(())
     }

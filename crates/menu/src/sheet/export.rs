@@ -10,7 +10,8 @@ use super::columns::{Kind, PLAIN};
 use super::grid::clean_cell;
 use super::writing::{Cell, write_csv, write_workbook};
 use crate::Menu;
-use crate::document::{Shared, describe_menu, merge_choice};
+use crate::document::{Shared, merge_choice};
+use crate::statements::{pack_menu, read_statement};
 use crate::values::{NONE, Names, format_allergens, is_none, is_one_of, read_title, split_list};
 
 /// Maximum number of columns with the prices of a size. The prices of further sizes get rows of their own.
@@ -28,7 +29,7 @@ struct Export<'a> {
 
 /// Returns the menu as a file that imports again without a difference.
 pub fn export_menu(menu: &Menu, format: SheetFormat) -> Vec<u8> {
-    let view = describe_menu(menu, 0);
+    let view = pack_menu(menu);
     let (document, currency) = (&view.menu, view.currency.as_deref().unwrap_or_default());
     let is_priced = |id: &&String| document.dishes.values().any(|dish| find_own_price(dish, id).is_some());
     let priced = document.sizes.keys().filter(is_priced).take(PRICE_COLUMNS_MAX).collect();
@@ -65,7 +66,7 @@ fn read_text(entry: &Fields, field: &str) -> Cell {
 }
 
 fn read_allergens(entry: &Fields) -> Cell {
-    Cell::Text(entry.get("allergens").map(format_allergens).unwrap_or_default())
+    Cell::Text(format_allergens(&read_statement(entry)))
 }
 
 impl Export<'_> {

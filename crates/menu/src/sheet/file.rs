@@ -1,13 +1,15 @@
 //! Reads the cells of a CSV or xlsx file, within limits that keep a damaged or hostile file from using much memory or time.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use brigade_api::Message;
 use brigade_api::menu::MenuFinding;
 use brigade_types::formula::unescape_cell;
 
 use super::grid::{Budget, COLUMNS_MAX, Cell, Sheet};
-use super::headings::{Assignments, HEADER_ROWS_MAX, find_header};
+use super::header::{HEADER_ROWS_MAX, find_header};
+use super::headings::Assignments;
 use super::workbook::{read_workbook, refuse_workbook};
 use crate::FILE_BYTES_MAX;
 
@@ -16,7 +18,7 @@ pub fn is_workbook(bytes: &[u8]) -> bool {
     bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\xD0\xCF\x11\xE0")
 }
 
-/// Returns the visible sheets, and a warning if the encoding had to be assumed.
+/// Returns the sheets, and a warning if the encoding had to be assumed.
 pub(super) fn read_sheets(
     bytes: &[u8],
     assigned: &Assignments,
@@ -39,14 +41,24 @@ pub(super) fn read_sheets(
 fn read_csv(text: &str, assigned: &Assignments) -> Result<Sheet, Box<MenuFinding>> {
     // A later row can look like headings if it is split at the wrong separator, so the earliest headings decide.
     let rate = |separator: &u8| {
-        let rows: Vec<_> = split_rows(text, *separator).take(HEADER_ROWS_MAX).collect();
+        let rows: Vec<_> = split_rows(&close_up_quotes(text, *separator), *separator).take(HEADER_ROWS_MAX).collect();
         let texts = rows.iter().map(|(row, cells)| (*row, cells.iter().take(COLUMNS_MAX).map(unquote_cell).collect()));
-        find_header(texts, assigned).map(|header| (header.is_certain, Reverse(header.row), header.columns))
+        let header = find_header(texts, assigned).filter(|header| header.width > 1);
+        // Without known headings, the separator that splits most rows decides.
+        let split = rows.iter().filter(|(_, cells)| cells.len() > 1).count();
+        (
+            header.map(|header| (header.is_certain, Reverse(header.row), header.columns)),
+            (split > 1).then(|| (split, rows.iter().map(|(_, cells)| cells.len()).sum::<usize>())),
+        )
     };
     // Of equally good separators, the last one is chosen.
     let separator = b"|\t;,".iter().copied().max_by_key(rate).expect("there are separators");
     let (mut sheet, mut budget) = (Sheet::default(), Budget::default());
-    for (row, cells) in split_rows(text, separator) {
+    let mut lengths = BTreeSet::new();
+    // Excel takes a first line such as `sep=;` as an instruction.
+    let has_hint = text.lines().next().is_some_and(|line| line.len() == 5 && line.starts_with("sep="));
+    for (row, cells) in split_rows(&close_up_quotes(text, separator), separator).skip(has_hint.into()) {
+        lengths.insert(cells.len());
         if cells.iter().any(|cell| {
             cell.lines().skip(1).any(|line| line.matches(char::from(separator)).count() + 1 >= cells.len().max(3))
         }) {
@@ -56,7 +68,35 @@ fn read_csv(text: &str, assigned: &Assignments) -> Result<Sheet, Box<MenuFinding
             sheet.add_cell(&mut budget, (row, column), Cell::of_text(unquote_cell(cell)))
         })?;
     }
+    sheet.is_even = lengths.len() == 1;
     Ok(sheet)
+}
+
+/// Removes the spaces before a cell's opening quote. The CSV reader would otherwise split the cell at a separator inside it.
+fn close_up_quotes(text: &str, separator: u8) -> String {
+    let ends = [char::from(separator), '\n'];
+    let mut tidy = String::with_capacity(text.len());
+    let mut rest = text;
+    while !rest.is_empty() {
+        let cell = rest.trim_start_matches(' ');
+        let quoted = measure_quoted(cell)
+            .filter(|length| cell[*length..].trim_start_matches(' ').chars().next().is_none_or(|c| ends.contains(&c)));
+        rest = if quoted.is_some() { cell } else { rest };
+        let start = quoted.unwrap_or(0);
+        let end = rest[start..].find(ends).map_or(rest.len(), |at| start + at + 1);
+        tidy.push_str(&rest[..end]);
+        rest = &rest[end..];
+    }
+    tidy
+}
+
+/// Returns the length of the quoted text with which `text` begins. Two quotes in it stand for one.
+fn measure_quoted(text: &str) -> Option<usize> {
+    let mut length = 0;
+    while let Some(inner) = text[length..].strip_prefix('"') {
+        length += inner.find('"')? + 2;
+    }
+    (length > 0).then_some(length)
 }
 
 /// Returns each record with the number of its row in a spreadsheet. Empty lines count as rows, and line breaks inside a cell do not.

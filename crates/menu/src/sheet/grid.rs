@@ -21,6 +21,12 @@ const ERRORS: &str =
 #[derive(Default)]
 pub(super) struct Sheet {
     pub name: Option<String>,
+    /// Its place among the sheets, from 0.
+    pub number: usize,
+    /// The texts that are in no cell, such as comments, each with its row if it has one.
+    pub remarks: Vec<(Option<usize>, String)>,
+    /// True if it is a CSV file whose rows all have the same number of cells, so that none of them has shifted.
+    pub is_even: bool,
     /// The cells of each row by column. Rows count from 1, and columns from 0.
     pub rows: BTreeMap<usize, Row>,
     /// Number of columns, up to the last one that is filled in its own right.
@@ -81,6 +87,14 @@ impl Cell {
             true => Err(Unread::Error(word.to_owned())),
             false => Ok(Shown { text: text.to_owned(), ..Shown::default() }),
         })
+    }
+
+    /// Returns the text, or the error in its place.
+    pub fn show(&self) -> &str {
+        match &self.content {
+            Ok(Shown { text, .. }) | Err(Unread::Error(text)) => text,
+            Err(Unread::NoResult) => "=…",
+        }
     }
 
     /// Returns None if the cell is unread.

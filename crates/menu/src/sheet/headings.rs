@@ -1,19 +1,18 @@
-//! Recognises the headings of a menu's columns in English and German, and finds the row that has them.
+//! Recognises the headings of a menu's columns in English and German.
 
 use std::collections::BTreeMap;
 
 use brigade_api::Message;
+use brigade_api::menu_reading::ReadingQuery;
 use brigade_kitchen::Millis;
 
-use super::columns::{Column, Form, Kind, PLAIN, Plain};
+use super::columns::{Column, Form, PLAIN, Plain};
+use super::tills::Role;
 use crate::document::Shared;
 use crate::values::{ALLERGENS, find_unit_ms, fold, has_only_fillers, has_word, is_one_of, names_traces};
 use crate::values::{parse_allergens, take_currency};
 
-/// Number of filled rows among which the headings are expected. A title may precede them.
-pub(super) const HEADER_ROWS_MAX: usize = 50;
-
-const NAMED: [(Column, &str); 11] = [
+const NAMED: [(Column, &str); 12] = [
     (Column::Kind, "kind|type|art|typ"),
     (
         Column::Name,
@@ -25,6 +24,7 @@ const NAMED: [(Column, &str); 11] = [
     (Column::Price, "surcharge|aufpreis|extra charge|verkaufspreis|grundpreis"),
     (Column::Currency, "currency|wahrung"),
     (Column::Size, "size|size name|variation|variation name|variant|variant name|grosse|groesse|variante"),
+    (Column::Available, "available|available for sale|verfugbar"),
     (Column::Archived, "archived|archiviert"),
     (Column::Offers(Shared::Sizes), "sizes|grossen|groessen"),
     (Column::Offers(Shared::Options), "toppings|topping|options|extras|extra toppings|belage|belag|optionen"),
@@ -58,53 +58,67 @@ pub(super) struct Heading {
     pub is_assigned: bool,
     /// True if the file has no heading for the column. `text` then has its letters.
     pub is_unheaded: bool,
+    /// The column's content, if it is part of a till's export.
+    pub role: Option<Role>,
 }
 
-/// The meanings that a person has given to columns, by their headings in lower case.
-#[derive(Default)]
-pub(super) struct Assignments(BTreeMap<String, String>);
-
-/// A row that may hold the headings.
-pub(super) struct Header {
-    pub row: usize,
-    /// Number of columns that it names.
-    pub columns: usize,
-    /// False if it may also be a title such as "Pizzas".
-    pub is_certain: bool,
+/// A person's answers about the layout of a file.
+pub(super) struct Assignments {
+    /// The meanings of columns, by their headings in lower case.
+    meanings: BTreeMap<String, String>,
+    pub heading_row: Option<usize>,
+    /// In lower case.
+    pub location: Option<String>,
+    pub is_free_from: bool,
 }
 
 impl Assignments {
     /// The meaning of a column that is not read.
     const IGNORE: &str = "ignore";
 
-    pub fn parse(json: &str) -> Result<Self, Message> {
+    pub fn parse(query: &ReadingQuery) -> Result<Self, Message> {
+        let json = query.columns.as_deref().filter(|json| !json.is_empty()).unwrap_or("{}");
         let all: BTreeMap<String, String> =
             serde_json::from_str(json).map_err(|_| Message::new("import.bad_columns"))?;
         let is_known =
             |meaning: &&String| is_one_of(meaning, Self::IGNORE) || Heading::recognise(meaning).column.is_some();
         match all.values().find(|meaning| !is_known(meaning)) {
             Some(meaning) => Err(Message::new("import.bad_meaning").with("text", format!("{meaning:.40}"))),
-            None => {
-                Ok(Self(all.into_iter().map(|(heading, meaning)| (heading.trim().to_lowercase(), meaning)).collect()))
-            }
+            None => Ok(Self {
+                meanings: all.into_iter().map(|(heading, meaning)| (heading.trim().to_lowercase(), meaning)).collect(),
+                heading_row: query.heading_row.map(|row| row as usize),
+                location: query
+                    .location
+                    .as_ref()
+                    .map(|name| name.trim().to_lowercase())
+                    .filter(|name| !name.is_empty()),
+                is_free_from: query.free_from,
+            }),
         }
     }
 
     pub fn list_headings(&self) -> impl Iterator<Item = &String> {
-        self.0.keys()
+        self.meanings.keys()
+    }
+
+    /// Returns true if the names are in a column that goes by its letters, such as `(A)`.
+    pub fn has_unheaded_names(&self) -> bool {
+        self.meanings.iter().any(|(heading, meaning)| {
+            heading.starts_with('(') && heading.len() <= 4 && Heading::recognise(meaning).column == Some(Column::Name)
+        })
     }
 }
 
 impl Heading {
     pub fn read(text: &str, assigned: &Assignments) -> Self {
         let own = Self::recognise(text);
-        let Some(meaning) = assigned.0.get(&own.text.to_lowercase()) else { return own };
+        let Some(meaning) = assigned.meanings.get(&own.text.to_lowercase()) else { return own };
         let meant = Self::recognise(meaning);
         Self { text: own.text, is_assigned: true, currency: meant.currency.or(own.currency), ..meant }
     }
 
     fn recognise(text: &str) -> Self {
-        let text = format!("{:.120}", text.trim().replace('\n', " "));
+        let text = format!("{:.120}", text.trim().replace('\n', " ")).trim_end().to_owned();
         let (rest, currency, is_minor) = take_units(&text);
         let words = fold(&rest);
         let named = NAMED
@@ -117,7 +131,21 @@ impl Heading {
         let (currency, is_minor) =
             if exported.is_some() { (take_currency(&text).1, false) } else { (currency, is_minor) };
         let column = exported.or(column).or_else(|| find_price(&rest));
-        Self { column, text, unit_ms: unit_ms.flatten(), currency, is_minor, is_assigned: false, is_unheaded: false }
+        Self {
+            column,
+            text,
+            unit_ms: unit_ms.flatten(),
+            currency,
+            is_minor,
+            is_assigned: false,
+            is_unheaded: false,
+            role: None,
+        }
+    }
+
+    /// Returns the text without its currency, as in `Prezzo (€)`.
+    pub fn strip_units(&self) -> String {
+        take_currency(&self.text).0.replace("( )", "").replace("()", "").trim().to_owned()
     }
 
     /// Returns the size that the heading was taken for, if no word in it is a usual size.
@@ -150,14 +178,26 @@ fn find_allergens(text: &str) -> Option<Column> {
         _ => text,
     };
     // A column such as "Garlic" is more likely a topping than an allergen.
-    let is_allergen =
-        |tag: &String| ALLERGENS.iter().any(|(known, _)| known == tag) || fold(text).starts_with("other ");
-    let mark =
-        parse_allergens(uncoded.trim_end_matches('?')).ok().filter(|declared| declared.tags.iter().all(is_allergen));
+    let is_allergen = |tag: &str| ALLERGENS.iter().any(|(known, _)| *known == tag) || fold(text).starts_with("other ");
+    let mut mark = parse_allergens(uncoded.trim_end_matches('?'))
+        .ok()
+        .filter(|declared| declared.statement.allergens.iter().all(|tag| is_allergen(tag.as_str())));
+    // "Nuts (almonds, walnuts)" gives examples, and a mark below it does not say which applies.
+    if let Some(details) = mark.as_mut().map(|named| &mut named.statement.details)
+        && (uncoded.contains('(') || details.list_entries().any(|(_, kinds)| kinds.len() > 1))
+    {
+        details.contains.clear();
+        details.may_contain.values_mut().for_each(|kinds| kinds.clear());
+    }
     let is_list = has_word(text, LIST_KEYWORDS) && has_only_fillers(text, &format!("{LIST_KEYWORDS}|{LIST_WORDS}"));
-    // "Allergens and traces" is a whole list.
-    let has_traces = names_traces(text) && !has_word(text, "and|und");
+    let has_traces = is_traces_heading(text);
     mark.map(Column::Mark).or(is_list.then_some(Column::Allergens { has_traces }))
+}
+
+/// Returns true for "May contain". "Allergens and traces" and "Contains / may contain" are whole lists.
+pub(super) fn is_traces_heading(text: &str) -> bool {
+    text.split(['/', '&', '+', ',']).all(names_traces)
+        && !has_word(text, "and|und|incl|including|inkl|einschliesslich|with|mit|or|oder|sowie")
 }
 
 /// Returns the column that folded words name, with the unit of a heading such as `Baking time (min)`.
@@ -193,41 +233,4 @@ fn find_price(text: &str) -> Option<Column> {
         false => (is_price || is_measure || (has_word(&size, SIZE_WORDS) && size.split(' ').count() <= 3))
             .then_some(Column::PriceOf(size)),
     }
-}
-
-/// Reads a row as headings. Returns None unless one of them is for the names. Also returns the kind that a heading such as `Drink` gives.
-pub(super) fn read_headings<'a>(
-    cells: impl Iterator<Item = &'a str>,
-    assigned: &Assignments,
-) -> Option<(Vec<Heading>, Option<Kind>)> {
-    let mut headings: Vec<Heading> = cells.map(|text| Heading::read(text, assigned)).collect();
-    if headings.iter().any(|heading| heading.column == Some(Column::Name)) {
-        return Some((headings, None));
-    }
-    let is_word = |heading: &Heading| !heading.is_assigned && !heading.text.contains([' ', ',', ';', '|', '\t']);
-    let names = headings.iter_mut().find(|heading| is_word(heading) && Kind::guess(&heading.text).is_some())?;
-    names.column = Some(Column::Name);
-    let kind = Kind::guess(&names.text);
-    Some((headings, kind))
-}
-
-/// Returns the first row that names several columns, or else the first that names one.
-pub(super) fn find_header<'a>(
-    rows: impl Iterator<Item = (usize, Vec<&'a str>)>,
-    assigned: &Assignments,
-) -> Option<Header> {
-    let (mut first, mut named_width) = (None, None);
-    for (row, cells) in rows.take(HEADER_ROWS_MAX) {
-        let Some((headings, kind)) = read_headings(cells.into_iter(), assigned) else { continue };
-        let columns = headings.iter().filter(|heading| heading.column.is_some()).count();
-        // Below the headings "Name, Notes", the row "Pizza, milk" is a dish.
-        if columns > 1 && (kind.is_none() || named_width.is_none_or(|width| width < headings.len())) {
-            return Some(Header { row, columns, is_certain: true });
-        }
-        if kind.is_none() && headings.len() > 1 && named_width.is_none() {
-            (first, named_width) = (Some(Header { row, columns, is_certain: false }), Some(headings.len()));
-        }
-        first.get_or_insert(Header { row, columns, is_certain: false });
-    }
-    first
 }

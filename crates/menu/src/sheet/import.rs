@@ -1,12 +1,14 @@
 //! Turns the records of a spreadsheet into a menu. A column that the file lacks leaves its values as they are.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use brigade_api::Message;
 use brigade_api::menu::{Fields, MenuDocument, MenuDocumentView, MenuFinding, MenuImportQuery, MenuSheetQuery};
+use brigade_api::menu_reading::ReadingQuery;
 use brigade_types::ids::is_id;
 
 use super::columns::{Column, Kind};
+use super::confirmation::Subject;
 use super::file::read_sheets;
 use super::grid::clean_cell;
 use super::headings::Assignments;
@@ -14,8 +16,9 @@ use super::prices::find_named_currency;
 use super::records::{Findings, Record};
 use super::rows::list_records;
 use super::table::Vocabulary;
-use crate::document::{Shared, describe_menu};
+use crate::document::Shared;
 use crate::review::FINDINGS_MAX;
+use crate::statements::{UNCONFIRMED, pack_menu, unpack_menu};
 use crate::values::{Names, has_word, read_title};
 use crate::warnings::group_by_message;
 use crate::{DISHES_MAX, Menu, Review, list_briefly};
@@ -23,7 +26,7 @@ use crate::{DISHES_MAX, Menu, Review, list_briefly};
 /// An error in a row.
 pub(super) type Checked<T = ()> = Result<T, Box<MenuFinding>>;
 
-/// The state of an import.
+/// The state of an import. Both menus have packed allergens: see `statements`.
 pub(super) struct Import {
     pub before: MenuDocumentView,
     pub after: MenuDocument,
@@ -42,7 +45,11 @@ pub(super) struct Import {
     /// The currency of the menu, or else the first one in the file.
     pub usual_currency: Option<String>,
     doubts: Vec<(Message, String)>,
-    findings: Findings,
+    pub findings: Findings,
+    pub query: ReadingQuery,
+    pub subjects: Vec<Subject>,
+    /// The labels that have been quoted as unread.
+    pub quoted: BTreeSet<String>,
 }
 
 /// Reads a CSV or xlsx file that is to replace the menu `present`.
@@ -52,16 +59,21 @@ pub fn import_menu(present: &Menu, bytes: &[u8], query: &MenuImportQuery) -> Rev
 
 /// Like `import_menu`, with the meanings that a person has given to columns.
 pub fn import_sheet(present: &Menu, bytes: &[u8], query: &MenuSheetQuery) -> Review {
+    read_spreadsheet(present, bytes, &query.clone().into())
+}
+
+/// Like `import_menu`, with everything that a person has said about the file.
+pub fn read_spreadsheet(present: &Menu, bytes: &[u8], query: &ReadingQuery) -> Review {
     let refuse = |error: MenuFinding| Review { errors: vec![error], ..Review::default() };
-    let assigned = match query.columns.as_deref().filter(|json| !json.is_empty()).map(Assignments::parse).transpose() {
-        Ok(assigned) => assigned.unwrap_or_default(),
+    let assigned = match Assignments::parse(query) {
+        Ok(assigned) => assigned,
         Err(error) => return refuse(error.into()),
     };
     let (sheets, encoding) = match read_sheets(bytes, &assigned) {
         Ok(read) => read,
         Err(error) => return refuse(*error),
     };
-    let before = describe_menu(present, 0);
+    let before = pack_menu(present);
     let [sizes, toppings, dishes] = [&before.menu.sizes, &before.menu.options, &before.menu.dishes].map(Names::of);
     let mut findings = Findings { warnings: Vec::from_iter(encoding), ..Findings::default() };
     let size_names = before.menu.sizes.iter().map(|(id, size)| read_title(id, size).to_lowercase()).collect();
@@ -83,8 +95,14 @@ pub fn import_sheet(present: &Menu, bytes: &[u8], query: &MenuSheetQuery) -> Rev
         usual_currency: before.currency.clone().or_else(|| records.iter().find_map(find_named_currency)),
         before,
         findings,
+        query: query.clone(),
+        subjects: Vec::new(),
+        quoted: BTreeSet::new(),
     };
     import.read_records(&records, query.keep);
+    if import.findings.errors.is_empty() {
+        import.settle_allergens();
+    }
     import.into_review().check(present)
 }
 
@@ -155,7 +173,7 @@ impl Import {
         // Sizes and toppings that only removed dishes had leave without a warning.
         for kind in Shared::ALL {
             let used = self.after.dishes.values().flat_map(|dish| kind.list_in(dish)).map(|(id, _)| id);
-            let wanted: std::collections::BTreeSet<String> = used.chain(&self.listed[kind as usize]).cloned().collect();
+            let wanted: BTreeSet<String> = used.chain(&self.listed[kind as usize]).cloned().collect();
             kind.of_mut(&mut self.after).retain(|id, _| wanted.contains(id));
         }
         if !self.untimed.is_empty() {
@@ -164,10 +182,19 @@ impl Import {
                 Message::new("warning.default_times").with("dishes", list_briefly(&self.untimed)).with("time", time);
             self.findings.warnings.insert(0, message.into());
         }
-        let Findings { mut errors, mut warnings } = self.findings;
+        unpack_menu(&mut self.after);
+        let Findings { mut errors, mut warnings, ledger, mut reading } = self.findings;
+        // A faulty row is unread too, but its error says more.
+        if !reading.entries.is_empty() || errors.is_empty() {
+            warnings.splice(0..0, ledger.report(&mut reading));
+        }
+        for entry in &mut reading.entries {
+            entry.is_unconfirmed |=
+                self.after.dishes.get(&entry.key).is_some_and(|dish| dish.contains_key(UNCONFIRMED));
+        }
         warnings.extend(group_by_message(self.doubts.iter().map(|(message, name)| (message.clone(), name.as_str()))));
         errors.sort_by(|a, b| (&a.sheet, a.row).cmp(&(&b.sheet, b.row)));
-        Review { document: self.after, rows: self.rows, errors, warnings, ..Review::default() }
+        Review { document: self.after, rows: self.rows, errors, warnings, reading, ..Review::default() }
     }
 
     /// Writes the row's name, and each cell that stands for one field, into an entry.

@@ -4,8 +4,9 @@
 use std::collections::BTreeSet;
 
 use brigade_api::Message;
+use brigade_types::allergens::Statement;
 
-use crate::values::{Declared, parse_allergens};
+use crate::values::{Declared, has_only_fillers, parse_allergens, weaken_statement};
 
 const TICKS: [char; 5] = ['✓', '✔', '☑', '✅', '√'];
 /// Selects the coloured form of a symbol.
@@ -81,20 +82,32 @@ impl Convention {
         self.denying.contains(&column)
     }
 
+    /// Like `read`, for a table whose marks mean "free from". The cell may be empty. Words such as "contains" keep their meaning.
+    pub fn read_reversed(&self, heading: &Declared, text: &str) -> Result<Option<Statement>, Message> {
+        match Mark::read(text) {
+            None if text.is_empty() => Ok(Some(heading.statement.clone())),
+            Some(Mark::Traces) | None => self.read(heading, text),
+            Some(_) if has_only_fillers(text, "") && text.starts_with(char::is_alphabetic) => self.read(heading, text),
+            Some(_) => Ok(self.read(heading, text)?.is_none().then(|| heading.statement.clone())),
+        }
+    }
+
     /// Returns the allergens that a filled cell declares, or None if it says no. `heading` has the allergens of its column.
-    pub fn read(&self, heading: &Declared, text: &str) -> Result<Option<Declared>, Message> {
+    pub fn read(&self, heading: &Declared, text: &str) -> Result<Option<Statement>, Message> {
         let refuse = |key| Message::new(key).with("text", format!("{text:.40}"));
         match Mark::read(text) {
             Some(Mark::Letter) if self.has_tick => Err(refuse("import.unclear_letter")),
             Some(Mark::Cross) if !self.has_tick && !self.has_yes => Err(refuse("import.unclear_cross")),
-            Some(Mark::Tick | Mark::Yes | Mark::Letter) => Ok(Some(heading.clone())),
-            Some(Mark::Traces) => Ok(Some(Declared { has_traces: true, ..heading.clone() })),
+            Some(Mark::Tick | Mark::Yes | Mark::Letter) => Ok(Some(heading.statement.clone())),
+            Some(Mark::Traces) => Ok(Some(weaken_statement(&heading.statement))),
             Some(Mark::Cross | Mark::No | Mark::Dash) => Ok(None),
             // A cell may name the cereal or the nut, as in "✓ wheat".
             None => parse_allergens(&text.replace(TICKS, "").replace(EMOJI_SELECTOR, ""))
                 .ok()
-                .filter(|named| !named.tags.is_disjoint(&heading.tags))
-                .map(|named| Some(Declared { has_traces: named.has_traces || heading.has_traces, ..named }))
+                .filter(|named| !named.statement.allergens.is_disjoint(&heading.statement.allergens))
+                .map(|named| {
+                    Some(if heading.has_traces { weaken_statement(&named.statement) } else { named.statement })
+                })
                 .ok_or_else(|| refuse("import.bad_mark")),
         }
     }

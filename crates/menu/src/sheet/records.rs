@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use brigade_api::Message;
 use brigade_api::menu::MenuFinding;
+use brigade_api::menu_reading::Reading;
 
 use super::columns::{Column, Kind};
 use super::grid::{Row, Shown};
 use super::headings::Heading;
-use super::ignored::is_suspect;
+use super::ledger::Ledger;
 use super::marks::{Convention, Mark};
 use super::table::Table;
 use crate::document::Shared;
@@ -24,11 +25,13 @@ pub(crate) struct Record {
     pub(super) section: String,
 }
 
-/// The errors and warnings of an import.
+/// The errors and warnings of an import, and its account of the file.
 #[derive(Default)]
 pub(super) struct Findings {
     pub errors: Vec<MenuFinding>,
     pub warnings: Vec<MenuFinding>,
+    pub ledger: Ledger,
+    pub reading: Reading,
 }
 
 impl Record {
@@ -39,13 +42,13 @@ impl Record {
         for (at, cell) in cells {
             let heading = table.headings.get(at);
             let is_used = heading.is_some_and(|heading| heading.column.is_some());
-            let is_doubtful = || heading.is_some_and(|heading| !heading.is_assigned && is_suspect(&heading.text));
             match &cell.content {
                 Ok(_) if cell.joins_left && !is_used => {}
                 Ok(shown) => drop(record.cells.insert(*at, shown.clone())),
-                Err(why) => unread.extend((is_used || is_doubtful()).then(|| (*at, why.describe(row, *at)))),
+                Err(why) => unread.extend(is_used.then(|| (*at, why.describe(row, *at)))),
             }
         }
+        table.tidy_row(&mut record.cells);
         (record, unread)
     }
 
@@ -93,8 +96,8 @@ impl Record {
     /// Returns true if the row has only what formulas and check boxes leave in an unused row.
     pub(super) fn is_blank(&self) -> bool {
         let is_blank = |(column, _, text): (&Column, &Heading, &str)| {
-            let is_unticked =
-                matches!(column, Column::Mark(_) | Column::Archived) && Mark::read(text) == Some(Mark::No);
+            let is_unticked = matches!(column, Column::Mark(_) | Column::Archived | Column::Available)
+                && Mark::read(text) == Some(Mark::No);
             text.is_empty() || is_unticked || parse_number(text) == Some(0.0)
         };
         self.list_cells().all(is_blank)
@@ -102,6 +105,25 @@ impl Record {
 
     pub(super) fn is_archived(&self) -> bool {
         self.find_cell(&Column::Archived).and_then(Mark::read).is_some_and(Mark::is_yes)
+            || self
+                .find_cell(&Column::Available)
+                .is_some_and(|text| text == "0" || matches!(Mark::read(text), Some(Mark::No | Mark::Cross)))
+    }
+
+    /// Returns true if the row has a cell that no legend or footnote would have: a kind, a price, or any value in a table without prices.
+    pub(super) fn is_surely_dish(&self) -> bool {
+        let has_prices = self.list_columns().any(|(_, column)| column.is_price());
+        self.list_cells().filter(|(.., text)| !text.is_empty()).any(|(column, _, text)| match column {
+            Column::Kind => Kind::is_named(text),
+            Column::Category => !has_prices && Kind::is_named(text),
+            Column::Allergens { .. } | Column::Mark(_) | Column::Plain(_) => !has_prices,
+            other => other.is_price(),
+        })
+    }
+
+    /// Returns true for a row as Brigade exports it.
+    pub(super) fn is_exported(&self) -> bool {
+        self.find_cell(&Column::ForDish).is_some() && !self.read_text(&Column::Id).is_empty()
     }
 
     /// Returns the kind that the row's surroundings suggest, and the text that suggests it.
@@ -122,12 +144,24 @@ impl Record {
     }
 
     /// Copies the name and the category of the row above into a row that only adds a size. A CSV file has no merged cells.
-    pub(super) fn continue_dish(&mut self, above: Option<&Self>) {
-        let is_continued = self.read_text(&Column::Name).is_empty() && !self.read_text(&Column::Size).is_empty();
-        let Some(above) = above.filter(|above| is_continued && Arc::ptr_eq(&above.table, &self.table)) else { return };
-        let places =
-            [Column::Name, Column::Category, Column::Id, Column::Kind].map(|column| self.table.find_column(&column));
-        for (at, shown) in places.into_iter().flatten().filter_map(|at| Some((at, above.cells.get(&at)?))) {
+    /// If that row is left out, its allergens are copied too.
+    pub(super) fn continue_dish(&mut self, above: &Self, is_left_out: bool) {
+        let name = self.read_text(&Column::Name);
+        let is_repeated = name == above.read_text(&Column::Name) && (is_left_out || self.table.till.is_some());
+        if !(name.is_empty() || is_repeated)
+            || self.read_text(&Column::Size).is_empty()
+            || !Arc::ptr_eq(&above.table, &self.table)
+        {
+            return;
+        }
+        let lacks_allergens =
+            is_left_out && self.list_cells().all(|(column, _, text)| !column.is_about_allergens() || text.is_empty());
+        let is_copied = |column: &Column| {
+            matches!(column, Column::Name | Column::Category | Column::Id | Column::Kind)
+                || (lacks_allergens && column.is_about_allergens())
+        };
+        let places = above.list_columns().filter(|(_, column)| is_copied(column)).map(|(at, _)| at);
+        for (at, shown) in places.filter_map(|at| Some((at, above.cells.get(&at)?))) {
             self.cells.entry(at).or_insert_with(|| shown.clone());
         }
     }

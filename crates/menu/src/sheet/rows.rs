@@ -6,16 +6,17 @@ use std::sync::Arc;
 use brigade_api::Message;
 use brigade_api::menu::MenuFinding;
 
-use super::columns::Column;
+use super::columns::{Column, Kind};
 use super::grid::{Row, Sheet, list_texts};
-use super::headings::{Assignments, find_header};
-use super::ignored::{may_list_allergens, states_allergens};
+use super::header::find_header;
+use super::labels::{count_words, is_sentence};
+use super::outline::outline_file;
 use super::records::{Findings, Record};
 use super::table::{Table, Vocabulary};
 use crate::document::Shared;
 use crate::list_briefly;
 use crate::review::FINDINGS_MAX;
-use crate::values::split_list;
+use crate::values::{list_named_allergens, parse_number, split_list};
 
 /// Number of sections, and of hidden rows, that a warning names.
 const NAMED_MAX: usize = 50;
@@ -31,27 +32,34 @@ pub(super) fn list_records(sheets: &[Sheet], mut words: Vocabulary<'_>, findings
         let table = Arc::new(group[0].table.review(group, defines_toppings, &words, findings));
         group.iter_mut().for_each(|record| record.table = table.clone());
     }
-    if records.is_empty() && findings.errors.is_empty() {
-        findings.errors.push(Message::new("import.no_dishes").with("headings", list_first_headings(sheets)).into());
-    } else if findings.errors.is_empty() {
-        findings.errors.extend(find_unused_assignment(&records, words.assigned));
+    records.iter().for_each(|record| findings.ledger.claim_record(record));
+    findings.ledger.quote_rest(sheets, &records);
+    let error = outline_file(sheets, &records, &words, &mut findings.reading);
+    if findings.errors.is_empty() {
+        findings.errors.extend(error);
     }
     records
 }
 
 fn read_sheets(sheets: &[Sheet], words: &Vocabulary<'_>, findings: &mut Findings) -> Vec<Record> {
     let (mut records, mut skipped) = (Vec::new(), Vec::new());
+    let has_names = |sheet: &Sheet, row: usize| {
+        (row == 0 || sheet.rows.contains_key(&row))
+            && Table::read(sheet, row, &[], words).find_column(&Column::Name).is_some()
+    };
+    let chosen = words.assigned.heading_row;
+    if chosen.is_some_and(|row| !sheets.iter().any(|sheet| has_names(sheet, row))) {
+        return records;
+    }
     for sheet in sheets.iter().filter(|sheet| !sheet.rows.is_empty()) {
         let rows = sheet.rows.iter().map(|(row, cells)| (*row, list_texts(cells).collect()));
-        match find_header(rows, words.assigned) {
-            Some(header) => records.extend(SheetReader::new(sheet, header.row, words).read_rows(findings)),
+        let found = find_header(rows, words.assigned).map(|header| header.row);
+        match chosen.into_iter().chain(found).find(|row| has_names(sheet, *row)) {
+            Some(row) => records.extend(SheetReader::new(sheet, row, words).read_rows(findings)),
             None => skipped.push(sheet),
         }
     }
     if !records.is_empty() && !skipped.is_empty() {
-        let refuse =
-            |sheet: &&Sheet| MenuFinding { sheet: sheet.name.clone(), ..Message::new("import.unclear_sheet").into() };
-        findings.errors.extend(skipped.iter().filter(|sheet| may_list_allergens(sheet)).map(refuse));
         let names: Vec<&String> = skipped.iter().flat_map(|sheet| &sheet.name).collect();
         findings.warnings.push(Message::new("warning.sheets_ignored").with("names", list_briefly(&names)).into());
     }
@@ -69,21 +77,6 @@ fn list_sizes(records: &[Record]) -> BTreeSet<String> {
     records.iter().flat_map(list).collect()
 }
 
-/// Returns the first row with several cells, so that the page can ask which of them has the names.
-fn list_first_headings(sheets: &[Sheet]) -> String {
-    let first = sheets.iter().flat_map(|sheet| sheet.rows.values()).find(|cells| list_texts(cells).count() > 1);
-    let texts = first.into_iter().flat_map(list_texts).map(|text| format!("{:.120}", text.replace('\n', " ")));
-    texts.collect::<Vec<_>>().join("\n")
-}
-
-fn find_unused_assignment(records: &[Record], assigned: &Assignments) -> Option<MenuFinding> {
-    let tables = records.chunk_by(|a, b| Arc::ptr_eq(&a.table, &b.table)).map(|group| &group[0].table);
-    let known: BTreeSet<String> =
-        tables.flat_map(|table| table.headings.values()).map(|heading| heading.text.to_lowercase()).collect();
-    let unused = assigned.list_headings().find(|heading| !known.contains(*heading))?;
-    Some(Message::new("import.no_such_column").with("name", format!("{unused:.100}")).into())
-}
-
 struct SheetReader<'a> {
     sheet: &'a Sheet,
     words: &'a Vocabulary<'a>,
@@ -94,22 +87,38 @@ struct SheetReader<'a> {
     sections: Vec<String>,
     left_out: Vec<String>,
     records: Vec<Record>,
+    /// The row above, if it was left out.
+    skipped: Option<Record>,
 }
 
 impl<'a> SheetReader<'a> {
     fn new(sheet: &'a Sheet, header: usize, words: &'a Vocabulary<'a>) -> Self {
         let titles: Vec<&Row> = sheet.rows.range(..header).map(|(_, cells)| cells).collect();
         let table = Arc::new(Table::read(sheet, header, &titles, words));
-        Self { sheet, words, header, table, titles, sections: Vec::new(), left_out: Vec::new(), records: Vec::new() }
+        Self {
+            sheet,
+            words,
+            header,
+            table,
+            titles,
+            sections: Vec::new(),
+            left_out: Vec::new(),
+            records: Vec::new(),
+            skipped: None,
+        }
     }
 
     fn read_rows(mut self, findings: &mut Findings) -> Vec<Record> {
-        self.sheet.rows.range(..self.header).for_each(|(row, cells)| self.check_remark(*row, cells, findings));
         for (row, cells) in self.sheet.rows.range(self.header..) {
             if *row == self.header || self.table.is_followed_by(cells, self.words.assigned) {
                 self.read_headings(*row, cells, findings);
+            } else if self.is_remark(cells) {
+                // Nothing claims it, so the ledger quotes it.
             } else if let Some(section) = self.find_section(cells) {
-                self.check_remark(*row, cells, findings);
+                // Any other text may be a legend as well as a category.
+                if list_texts(cells).all(Kind::is_named) {
+                    cells.keys().for_each(|at| findings.ledger.claim(&self.table, *row, *at));
+                }
                 self.sections.push(section);
             } else if findings.errors.len() < FINDINGS_MAX {
                 self.titles.clear();
@@ -125,18 +134,34 @@ impl<'a> SheetReader<'a> {
         self.records
     }
 
-    /// Refuses a title or a footnote that states allergens, because they would reach no dish.
-    fn check_remark(&self, row: usize, cells: &Row, findings: &mut Findings) {
-        let is_shown = !self.sheet.hidden_rows.contains(&row);
-        if let Some(text) = list_texts(cells).find(|text| is_shown && states_allergens(text)) {
-            let message = Message::new("import.allergen_remark").with("text", format!("{text:.100}"));
-            findings.errors.push(MenuFinding { sheet: self.sheet.name.clone(), row: Some(row), ..message.into() });
+    /// Returns true for a row with one text that should become neither a category nor a dish.
+    fn is_remark(&self, cells: &Row) -> bool {
+        let mut own = cells.values().filter(|cell| !cell.joins_left);
+        let Some(text) = own.next().filter(|_| own.next().is_none()).and_then(|cell| cell.text()) else { return false };
+        let names_allergen = count_words(text) > 2 && !list_named_allergens(text).is_empty();
+        if self.find_section(cells).is_some() {
+            return text.contains('=') || (names_allergen && is_sentence(text));
         }
+        let used: Vec<&Column> = self.table.headings.values().filter_map(|heading| heading.column.as_ref()).collect();
+        let has_prices = used.iter().any(|column| column.is_price());
+        // A list of allergens without a name may continue the row above, so it stays an error.
+        let is_list = crate::values::parse_allergens(text).is_ok()
+            && self.table.find_column(&Column::Name).is_some_and(|at| !cells.contains_key(&at));
+        used.len() > 1 && !is_list && (is_sentence(text) || (has_prices && names_allergen))
     }
 
     fn read_headings(&mut self, row: usize, cells: &'a Row, findings: &mut Findings) {
         let recent = &self.titles[self.titles.len().saturating_sub(NAMED_MAX)..];
-        self.table = Arc::new(Table::read(self.sheet, row, recent, self.words));
+        let table = Table::read(self.sheet, row, recent, self.words);
+        if table.find_column(&Column::Name).is_none() {
+            return findings.errors.push(MenuFinding {
+                sheet: table.sheet,
+                row: Some(row),
+                ..Message::new("import.no_name").into()
+            });
+        }
+        findings.ledger.claim_headings(&table);
+        self.table = Arc::new(table);
         self.titles.push(cells);
         for (at, why) in cells.iter().filter_map(|(at, cell)| Some((at, cell.content.as_ref().err()?))) {
             findings.errors.push(MenuFinding {
@@ -154,15 +179,24 @@ impl<'a> SheetReader<'a> {
             [Column::Name, Column::Size, Column::Id].iter().any(|column| self.table.find_column(column) == Some(at))
         };
         if (record.is_blank() && !unread.iter().any(|(at, _)| is_identity(*at))) || record.is_total() {
-            return self.check_remark(row, cells, findings);
+            return findings.ledger.claim_skipped(&record);
         }
-        record.continue_dish(self.records.last());
+        let skipped = self.skipped.take();
+        if let Some(above) = skipped.as_ref().or(self.records.last()) {
+            record.continue_dish(above, skipped.is_some());
+        }
         let is_extra = |at: &usize| {
-            *at > self.table.last_headed && self.table.headings.get(at).is_none_or(|heading| !heading.is_assigned)
+            (!self.sheet.is_even || parse_number(cells[at].show()).is_some())
+                && *at > self.table.last_headed
+                && self.table.headings.get(at).is_none_or(|heading| !heading.is_assigned)
         };
         if self.sheet.hidden_rows.contains(&row) || record.is_archived() {
             let name = [Column::Name, Column::Size].map(|column| record.read_text(&column)).join(" ");
             self.left_out.push(format!("{:.60} ({row})", name.trim()));
+            if record.is_archived() {
+                findings.ledger.claim_skipped(&record);
+            }
+            self.skipped = Some(record);
         } else if self.sheet.name.is_none() && cells.keys().any(is_extra) {
             findings.errors.push(MenuFinding { row: Some(row), ..Message::new("import.extra_cells").into() });
         } else if unread.is_empty() {

@@ -7,17 +7,21 @@ use brigade_api::menu::MenuFinding;
 
 use super::columns::{Column, Form, Kind};
 use super::grid::{Cell, Row, Sheet, list_texts, name_column};
-use super::headings::{Assignments, Heading, read_headings};
-use super::ignored::{is_safe_to_ignore, reverses_marks};
+use super::header::read_headings;
+use super::headings::{Assignments, Heading, is_traces_heading};
 use super::marks::Convention;
 use super::records::{Findings, Record};
+use super::tills::Catalogue;
 use crate::document::Shared;
-use crate::values::{Names, has_only_fillers, is_none, is_one_of, names_traces, split_list};
+use crate::values::{Names, has_only_fillers, is_none, is_one_of, split_list, weaken_statement};
 
 #[derive(Clone)]
 pub(super) struct Table {
     pub sheet: Option<String>,
-    row: usize,
+    pub sheet_number: usize,
+    /// The row of the headings, or 0 if there is none.
+    pub row: usize,
+    pub till: Option<Catalogue>,
     pub headings: BTreeMap<usize, Heading>,
     /// The last column that has a heading in the file.
     pub last_headed: usize,
@@ -38,8 +42,10 @@ pub(super) struct Vocabulary<'a> {
 impl Table {
     /// Reads the headings in a row. `titles` are the rows directly above it.
     pub fn read(sheet: &Sheet, row: usize, titles: &[&Row], words: &Vocabulary<'_>) -> Self {
-        let cells = &sheet.rows[&row];
-        let (list, kind) = read_headings(list_texts(cells), words.assigned).expect("the row was rated as headings");
+        let none = Row::new();
+        let cells = sheet.rows.get(&row).unwrap_or(&none);
+        let (list, kind) = read_headings(list_texts(cells), words.assigned)
+            .unwrap_or_else(|| (list_texts(cells).map(|text| Heading::read(text, words.assigned)).collect(), None));
         let places = cells.iter().filter(|(_, cell)| !cell.joins_left && cell.text().is_some()).map(|(at, _)| *at);
         let mut headings: BTreeMap<usize, Heading> = places.zip(list).collect();
         for (at, heading) in headings.iter_mut().filter(|(_, heading)| !heading.is_assigned) {
@@ -56,10 +62,21 @@ impl Table {
             let left = headings.get(&(at - 1)).filter(|left| matches!(left.column, Some(Column::Allergens { .. })));
             headings.extend(left.cloned().map(|heading| (at, heading)));
         }
-        let last_headed = headings.keys().next_back().copied().unwrap_or(0);
+        let last_headed = headings.keys().next_back().copied().unwrap_or(sheet.width);
         let (marks, hidden) = (Convention::default(), sheet.hidden_columns.clone());
-        let mut table = Self { sheet: sheet.name.clone(), row, headings, last_headed, kind, marks, hidden };
+        let mut table = Self {
+            sheet: sheet.name.clone(),
+            sheet_number: sheet.number,
+            till: None,
+            row,
+            headings,
+            last_headed,
+            kind,
+            marks,
+            hidden,
+        };
         table.name_unheaded(sheet, words.assigned);
+        table.recognise_till(sheet, words.assigned.location.as_deref());
         table
     }
 
@@ -119,10 +136,8 @@ impl Table {
             }
             match &heading.column {
                 None if is_assigned || (heading.is_unheaded && cells.is_empty()) => {}
-                None if is_safe_to_ignore(if heading.is_unheaded { "" } else { &text }, &cells) => {
-                    ignored.push(text.clone())
-                }
-                None => findings.errors.push(place(Message::new("import.unclear_column"))),
+                None if heading.role.is_some_and(|role| cells.iter().all(|text| role.explains(text))) => {}
+                None => ignored.push(text.clone()),
                 Some(column) if seen.contains(column) && !column.is_about_allergens() => {
                     findings.errors.push(place(Message::new("import.column_twice")));
                 }
@@ -141,21 +156,41 @@ impl Table {
             let message = Message::new(key).with("names", names.join(", ")).with("headings", names.join("\n"));
             findings.warnings.extend((!names.is_empty()).then(|| self.place(None, message)));
         }
+        match self.check_till() {
+            Ok(warnings) => findings.warnings.extend(warnings.into_iter().map(|message| self.place(None, message))),
+            Err(error) => findings.errors.push(self.place(None, error)),
+        }
+        self.quote_unmarked(records, findings);
         table
     }
 
+    /// Quotes the headings of allergens if no cell below them is filled. The table then probably uses colours or pictures.
+    fn quote_unmarked(&self, records: &[Record], findings: &mut Findings) {
+        let marks: Vec<_> =
+            self.headings.iter().filter(|(_, heading)| matches!(heading.column, Some(Column::Mark(_)))).collect();
+        let has_answer = |record: &Record| {
+            record.list_cells().any(|(column, _, text)| column.is_about_allergens() && !text.is_empty())
+        };
+        if !marks.is_empty() && !records.iter().any(has_answer) {
+            let texts: Vec<&str> = marks.iter().map(|(_, heading)| heading.text.as_str()).collect();
+            findings.ledger.quote(&self.sheet, Some(self.row), &texts.join(" | "));
+        }
+    }
+
     fn place(&self, column: Option<String>, message: Message) -> MenuFinding {
-        MenuFinding { sheet: self.sheet.clone(), row: Some(self.row), column, ..message.into() }
+        MenuFinding { sheet: self.sheet.clone(), row: Some(self.row).filter(|row| *row > 0), column, ..message.into() }
     }
 }
 
 impl Heading {
-    /// Applies a title above the heading of an allergen, such as "May contain" or "Free from".
+    /// Applies the title "May contain" above the heading of an allergen.
     fn qualify(&mut self, title: &str) {
-        match &mut self.column {
-            Some(Column::Mark(_)) if reverses_marks(title) => self.column = None,
-            Some(Column::Mark(named)) => named.has_traces |= names_traces(title) && has_only_fillers(title, ""),
-            _ => {}
+        if let Some(Column::Mark(named)) = &mut self.column
+            && is_traces_heading(title)
+            && has_only_fillers(title, "")
+        {
+            named.has_traces = true;
+            named.statement = weaken_statement(&named.statement);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Reads the visible sheets of an xlsx workbook as they are shown.
+//! Reads the visible sheets of an xlsx workbook as they are shown. A hidden sheet is only quoted.
 
 use std::collections::BTreeSet;
 use std::io::{self, Cursor, Read};
@@ -14,6 +14,9 @@ use crate::values::find_symbol;
 
 /// Maximum number of visible sheets. Many sheets could refer to the same large part.
 const SHEETS_MAX: usize = 50;
+
+/// Number of cells that are quoted from a hidden sheet. It may be far larger than a menu.
+const HIDDEN_CELLS_MAX: usize = 50;
 
 type Workbook<'a> = Xlsx<Cursor<&'a [u8]>>;
 
@@ -31,7 +34,33 @@ pub(super) fn read_workbook(bytes: &[u8]) -> Result<Vec<Sheet>, Box<MenuFinding>
     let names: Vec<String> = shown.map(|sheet| sheet.name.clone()).collect();
     let package = Package::open(bytes).filter(|_| names.len() <= SHEETS_MAX);
     let (mut package, mut budget) = (package.ok_or_else(|| refuse_workbook(()))?, Budget::default());
-    names.iter().map(|name| read_sheet(&mut workbook, &mut package, name, &mut budget)).collect()
+    let mut sheets = names
+        .iter()
+        .map(|name| read_sheet(&mut workbook, &mut package, name, &mut budget))
+        .collect::<Result<Vec<_>, _>>()?;
+    for (n, name) in workbook.sheet_names().iter().filter(|name| !names.contains(name)).take(SHEETS_MAX + 1).enumerate()
+    {
+        let text =
+            quote_hidden(&mut workbook, name).ok().filter(|_| n < SHEETS_MAX).unwrap_or_else(|| clean_cell(name));
+        let remarks = Vec::from_iter((!text.is_empty()).then_some((None, text)));
+        sheets.push(Sheet { name: Some(format!("{:.40}", clean_cell(name))), remarks, ..Sheet::default() });
+    }
+    Ok(sheets.into_iter().enumerate().map(|(number, sheet)| Sheet { number, ..sheet }).collect())
+}
+
+fn quote_hidden(workbook: &mut Workbook<'_>, name: &str) -> Result<String, calamine::XlsxError> {
+    let mut cells = workbook.worksheet_cells_reader(name)?;
+    let mut texts = Vec::new();
+    while let Some(cell) = cells.next_cell()? {
+        if texts.len() == HIDDEN_CELLS_MAX {
+            texts.push("…".to_owned());
+            break;
+        }
+        texts.extend(
+            Some(clean_cell(&format!("{:.1000}", format_cell(cell.get_value())))).filter(|text| !text.is_empty()),
+        );
+    }
+    Ok(texts.join(" | "))
 }
 
 fn read_sheet(
@@ -43,6 +72,7 @@ fn read_sheet(
     let (hidden_rows, hidden_columns) = package.list_hidden(name).ok_or_else(|| refuse_workbook(()))?;
     let mut sheet =
         Sheet { name: Some(format!("{:.40}", clean_cell(name))), hidden_rows, hidden_columns, ..Sheet::default() };
+    sheet.remarks = package.list_remarks(name).ok_or_else(|| refuse_workbook(()))?;
     let uncalculated = list_uncalculated(workbook, name, package.is_calculated_on_load).map_err(refuse_workbook)?;
     let place = |(row, column): (u32, u32)| (row as usize + 1, column as usize);
     {

@@ -4,82 +4,42 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use brigade_api::Message;
 pub(crate) use brigade_types::allergens::vocabulary::ALLERGENS;
-use brigade_types::allergens::vocabulary::{OTHER_FOODS, PARTS};
+use brigade_types::allergens::{AllergenDetails, Statement};
+use brigade_types::dish::Allergens;
 use brigade_types::ids::is_id;
 
+use super::terms::{Term, is_accent, split_terms};
+use super::traces::mark_possible;
 use super::{fold, is_one_of, make_id};
 
-/// Words that only join the names.
-const FILLERS: &str = "contains|contain|containing|contained|allergen|allergens|allergy|allergies|and|or|also|of|with|including|incl|\
-                       products|thereof|enthalt|enthalten|enthaltene|allergene|allergie|allergien|und|oder|auch|von|mit|sowie|inkl|\
-                       einschliesslich|erzeugnisse|daraus";
-/// Words that mean "may contain".
-const TRACES: &str = "may|might|can|possible|possibly|trace|traces|kann|konnen|konnte|spur|spuren";
-/// Endings of compounds such as "Milcherzeugnisse".
-const ENDINGS: [&str; 3] = ["erzeugnisse", "produkte", "eiweiss"];
 const NONE: &str = "none|no|none declared|no allergens|contains no allergens|allergen free|keine|kein|nein|ohne|keine allergene|\
                     ohne allergene|enthalt keine allergene|allergenfrei";
 /// Precedes a tag that Brigade does not know, and that is to be kept as it is.
 const OTHER: &str = "other:";
-/// Maximum number of words in a name.
-const WORDS_MAX: usize = 3;
+/// Precedes a list that nobody has confirmed.
+const UNCONFIRMED: &str = "unconfirmed";
+/// Maximum number of words and signs in a list. Finding the scope of each "may contain" takes quadratic time.
+const TERMS_MAX: usize = 500;
+const SEPARATORS: [char; 4] = [',', ';', '|', '\n'];
 
 /// The allergens that a text declares.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Declared {
-    pub tags: BTreeSet<String>,
-    /// True if the text says "may contain". Such an allergen is declared like any other, because a guest must avoid both.
+    pub statement: Statement,
+    /// True if the text says "may contain".
     pub has_traces: bool,
     /// True if a name covers only a part of its tag.
     pub is_part: bool,
 }
 
-/// The meaning of some words.
-enum Term {
-    Allergen(&'static str),
-    Part(&'static str),
-    OtherFood(String),
-    Traces,
-    Filler,
-}
-
 /// Returns the tag for one of an allergen's names.
 pub(crate) fn find_allergen(name: &str) -> Option<&'static str> {
-    match find_term(&fold(name))? {
-        Term::Allergen(tag) => Some(tag),
-        Term::Part(tags) => tags.split(' ').next(),
-        Term::OtherFood(_) | Term::Traces | Term::Filler => None,
-    }
-}
-
-fn find_term(words: &str) -> Option<Term> {
-    let has = |names: &str, words: &str| names.split('|').any(|name| name == words);
-    let find = |words: &str| {
-        let whole = ALLERGENS.iter().find(|(tag, names)| *tag == words || has(names, words));
-        let part = || PARTS.iter().find(|(_, names)| has(names, words)).map(|(tags, _)| Term::Part(tags));
-        let other = || has(OTHER_FOODS, words).then(|| Term::OtherFood(make_id(words)));
-        let joining = || has(TRACES, words).then_some(Term::Traces).or(has(FILLERS, words).then_some(Term::Filler));
-        whole.map(|(tag, _)| Term::Allergen(tag)).or_else(part).or_else(other).or_else(joining)
-    };
-    let stem = ENDINGS.iter().find_map(|ending| words.strip_suffix(ending)).filter(|stem| !stem.is_empty());
-    find(words).or_else(|| find(&stem.unwrap_or(words).replace("ae", "a").replace("oe", "o").replace("ue", "u")))
-}
-
-/// Returns the meaning of each phrase, or the word if it has none. The longest name wins, so "pine nuts" are not nuts.
-fn split_terms(text: &str) -> Vec<Result<Term, String>> {
-    let folded = fold(text);
-    let words: Vec<&str> = folded.split_whitespace().collect();
-    let (mut terms, mut rest) = (Vec::new(), &words[..]);
-    while let Some(first) = rest.first() {
-        let find = |count: usize| Some((count, find_term(&rest.get(..count)?.join(" "))?));
-        let (count, term) = (1..=WORDS_MAX).rev().find_map(find).unzip();
-        terms.push(term.ok_or_else(|| (*first).to_owned()));
-        rest = &rest[count.unwrap_or(1)..];
-    }
-    terms
+    let (Term::Allergen(tags) | Term::Part(tags, _)) = Term::find(name)? else { return None };
+    tags.split(' ').next()
 }
 
 /// Returns true if a text says that there are no allergens. "n/a" and "?" don't, because they can mean "unknown".
@@ -88,72 +48,145 @@ pub(crate) fn declares_none(text: &str) -> bool {
 }
 
 fn find_symbol(text: &str) -> Option<char> {
-    text.chars().find(|c| !c.is_alphanumeric() && !c.is_whitespace() && !",;|/&+.:()[]-–*'’•·!".contains(*c))
+    text.chars()
+        .find(|c| !c.is_alphanumeric() && !c.is_whitespace() && !is_accent(*c) && !",;|/&+.:()[]-–*'’•·!".contains(*c))
+}
+
+/// Reads a cell with a list of allergens, such as `gluten (wheat); may contain nuts` or `none`.
+pub fn read_allergens(text: &str) -> Result<Statement, Message> {
+    let is_unconfirmed = text.get(..UNCONFIRMED.len()).is_some_and(|start| start.eq_ignore_ascii_case(UNCONFIRMED));
+    let list = if is_unconfirmed { text[UNCONFIRMED.len()..].trim_start_matches([':', ' ']) } else { text };
+    let refuse = |part: String| {
+        let key = if fold(&part).contains("ground nut") { "import.ground_nuts" } else { "import.bad_allergen" };
+        Message::new(key).with("text", format!("{part:.60}"))
+    };
+    let mut statement = match list.parse().ok().as_ref().and_then(decode_statement) {
+        Some(exact) => exact,
+        None if list.is_empty() || declares_none(list) => Statement::default(),
+        None => parse_allergens(list).map_err(refuse)?.statement,
+    };
+    statement.is_unconfirmed |= is_unconfirmed;
+    Ok(statement)
+}
+
+/// Writes a statement so that `read_allergens` reads exactly the same. One with a kind that Brigade does not know is written in JSON.
+pub fn format_allergens(statement: &Statement) -> String {
+    let is_plain = |tag: &str| matches!(Term::find(tag), Some(term @ (Term::Allergen(_) | Term::OtherFood(_))) if term.list_tags() == [tag]);
+    let list = match statement.format_lists(|tag| if is_plain(tag) { tag.to_owned() } else { format!("{OTHER} {tag}") })
+    {
+        (contained, possible) if possible.is_empty() => contained,
+        (contained, possible) if contained.is_empty() => format!("may contain {possible}"),
+        (contained, possible) => format!("{contained}; may contain {possible}"),
+    };
+    let text = if statement.is_unconfirmed {
+        format!("{UNCONFIRMED}: {list}").trim_end_matches([':', ' ']).to_owned()
+    } else {
+        list
+    };
+    if read_allergens(&text).is_ok_and(|read| read == *statement) {
+        text
+    } else {
+        encode_statement(statement).to_string()
+    }
+}
+
+pub(crate) fn encode_statement(statement: &Statement) -> Value {
+    json!([statement.list_tags(), statement.details])
+}
+
+pub(crate) fn decode_statement(value: &Value) -> Option<Statement> {
+    let (tags, details) = serde::Deserialize::deserialize(value).ok()?;
+    Some(Statement::new(tags, details, false))
+}
+
+/// Turns "contains" into "may contain".
+pub(crate) fn weaken_statement(statement: &Statement) -> Statement {
+    let [mut weak, other] = [statement.list_contained(), statement.details.may_contain.clone()].map(|kinds| {
+        let mut details = AllergenDetails::default();
+        details.may_contain = kinds;
+        Statement::new(Allergens::new(), details, statement.is_unconfirmed)
+    });
+    weak.merge(&other);
+    weak
 }
 
 /// Reads a text that names at least one allergen. The error is the part that is not understood.
 pub(crate) fn parse_allergens(text: &str) -> Result<Declared, String> {
-    let mut declared = Declared::default();
-    for entry in text.split([',', ';', '|', '\n']).map(str::trim) {
-        match entry.get(..OTHER.len()).filter(|start| start.eq_ignore_ascii_case(OTHER)) {
-            Some(_) => declared.add_other(entry[OTHER.len()..].trim()).ok_or(entry)?,
-            None => declared.add_words(entry)?,
-        }
+    let mut terms = Vec::new();
+    for ended in text.split_inclusive(SEPARATORS) {
+        let entry = ended.trim_end_matches(SEPARATORS).trim();
+        terms.extend(split_entry(entry).ok_or(entry)?);
+        terms.extend(ended.chars().next_back().filter(|c| SEPARATORS.contains(c)).map(Term::Sign));
     }
-    if declared.tags.is_empty() { Err(text.to_owned()) } else { Ok(declared) }
+    if terms.len() > TERMS_MAX {
+        return Err(text.to_owned());
+    }
+    let mut statement = Statement::default();
+    let possible = mark_possible(&terms);
+    for (at, term) in
+        terms.iter().enumerate().filter(|(at, term)| term.is_name() && !is_narrowed(&terms, &possible, *at))
+    {
+        let named = state_term(term).ok_or(text)?;
+        statement.merge(&if possible[at] { weaken_statement(&named) } else { named });
+    }
+    if statement == Statement::default() {
+        return Err(text.to_owned());
+    }
+    Ok(Declared {
+        statement,
+        has_traces: terms.iter().any(Term::is_doubt),
+        is_part: terms.iter().any(|term| matches!(term, Term::Part(..))),
+    })
 }
 
-impl Declared {
-    fn add_other(&mut self, name: &str) -> Option<()> {
+/// Returns None unless every word and sign is known.
+fn split_entry(entry: &str) -> Option<Vec<Term>> {
+    let (words, other) = entry.split_at(entry.to_ascii_lowercase().find(OTHER).unwrap_or(entry.len()));
+    let mut terms = split_terms(words);
+    if let Some(name) = other.get(OTHER.len()..).map(str::trim) {
         let tag = if is_id(name) { name.to_owned() } else { Some(make_id(name)).filter(|_| !fold(name).is_empty())? };
-        self.tags.insert(tag);
-        Some(())
+        terms.push(Term::OtherFood(tag));
     }
-
-    fn add_words(&mut self, entry: &str) -> Result<(), String> {
-        if find_symbol(entry).is_some() {
-            return Err(entry.to_owned());
-        }
-        for term in split_terms(entry) {
-            match term.map_err(|_| entry)? {
-                Term::Allergen(tag) => drop(self.tags.insert(tag.to_owned())),
-                Term::OtherFood(tag) => drop(self.tags.insert(tag)),
-                Term::Part(tags) => {
-                    self.tags.extend(tags.split(' ').map(str::to_owned));
-                    self.is_part = true;
-                }
-                Term::Traces => self.has_traces = true,
-                Term::Filler => {}
-            }
-        }
-        Ok(())
-    }
+    (find_symbol(words).is_none() && !terms.iter().any(|term| matches!(term, Term::Unknown(_)))).then_some(terms)
 }
 
-/// Returns true if any word names one of the 14 allergens, also in a compound such as "glutenfrei".
-pub(crate) fn names_allergen(text: &str) -> bool {
-    let text = fold(text).replace("frei", " ").replace("free", " ").replace("haltig", " ");
-    split_terms(&text).iter().any(|term| matches!(term, Ok(Term::Allergen(_) | Term::Part(_))))
+/// Returns true for the whole allergen in "nuts (almonds)" and "wheat (gluten)". In "nuts, almonds", there may be other nuts.
+fn is_narrowed(terms: &[Term], possible: &[bool], at: usize) -> bool {
+    let Term::Allergen(tag) = terms[at] else { return false };
+    matches!(terms[at + 1..], [Term::Sign('(' | '[' | ':'), Term::Part(of, _), ..] if of == tag && possible[at + 2] == possible[at])
+        || matches!(terms[..at], [.., Term::Part(of, _), Term::Sign('(' | '[')] if of == tag && possible[at - 2] == possible[at])
+}
+
+fn state_term(term: &Term) -> Option<Statement> {
+    let tags: Allergens = term.list_tags().into_iter().map(|tag| tag.parse().ok()).collect::<Option<_>>()?;
+    let mut details = AllergenDetails::default();
+    // "Shellfish" is wider than each of its allergens, so it is no kind.
+    if let (Term::Part(_, kind), 1) = (term, tags.len()) {
+        details.contains.extend(tags.iter().map(|tag| (tag.clone(), BTreeSet::from([kind.clone()]))));
+    }
+    Some(Statement::new(tags, details, false))
+}
+
+/// Returns those of the 14 allergens that any word of a text names.
+pub(crate) fn list_named_allergens(text: &str) -> Vec<String> {
+    let terms = split_terms(text);
+    terms
+        .iter()
+        .filter(|term| !matches!(term, Term::OtherFood(_)))
+        .flat_map(Term::list_tags)
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Returns true if a text has a word such as "may" or "traces".
 pub(crate) fn names_traces(text: &str) -> bool {
-    super::has_word(text, TRACES)
+    split_terms(text).iter().any(Term::is_doubt)
 }
 
 /// Returns true if all words only join names, or are among `others`.
 pub(crate) fn has_only_fillers(text: &str, others: &str) -> bool {
     let is_other = |word: &String| is_one_of(word, others) || word.bytes().all(|byte| byte.is_ascii_digit());
-    split_terms(text)
+    split_terms(&fold(text))
         .iter()
-        .all(|term| term.as_ref().map_or_else(is_other, |term| matches!(term, Term::Traces | Term::Filler)))
-}
-
-/// Writes tags so that `parse_allergens` reads exactly the same ones.
-pub(crate) fn format_allergens(tags: &Value) -> String {
-    let format = |tag: &str| match parse_allergens(tag) {
-        Ok(read) if read.tags.iter().eq([tag]) => tag.to_owned(),
-        Ok(_) | Err(_) => format!("{OTHER} {tag}"),
-    };
-    tags.as_array().into_iter().flatten().filter_map(Value::as_str).map(format).collect::<Vec<_>>().join(", ")
+        .all(|term| term.is_joining() || matches!(term, Term::Unknown(word) if is_other(word)))
 }

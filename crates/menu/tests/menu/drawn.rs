@@ -1,4 +1,4 @@
-//! Draws menus, and writes each in a random layout. The import must give exactly the drawn allergens, or an error.
+//! Draws menus, and writes each in a random layout. The import must give exactly the drawn allergens, unconfirmed ones, or an error.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use rust_xlsxwriter::{Format, Formula, Workbook};
 use crate::review;
 
 /// Each tag, followed by an English name and a German one.
-const NAMES: [[&str; 3]; 14] = [
+pub const NAMES: [[&str; 3]; 14] = [
     ["celery", "Celery", "Sellerie"],
     ["crustaceans", "Crustacean shellfish", "Krebstiere"],
     ["eggs", "Egg", "Eier"],
@@ -196,6 +196,10 @@ fn import_gives_exactly_drawn_allergens_or_error() {
             continue;
         }
         let menu = collect_menu(first.changed);
+        if menu.values().all(|recipe| recipe.allergens_unconfirmed) {
+            assert!(!layout.is_plain() || dishes.iter().all(BTreeSet::is_empty), "{layout:?} of {dishes:?}");
+            continue;
+        }
         let read: Vec<Vec<&str>> =
             menu.values().map(|recipe| recipe.allergens.iter().map(|tag| tag.as_str()).collect()).collect();
         let drawn: Vec<Vec<&str>> = dishes.iter().map(|dish| dish.iter().map(|n| NAMES[*n][0]).collect()).collect();

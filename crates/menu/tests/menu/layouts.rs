@@ -5,7 +5,7 @@ use brigade_kitchen::recipe::built_in_menu;
 use brigade_menu::{Menu, collect_menu, import_menu};
 use serde_json::json;
 
-use crate::{import, list_keys, review, show, write_workbook};
+use crate::{answer, import, list_keys, review, save, show, write_workbook};
 
 const WIDE: &str = "Name,Category,Small,Large,Allergens,Bake\n\
                     Quattro Formaggi,Pizzas,9.50,12.00,\"gluten, milk\",3 min\n\
@@ -51,7 +51,11 @@ fn same_menu_in_other_forms_gives_same_recipes() {
         .into_iter()
         .enumerate()
     {
-        assert_eq!(import(&Menu::new(), file), expected, "form {n}");
+        assert_eq!(
+            save(&Menu::new(), answer(&Menu::new(), file, json!({ "confirm_allergens": true }))),
+            expected,
+            "form {n}"
+        );
     }
 }
 
@@ -122,6 +126,16 @@ fn file_that_could_be_misread_is_refused() {
 #[test]
 fn guesses_and_ignored_columns_are_reported() {
     let review = review(&Menu::new(), "Name,Price,Ingredients,Photo\nClassics\nRoma,8,\"tomato, basil\",roma.jpg");
-    let keys = ["allergens_missing", "default_times", "sections", "columns_ignored"];
+    let keys = [
+        "allergens_missing",
+        "allergens_unconfirmed",
+        "unread",
+        "unread",
+        "unread",
+        "unread",
+        "default_times",
+        "sections",
+        "columns_ignored",
+    ];
     assert_eq!(list_keys(&review.warnings), keys.map(|key| format!("warning.{key}")));
 }

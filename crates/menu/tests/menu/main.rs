@@ -2,15 +2,21 @@
 
 mod allergens;
 mod drawn;
+mod headings;
 mod inputs;
 mod layouts;
 mod limits;
+mod remarks;
 mod reviews;
 mod round_trip;
+mod statements;
+mod tills;
+mod unread;
 
 use brigade_api::menu::{MenuFinding, MenuImportQuery};
+use brigade_api::menu_reading::Reading;
 use brigade_kitchen::backend::configuration::read_recipe;
-use brigade_menu::{Menu, Review, collect_menu, describe_recipe, import_menu};
+use brigade_menu::{Menu, Review, collect_menu, describe_recipe, format_allergens, import_menu, read_spreadsheet};
 use serde_json::Value;
 
 fn review(present: &Menu, file: impl AsRef<[u8]>) -> Review {
@@ -19,7 +25,25 @@ fn review(present: &Menu, file: impl AsRef<[u8]>) -> Review {
 
 /// Imports a file that has no errors, and returns the new menu.
 fn import(present: &Menu, file: impl AsRef<[u8]>) -> Menu {
-    let review = review(present, file);
+    save(present, review(present, file))
+}
+
+/// Like `review`, with a person's answers.
+fn answer(present: &Menu, file: impl AsRef<[u8]>, mut query: Value) -> Review {
+    query["currency"] = "EUR".into();
+    read_spreadsheet(present, file.as_ref(), &serde_json::from_value(query).unwrap())
+}
+
+fn describe_reading(file: impl AsRef<[u8]>) -> Reading {
+    review(&Menu::new(), file).into_import_preview(&Menu::new(), 0).reading
+}
+
+/// Returns the allergens of each dish as an export has them.
+fn list_statements(menu: &Menu) -> Vec<String> {
+    menu.values().map(|recipe| format_allergens(&recipe.state_allergens())).collect()
+}
+
+fn save(present: &Menu, review: Review) -> Menu {
     assert_eq!(review.describe_errors(), None);
     let kept = present.values().filter(|recipe| !review.removed.contains(&recipe.id)).cloned();
     collect_menu(kept.chain(review.changed.clone()))

@@ -54,6 +54,14 @@ fn with(base: Value, more: BoxedStrategy<Value>) -> BoxedStrategy<Value> {
 fn any_menu() -> impl Strategy<Value = Menu> {
     let uses = || one_of(json!([{}, { "Dough": 1, "cheese-2": 120 }, { "basil": 3 }]));
     let allergens = || one_of(json!([[], ["gluten", "milk"], ["pork"], ["wheat", "Mango"]]));
+    let details = || {
+        one_of(json!([
+            { "contains": { "gluten": ["rye", "wheat"] } },
+            { "contains": { "nuts": ["haselnüsse"] }, "may_contain": { "nuts": [], "Mango": [] } },
+            { "may_contain": { "gluten": ["Emmer, (old)"] } },
+            { "contains": { "milk": [] } },
+        ]))
+    };
     let time = || one_of(json!([1, 8_000, 90_500, 150_000, 14_400_000]));
     let size = pick(vec![
         ("uses_pct", one_of(json!([5, 150]))),
@@ -78,6 +86,9 @@ fn any_menu() -> impl Strategy<Value = Menu> {
         ("category", one_of(json!(["Drinks", "Toppings", "=A1"]))),
         ("allergens", allergens()),
         ("uses", uses()),
+        ("allergens_unconfirmed", one_of(json!([true]))),
+        ("allergen_details", details()),
+        ("option_allergen_details", pick(vec![("olives", details()), ("Roma", details())])),
         ("holding_ms", time()),
         ("params", one_of(json!([{ "cut": [8, "a, b"] }]))),
         ("bake_temp_c", one_of(json!([{ "min": 300, "max": 450 }]))),
@@ -90,7 +101,9 @@ fn any_menu() -> impl Strategy<Value = Menu> {
     (dish.clone(), pick(vec![("roma", dish.clone()), ("007", dish.clone()), ("Cola.XL", dish)])).prop_map(
         |(first, mut dishes)| {
             dishes["first"] = first;
-            read_menu(dishes)
+            let mut menu = read_menu(dishes);
+            menu.values_mut().for_each(|recipe| recipe.reconcile_allergens(None));
+            menu
         },
     )
 }

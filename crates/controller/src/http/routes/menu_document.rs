@@ -7,12 +7,11 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use brigade_api::Message;
-use brigade_api::menu::{
-    MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, MenuSheetQuery, SheetFile,
-};
+use brigade_api::menu::{MenuDocument, MenuDocumentBody, MenuDocumentView, MenuExportQuery, MenuPreview, SheetFile};
+use brigade_api::menu_reading::{ImportPreview, ReadingQuery};
 use brigade_kitchen::menu::{MenuEdit, MenuPart};
 use brigade_kitchen::{AuditContext, Command, Kitchen, Refusal, rows};
-use brigade_menu::{FILE_BYTES_MAX, Menu, Review, collect_menu, describe_menu, export_menu, import_sheet};
+use brigade_menu::{FILE_BYTES_MAX, Menu, Review, collect_menu, describe_menu, export_menu, read_spreadsheet};
 use brigade_web::menu::{convert, offer_file};
 
 use crate::http::answer::Answer;
@@ -109,28 +108,29 @@ pub async fn preview(
     State(api): State<Api>,
     Json(document): Json<MenuDocument>,
 ) -> Result<Answer<MenuPreview>, Problem> {
-    build_preview(&api, |present| Review::new(present, document)).await
+    Ok(build_preview(&api, |present| Review::new(present, document)).await?.map(|whole| whole.preview))
 }
 
 /// `POST /v1/menu/import-previews`: reads a CSV or xlsx file and shows what it would change, without saving it.
 ///
-/// To import the file, send the preview's `revision` and `menu` to `PUT /v1/menu/document`.
+/// To import the file, send the preview's `revision` and `menu` to `PUT /v1/menu/document`. If the file has text that Brigade
+/// does not understand, a warning quotes it, and the dishes have `allergens_unconfirmed`.
 #[utoipa::path(
     post,
     path = "/v1/menu/import-previews",
     operation_id = "preview_menu_import",
     tag = "menu",
-    params(MenuSheetQuery),
+    params(ReadingQuery),
     request_body(content = inline(SheetFile), content_type = "application/octet-stream"),
     responses((status = 200, body = MenuPreview)),
 )]
 pub async fn preview_import(
     State(api): State<Api>,
-    Query(query): Query<MenuSheetQuery>,
+    Query(query): Query<ReadingQuery>,
     request: Request,
-) -> Result<Answer<MenuPreview>, Problem> {
+) -> Result<Answer<ImportPreview>, Problem> {
     let (_, file) = brigade_web::extract::body(request, &()).await?;
-    build_preview(&api, move |present| import_sheet(present, &file, &query)).await
+    build_preview(&api, move |present| read_spreadsheet(present, &file, &query)).await
 }
 
 /// `GET /v1/menu/export`: returns the menu as a CSV or xlsx file.
@@ -165,6 +165,7 @@ async fn review_menu(
         (api.read(Consistency::Linearizable, |kitchen, _| copy_menu(kitchen)).await?, api.node().clone());
     let review = move |(menu, revision): (Menu, u64)| {
         let mut review = read(&menu);
+        review.fit_allergens_to(&menu, node.with_kitchen(|kitchen| kitchen.rules()));
         review.check_each(|recipe| {
             node.with_kitchen(|kitchen| kitchen.check_recipe(recipe)).map_err(|why| why.to_string())
         });
@@ -179,9 +180,9 @@ async fn review_menu(
 async fn build_preview(
     api: &Api,
     read: impl FnOnce(&Menu) -> Review + Send + 'static,
-) -> Result<Answer<MenuPreview>, Problem> {
+) -> Result<Answer<ImportPreview>, Problem> {
     let reviewed = review_menu(api, read).await?;
-    Ok(convert(move || reviewed.map(|(review, menu, revision)| review.into_preview(&menu, revision))).await)
+    Ok(convert(move || reviewed.map(|(review, menu, revision)| review.into_import_preview(&menu, revision))).await)
 }
 
 /// Splits a change into parts that each fit in a log entry.

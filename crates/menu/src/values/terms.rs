@@ -1,0 +1,106 @@
+//! Splits a text about allergens into the names, words and signs that `allergens` reads.
+
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use brigade_types::allergens::vocabulary::{ALLERGENS, OTHER_FOODS, PARTS};
+
+use super::{fold, make_id};
+
+const CONTAINS: &str = "contains|contain|containing|contained|allergen|allergens|allergy|allergies|with|enthalt|enthalten|enthaltene|\
+                        allergene|allergie|allergien|mit";
+/// Words that only join the names.
+const FILLERS: &str =
+    "and|or|also|of|including|incl|products|thereof|und|oder|auch|von|sowie|inkl|einschliesslich|erzeugnisse|daraus";
+const MAY: &str = "may|might|can|kann|konnen|konnte";
+const TRACES: &str = "possible|possibly|trace|traces|spur|spuren";
+/// Endings of compounds such as "Milcherzeugnisse".
+const ENDINGS: [&str; 3] = ["erzeugnisse", "produkte", "eiweiss"];
+/// Maximum number of words in a name.
+const WORDS_MAX: usize = 3;
+
+/// The meaning of some words.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Term {
+    Allergen(&'static str),
+    /// The tags, separated by spaces, and the name as it is written, in lower case.
+    Part(&'static str, String),
+    OtherFood(String),
+    May,
+    Traces,
+    Contains,
+    Filler,
+    Sign(char),
+    Unknown(String),
+}
+
+static TERMS: LazyLock<HashMap<&str, Term>> = LazyLock::new(|| {
+    let words = [(CONTAINS, Term::Contains), (FILLERS, Term::Filler), (MAY, Term::May), (TRACES, Term::Traces)];
+    let foods = OTHER_FOODS.split('|').map(|name| (name, Term::OtherFood(make_id(name))));
+    let parts = PARTS.iter().map(|(tags, names)| (*names, Term::Part(tags, String::new())));
+    let wholes = ALLERGENS.into_iter().flat_map(|(tag, names)| [tag, names].map(|names| (names, Term::Allergen(tag))));
+    let all = words.into_iter().chain(foods).chain(parts).chain(wholes);
+    all.flat_map(|(names, term)| names.split('|').map(move |name| (name, term.clone()))).collect()
+});
+
+impl Term {
+    pub fn find(written: &str) -> Option<Self> {
+        let words = fold(written);
+        let stem = ENDINGS.iter().find_map(|ending| words.strip_suffix(ending)).filter(|stem| !stem.is_empty());
+        let stem = stem.unwrap_or(&words).replace("ae", "a").replace("oe", "o").replace("ue", "u");
+        Some(match TERMS.get(words.as_str()).or_else(|| TERMS.get(stem.as_str()))? {
+            Self::Part(tags, _) => Self::Part(tags, format!("{:.40}", written.to_lowercase())),
+            other => other.clone(),
+        })
+    }
+
+    /// Returns the tags that the term names.
+    pub fn list_tags(&self) -> Vec<&str> {
+        match self {
+            Self::Allergen(tags) | Self::Part(tags, _) => tags.split(' ').collect(),
+            Self::OtherFood(tag) => vec![tag],
+            Self::May | Self::Traces | Self::Contains | Self::Filler | Self::Sign(_) | Self::Unknown(_) => Vec::new(),
+        }
+    }
+
+    pub fn is_name(&self) -> bool {
+        !self.list_tags().is_empty()
+    }
+
+    pub fn is_doubt(&self) -> bool {
+        matches!(self, Self::May | Self::Traces)
+    }
+
+    pub fn is_joining(&self) -> bool {
+        self.is_doubt() || matches!(self, Self::Contains | Self::Filler)
+    }
+}
+
+/// Returns true for an accent that is stored apart from its letter, and for the like in Indic scripts and Thai.
+pub(crate) fn is_accent(c: char) -> bool {
+    matches!(c, '\u{300}'..='\u{36f}' | '\u{93c}' | '\u{94d}' | '\u{e47}'..='\u{e4e}')
+}
+
+/// Returns the meaning of each phrase and each sign. The longest name wins.
+pub(super) fn split_terms(text: &str) -> Vec<Term> {
+    let is_sign = |c: char| !c.is_alphanumeric() && !is_accent(c) && !" -'’".contains(c);
+    let mut terms = Vec::new();
+    for run in text.split_inclusive(is_sign) {
+        let words: Vec<&str> = run
+            .trim_end_matches(is_sign)
+            .split([' ', '-'])
+            .map(|word| word.trim_matches(['\'', '’']))
+            .filter(|word| !word.is_empty())
+            .collect();
+        let mut rest = &words[..];
+        while let Some(first) = rest.first() {
+            let find = |count: usize| Some((count, Term::find(&rest.get(..count)?.join(" "))?));
+            let (count, term) =
+                (1..=WORDS_MAX).rev().find_map(find).unwrap_or_else(|| (1, Term::Unknown((*first).to_owned())));
+            terms.push(term);
+            rest = &rest[count..];
+        }
+        terms.extend(run.chars().next_back().filter(|c| is_sign(*c)).map(Term::Sign));
+    }
+    terms
+}
