@@ -120,3 +120,22 @@ async fn orders_are_accepted_while_3000_dishes_are_saved() {
     assert_eq!(saved["menu"]["dishes"]["pizza-2999"]["title"], "Pizza 2999");
     kitchen.put("/v1/orders/last", json!({ "items": ["pizza-2999"] })).await.expect(StatusCode::CREATED);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn unread_text_needs_its_own_confirmation() {
+    let kitchen = Kitchen::open(1).await;
+    let file = "x = free from\nName,Price,Gluten,Nuts\nRoma,8,,x\nPesto,9,,";
+    let read_flags = async || {
+        let document = read_document(&kitchen).await;
+        ["roma", "pesto"].map(|id| document["menu"]["dishes"][id]["allergens_unconfirmed"] == true)
+    };
+    assert!(import(&kitchen, file, &["--free-from"]).await.unwrap().contains("x = free from"));
+    let api = &kitchen.members[&1].api;
+    assert!(ctl(api, &["menu", "confirm", "--yes"]).await.unwrap().contains("gluten, nuts"));
+    assert!(ctl(api, &["menu", "confirm", "roma", "bari"]).await.is_err());
+    assert_eq!(read_flags().await, [true, true]);
+    ctl(api, &["menu", "confirm", "roma", "--yes"]).await.unwrap();
+    assert_eq!(read_flags().await, [false, true]);
+    import(&kitchen, file, &["--free-from", "--confirm-allergens"]).await.unwrap();
+    assert_eq!(read_flags().await, [false, false]);
+}

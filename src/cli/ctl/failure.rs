@@ -89,6 +89,9 @@ pub enum Failure {
     /// The output can't be written.
     #[error("the output can't be written: {0}. Check that the disk is not full")]
     Output(#[from] io::Error),
+    /// The menu has no dish with this ID.
+    #[error("no dish has the ID {id:?}\nHint: brigade ctl menu confirm lists the unconfirmed dishes")]
+    UnknownDish { id: String },
 }
 
 /// Problem document for a refused request.
@@ -133,6 +136,7 @@ impl Failure {
             | Self::Unknown { .. }
             | Self::Declined
             | Self::UnknownId { .. }
+            | Self::UnknownDish { .. }
             | Self::Foreign { .. }
             | Self::Unreadable { .. }
             | Self::Authority(_)

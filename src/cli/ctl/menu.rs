@@ -35,6 +35,8 @@ pub enum Menu {
     Import(spreadsheet::Import),
     /// Write the menu to a CSV or xlsx file.
     Export(spreadsheet::Export),
+    /// List or confirm the allergens that nobody has checked yet.
+    Confirm(super::menu_confirmation::Confirmation),
 }
 
 #[derive(Clone, Debug, Args)]
@@ -51,6 +53,7 @@ pub async fn run(session: &Session, menu: Menu, out: Out<'_>) -> Result<(), Fail
     let answer = match menu {
         Menu::Import(import) => return spreadsheet::import(session, import, out).await,
         Menu::Export(export) => return spreadsheet::export(session, export, out).await,
+        Menu::Confirm(asked) => return super::menu_confirmation::confirm(session, asked, out).await,
         Menu::Show => session.client.get("/v1/menu").await?,
         Menu::SoldOut { article: Article { kind, id }, until } => {
             post("/v1/menu/sold-out", json!({ "kind": kind, "id": id, "until": until })).await?

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::Read;
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -10,10 +10,12 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use brigade_api::menu::{MenuDifference, MenuFinding, MenuPreview};
+use brigade_api::menu_reading::ImportPreview;
 use brigade_menu::FILE_BYTES_MAX;
 
 use super::confirm::Confirm;
 use super::orders::escape;
+use super::spreadsheet_reading::{Answers, describe_allergens, describe_columns, has_unconfirmed};
 use super::table::table;
 use super::{Failure, Out, Session, parse, text};
 use crate::kitchen::text::escape_controls;
@@ -31,9 +33,8 @@ pub struct Import {
     /// Currency of prices that name none, such as EUR. [default: the menu's]
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
-    /// Meaning of a column, such as Hinweise=Allergens or Vegan=ignore. Can be repeated.
-    #[arg(long = "column", value_name = "HEADING=MEANING", value_parser = parse_column)]
-    columns: Vec<(String, String)>,
+    #[command(flatten)]
+    answers: Answers,
     #[command(flatten)]
     confirm: Confirm,
 }
@@ -44,15 +45,8 @@ pub struct Export {
     file: Option<PathBuf>,
 }
 
-pub async fn import(session: &Session, import: Import, out: Out<'_>) -> Result<(), Failure> {
-    let currency = import.currency.as_deref().map(|code| format!("&currency={}", escape(code))).unwrap_or_default();
-    // An earlier release refuses the parameter, so it is sent only if needed.
-    let assigned = Some(Value::from_iter(import.columns.clone())).filter(|_| !import.columns.is_empty());
-    let columns = assigned.map(|json| format!("&columns={}", escape(&json.to_string()))).unwrap_or_default();
-    let path = format!("/v1/menu/import-previews?keep={}{currency}{columns}", import.keep);
-    let answer = session.client.upload(&path, read_file(&import.file)?).await?;
-    let preview: MenuPreview = parse(&answer)?;
-    session.print(out, &answer, describe)?;
+pub async fn import(session: &Session, mut import: Import, out: Out<'_>) -> Result<(), Failure> {
+    let ImportPreview { preview, reading, .. } = read_preview(session, &mut import, out).await?;
     if !preview.errors.is_empty() {
         let errors: Vec<String> =
             preview.errors.iter().map(|error| format!("  {}", escape_controls(&error.to_string()))).collect();
@@ -72,13 +66,38 @@ pub async fn import(session: &Session, import: Import, out: Out<'_>) -> Result<(
     session.client.send(Method::PUT, "/v1/menu/document", body).await?;
     if !session.json {
         writeln!(out, "The menu is saved.")?;
+        if has_unconfirmed(&reading) {
+            writeln!(out, "Some dishes say \"allergens: ask staff\". Check them with: brigade ctl menu confirm")?;
+        }
     }
     Ok(())
 }
 
-fn parse_column(text: &str) -> Result<(String, String), &'static str> {
-    let (heading, meaning) = text.rsplit_once('=').ok_or("write it like Hinweise=Allergens")?;
-    Ok((heading.to_owned(), meaning.trim().to_owned()))
+/// Shows the preview. On a terminal, it is shown again after each answer about the allergens.
+async fn read_preview(session: &Session, import: &mut Import, out: Out<'_>) -> Result<ImportPreview, Failure> {
+    let currency = import.currency.as_deref().map(|code| format!("&currency={}", escape(code))).unwrap_or_default();
+    let file = read_file(&import.file)?;
+    let may_ask = import.confirm.would_ask() && !import.dry_run && !session.json;
+    loop {
+        let path = format!("/v1/menu/import-previews?keep={}{currency}{}", import.keep, import.answers.format_query());
+        let answer = session.client.upload(&path, file.clone()).await?;
+        let whole: ImportPreview = parse(&answer)?;
+        session.print(out, &answer, describe)?;
+        let is_open =
+            whole.preview.errors.is_empty() && has_unconfirmed(&whole.reading) && !import.answers.confirm_allergens;
+        if is_open && !may_ask && !session.json {
+            let reverse =
+                if whole.reading.has_marks { " If the marks mean \"free from\", add --free-from." } else { "" };
+            writeln!(
+                out,
+                "\nTo correct a dish, add --allergens DISH=LIST.{reverse}\nOnce the table is right, add --confirm-allergens."
+            )?;
+        }
+        out.flush()?;
+        if !is_open || !may_ask || !import.answers.ask(&whole.reading, io::stdin().lock(), io::stderr())? {
+            return Ok(whole);
+        }
+    }
 }
 
 pub(super) fn removes_allergen(warning: &MenuFinding) -> bool {
@@ -112,7 +131,10 @@ fn has_changes(preview: &MenuPreview) -> bool {
     preview.added.len() + preview.removed.len() + preview.changes.len() > 0
 }
 
-fn describe(preview: &MenuPreview) -> String {
+fn describe(whole: &ImportPreview) -> String {
+    let ImportPreview { preview, reading, .. } = whole;
+    let lists: BTreeMap<&String, &String> =
+        reading.entries.iter().map(|entry| (&entry.key, &entry.allergens)).collect();
     let added = preview.added.iter().filter_map(|id| Some((id, preview.menu.dishes.get(id)?)));
     let added = added.map(|(id, dish)| {
         let (title, kind, category, allergens) =
@@ -123,7 +145,11 @@ fn describe(preview: &MenuPreview) -> String {
             text(kind.unwrap_or(&json!("pizza"))),
             text(category),
             text(brigade_menu::describe_prices(dish, &preview.menu)),
-            text(allergens),
+            match lists.get(id) {
+                _ if dish.contains_key("allergens_unconfirmed") => text("ask staff"),
+                Some(list) if dish.contains_key("allergen_details") => text(list),
+                _ => text(allergens),
+            },
         ]
     });
     let changes = preview
@@ -142,6 +168,8 @@ fn describe(preview: &MenuPreview) -> String {
         (preview.errors.is_empty() && !has_changes(preview))
             .then(|| "The file does not differ from the menu.\n".to_owned()),
         Some(list_warnings(&preview.warnings)).filter(|warnings| !warnings.is_empty()),
+        describe_columns(whole),
+        describe_allergens(reading),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join("\n")
 }
