@@ -139,7 +139,7 @@ def test_unclear_column_is_assigned_in_preview(kitchen, visit, tmp_path):
     page, file = visit(kitchen, "menu"), tmp_path / "karte.csv"
     file.write_text("Name;Kategorie;Preis;Hinweise\nRoma;Pizzen;8,50;Gluten, Milch\nThunfisch;Extras;1,50;Fisch\n")
     page.set_input_files(".editor [type=file]", file)
-    expect(page.locator(".findings.bad")).to_contain_text("may be about allergens")
+    expect(page.locator(".reading .unread")).to_contain_text("Gluten, Milch")
     page.get_by_label("Hinweise").select_option("Allergens")
     expect(page.locator(".menu-preview")).to_contain_text(re.compile("Toppings: Thunfisch.*fish"))
     inspect(page, "import-assigned")

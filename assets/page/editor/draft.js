@@ -11,7 +11,8 @@ import { toDocument, toDraft } from "./statements.js";
  * @typedef {Record<string, any>} Fields A dish, a size or a topping, as in the API.
  * @typedef {{ dishes: Record<string, Fields>, sizes: Record<string, Fields>, options: Record<string, Fields> }} Menu
  * @typedef {{ request: (path: string, options?: any) => Promise<Response>, changed: () => void, locateMenu?: (kitchen: string) => string }} Host
- * @typedef {{ file: File, keep: boolean, currency: string, columns: Map<string, string> }} Upload `columns` has the meanings of headings.
+ * @typedef {{ file: File, keep: boolean, currency: string, columns: Map<string, string>, headingRow?: string, location?: string,
+ *   isFreeFrom?: boolean, corrections?: Map<string, string>, isConfirmed?: boolean }} Upload `columns` has the meanings of headings.
  */
 
 const LIMIT_MS = 30_000;
@@ -125,8 +126,15 @@ export class Draft {
 
   check = () => this.run(() => this.readPreview());
 
-  /** @param {Upload} upload */
-  checkFile = upload => this.run(() => this.readPreview(upload));
+  /**
+   * @param {Upload} upload
+   * @param {boolean} [isConfirmed] A confirmation covers only the allergens that were shown, so any other answer withdraws it.
+   */
+  checkFile = (upload, isConfirmed = false) => this.run(() => this.readPreview({ ...upload, isConfirmed }).catch(error => {
+    // A copy gets a new form, so that no field shows an answer that the preview lacks.
+    this.preview &&= { ...this.preview };
+    throw error;
+  }));
 
   /**
    * Previews a file, or else the draft. The draft first takes in the changes that others have saved.
@@ -134,7 +142,7 @@ export class Draft {
    * @returns {Promise<void>}
    */
   async readPreview(upload = null) {
-    const query = upload && new URLSearchParams({ keep: String(upload.keep), currency: upload.currency, columns: JSON.stringify(Object.fromEntries([...upload.columns].filter(([, meaning]) => meaning))) });
+    const query = upload && buildQuery(upload);
     /** @type {MenuPreview} */
     const preview = await (upload ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file }) : this.ask("/v1/menu/previews", { body: toDocument(this.menu) }));
     if (upload || !this.base || preview.revision === this.base.revision) return void Object.assign(this, { preview, upload });
@@ -155,7 +163,7 @@ export class Draft {
       Object.assign(this, { preview: null, upload: null, conflicts: [], news: group ? t("rollout.trial", { group }) : t("editor.saved") });
     } catch (error) {
       if (/** @type {{ status?: number }} */ (error).status !== 412) throw error;
-      await this.readPreview(this.upload);
+      await this.readPreview(this.upload && { ...this.upload, isConfirmed: false });
       this.fault = t("editor.check_again");
     }
   });
@@ -166,4 +174,11 @@ export class Draft {
     Object.assign(document.createElement("a"), { href, download: `menu.${format}` }).click();
     setTimeout(() => URL.revokeObjectURL(href), LIMIT_MS);
   });
+}
+
+/** @param {Upload} upload */
+function buildQuery({ keep, currency, columns, headingRow, location, isFreeFrom, corrections, isConfirmed }) {
+  const answers = { keep, currency, heading_row: headingRow, location, free_from: isFreeFrom, confirm_allergens: isConfirmed,
+    columns: JSON.stringify(Object.fromEntries([...columns].filter(([, meaning]) => meaning))), corrections: corrections && JSON.stringify(Object.fromEntries(corrections)) };
+  return new URLSearchParams(Object.entries(answers).filter(([, value]) => value).map(([name, value]) => [name, String(value)]));
 }

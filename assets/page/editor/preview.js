@@ -10,6 +10,7 @@ import { listAllergens, table } from "../words.js";
 import { drawDishes, listDetails } from "./additions.js";
 import { drawColumns } from "./columns.js";
 import { describeFinding } from "./findings.js";
+import { drawReading, translateList } from "./reading.js";
 
 /** Number of new dishes, and of removed ones, that are listed. */
 const LISTED_MAX = 200;
@@ -24,7 +25,7 @@ let previews = 0;
  */
 export function drawPreview(draft, preview, groups) {
   const { errors, warnings, added, removed, changes, more_changes } = preview, canSave = errors.length === 0 && added.length + removed.length + changes.length > 0;
-  const doubts = [...draft.conflicts.length > 0 && !draft.upload ? [t("editor.conflicts", { names: draft.conflicts.join(", ") })] : [], ...warnings.map(describeFinding)];
+  const doubts = [...draft.conflicts.length > 0 && !draft.upload ? [t("editor.conflicts", { names: draft.conflicts.join(", ") })] : [], ...warnings.filter(({ message }) => !message.key.startsWith("warning.unread") || !preview.reading?.entries.length).map(describeFinding)];
   const section = (/** @type {string} */ key, /** @type {number} */ count, /** @type {() => unknown} */ draw) => count > 0 && h("section", { key }, h("h3", {}, t(key, { count })), draw());
   const menu = /** @type {Menu} */ (preview.menu), details = listDetails(menu, added);
   const more = (/** @type {number} */ count) => count > 0 && h("p.soft", {}, t("page.more", { count }));
@@ -33,10 +34,11 @@ export function drawPreview(draft, preview, groups) {
     draft.save(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("group") ?? ""));
   };
   if (!keys.has(preview)) keys.set(preview, previews++);
-  return h("form.panel.menu-preview", { key: `preview ${keys.get(preview)}`, onsubmit: save },
+  return h("form.panel.menu-preview", { key: `preview ${keys.get(preview)}`, onsubmit: save, inert: draft.isBusy },
     h("h2", {}, draft.upload ? t("editor.preview_file", { name: draft.upload.file.name }) : t("editor.preview")), draft.upload && drawFileOptions(draft, draft.upload, preview),
     section("editor.errors", errors.length, () => h("ul.findings.bad", { role: "list" }, errors.map(error => h("li", {}, describeFinding(error))))),
     draft.upload && drawColumns(draft, draft.upload, preview),
+    draft.upload && preview.reading && drawReading(draft, draft.upload, preview.reading),
     section("editor.warnings", doubts.length, () => h("ul.findings.doubts", {}, doubts.map(text => h("li", {}, text)))),
     section("editor.changes", changes.length, () => [scroll(table(["editor.dishes", "column.field", "column.before", "column.after"], changes.map(drawChange))), more(more_changes)]),
     section("editor.removed", removed.length, () => [h("p", {}, removed.slice(0, LISTED_MAX).join(", ")), more(removed.length - LISTED_MAX)]),
@@ -59,12 +61,15 @@ const scroll = content => h("div.scroll", { tabindex: 0 }, content);
  */
 function drawFileOptions(draft, upload, preview) {
   const asksCurrency = upload.currency || preview.errors.some(error => error.message.key === "import.no_currency");
+  const locations = (preview.reading?.locations ?? []).map(name => [name, name]);
   return h("div.row", { key: "file" }, tick(t("editor.keep"), upload.keep, keep => draft.checkFile({ ...upload, keep }), { name: "keep" }),
+    locations.length > 1 && field(t("editor.location"), selectInput(upload.location ?? "", [["", "–"], ...locations], location => draft.checkFile({ ...upload, location, corrections: undefined }), { name: "location" })),
     asksCurrency && field(t("editor.currency"), textInput(upload.currency, currency => currency.length === 3 && draft.checkFile({ ...upload, currency }), { name: "currency", maxlength: 3, size: 4, placeholder: "EUR" })));
 }
 
 /** @param {MenuDifference} change */
 function drawChange({ dishes, part, field, before, after }) {
-  const show = (/** @type {string} */ value) => (!value ? "–" : field === "allergens" ? listAllergens(value.split(", ")) : field.startsWith("gates.") ? translate("gate", value) : field === "kind" ? translate("kind", value) : value);
+  const show = (/** @type {string} */ value) => (!value ? "–" : field === "allergens" ? listAllergens(value.split(", "))
+    : field === "allergen_details" ? translateList(value) : field === "allergens_unconfirmed" ? t("editor.reading_open") : field.startsWith("gates.") ? translate("gate", value) : field === "kind" ? translate("kind", value) : value);
   return h("tr", {}, h("td", {}, dishes), h("td", {}, [part, translate("field", field)].filter(Boolean).join(": ")), h("td.soft", {}, show(before)), h("td", {}, h("b", {}, show(after))));
 }

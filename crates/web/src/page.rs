@@ -76,6 +76,7 @@ pub const ORDERING: &[File] = assets![
     "page/editor/merge.js",
     "page/editor/parts.js",
     "page/editor/preview.js",
+    "page/editor/reading.js",
     "page/editor/statements.js",
     "page/editor/unconfirmed.js",
     "page/editor/view.js",
