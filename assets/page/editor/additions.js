@@ -3,11 +3,12 @@
 /** @import { Fields, Menu } from "./draft.js" */
 
 import { h } from "../dom.js";
+import { describeAsRead, isUnconfirmed } from "../statement.js";
 import { t, translate } from "../text.js";
-import { clock, formatPrice, listAllergens, table } from "../words.js";
+import { clock, formatPrice, table } from "../words.js";
 
 /** The fields that the table of dishes shows, or that have rows of their own. */
-const SUMMARISED = ["title", "kind", "category", "price", "allergens", "sizes", "options"];
+const SUMMARISED = ["title", "kind", "category", "price", "allergens", "allergen_details", "allergens_unconfirmed", "option_allergen_details", "sizes", "options"];
 
 /**
  * @param {Menu} menu
@@ -40,14 +41,15 @@ export function listDetails(menu, ids) {
  * @param {"sizes" | "options"} list
  * @returns {Fields[]}
  */
-const listChoices = (menu, dish, list) => Object.entries(dish[list] ?? {}).map(([id, own]) => ({ ...menu[list][id], .../** @type {Fields} */ (own) }));
+const listChoices = (menu, dish, list) => Object.entries(dish[list] ?? {})
+  .map(([id, own]) => ({ ...menu[list][id], .../** @type {Fields} */ (own), ...(list === "options" && { allergen_details: dish.option_allergen_details?.[id] }) }));
 
 /**
  * @param {Fields} fields
  * @param {string | undefined} currency
  */
-function describeFields({ gates = {}, ...fields }, currency) {
-  const all = [...Object.entries(fields), ...Object.entries(gates).map(([step, gate]) => [`gates.${step}`, translate("gate", gate)])];
+function describeFields({ gates = {}, allergens, allergen_details, ...fields }, currency) {
+  const all = [["allergens", describeAsRead({ allergens, allergen_details })], ...Object.entries(fields), ...Object.entries(gates).map(([step, gate]) => [`gates.${step}`, translate("gate", gate)])];
   const texts = all.filter(([, value]) => value !== null && value !== undefined).map(([name, value]) => [translate("field", name), formatValue(name, value, currency)]);
   return texts.filter(([, text]) => text).map(pair => pair.join(": ")).join(" · ");
 }
@@ -58,7 +60,6 @@ function describeFields({ gates = {}, ...fields }, currency) {
  * @param {string | undefined} currency
  */
 function formatValue(name, value, currency) {
-  if (name === "allergens") return listAllergens(value);
   if (name === "surcharge" && currency) return formatPrice(value, currency);
   if (name === "bake_temp_c") return `${value.min}–${value.max ?? ""} °C`;
   if (name.endsWith("_ms")) return clock(value);
@@ -70,8 +71,9 @@ function formatValue(name, value, currency) {
  * @param {string} id
  */
 function drawDish(menu, id) {
-  const { title, kind = "pizza", category, price, allergens = [] } = menu.dishes[id];
+  const { title, kind = "pizza", category, price } = menu.dishes[id];
+  const asRead = describeAsRead(menu.dishes[id]) || t("menu.undeclared");
   const sized = listChoices(menu, menu.dishes[id], "sizes").sort((a, b) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
   const prices = price && [!sized.some(size => !size.surcharge) && formatPrice(price.amount, price.currency), ...sized.map(size => `${size.title} ${formatPrice(price.amount + (size.surcharge ?? 0), price.currency)}`)];
-  return h("tr", { key: id }, [title, t(`kind.${kind}`), category, prices?.filter(Boolean).join(" · "), listAllergens(allergens) || t("menu.undeclared")].map(text => h("td", {}, text)));
+  return h("tr", { key: id }, [title, t(`kind.${kind}`), category, prices?.filter(Boolean).join(" · "), isUnconfirmed(menu.dishes[id]) ? t("unconfirmed.as_read", { allergens: asRead }) : asRead].map(text => h("td", {}, text)));
 }
