@@ -8,6 +8,7 @@ mod cargo;
 pub mod cluster;
 mod cmd;
 mod conn;
+pub mod envelope;
 mod error;
 pub mod exchange;
 mod facts;
