@@ -10,10 +10,11 @@ use serde::Deserialize;
 use tokio::time::{Instant, timeout_at};
 use utoipa::IntoParams;
 
-use crate::leader::backend_sync::answer::Error as AnswerError;
+use crate::leader::backend_sync::answer::{Error as AnswerError, follow_envelope};
 use crate::leader::backend_sync::request::{self, RequestContent};
-use crate::leader::backend_sync::{ChangeLimits, contact, follow_answer, lines, overview, recall};
-use brigade_protocol::exchange::{EXCHANGE_REVISION, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest, Report};
+use crate::leader::backend_sync::{ChangeLimits, contact, lines, overview, recall};
+use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
+use brigade_protocol::exchange::{EXCHANGE_VERSION, Report};
 
 use crate::http::access::Caller;
 use crate::http::extract::{Json, Query};
@@ -59,7 +60,7 @@ pub struct Wait {
     operation_id = "read_exchange_request",
     tag = "backend",
     params(Wait),
-    responses((status = 200, body = ExchangeRequest, description = "The kitchen's report. See docs/orders/exchange.md.")),
+    responses((status = 200, body = RequestEnvelope, description = "The kitchen's report. See docs/orders/exchange.md.")),
     extensions(("x-problems" = json!([
         Kind::NotPolled, Kind::TooLarge, Kind::NoLeader, Kind::NoQuorum, Kind::OutcomeUnknown, Kind::Stopping,
     ]))),
@@ -68,7 +69,7 @@ pub async fn ask(
     State(api): State<Api>,
     caller: Caller,
     Query(wait): Query<Wait>,
-) -> Result<axum::Json<ExchangeRequest>, Problem> {
+) -> Result<axum::Json<RequestEnvelope>, Problem> {
     change_limits(&api)?;
     let _share = crate::http::state::shares::take(&api.0.shares, &caller)?;
     let until = Instant::now() + Duration::from_millis(wait.wait_ms.min(WAIT_MS_MAX));
@@ -87,13 +88,17 @@ pub async fn ask(
     let (logs, recalled) = (lines(api.node()).await, recall::answer(api.node(), recall).await);
     let replica = observe(&api, false);
     let headline = super::headline::read(&api, replica.clone()).body;
-    let asked = api.node().with_kitchen(|kitchen| {
+    let mut asked = api.node().with_kitchen(|kitchen| {
         let overview = Some(overview::describe_kitchen(kitchen, headline));
         let report = Report { overview, ..request::report_with_forecasts(kitchen, now, &api.0.forecasts) };
-        let report = Some(request::admit_standstill(report, kitchen, &replica));
-        let request = request::of(kitchen, now, RequestContent::Outcomes);
-        ExchangeRequest { report, logs, recalled, revision: EXCHANGE_REVISION, ..request }
+        let mut request = request::build_envelope(kitchen, now, RequestContent::Outcomes);
+        request.report = Some(request::admit_standstill(report, kitchen, &replica));
+        request.logs = logs;
+        request
     });
+    if let Some(recalled) = recalled {
+        recalled.add_to(&mut asked);
+    }
     Ok(axum::Json(asked))
 }
 
@@ -103,21 +108,21 @@ pub async fn ask(
     path = "/v1/backend/exchange",
     operation_id = "put_exchange_answer",
     tag = "backend",
-    request_body = ExchangeAnswer,
+    request_body = AnswerEnvelope,
     responses((status = 204, description = "The kitchen has processed the answer.")),
     extensions(("x-problems" = json!([Kind::NotPolled]))),
 )]
 pub async fn answer(
     State(api): State<Api>,
     requester: Requester,
-    Json(answer): Json<ExchangeAnswer>,
+    Json(answer): Json<AnswerEnvelope>,
 ) -> Result<StatusCode, Problem> {
     if answer.v != EXCHANGE_VERSION {
         let detail = format!("v is {}: this release supports version {EXCHANGE_VERSION}", answer.v);
         return Err(Problem::new(Kind::Invalid, detail));
     }
     let (epoch, recall) = (api.node().with_kitchen(brigade_kitchen::Kitchen::epoch), answer.recall);
-    follow_answer(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
+    follow_envelope(api.node(), epoch, change_limits(&api)?, &requester.context_from_headers()?, answer).await?;
     api.0.status.send_modify(|status| contact::note_answer(status, recall));
     Ok(StatusCode::NO_CONTENT)
 }

@@ -9,14 +9,14 @@ use futures::future::join_all;
 use brigade_kitchen::assignment::ConfigurationVersion;
 use brigade_kitchen::feed::News;
 use brigade_kitchen::text::escape_controls;
-use brigade_kitchen::{
-    AssignedOrder, AuditContext, BackendAnswer, Command, Edit, Epoch, Kitchen, Millis, OrderChange, OrderId, Reply,
-    Timing,
-};
+use brigade_kitchen::{AssignedOrder, AuditContext, BackendAnswer, Command, Epoch, Kitchen, Millis, OrderId, Reply};
 use brigade_protocol::Id;
-use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held, ItemChange};
+use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy};
+use brigade_protocol::exchange::{Configuration, ExchangeAnswer, Held};
 use brigade_protocol::recall::RECEIPT_BYTES_MAX;
 use brigade_replica::RaftNode;
+
+use super::changes::plan_change;
 
 /// Commands to propose.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -77,12 +77,24 @@ pub async fn follow_answer(
     asked: &AuditContext,
     answer: ExchangeAnswer,
 ) -> Result<(), Error> {
+    follow_envelope(node, epoch, change_limits, asked, AnswerEnvelope::new(answer, Vec::new())).await
+}
+
+/// Like `follow_answer`, with the allergies of the orders.
+pub(crate) async fn follow_envelope(
+    node: &RaftNode,
+    epoch: Epoch,
+    change_limits: ChangeLimits,
+    asked: &AuditContext,
+    answer: AnswerEnvelope,
+) -> Result<(), Error> {
     let now = node.now();
     if answer.as_of > now {
         return Err(Error::FromTheFuture { as_of: answer.as_of, now });
     }
     node.with_kitchen(|kitchen| check(kitchen, &answer))?;
-    let mut plan = node.with_kitchen(|kitchen| plan(kitchen, &answer, change_limits.margin_ms));
+    let mut plan =
+        node.with_kitchen(|kitchen| plan_with_allergies(kitchen, &answer, &answer.allergies, change_limits.margin_ms));
     if !plan.configuration.is_empty() && !change_limits.accept_configuration {
         let why = "this kitchen does not accept it: set accept_configuration in [backend] on its nodes to allow it"
             .to_owned();
@@ -142,6 +154,15 @@ fn check(kitchen: &Kitchen, answer: &ExchangeAnswer) -> Result<(), Error> {
 
 /// Returns the commands needed to apply a backend response to this kitchen.
 pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Plan {
+    plan_with_allergies(kitchen, answer, &[], margin_ms)
+}
+
+fn plan_with_allergies(
+    kitchen: &Kitchen,
+    answer: &ExchangeAnswer,
+    allergies: &[OrderAllergy],
+    margin_ms: Millis,
+) -> Plan {
     let is_here = |order: &Id, assignment: u64| {
         order_id(order).and_then(|id| kitchen.order(&id)).is_some_and(|o| o.is_assigned(assignment))
     };
@@ -159,8 +180,13 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
     let orders: Vec<AssignedOrder> = assigned
         .filter_map(|a| {
             let (id, items, note) = (order_id(&a.order)?, a.items.clone(), a.note.clone());
+            let allergy = OrderAllergy::find(allergies, &a.order, a.assignment);
+            // The order must not be made without its allergy. The backend takes it back.
+            if !allergy.is_empty() && !kitchen.rules().knows_allergies() {
+                return None;
+            }
             Some(AssignedOrder {
-                allergy: Default::default(),
+                allergy,
                 id,
                 assignment: a.assignment,
                 items,
@@ -177,9 +203,12 @@ pub fn plan(kitchen: &Kitchen, answer: &ExchangeAnswer, margin_ms: Millis) -> Pl
         .collect();
     let configuration = answer.configuration.as_ref();
     let configuration = configuration.filter(|c| c.version > kitchen.meta().backend.configuration.version);
+    // The change of a new order waits for the next response, because changes are proposed first.
+    let changes =
+        answer.changes.iter().filter(|change| orders.iter().all(|new| new.id.as_str() != change.order.as_str()));
     Plan {
         configuration: configuration.map(|c| super::configuration::list_steps(kitchen, c)).unwrap_or_default(),
-        changes: answer.changes.iter().filter_map(|change| plan_change(kitchen, change)).collect(),
+        changes: changes.filter_map(|change| plan_change(kitchen, change, allergies)).collect(),
         follow: follow(kitchen, answer, margin_ms, configuration, !orders.is_empty()),
         orders,
     }
@@ -191,34 +220,6 @@ fn can_keep(receipt: &str, kitchen: &Kitchen) -> bool {
 
 fn supports_changes(kitchen: &Kitchen) -> bool {
     kitchen.rules().changes_orders()
-}
-
-/// Returns the command that changes an order. Returns None if the order has not arrived yet, or if the change request has already
-/// been answered.
-fn plan_change(kitchen: &Kitchen, change: &ItemChange) -> Option<Command> {
-    let ItemChange { order, assignment, number, items, previous, details } = change.clone();
-    let order =
-        kitchen.order(&order_id(&order)?).filter(|o| o.is_assigned(assignment) && o.changes.answered < number)?;
-    // The command must take effect only if the order's items match one of the lists in `previous`. Those lists may be too large for a log
-    // entry, so compare them here, and put only the order's revision number in the command. If no list matches, use revision 0, which never
-    // matches an order's revision.
-    let is_current = previous.iter().any(|list| brigade_kitchen::ticket::are_same_items(list, &order.list_items()));
-    let revision = if is_current { Some(order.count_edits()) } else { (!previous.is_empty()).then_some(0) };
-    let change = match details.filter(|_| kitchen.rules().edits_orders()) {
-        None => OrderChange::BackendItems { assignment, number, items, revision },
-        Some(details) => {
-            let time = Some(Timing { ready_wall: details.ready_wall, promise_ms: Some(details.promise_ms) });
-            let edit = Edit {
-                items: Some(items),
-                note: Some(details.note),
-                ticket: Some(details.ticket),
-                time,
-                ..Edit::default()
-            };
-            OrderChange::BackendEdit { assignment, number, edit, revision }
-        }
-    };
-    supports_changes(kitchen).then(|| Command::ChangeOrder { order: order.id.clone(), change })
 }
 
 /// Builds the update for the lease, acknowledgements, revocations and cancellations. Returns None if nothing would change, so that polling
@@ -255,6 +256,6 @@ fn follow(
     (renews || acknowledges || says || ends || !standing.known).then_some(follow)
 }
 
-fn order_id(id: &Id) -> Option<OrderId> {
+pub(super) fn order_id(id: &Id) -> Option<OrderId> {
     id.to_string().try_into().ok()
 }

@@ -65,7 +65,9 @@ fn change_recipe(kitchen: &Kitchen, name: &Id, body: &serde_json::Value) -> Resu
         let Some(known) = kitchen.recipes().find(|recipe| recipe.id.as_str() == name.as_str()) else { return Ok(None) };
         Command::ChangeMenu(MenuChange::RemoveRecipe { recipe: known.id.clone() })
     } else {
-        Command::PutRecipe { recipe: read_recipe(name.as_str(), body).map_err(|fault| fault.why)? }
+        let mut recipe = read_recipe(name.as_str(), body).map_err(|fault| fault.why)?;
+        recipe.fit_allergens_to(kitchen.rules());
+        Command::PutRecipe { recipe }
     };
     check_rules(kitchen, command).map(Some)
 }

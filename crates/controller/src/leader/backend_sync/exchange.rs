@@ -8,7 +8,8 @@ use reqwest::header::RETRY_AFTER;
 
 use brigade_api::menu::MenuDocumentBody;
 use brigade_kitchen::Millis;
-use brigade_protocol::exchange::{EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
+use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
+use brigade_protocol::exchange::EXCHANGE_VERSION;
 
 use super::Options;
 
@@ -84,7 +85,7 @@ impl BackendClient {
     }
 
     /// Sends a request. The backend may hold it open for up to `wait_ms` milliseconds while waiting for updates.
-    pub async fn exchange(&self, request: &ExchangeRequest, wait_ms: Millis) -> Result<ExchangeAnswer, Error> {
+    pub async fn exchange(&self, request: &RequestEnvelope, wait_ms: Millis) -> Result<AnswerEnvelope, Error> {
         let unreachable = |error: reqwest::Error| Error::Unreachable(innermost(&error));
         let url = format!("{}/v1/kitchens/{}/exchange", self.url(), self.kitchen);
         let sent = self.client.post(url).query(&[("wait_ms", wait_ms)]).bearer_auth(&self.token).json(request);
@@ -100,7 +101,7 @@ impl BackendClient {
             let detail = String::from_utf8_lossy(&body).chars().take(300).collect();
             return Err(Error::Refused { status, detail, retry_after: seconds.map(Duration::from_secs) });
         }
-        let answer: ExchangeAnswer =
+        let answer: AnswerEnvelope =
             serde_json::from_slice(&body).map_err(|error| Error::Unreadable(error.to_string()))?;
         if answer.v != EXCHANGE_VERSION {
             let what = format!("it uses version {}, but this release supports version {EXCHANGE_VERSION}", answer.v);

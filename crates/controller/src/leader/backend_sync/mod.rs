@@ -9,6 +9,7 @@
 //! mode also uses the `request` and `answer` modules.
 
 pub mod answer;
+mod changes;
 mod configuration;
 pub(crate) mod contact;
 mod exchange;
@@ -31,7 +32,7 @@ use tracing::{info, warn};
 
 use brigade_kitchen::{AuditContext, Millis, Role};
 use brigade_net::tls::Dialer;
-use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
+use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
 
 use super::status::{BackendProblem, BackendStatus};
 use super::tenure::Shared;
@@ -129,7 +130,9 @@ async fn push(shared: &Arc<Shared>, client: &BackendClient) {
         applied.borrow_and_update();
         let mut request = request::build(shared, RequestContent::Outcomes);
         let recall = recall::find_pending(&shared.status.borrow());
-        request.recalled = recall::answer(&shared.node, recall).await;
+        if let Some(recalled) = recall::answer(&shared.node, recall).await {
+            recalled.add_to(&mut request);
+        }
         request.logs = logs.due(shared, !request.outcomes.is_empty()).await;
         reports.add_to(&mut request, shared);
         let has_state = request.report.is_some() || request.update.is_some() || request.recalled.is_some();
@@ -168,13 +171,14 @@ fn backend_audit_context() -> AuditContext {
 
 /// Applies the backend's response if it matches `request`. A response to any other request is ignored, because applying it would give the
 /// assignment lease the wrong expiry time. Returns true if the whole response was applied.
-async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest, answer: ExchangeAnswer) -> bool {
+async fn follow_matching_answer(shared: &Arc<Shared>, request: &RequestEnvelope, answer: AnswerEnvelope) -> bool {
     let change_limits = shared.options.backend.as_ref().map(|o| o.change_limits).unwrap_or_default();
     if answer.as_of != request.as_of {
         warn!("Ignored an answer from the backend, because it belongs to another request");
         return false;
     }
-    let followed = follow_answer(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await;
+    let followed =
+        answer::follow_envelope(&shared.node, shared.epoch, change_limits, &backend_audit_context(), answer).await;
     followed.inspect_err(|why| warn!(%why, "Could not fully apply the backend's answer: {why}")).is_ok()
 }
 
@@ -183,7 +187,7 @@ async fn follow_matching_answer(shared: &Arc<Shared>, request: &ExchangeRequest,
 fn update_backend_status(
     shared: &Shared,
     client: &BackendClient,
-    answer: &Result<ExchangeAnswer, exchange::Error>,
+    answer: &Result<AnswerEnvelope, exchange::Error>,
 ) -> bool {
     let before = shared.status.borrow().backend.clone().unwrap_or_default();
     match answer {

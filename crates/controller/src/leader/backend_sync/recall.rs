@@ -5,11 +5,12 @@ use std::io;
 
 use brigade_kitchen::order::{archive_key, archive_number_key, number_of};
 use brigade_kitchen::{ArchivedOrder, Order, OrderId, OrderStatus};
+use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
 use brigade_protocol::exchange::Progress;
 use brigade_protocol::recall::{RECALLED_MAX, Recall, RecallPage, RecalledOrder};
 use brigade_replica::RaftNode;
 
-use super::request::{id, progress};
+use super::request::{find_held, id, progress};
 use crate::leader::Status;
 
 /// Maximum size of a page. It shares a request of 2 MiB with outcomes, log lines and a report.
@@ -18,7 +19,22 @@ const PAGE_BYTES_MAX: usize = 256 << 10;
 const AGE_MS_MAX: u64 = 7 * 86_400_000;
 
 /// Orders by number.
-type Found = BTreeMap<u64, RecalledOrder>;
+type Found = BTreeMap<u64, (RecalledOrder, Vec<OrderAllergy>)>;
+
+/// A page with the allergies of its orders.
+pub(crate) struct Recalled {
+    page: RecallPage,
+    allergies: Vec<OrderAllergy>,
+}
+
+impl Recalled {
+    pub fn add_to(self, request: &mut RequestEnvelope) {
+        request.recalled = Some(self.page);
+        if let Some(allergies) = &mut request.allergies {
+            allergies.extend(self.allergies);
+        }
+    }
+}
 
 /// A kitchen's open and closed orders: those of a replica, or of a simulated kitchen.
 pub trait OrderRecords {
@@ -47,28 +63,34 @@ pub(crate) fn find_pending(status: &Status) -> Option<Recall> {
 }
 
 /// Returns the page that the backend has asked for. If the archive can't be read, the backend asks again.
-pub(crate) async fn answer(node: &RaftNode, recall: Option<Recall>) -> Option<RecallPage> {
+pub(crate) async fn answer(node: &RaftNode, recall: Option<Recall>) -> Option<Recalled> {
     let (node, recall, wall) = (node.clone(), recall?, brigade_net::clock::wall_ms());
-    let page = tokio::task::spawn_blocking(move || read_page(&node, recall, wall)).await.ok()?;
+    let page = tokio::task::spawn_blocking(move || read_recalled(&node, recall, wall)).await.ok()?;
     page.inspect_err(|error| tracing::warn!(%error, "Failed to list the orders for the backend: {error}")).ok()
 }
 
 /// `wall` is the present time, in milliseconds since 1970.
 pub fn read_page(records: &impl OrderRecords, recall: Recall, wall: u64) -> io::Result<RecallPage> {
+    read_recalled(records, recall, wall).map(|recalled| recalled.page)
+}
+
+fn read_recalled(records: &impl OrderRecords, recall: Recall, wall: u64) -> io::Result<Recalled> {
     // Open orders come first. An order that is closed in between is then found twice, instead of not at all.
     let mut found: Found = records.list_open().iter().filter_map(describe).collect();
     let mut next = add_closed(records, recall, wall, &mut found)?;
     found.retain(|number, _| (next.unwrap_or(0)..recall.before).contains(number));
     let (mut orders, mut bytes) = (Vec::new(), 0);
-    for (number, order) in found.into_iter().rev() {
+    let mut allergies = Vec::new();
+    for (number, (order, allergy)) in found.into_iter().rev() {
         if orders.len() == RECALLED_MAX || bytes > PAGE_BYTES_MAX {
             next = Some(number + 1);
             break;
         }
-        bytes += serde_json::to_vec(&order)?.len();
+        bytes += serde_json::to_vec(&(&order, &allergy))?.len();
         orders.push(order);
+        allergies.extend(allergy);
     }
-    Ok(RecallPage { recall, orders, next })
+    Ok(Recalled { page: RecallPage { recall, orders, next }, allergies })
 }
 
 /// Adds one page of archived orders. Returns the lowest number that was read, unless no older order is wanted.
@@ -92,7 +114,7 @@ fn read_archived(records: &impl OrderRecords, id: &[u8]) -> io::Result<Option<Or
     Ok(records.read_row(&archive_key(&id))?.map(decode).transpose()?.map(|archived: ArchivedOrder| archived.order))
 }
 
-fn describe(order: &Order) -> Option<(u64, RecalledOrder)> {
+fn describe(order: &Order) -> Option<(u64, (RecalledOrder, Vec<OrderAllergy>))> {
     let assignment = order.assignment?;
     let is_starting = order.status == OrderStatus::Accepted && assignment.cleared;
     let recalled = RecalledOrder {
@@ -107,5 +129,5 @@ fn describe(order: &Order) -> Option<(u64, RecalledOrder)> {
         priority: order.priority,
         answered: order.changes.answered,
     };
-    Some((order.number, recalled))
+    Some((order.number, (recalled, OrderAllergy::collect([(find_held(order)?, order.allergy.clone())]))))
 }

@@ -102,6 +102,7 @@ fn is_similar(old: &Report, new: &Report) -> bool {
         && (&old.status, &old.capacity, &old.bookings, &old.stock)
             == (&new.status, &new.capacity, &new.bookings, &new.stock)
         && old.has_same_catalogue(new)
+        && old.statistics.get("menu_revision") == new.statistics.get("menu_revision")
         && old.list_left().eq(new.list_left())
         && old.quotes.keys().eq(new.quotes.keys())
         && old.quotes.values().zip(new.quotes.values()).all(|(a, b)| is_same_quote(a, b))

@@ -9,6 +9,8 @@ use brigade_kitchen::feed::{News as KitchenNews, Outcome as FeedOutcome};
 use brigade_kitchen::status::Capacity;
 use brigade_kitchen::{Kitchen, Order, OrderId, OrderStatus};
 use brigade_net::clock::wall_ms;
+use brigade_protocol::allergens::Allergy;
+use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
 use brigade_protocol::exchange::{
     Booking, EXCHANGE_ITEMS_MAX, EXCHANGE_REVISION, ExchangeRequest, Held, ItemReport, News, OrderForecast, Outcome,
     Progress, Report, UpOf,
@@ -34,10 +36,26 @@ pub enum RequestContent {
 }
 
 /// Builds a request from the current state and time.
-pub(super) fn build(shared: &Shared, what: RequestContent) -> ExchangeRequest {
+pub(super) fn build(shared: &Shared, what: RequestContent) -> RequestEnvelope {
     // Read the time before the state, so that the state is never older than the request's `as_of` timestamp.
     let now = shared.node.now();
-    ExchangeRequest { revision: EXCHANGE_REVISION, ..shared.node.with_kitchen(|kitchen| of(kitchen, now, what)) }
+    shared.node.with_kitchen(|kitchen| build_envelope(kitchen, now, what))
+}
+
+/// Like `of`, with the allergies. Every request repeats the allergens of the open orders, but decisions travel only with outcomes.
+pub(crate) fn build_envelope(kitchen: &Kitchen, now: Millis, what: RequestContent) -> RequestEnvelope {
+    let request = ExchangeRequest { revision: EXCHANGE_REVISION, ..of(kitchen, now, what) };
+    let open = kitchen.orders().filter(|order| !order.allergy.is_empty());
+    let open = open.filter_map(|order| Some((find_held(order)?, Allergy::new(order.allergy.avoid.clone()))));
+    let changed = kitchen.feed().take(request.outcomes.len()).filter_map(|outcome| {
+        let KitchenNews::Items { order, assignment, allergy, .. } = &outcome.news else { return None };
+        Some((Held { order: id(order), assignment: *assignment }, allergy.clone()))
+    });
+    RequestEnvelope::new(request, kitchen.rules().knows_allergies().then(|| OrderAllergy::collect(open.chain(changed))))
+}
+
+pub(super) fn find_held(order: &Order) -> Option<Held> {
+    Some(Held { order: id(&order.id), assignment: order.assignment?.number })
 }
 
 /// Builds a request. `now` is the kitchen's time.
@@ -52,7 +70,7 @@ pub fn of(kitchen: &Kitchen, now: Millis, what: RequestContent) -> ExchangeReque
         };
         outcomes = kitchen.feed().take(EXCHANGE_ITEMS_MAX).map(outcome).take_while(fits).collect();
     }
-    let held = kitchen.orders().filter_map(|o| Some(Held { order: id(&o.id), assignment: o.assignment?.number }));
+    let held = kitchen.orders().filter_map(find_held);
     ExchangeRequest {
         held: held.collect(),
         outcomes,
