@@ -5,6 +5,7 @@
 //! Instead, the clients record which orders were accepted, the backend's history shows the assignments, and the devices' records show where
 //! each pizza was packed.
 
+mod allergies;
 mod changes;
 mod database;
 mod harness;

@@ -11,7 +11,9 @@ use crate::fleet::harness::{Fleet, Kitchen, Plan};
 pub const COOK_AWAY: Duration = Duration::from_secs(30);
 
 /// The kinds of question that killed or starved processes can raise. The fleet's devices, menu and settings give no cause for others.
-const EXPECTED_QUESTIONS: [&str; 7] = [
+const EXPECTED_QUESTIONS: [&str; 8] = [
+    // Only a test that gives an order an allergy raises this one.
+    "allergy_conflict",
     // An item has missed its deadlines on several devices.
     "item_fails",
     // A device seemed lost while it held a pizza.

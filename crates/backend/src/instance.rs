@@ -84,7 +84,8 @@ impl Backend {
         let (signals, keeper_wake) = (ChangeSignals::default(), Arc::new(Notify::new()));
         let (sessions, kitchen_tokens) = (Arc::new(Sessions::default()), Arc::new(TokenCache::default()));
         let directory = Arc::new(Mutex::default());
-        let routing = Arc::new(Routing { core: core.clone(), directory: directory.clone() });
+        let routing =
+            Arc::new(Routing { core: core.clone(), directory: directory.clone(), details: Default::default() });
         let orders = Arc::new(Orders { core: core.clone(), routing: routing.clone(), signals: signals.clone() });
         let kitchens = Arc::new(Kitchens {
             core: core.clone(),

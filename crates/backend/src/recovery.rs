@@ -32,7 +32,7 @@ impl Core {
         self.options().serverless || self.may_have_older_peers()
     }
 
-    /// Returns true if an instance of any earlier release may share the database.
+    /// Returns true if an instance from before release 0.4.0 may share the database.
     pub(crate) fn is_upgrading(&self) -> bool {
         self.options().is_postgres() && self.now().wall < self.state.lock().last_upgraded_wall + UPGRADE_MS
     }

@@ -28,6 +28,9 @@ pub enum Imports {
     Retry {
         /// Order ID.
         id: String,
+        /// Make it although it conflicts with the guest's allergy.
+        #[arg(long)]
+        accept_allergen_conflicts: bool,
     },
     /// Remove an import that has been settled in another way.
     Remove {
@@ -47,8 +50,9 @@ pub(super) async fn run(session: &Session, action: Imports, out: Out<'_>) -> Res
         Imports::Show { id } => session.print(out, &client.get(&path(&id)).await?, |import: &RefusedImportView| {
             format!("{}{:#}\n", format_imports(std::slice::from_ref(import)), import.payload)
         }),
-        Imports::Retry { id } => {
-            let answer = client.send(Method::POST, &format!("{}/retry", path(&id)), json!({})).await?;
+        Imports::Retry { id, accept_allergen_conflicts } => {
+            let body = json!({ "accept_allergen_conflicts": accept_allergen_conflicts });
+            let answer = client.send(Method::POST, &format!("{}/retry", path(&id)), body).await?;
             session.print(out, &answer, |order: &Value| match order["status"].as_str() {
                 Some(status) => format!("Order {id} is {status}\n"),
                 None => format!("Order {id} has nothing to make\n"),

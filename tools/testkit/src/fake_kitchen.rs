@@ -5,11 +5,17 @@
 use std::collections::BTreeMap;
 
 use brigade_protocol::Id;
+use brigade_protocol::allergens::Allergy;
+use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, RequestEnvelope};
 use brigade_protocol::exchange::{
-    Assignment, ExchangeAnswer, ExchangeRequest, Held, LogLine, News, Outcome, Progress, QuoteMs, Report, UpOf,
+    Assignment, ExchangeAnswer, ExchangeRequest, Held, ItemReport, LogLine, News, Outcome, Progress, QuoteMs, Report,
+    UpOf,
 };
 use brigade_protocol::recall::{Recall, RecallPage, RecalledOrder};
 use brigade_types::ticket::OrderDetails;
+
+/// The first rules version that keeps allergies.
+const ALLERGY_RULES: u32 = 10;
 
 pub fn id(text: &str) -> Id {
     text.parse().unwrap()
@@ -37,6 +43,8 @@ pub struct FakeKitchen {
     pub revision: u8,
     /// Every order that the kitchen has ever accepted.
     pub orders: BTreeMap<Id, RecalledOrder>,
+    /// The allergies of `orders`.
+    pub allergies: BTreeMap<Id, Allergy>,
     recall: Option<Recall>,
 }
 
@@ -76,6 +84,7 @@ impl FakeKitchen {
             lease_until: 0,
             revision: 0,
             orders: BTreeMap::new(),
+            allergies: BTreeMap::new(),
             recall: None,
         }
     }
@@ -96,6 +105,65 @@ impl FakeKitchen {
             }),
             ..ExchangeRequest::new(self.series.clone(), self.clock, self.feed.first().map_or(self.next, |o| o.number))
         }
+    }
+
+    /// Adds the allergies to a request, if the rules version in the kitchen's report keeps them.
+    pub fn wrap_request(&self, request: ExchangeRequest) -> RequestEnvelope {
+        let describe = |(order, allergy): (&Id, &Allergy)| {
+            let changes = |outcome: &Outcome| matches!(&outcome.news, News::Order { order: id, change: Some(_), .. } if id == order);
+            let is_named =
+                self.held.contains_key(order) || request.recalled.is_some() || request.outcomes.iter().any(changes);
+            let held = Held { order: order.clone(), assignment: self.orders.get(order)?.assignment };
+            is_named.then(|| (held, allergy.clone()))
+        };
+        let allergies = OrderAllergy::collect(self.allergies.iter().filter_map(describe));
+        RequestEnvelope::new(request, (self.report.rules >= Some(ALLERGY_RULES)).then_some(allergies))
+    }
+
+    /// Like `receive`, and keeps the allergies of new orders.
+    pub fn receive_envelope(&mut self, answer: &AnswerEnvelope) {
+        self.receive(answer);
+        answer.assignments.iter().for_each(|new| self.take_allergy(answer, &new.order, new.assignment));
+    }
+
+    /// Answers the response's changes. With a `refusal`, only their allergies take effect.
+    pub fn answer_changes(&mut self, answer: &AnswerEnvelope, refusal: Option<&str>) {
+        for change in &answer.changes {
+            let Some(known) = self.orders.get_mut(&change.order).filter(|known| known.answered < change.number) else {
+                continue;
+            };
+            known.answered = change.number;
+            if refusal.is_none() {
+                known.items.clone_from(&change.items);
+                known.details = change.details.as_ref().unwrap_or(&known.details).clone();
+            }
+            self.take_allergy(answer, &change.order, change.assignment);
+            self.report_items(&change.order, refusal);
+        }
+    }
+
+    /// Reports an order's content as it is in `orders`.
+    pub fn report_items(&mut self, order: &Id, refusal: Option<&str>) {
+        let RecalledOrder { order, assignment, status, items, details, answered, .. } = self.orders[order].clone();
+        let change =
+            Some(ItemReport { items, answered, refusal: refusal.map(str::to_owned), details: Some(Box::new(details)) });
+        self.report_news(News::Order {
+            order,
+            assignment,
+            status,
+            reason: None,
+            change,
+            daily_number: None,
+            reopened: false,
+        });
+    }
+
+    fn take_allergy(&mut self, answer: &AnswerEnvelope, order: &Id, assignment: u64) {
+        self.allergies.entry(order.clone()).or_default().merge(&OrderAllergy::find(
+            &answer.allergies,
+            order,
+            assignment,
+        ));
     }
 
     /// Processes a response: starts the orders whose STARTING report was acknowledged, and accepts new orders.

@@ -9,13 +9,18 @@ use tokio::sync::Semaphore;
 use brigade_net::clock::wall_ms;
 use brigade_protocol as protocol;
 use brigade_protocol::exchange::Step;
+use brigade_protocol::ids::OptionId;
+use brigade_protocol::offer::OptionOffer;
 use brigade_web::guest::{GuestLink, GuestQuery, GuestView, LinkQuery, Stage, Subject};
 use brigade_web::rfc3339;
+use brigade_web::ticket::{GuestTicket, LineView};
 
 use super::extract::{Client, Id, Query};
 use super::orders::{find, unknown};
 use super::problems::{Kind, Problem};
 use crate::Backend;
+use crate::kitchens::directory::Listing;
+use crate::kitchens::statements::state_unknown;
 use crate::orders::order::State as Status;
 use crate::store::OrderRow;
 
@@ -48,7 +53,7 @@ pub async fn issue_link(
     Ok(Json(signer.issue_link(subject(&row), &query)?))
 }
 
-/// `GET /guest/{id}`: shows the progress of an order to anyone who has its guest link.
+/// `GET /guest/{id}`: shows the progress and the ticket of an order to anyone who has its guest link.
 ///
 /// An invalid key gets the same response as an unknown order.
 #[utoipa::path(
@@ -58,7 +63,7 @@ pub async fn issue_link(
     tag = "orders",
     security(()),
     params(("id" = protocol::Id, Path, description = "Order ID, chosen by the client."), GuestQuery),
-    responses((status = 200, body = GuestView)),
+    responses((status = 200, body = GuestTicket)),
     extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::Storage]))),
 )]
 pub async fn show(
@@ -70,6 +75,7 @@ pub async fn show(
     let signer = backend.tokens.find_signer(query.signer_id()).await?.ok_or_else(|| unknown(&id))?;
     let row = backend.store().order(&id).await?.filter(|row| signer.has_signed(subject(row), &query));
     let row = row.ok_or_else(|| unknown(&id))?;
+    backend.routing.load_details().await;
     Ok(([(header::CACHE_CONTROL, "no-store")], Json(view(&backend, &row))))
 }
 
@@ -77,18 +83,16 @@ fn subject(row: &OrderRow) -> Subject<'_> {
     Subject { id: row.id.as_str(), placed_wall: row.placed_wall }
 }
 
-fn view(backend: &Backend, row: &OrderRow) -> GuestView {
+fn view(backend: &Backend, row: &OrderRow) -> GuestTicket {
     let forecast = backend.routing.forecast(row);
     // Hide the requested time once it has passed, because it would mislead the guest.
     let requested = row.body.ready_wall().filter(|wall| row.standing.state.is_open() && *wall > wall_ms());
     let directory = backend.kitchens.directory();
-    let kitchen = row.standing.kitchen.as_ref().and_then(|kitchen| directory.row(kitchen));
-    let name = |item: &protocol::Item| {
-        let offer = kitchen.and_then(|kitchen| kitchen.report.as_ref()?.menu.get(&protocol::Id::from(&item.recipe)));
-        offer.map(|offer| offer.title.clone()).filter(|title| !title.is_empty()).unwrap_or(item.recipe.to_string())
-    };
-    GuestView {
-        kitchen: kitchen.map(|kitchen| kitchen.registration.name.clone()).unwrap_or_default(),
+    let kitchen =
+        row.standing.kitchen.as_ref().and_then(|id| directory.find(id, backend.options(), backend.core.now()));
+    let lines: Vec<LineView> = row.body.items.iter().map(|item| describe_line(item, kitchen)).collect();
+    let progress = GuestView {
+        kitchen: kitchen.map(|kitchen| kitchen.name().to_owned()).unwrap_or_default(),
         display_number: row.find_called_number().unwrap_or_default(),
         stage: match row.standing.state {
             Status::Waiting | Status::Assigned | Status::Accepted | Status::Starting => Stage::Accepted,
@@ -102,8 +106,29 @@ fn view(backend: &Backend, row: &OrderRow) -> GuestView {
             Status::Cancelled | Status::Failed => Stage::Cancelled,
         },
         failure: row.failure,
-        pizzas: row.body.items.iter().map(name).collect(),
+        pizzas: lines.iter().map(|line| line.title.clone()).collect(),
         expected_at: forecast.p50_wall.max(requested).map(rfc3339),
         replicas: Vec::new(),
-    }
+    };
+    GuestTicket::new(progress, row.body.items.clone(), lines, &row.body.note, &row.to_confirmed_allergy())
+}
+
+fn describe_line(item: &protocol::Item, kitchen: Option<Listing<'_>>) -> LineView {
+    let offer = kitchen.and_then(|kitchen| kitchen.report.menu.get(&protocol::Id::from(&item.recipe)));
+    let name = |id: &OptionId, extra: Option<&OptionOffer>| {
+        extra.map(|extra| extra.title.clone()).filter(|title| !title.is_empty()).unwrap_or(id.to_string())
+    };
+    let name_size = |id| name(id, offer.and_then(|offer| offer.sizes.get(id)));
+    let name_option = |id| name(id, offer.and_then(|offer| offer.options.get(id)));
+    let line = LineView {
+        title: offer
+            .map(|offer| offer.title.clone())
+            .filter(|title| !title.is_empty())
+            .unwrap_or(item.recipe.to_string()),
+        side: offer.is_some_and(|offer| !offer.kind.is_pizza()),
+        size: item.size.as_ref().map(name_size).unwrap_or_default(),
+        options: item.options.iter().map(|choice| name_option(&choice.id)).collect(),
+        ..LineView::default()
+    };
+    line.with_allergens(kitchen.map_or_else(state_unknown, |kitchen| kitchen.state_item(item)))
 }

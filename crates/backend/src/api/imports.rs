@@ -18,8 +18,8 @@ use super::problems::{Kind, Problem};
 use super::refused_imports;
 use super::views::OrderView;
 use crate::import::{
-    Import, ImportError, Intent, Mapping, Platform, StatusUpdate, export_status_with, import_order, read_due_time,
-    read_key, read_origin,
+    Import, ImportError, Intent, Platform, StatusUpdate, export_status_with, import_order, read_due_time, read_key,
+    read_origin,
 };
 use crate::orders::importing::{ImportRefusal, Imported, Source};
 use crate::orders::order::State as OrderState;
@@ -40,6 +40,7 @@ pub(super) const PROBLEMS: &[Kind] = &[
     Kind::KitchenClosed,
     Kind::OrderState,
     Kind::NoSuchKitchen,
+    Kind::AllergenConflict,
 ];
 
 /// A platform's message about an order.
@@ -50,6 +51,8 @@ pub(super) struct Arrival {
     pub payload: Value,
     /// None if an operator retries the message.
     pub sender: Option<Holder>,
+    /// True if an operator accepts the conflicts with the guest's allergy.
+    pub accepts_conflicts: bool,
 }
 
 /// `POST /v1/imports/{id}`: places or cancels an order, using another platform's format.
@@ -86,8 +89,13 @@ pub async fn import(
     request: Request,
 ) -> Result<Response, Problem> {
     let (headers, bytes) = brigade_web::extract::body(request, &()).await?;
-    let arrive =
-        |payload| Arrival { platform, owner: client.holder.owner(), payload, sender: Some(client.holder.clone()) };
+    let arrive = |payload| Arrival {
+        platform,
+        owner: client.holder.owner(),
+        payload,
+        sender: Some(client.holder.clone()),
+        accepts_conflicts: false,
+    };
     match brigade_web::parse_json(&headers, &bytes) {
         Ok(payload) => receive(&backend, arrive(payload), entry).await,
         Err(fault) => {
@@ -106,13 +114,15 @@ pub(super) async fn receive(backend: &Backend, arrival: Arrival, entry: AuditEnt
 }
 
 async fn apply(backend: &Backend, arrival: &Arrival, entry: AuditEntry) -> Result<Response, Problem> {
-    let (platform, payload, none) = (arrival.platform, &arrival.payload, Mapping::default());
-    let mapping = backend.options().imports.get(&platform).unwrap_or(&none);
+    let platform = arrival.platform;
+    let payload = &arrival.payload;
+    let mapping = &super::import_groups::read_mapping(backend, platform).await?;
     let Import { key, intent } = import_order(platform, payload, mapping)?;
     let id = arrival.derive_id();
     let entry = AuditEntry { object: format!("orders/{id}"), ..entry };
     match (intent, &arrival.sender) {
-        (Intent::Place(body), sender) => {
+        (Intent::Place(mut body), sender) => {
+            body.accept_allergen_conflicts = arrival.accepts_conflicts;
             let (origin, due_wall) = (read_origin(platform, payload), read_due_time(platform, payload, mapping));
             let source =
                 Source { platform, mapping, owner: &arrival.owner, origin, due_wall, is_retry: sender.is_none() };

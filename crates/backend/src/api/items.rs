@@ -3,13 +3,20 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json as JsonBody};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::orders::new_order::NewOrder;
 use crate::store::{AuditEntry, OrderRow};
 use crate::{Backend, OrderEdit};
 use brigade_api::backend::order::ItemsBody;
-use brigade_api::kitchen::placing::EditBody;
+use brigade_api::fields::read_nullable;
 use brigade_protocol as protocol;
+use brigade_protocol::allergens::read_avoided;
+use brigade_protocol::dish::Allergens;
+use brigade_protocol::item::{Item, read_optional_items};
+use brigade_types::text::read_optional_line;
+use brigade_web::Timestamp;
 
 use super::extract::{Client, Id, Json};
 use super::orders::find;
@@ -32,7 +39,7 @@ use super::views::OrderView;
         ),
         (status = 200, body = OrderView, description = "The order's items match the request. No change is pending."),
     ),
-    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen]))),
+    extensions(("x-problems" = json!([Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen, Kind::AllergenConflict]))),
 )]
 pub async fn replace_items(
     State(backend): State<Backend>,
@@ -51,9 +58,19 @@ pub async fn replace_items(
     Ok(show_edited(&backend, &row))
 }
 
-/// `PATCH /v1/orders/{id}`: asks the kitchen to edit the time, the note or the items of an order.
+brigade_api::define_edit_body! {
+    /// Further allergens that the guest avoids. None is ever removed.
+    #[serde(default, deserialize_with = "read_avoided")]
+    #[schema(value_type = Vec<String>)]
+    avoid_allergens: Allergens,
+    /// Accept all conflicts that the order has after this edit. The decision is recorded.
+    #[serde(default)]
+    accept_allergen_conflicts: bool,
+}
+
+/// `PATCH /v1/orders/{id}`: asks the kitchen to edit the time, the note, the allergy or the items of an order.
 ///
-/// The time and the note can be edited until the first pizza is started. The order stays in its kitchen.
+/// The time can be edited until the first pizza is started, and the note and the allergy until the hand-out. The order stays in its kitchen.
 #[utoipa::path(
     patch,
     path = "/v1/orders/{id}",
@@ -71,7 +88,7 @@ pub async fn replace_items(
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownOrder, Kind::OrderState, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::KitchenClosed,
-        Kind::CapacityExceeded, Kind::NoKitchen,
+        Kind::CapacityExceeded, Kind::NoKitchen, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn edit(
@@ -79,14 +96,15 @@ pub async fn edit(
     Client(client): Client,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-    Json(EditBody { items, note, ready_at }): Json<EditBody>,
+    Json(EditBody { items, note, ready_at, avoid_allergens, accept_allergen_conflicts }): Json<EditBody>,
 ) -> Result<(StatusCode, JsonBody<OrderView>), Problem> {
     let note_fault = note.as_deref().and_then(|note| protocol::item::check_note(note).err());
     if let Some(fault) = note_fault.or_else(|| NewOrder::find_item_fault(items.as_ref()?)) {
         return Err(Problem::new(Kind::Invalid, fault));
     }
     let ready_wall = ready_at.map(|time| time.map(|time| time.0));
-    let edit = OrderEdit { items, note, ready_wall, ..OrderEdit::default() };
+    let edit =
+        OrderEdit { items, note, ready_wall, avoid_allergens, accept_allergen_conflicts, ..OrderEdit::default() };
     let row = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await?;
     Ok(show_edited(&backend, &row))
 }

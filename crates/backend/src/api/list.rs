@@ -72,6 +72,9 @@ pub async fn list(
     let limit = page_limit(query.limit, 50, LIMIT_MAX)?;
     let filter = query.to_filter(&backend, &client, limit)?;
     let rows = backend.store().orders(&filter).await?;
+    if rows.iter().any(OrderRow::has_allergy) {
+        backend.routing.load_details().await;
+    }
     let next = rows.last().filter(|_| rows.len() == limit).map(cursor);
     Ok(JsonBody(OrderPage { items: rows.iter().map(|row| OrderView::of(row, &backend)).collect(), next }))
 }
@@ -97,6 +100,7 @@ pub async fn export(
     let place = backend.limits.streams.take(client.key());
     let place = place
         .ok_or_else(|| Problem::new(Kind::TooManyStreams, "this token has too many streams: use the list instead"))?;
+    backend.routing.load_details().await;
     let mut rows = backend.store().orders(&filter).await?;
     let pages = async_stream::stream! {
         let _place = place;

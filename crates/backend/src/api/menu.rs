@@ -5,12 +5,12 @@ use axum::extract::State;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use brigade_api::backend::menu::MenuView;
 use brigade_protocol as protocol;
 
 use super::extract::{Client, Query};
 use super::problems::{Kind, Problem};
 use crate::Backend;
+use crate::orders::menu::MenuView;
 use crate::orders::new_order::Place;
 
 /// Query parameters `?kitchen=ID` or `?lat=52.52&lon=13.4`. Others are ignored, as they were by earlier releases.
@@ -47,6 +47,7 @@ pub async fn show(
     if let Some(fault) = fault.or_else(|| place?.fault()) {
         return Err(Problem::new(Kind::BadQuery, fault));
     }
+    backend.routing.load_details().await;
     Ok(JsonBody(match &query.kitchen {
         Some(kitchen) => backend.routing.show_menu_of(kitchen)?,
         None => backend.routing.show_menu_at(place),

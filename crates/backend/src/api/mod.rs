@@ -15,6 +15,7 @@ mod groups;
 mod guard;
 mod guest;
 mod health;
+mod import_groups;
 mod imports;
 mod items;
 mod kitchen_menus;
@@ -111,6 +112,7 @@ fn described() -> OpenApiRouter<Backend> {
         .routes(routes!(refused_imports::list))
         .routes(routes!(refused_imports::show, refused_imports::remove))
         .routes(routes!(refused_imports::retry))
+        .routes(routes!(import_groups::list, import_groups::answer))
         .routes(routes!(menu::show))
         .merge(menu_document::routes())
         .routes(routes!(overview::show))

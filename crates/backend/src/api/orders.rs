@@ -39,7 +39,7 @@ use super::views::{OrderView, RevisionView};
     ),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused, Kind::CapacityExceeded, Kind::NoKitchen,
-        Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed,
+        Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn place(
@@ -78,7 +78,7 @@ pub async fn place(
     extensions(("x-problems" = json!([
         Kind::MissingIdempotencyKey, Kind::BadId, Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::IdempotencyKeyReused,
         Kind::CapacityExceeded, Kind::NoKitchen,
-        Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed,
+        Kind::OrderEnded, Kind::NoSuchKitchen, Kind::OutOfReach, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn create(
@@ -263,7 +263,7 @@ fn refuse(row: &OrderRow, verdict: &Verdict) -> Result<(), Problem> {
     responses((status = 200, body = PricedQuote)),
     extensions(("x-problems" = json!([
         Kind::UnknownRecipe, Kind::UnknownOption, Kind::SoldOut, Kind::CapacityExceeded, Kind::NoKitchen, Kind::NoSuchKitchen,
-        Kind::OutOfReach, Kind::KitchenClosed,
+        Kind::OutOfReach, Kind::KitchenClosed, Kind::AllergenConflict,
     ]))),
 )]
 pub async fn quote(
@@ -297,7 +297,11 @@ pub async fn quote(
 
 /// Looks up an order. If the order belongs to another client, fails with the same 404 as if it did not exist.
 pub(super) async fn find(backend: &Backend, caller: &Caller, id: &protocol::Id) -> Result<OrderRow, Problem> {
-    backend.store().order(id).await?.filter(|row| caller.may_see(row)).ok_or_else(|| unknown(id))
+    let row = backend.store().order(id).await?.filter(|row| caller.may_see(row)).ok_or_else(|| unknown(id))?;
+    if row.has_allergy() {
+        backend.routing.load_details().await;
+    }
+    Ok(row)
 }
 
 pub(super) fn unknown(id: &protocol::Id) -> Problem {

@@ -98,6 +98,8 @@ problems! {
     Storage = 503 "storage" "Database unavailable",
     /// The kitchen has not sent its present menu.
     MenuUnknown = 404 "menu-unknown" "Menu unknown",
+    /// A dish conflicts with the guest's allergy, and the request does not accept that.
+    AllergenConflict = 409 "allergen-conflict" "Allergen conflict",
 }
 
 impl Problem {
@@ -180,6 +182,10 @@ impl From<PlaceError> for Problem {
             PlaceError::OutOfReach => Self::new(Kind::OutOfReach, detail).with("field", "place"),
             PlaceError::Closed { opens_wall } => {
                 Self::new(Kind::KitchenClosed, detail).with("opens_at", opens_wall.map(brigade_web::rfc3339))
+            }
+            PlaceError::AllergenConflict(_) => Self::new(Kind::AllergenConflict, detail),
+            PlaceError::NoAllergies => {
+                Self::new(Kind::NoKitchen, detail).with("field", "avoid_allergens").retry_after(600)
             }
             PlaceError::Refused => Self::new(Kind::NoKitchen, detail).retry_after(10),
             PlaceError::NoKitchen(why) => {

@@ -3,20 +3,23 @@
 use axum::extract::State;
 use axum::response::Response;
 use axum::{Extension, Json as JsonBody};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
+use utoipa::ToSchema;
 
 use brigade_api::backend::import::RefusedImportView;
 use brigade_protocol as protocol;
 use brigade_web::{Items, rfc3339};
 
-use super::extract::{Id, Operator};
+use super::extract::{Id, MaybeJson, Operator};
 use super::imports::{Arrival, PROBLEMS, receive, write_status};
 use super::problems::{Kind, Problem};
 use super::views::OrderView;
 use crate::Backend;
-use crate::import::{is_square_event, read_origin, read_reference};
+use crate::import::{ImportError, Intent, import_order, is_square_event, read_origin, read_reference};
 use crate::input::make_printable;
 use crate::orders::order::State as OrderState;
+use crate::orders::refusals::extract_conflicts;
 use crate::store::{self, AuditEntry, Connection, Error, RefusedImport};
 
 const REASON_CHARS_MAX: usize = 500;
@@ -85,6 +88,30 @@ pub async fn list(
     Ok(JsonBody(Items { items: backend.store().list_refused_imports().await?.into_iter().map(describe).collect() }))
 }
 
+/// A refused import, with the question that a person can answer.
+#[derive(Serialize, ToSchema)]
+pub(super) struct RefusedOrder {
+    #[serde(flatten)]
+    import: RefusedImportView,
+    /// The first option group whose meaning is unknown. Answer with `POST /v1/import-groups`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unknown_group: Option<String>,
+    /// Allergens that the guest avoids. Omitted if the message can't be translated yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    avoid_allergens: Option<Vec<String>>,
+    /// The conflicts with the guest's allergy in English, if the last try was refused for them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    allergen_conflicts: Option<String>,
+}
+
+/// The decision that comes with a retry.
+#[derive(Default, Deserialize, ToSchema)]
+pub(super) struct RetryBody {
+    /// Make the order even if a dish conflicts with the guest's allergy. The decision is recorded.
+    #[serde(default)]
+    accept_allergen_conflicts: bool,
+}
+
 /// `GET /v1/refused-imports/{id}`: returns a refused import with its payload.
 #[utoipa::path(
     get,
@@ -92,15 +119,24 @@ pub async fn list(
     operation_id = "show_refused_import",
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID.")),
-    responses((status = 200, body = RefusedImportView)),
+    responses((status = 200, body = RefusedOrder)),
     extensions(("x-problems" = json!([Kind::UnknownImport]))),
 )]
 pub async fn show(
     State(backend): State<Backend>,
     Operator(_): Operator,
     Id(id): Id<protocol::Id>,
-) -> Result<JsonBody<RefusedImportView>, Problem> {
-    find(&backend, &id).await.map(describe).map(JsonBody)
+) -> Result<JsonBody<RefusedOrder>, Problem> {
+    let import = find(&backend, &id).await?;
+    let mapping = super::import_groups::read_mapping(&backend, import.platform).await?;
+    let (unknown_group, avoid_allergens) =
+        match import_order(import.platform, &import.payload, &mapping).map(|read| read.intent) {
+            Ok(Intent::Place(body)) => (None, Some(body.avoid_allergens.iter().map(ToString::to_string).collect())),
+            Err(ImportError::UnknownGroup(name)) => (Some(name), None),
+            Ok(Intent::Cancel | Intent::Ignore) | Err(ImportError::Format(_) | ImportError::Invalid(_)) => (None, None),
+        };
+    let allergen_conflicts = extract_conflicts(&import.reason).map(str::to_owned);
+    Ok(JsonBody(RefusedOrder { import: describe(import), unknown_group, avoid_allergens, allergen_conflicts }))
 }
 
 /// `POST /v1/refused-imports/{id}/retry`: imports the payload again, for the shop that sent it.
@@ -112,6 +148,7 @@ pub async fn show(
     operation_id = "retry_refused_import",
     tag = "orders",
     params(("id" = protocol::Id, Path, description = "Order ID.")),
+    request_body(content = Option<RetryBody>),
     responses(
         (status = 201, body = OrderView, description = "The order was placed."),
         (status = 200, body = OrderView, description = "The order already exists."),
@@ -125,9 +162,12 @@ pub async fn retry(
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
+    MaybeJson(body): MaybeJson<RetryBody>,
 ) -> Result<Response, Problem> {
     let RefusedImport { platform, client: owner, payload, revision, .. } = find(&backend, &id).await?;
-    let response = receive(&backend, Arrival { platform, owner, payload, sender: None }, entry).await?;
+    let accepts_conflicts = body.accept_allergen_conflicts;
+    let response =
+        receive(&backend, Arrival { platform, owner, payload, sender: None, accepts_conflicts }, entry).await?;
     forget(&backend, id, revision).await?;
     Ok(response)
 }

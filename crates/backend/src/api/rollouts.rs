@@ -49,8 +49,9 @@ pub(crate) struct StepPreviews {
 pub async fn preview(
     State(backend): State<Backend>,
     Operator(_): Operator,
-    Json(body): Json<RolloutBody>,
+    Json(mut body): Json<RolloutBody>,
 ) -> Result<JsonBody<PreviewView>, Problem> {
+    backend.configurations.complete_recipes(None, &mut body.recipes).await?;
     Ok(JsonBody(backend.configurations.check_rollout(body).await?.into()))
 }
 
@@ -88,8 +89,9 @@ pub async fn put(
     Operator(_): Operator,
     Extension(entry): Extension<AuditEntry>,
     Id(id): Id<protocol::Id>,
-    Json(body): Json<RolloutBody>,
+    Json(mut body): Json<RolloutBody>,
 ) -> Result<(StatusCode, JsonBody<StepView>), Problem> {
+    backend.configurations.complete_rollout(&id, &mut body.recipes).await?;
     let (rollout, checked) = backend.configurations.add_rollout(id, body, None, entry).await?;
     let status = if checked.is_some() { StatusCode::CREATED } else { StatusCode::OK };
     let warnings = checked.map(|checked| [checked.losses, checked.mistakes].concat()).unwrap_or_default();

@@ -171,7 +171,9 @@ async fn replace(
     // A client may send back the response to its last request.
     let document: Document =
         brigade_web::extract::parse_edited_json(&headers, &bytes, |fields| fields.remove("warnings").is_some())?;
-    let (document, expected) = (document.with_whole_numbers(), expected(&headers)?);
+    let mut document = document.with_whole_numbers();
+    let expected = expected(&headers)?;
+    backend.configurations.complete_recipes(kitchen, &mut document.recipes).await?;
     backend.configurations.check_document(kitchen, &document).await?;
     let present = backend.store().configuration(kitchen.map_or("", protocol::Id::as_str)).await?;
     let mut warnings = list_losses(&backend.configurations, Change::Document(kitchen, &document)).await?;

@@ -12,6 +12,7 @@ use crate::orders::new_order::Place;
 use crate::orders::order::State;
 use crate::orders::routing::KitchenState;
 use crate::store::{Escalation, HistoryRow, IMPORTS, Mode, OrderRow, StoredLine};
+use brigade_api::allergy::AllergyView;
 use brigade_api::backend::order::Failure;
 use brigade_api::hours::HoursView;
 use brigade_net::clock::wall_ms;
@@ -19,7 +20,14 @@ use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Item};
 use brigade_web::rfc3339;
 
-brigade_api::define_backend_order_views!();
+brigade_api::define_backend_order_views! {
+    /// The guest's allergy, compared with the present menu of the order's kitchen. Omitted if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub allergy: Option<AllergyView>,
+    /// Allergens that were added to the order, but that its kitchen has not confirmed. They are not part of `allergy`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub requested_allergens: Vec<String>,
+}
 
 impl OrderView {
     pub fn of(row: &OrderRow, backend: &Backend) -> Self {
@@ -57,8 +65,21 @@ impl OrderView {
             revision: row.revision,
             placed_at: rfc3339(row.placed_wall),
             changed_at: rfc3339(row.changed_wall),
+            allergy: describe_allergy(row, backend),
+            requested_allergens: row.amendment.undelivered.iter().map(ToString::to_string).collect(),
         }
     }
+}
+
+fn describe_allergy(row: &OrderRow, backend: &Backend) -> Option<AllergyView> {
+    let allergy = row.has_allergy().then(|| row.to_confirmed_allergy())?;
+    let directory = backend.kitchens.directory();
+    let kitchen = row.standing.kitchen.as_ref().filter(|_| row.standing.awaits_hand_out());
+    let kitchen = kitchen.and_then(|id| directory.find(id, backend.options(), backend.core.now()));
+    AllergyView::of(
+        &allergy,
+        kitchen.map(|kitchen| kitchen.list_open_conflicts(&row.body.items, &allergy)).unwrap_or_default(),
+    )
 }
 
 fn name_kitchen(kitchen: &Id, backend: &Backend) -> Option<String> {

@@ -53,7 +53,9 @@ pub(super) fn check_entries(new: &Document, old: &Document) -> Result<Rules, Fie
     for (id, body) in new.recipes.iter().filter(|(id, body)| old.recipes.get(*id) != Some(body)) {
         check_new_id(id).map_err(|why| FieldError::new("recipes", why))?;
         if !body.is_null() {
-            rules = rules.max(read_recipe(id.as_str(), body).map_err(name(format!("recipes.{id}")))?.since());
+            let mut recipe = read_recipe(id.as_str(), body).map_err(name(format!("recipes.{id}")))?;
+            recipe.fit_allergens_to(Rules::FIRST);
+            rules = rules.max(recipe.since());
         }
     }
     let settings = new.settings.iter().filter(|(name, value)| old.settings.get(*name) != Some(value));

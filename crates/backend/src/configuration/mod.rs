@@ -1,6 +1,7 @@
 //! Recipes and settings, for all kitchens or for a single one. The backend checks, stores and versions them, and each kitchen checks them
 //! again against its own ovens.
 
+pub(crate) mod allergens;
 mod checking;
 mod difference;
 pub(crate) mod editor;

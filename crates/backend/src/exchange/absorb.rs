@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use brigade_protocol::envelope::RequestEnvelope;
 use brigade_protocol::exchange::{ExchangeRequest, Held, Report};
 use brigade_protocol::recall::Recall;
 use brigade_protocol::{Id, Millis};
@@ -26,7 +27,7 @@ pub(super) struct Absorbed {
     pub lease_ms: Millis,
     pub acknowledged: u64,
     pub logs_acknowledged: Option<u64>,
-    /// The kitchen's open orders, and the count of its signal before they were read.
+    /// The kitchen's orders that were read, and the count of its signal before they were read.
     pub own: Option<(Vec<OrderRow>, u64)>,
     /// Assignments that the kitchen holds or has mentioned, but that are no longer valid.
     pub revoked: BTreeSet<Held>,
@@ -40,7 +41,7 @@ pub(super) struct Absorbed {
 pub(super) struct Intake {
     pub exchange: Arc<Exchange>,
     pub kitchen: Id,
-    pub request: ExchangeRequest,
+    pub request: RequestEnvelope,
     pub wall: u64,
     pub ledger: Ledger,
     /// The kitchen's open orders, and those that the request mentions.
@@ -67,7 +68,7 @@ impl Exchange {
     pub(super) async fn absorb_durably(
         self: &Arc<Self>,
         kitchen: &Id,
-        request: &ExchangeRequest,
+        request: &RequestEnvelope,
         signal: &Subscription,
     ) -> Result<Absorbed, ExchangeError> {
         self.core.admit(prioritize(request))?;
@@ -81,11 +82,22 @@ impl Exchange {
         match intake.ledger.recall {
             Some(_) => self.sessions.end(kitchen),
             None => {
-                let grant = Grant { since_ms, beat: intake.ledger.beat, series: request.series.clone() };
+                let grant = Grant {
+                    since_ms,
+                    beat: intake.ledger.beat,
+                    series: request.series.clone(),
+                    allergies: request.allergies.clone().unwrap_or_default(),
+                };
                 self.sessions.note_grant(kitchen, grant, signal);
             }
         }
         intake.changed.iter().for_each(|order| self.signals.signal_order(order.as_str()));
+        // An allergy can arrive from a kitchen that has lost the order.
+        let edited =
+            intake.changed.iter().filter_map(|order| intake.orders.get(order)).filter(|row| row.has_pending_change());
+        for other in edited.filter_map(|row| row.standing.kitchen.as_ref()).filter(|other| *other != kitchen) {
+            self.signals.signal_kitchen(other.as_str());
+        }
         if intake.wakes_keeper || intake.weight >= Weight::State {
             self.keeper.wake_keeper().await;
         }
@@ -127,7 +139,7 @@ async fn absorb(
     connection: &mut Connection,
     exchange: Arc<Exchange>,
     kitchen: Id,
-    request: ExchangeRequest,
+    request: RequestEnvelope,
 ) -> Result<Option<Intake>, Error> {
     let (wall, last_beat) = (exchange.core.now().wall, exchange.sessions.find_beat(&kitchen));
     let Some(before) = store::open_ledger(connection, &kitchen, exchange.core.options().lease_ms, wall).await? else {
@@ -145,6 +157,8 @@ async fn absorb(
         Intake { exchange, kitchen, request, wall, ledger, orders, changed, weight, is_held_back, wakes_keeper };
     recalling::reconcile(connection, &mut intake).await?;
     if intake.ledger.recall.is_none() {
+        intake.take_allergies(connection).await?;
+        intake.release_stranded(connection).await?;
         outcomes::apply_all(connection, &mut intake).await?;
     }
     intake.store_logs(connection).await?;
@@ -233,7 +247,7 @@ impl Intake {
             .chain(outcomes::list_mentioned(&self.request).map(|(held, _)| held).filter(|held| find(held).is_none()))
             .collect();
         let mut own: Vec<OrderRow> =
-            self.orders.into_values().filter(|row| row.standing.owner() == Some(&self.kitchen)).collect();
+            self.orders.into_values().filter(|row| row.standing.kitchen.as_ref() == Some(&self.kitchen)).collect();
         own.sort_by_key(|row| row.placed_wall);
         Absorbed {
             lease_ms: self.exchange.core.options().lease_ms,

@@ -3,9 +3,12 @@
 use std::collections::BTreeSet;
 
 use brigade_protocol::Id;
+use brigade_protocol::envelope::{AnswerEnvelope, OrderAllergy, RequestEnvelope};
 use brigade_protocol::exchange::{Assignment, Cancellation, Configuration, ExchangeAnswer, Held};
 
 use super::Exchange;
+use super::allergies::is_stranded;
+use crate::configuration::allergens::remove_details;
 use crate::kitchens::session::OpenOrders;
 use crate::store::{self, Error, OrderRow};
 
@@ -18,39 +21,53 @@ const CHANGES_BYTES_MAX: usize = 256 << 10;
 pub(super) const VERSION_STEP_MAX: u64 = 10_000;
 
 impl Exchange {
-    /// Returns an answer that has only the instructions about `own`, the kitchen's open orders. They were read after the kitchen's signal
+    /// Returns an answer that has only the instructions about `own`, the kitchen's orders. They were read after the kitchen's signal
     /// had the count `signals`.
-    pub(super) fn instruct(&self, kitchen: &Id, held: &[Held], own: &[OrderRow], signals: u64) -> ExchangeAnswer {
-        let (held, wall): (BTreeSet<&Held>, _) = (held.iter().collect(), self.core.now().wall);
-        let new = own.iter().filter(|row| !held.contains(&as_held(row)));
+    pub(super) fn instruct(
+        &self,
+        kitchen: &Id,
+        request: &RequestEnvelope,
+        own: &[OrderRow],
+        signals: u64,
+    ) -> AnswerEnvelope {
+        let wall = self.core.now().wall;
+        let keeps_allergies = request.allergies.is_some();
+        let held: BTreeSet<&Held> = request.held.iter().collect();
+        let open = || own.iter().filter(|row| row.standing.state.is_open());
+        let new = open().filter(|row| !held.contains(&as_held(row)) && (keeps_allergies || !row.has_allergy()));
+        let assignments = new.map(|row| (assignment(row, self.core.seal_receipt(kitchen, row), wall), row));
+        let changes = own.iter().filter_map(|row| Some((row.find_pending_change(wall)?, row)));
+        let mut allergies = Vec::new();
         let answer = ExchangeAnswer {
-            assignments: limit_size(
-                new.map(|row| assignment(row, self.core.seal_receipt(kitchen, row), wall)),
-                ASSIGNMENTS_BYTES_MAX,
-            ),
-            cancellations: own.iter().filter(|row| row.standing.cancel_requested).map(cancellation).collect(),
-            changes: limit_size(own.iter().filter_map(|row| row.find_pending_change(wall)), CHANGES_BYTES_MAX),
+            assignments: limit_size(assignments, ASSIGNMENTS_BYTES_MAX, &mut allergies),
+            cancellations: open().filter(|row| row.standing.cancel_requested).map(cancellation).collect(),
+            changes: limit_size(changes, CHANGES_BYTES_MAX, &mut allergies),
             ..ExchangeAnswer::default()
         };
-        let held = own.iter().map(as_held).collect::<BTreeSet<_>>().into_iter().collect();
+        let held = open().map(as_held).collect::<BTreeSet<_>>().into_iter().collect();
         let has_requests = !answer.cancellations.is_empty() || !answer.changes.is_empty();
         self.sessions.note_open(kitchen, OpenOrders { signals, held, has_requests });
-        answer
+        if own.iter().any(|row| is_stranded(row, keeps_allergies, wall)) {
+            self.sessions.end(kitchen);
+        }
+        AnswerEnvelope::new(answer, allergies)
     }
 
     /// Like `instruct`, but reads the orders, unless the session shows that there is nothing to say.
     pub(super) async fn read_instructions(
         &self,
         kitchen: &Id,
-        held: &[Held],
+        request: &RequestEnvelope,
         signals: u64,
-    ) -> Result<ExchangeAnswer, Error> {
+    ) -> Result<AnswerEnvelope, Error> {
+        let held = &request.held;
         if !self.core.stores_every_exchange() && self.sessions.is_quiet(kitchen, held, signals) {
-            return Ok(ExchangeAnswer::default());
+            return Ok(AnswerEnvelope::default());
         }
-        let own = self.core.store().orders_of(kitchen).await?;
-        let mut answer = self.instruct(kitchen, held, &own, signals);
-        let own: BTreeSet<Held> = own.iter().map(as_held).collect();
+        let own =
+            self.core.store().read_with(kitchen, |c, kitchen| Box::pin(store::list_active_orders(c, kitchen))).await?;
+        let mut answer = self.instruct(kitchen, request, &own, signals);
+        let own: BTreeSet<Held> = own.iter().filter(|row| row.standing.state.is_open()).map(as_held).collect();
         for one in held.iter().filter(|one| !own.contains(*one)) {
             // An assignment that the database has forgotten must not be revoked. The next stored exchange adopts it.
             if !self
@@ -60,19 +77,27 @@ impl Exchange {
                 .await?
             {
                 self.sessions.end(kitchen);
-                return Ok(ExchangeAnswer::default());
+                return Ok(AnswerEnvelope::default());
             }
             answer.revoked.push(one.clone());
         }
         Ok(answer)
     }
 
-    pub(super) async fn configuration_for(&self, kitchen: &Id, followed: u64) -> Result<Option<Configuration>, Error> {
+    pub(super) async fn configuration_for(
+        &self,
+        kitchen: &Id,
+        request: &RequestEnvelope,
+    ) -> Result<Option<Configuration>, Error> {
+        let followed = request.configuration;
         if self.kitchens.directory().version_for(kitchen) <= followed {
             return Ok(None);
         }
         let mut configuration = self.core.store().layers(kitchen, self.core.now().wall).await?.merge();
         configuration.version = configuration.version.min(followed.saturating_add(VERSION_STEP_MAX));
+        if request.allergies.is_none() {
+            configuration.recipes.iter_mut().for_each(|(id, body)| remove_details(id, body));
+        }
         Ok((configuration.version > followed).then_some(configuration))
     }
 }
@@ -96,14 +121,23 @@ fn assignment(row: &OrderRow, receipt: String, wall: u64) -> Assignment {
     }
 }
 
-/// Returns as many instructions as fit in one response. The rest are sent in the next response.
-fn limit_size<T: serde::Serialize>(instructions: impl Iterator<Item = T>, bytes_max: usize) -> Vec<T> {
+/// Returns as many instructions as fit in one response, and adds their orders' allergies to the list. The rest are sent in the next response.
+fn limit_size<'a, T: serde::Serialize>(
+    instructions: impl Iterator<Item = (T, &'a OrderRow)>,
+    bytes_max: usize,
+    allergies: &mut Vec<OrderAllergy>,
+) -> Vec<T> {
     let mut bytes = 0;
-    let fits = |instruction: &T| {
-        bytes += serde_json::to_vec(instruction).map_or(0, |json| json.len());
-        bytes <= bytes_max
+    let take = |(instruction, row): (T, &OrderRow)| {
+        let mut allergy = OrderAllergy::collect([(as_held(row), row.to_allergy())]);
+        allergy.retain(|entry| !allergies.contains(entry));
+        bytes += serde_json::to_vec(&(&instruction, &allergy)).map_or(0, |json| json.len());
+        (bytes <= bytes_max).then(|| {
+            allergies.extend(allergy);
+            instruction
+        })
     };
-    instructions.take_while(fits).collect()
+    instructions.map_while(take).collect()
 }
 
 fn cancellation(row: &OrderRow) -> Cancellation {

@@ -5,6 +5,7 @@
 //! write (`routine`), because the instance remembers the kitchen's last exchange (`session`).
 
 pub(crate) mod absorb;
+mod allergies;
 mod answer;
 pub(crate) mod bulletins;
 mod checking;
@@ -20,6 +21,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
+use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
 use brigade_protocol::exchange::{EXCHANGE_REVISION, EXCHANGE_VERSION, ExchangeAnswer, ExchangeRequest};
 use brigade_protocol::{Id, Millis};
 
@@ -86,9 +88,9 @@ impl Exchange {
     pub(crate) async fn exchange(
         self: &Arc<Self>,
         kitchen: &Id,
-        request: &ExchangeRequest,
+        request: &RequestEnvelope,
         waiting: Waiting,
-    ) -> Result<ExchangeAnswer, ExchangeError> {
+    ) -> Result<AnswerEnvelope, ExchangeError> {
         checking::check(request).map_err(ExchangeError::Invalid)?;
         let (mut signal, wait_ms) = (self.signals.subscribe_to_kitchen(kitchen), self.limit_wait_ms(request, waiting));
         self.kitchens.directory().note_contact(kitchen, self.core.now());
@@ -105,7 +107,7 @@ impl Exchange {
         let answer = self.await_instructions(kitchen, request, &mut absorbed, &mut signal, wait_ms).await?;
         let is_paced =
             self.core.options().serverless && request.revision >= EXCHANGE_REVISION && Content::of(&answer).is_empty();
-        Ok(ExchangeAnswer {
+        let message = ExchangeAnswer {
             v: EXCHANGE_VERSION,
             as_of: request.as_of,
             lease_ms: absorbed.lease_ms,
@@ -118,8 +120,9 @@ impl Exchange {
                 .map(|row| row.catalogue.clone())
                 .filter(|id| !id.is_empty()),
             poll_after_ms: is_paced.then(|| POLL_AFTER_MS.min(self.core.options().wait_ms_max())),
-            ..answer
-        })
+            ..answer.message
+        };
+        Ok(AnswerEnvelope::new(message, answer.allergies))
     }
 
     fn limit_wait_ms(&self, request: &ExchangeRequest, waiting: Waiting) -> Millis {
@@ -136,11 +139,11 @@ impl Exchange {
     async fn await_instructions(
         &self,
         kitchen: &Id,
-        request: &ExchangeRequest,
+        request: &RequestEnvelope,
         absorbed: &mut Absorbed,
         signal: &mut Subscription,
         wait_ms: Millis,
-    ) -> Result<ExchangeAnswer, Error> {
+    ) -> Result<AnswerEnvelope, Error> {
         let until = Instant::now() + Duration::from_millis(wait_ms);
         loop {
             let signals = *signal.borrow_and_update();
@@ -164,20 +167,23 @@ impl Exchange {
     async fn build_answer(
         &self,
         kitchen: &Id,
-        request: &ExchangeRequest,
+        request: &RequestEnvelope,
         absorbed: &mut Absorbed,
         signals: u64,
-    ) -> Result<ExchangeAnswer, Error> {
+    ) -> Result<AnswerEnvelope, Error> {
         if absorbed.recall.is_some() {
-            return Ok(ExchangeAnswer { recall: absorbed.recall, ..ExchangeAnswer::default() });
+            return Ok(AnswerEnvelope::new(
+                ExchangeAnswer { recall: absorbed.recall, ..ExchangeAnswer::default() },
+                Vec::new(),
+            ));
         }
         let mut answer = match absorbed.own.take().filter(|(_, read_after)| *read_after == signals) {
-            Some((own, _)) => self.instruct(kitchen, &request.held, &own, signals),
-            None => self.read_instructions(kitchen, &request.held, signals).await?,
+            Some((own, _)) => self.instruct(kitchen, request, &own, signals),
+            None => self.read_instructions(kitchen, request, signals).await?,
         };
         answer.revoked.retain(|held| !absorbed.revoked.contains(held));
         answer.revoked.extend(absorbed.revoked.iter().cloned());
-        answer.configuration = self.configuration_for(kitchen, request.configuration).await?;
+        answer.configuration = self.configuration_for(kitchen, request).await?;
         Ok(answer)
     }
 
@@ -186,10 +192,11 @@ impl Exchange {
     pub(super) async fn has_news(
         &self,
         kitchen: &Id,
-        request: &ExchangeRequest,
+        request: &RequestEnvelope,
         signals: u64,
     ) -> Result<bool, ExchangeError> {
-        let content = Content::of(&self.build_answer(kitchen, request, &mut Absorbed::default(), signals).await?);
+        let content =
+            Content::of(&self.build_answer(kitchen, request, &mut Absorbed::default(), signals).await?.message);
         let is_due =
             !content.is_empty() && self.sessions.compute_resend_delay_ms(kitchen, &content, self.core.now().ms) == 0;
         Ok(is_due || self.sessions.find_beat(kitchen).is_none())

@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use brigade_api::menu::MenuDocumentView;
 use brigade_net::tls::Dialer;
-use brigade_protocol::exchange::{ExchangeAnswer, ExchangeRequest};
+use brigade_protocol::envelope::{AnswerEnvelope, RequestEnvelope};
 use brigade_protocol::{Id, Millis};
 
 use super::{Exchange, ExchangeError, Waiting};
@@ -208,7 +208,7 @@ async fn turn(
     client: &reqwest::Client,
     kitchen: &Id,
     tries: usize,
-    last: &mut Option<ExchangeRequest>,
+    last: &mut Option<RequestEnvelope>,
 ) -> Result<(), PollError> {
     let registration = exchange.registration(kitchen).ok_or(PollError::NoUrl)?;
     let url = registration.urls.get(tries % registration.urls.len().max(1)).ok_or(PollError::NoUrl)?;
@@ -234,7 +234,7 @@ async fn turn(
     };
     let answer = exchange.exchange(kitchen, &request, Waiting::No).await?;
     connection.send_answer(&answer).await?;
-    let find_revision = |request: &ExchangeRequest| served::find_menu_revision(request.report.as_ref()?);
+    let find_revision = |request: &RequestEnvelope| served::find_menu_revision(request.report.as_ref()?);
     let is_news = |revision: &u64| last.as_ref().and_then(find_revision) != Some(*revision) || answer.recall.is_some();
     if let Some(revision) = find_revision(&request).filter(is_news)
         && let Err(error) = connection.copy_menu(exchange, revision).await
@@ -254,13 +254,13 @@ struct KitchenClient<'a> {
 }
 
 impl KitchenClient<'_> {
-    async fn fetch_request(&self, wait_ms: Millis) -> Result<ExchangeRequest, reqwest::Error> {
+    async fn fetch_request(&self, wait_ms: Millis) -> Result<RequestEnvelope, reqwest::Error> {
         let request = self.client.get(&self.url).query(&[("wait_ms", wait_ms)]);
         let request = request.timeout(Duration::from_millis(wait_ms) + RESPONSE_TIMEOUT);
         self.authorized(request).send().await?.error_for_status()?.json().await
     }
 
-    async fn send_answer(&self, answer: &ExchangeAnswer) -> Result<(), reqwest::Error> {
+    async fn send_answer(&self, answer: &AnswerEnvelope) -> Result<(), reqwest::Error> {
         let request = self.client.put(&self.url).json(answer).timeout(RESPONSE_TIMEOUT);
         self.authorized(request).send().await?.error_for_status().map(drop)
     }

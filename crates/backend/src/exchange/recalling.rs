@@ -103,7 +103,7 @@ async fn holds_all_open_orders(connection: &mut Connection, intake: &Intake) -> 
 
 /// Reads the kitchen's open orders, and any others that it names. Returns the assignments that the database has never made.
 async fn read_orders(connection: &mut Connection, intake: &mut Intake) -> Result<BTreeMap<Held, Progress>, Error> {
-    let open = store::list_open_orders(connection, &intake.kitchen).await?;
+    let open = store::list_active_orders(connection, &intake.kitchen).await?;
     intake.orders = open.into_iter().map(|row| (row.id.clone(), row)).collect();
     // A held order may have been started, so it must never move.
     let held = intake.request.held.iter().map(|held| (held.clone(), Progress::Starting));
@@ -136,6 +136,9 @@ async fn adopt_all(connection: &mut Connection, intake: &mut Intake, orders: &[R
             intake.read_order(connection, &order.order).await?;
             intake.changed.insert(order.order.clone());
         }
+        intake
+            .take_allergy(connection, Held { order: order.order.clone(), assignment: order.assignment }, true)
+            .await?;
     }
     Ok(())
 }

@@ -2,6 +2,7 @@
 //!
 //! Such a request is answered from memory, unless it has log lines or the lease is due. Then it is stored without reading anything first.
 
+use brigade_protocol::envelope::{OrderAllergy, RequestEnvelope};
 use brigade_protocol::exchange::ExchangeRequest;
 use brigade_protocol::{Id, Millis};
 
@@ -18,7 +19,7 @@ impl Exchange {
     pub(super) async fn absorb_routinely(
         &self,
         kitchen: &Id,
-        request: &ExchangeRequest,
+        request: &RequestEnvelope,
         wait_ms: Millis,
         signal: &Subscription,
     ) -> Result<Option<Absorbed>, ExchangeError> {
@@ -40,11 +41,15 @@ impl Exchange {
         Box::pin(self.renew(kitchen, request, grant, signal)).await
     }
 
-    fn find_routine_grant(&self, kitchen: &Id, request: &ExchangeRequest) -> Option<Grant> {
+    fn find_routine_grant(&self, kitchen: &Id, request: &RequestEnvelope) -> Option<Grant> {
         if !request.outcomes.is_empty() || request.recalled.is_some() || self.core.stores_every_exchange() {
             return None;
         }
-        self.sessions.find_grant(kitchen, &request.held).filter(|grant| grant.series == request.series)
+        let grant = self.sessions.find_grant(kitchen, &request.held).filter(|grant| grant.series == request.series)?;
+        let is_stored = |entry: &OrderAllergy| {
+            !OrderAllergy::find(&grant.allergies, &entry.order, entry.assignment).merge(&entry.allergy)
+        };
+        request.allergies.iter().flatten().all(is_stored).then_some(grant)
     }
 
     /// Copies the request's forecasts and quotes to the directory. Returns false, and copies nothing, if it changes more than these.

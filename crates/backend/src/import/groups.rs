@@ -19,7 +19,8 @@ const ASKING: &str = "note notes comment comments instruction instructions reque
                       anmerkungen bemerkung hinweis hinweise kommentar nachricht wunsch wünsche allergien";
 
 /// The effect of choosing a value in a group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+#[schema(as = GroupMeaning)]
 #[serde(rename_all = "snake_case")]
 pub enum Group {
     Add,
@@ -31,6 +32,8 @@ pub enum Group {
     /// The value is added to the item's note.
     Note,
     Ignore,
+    /// Like `note`, and the guest avoids the allergens that the value names.
+    Allergy,
 }
 
 impl Group {
@@ -60,6 +63,7 @@ impl Group {
     pub(super) fn within(self, outer: Self) -> Option<Self> {
         let (add, remove) = match (self.find_half(), outer.find_half()) {
             _ if outer == Self::Ignore || self == Self::Ignore => return Some(Self::Ignore),
+            _ if outer == Self::Allergy || self == Self::Allergy => return Some(Self::Allergy),
             _ if outer == Self::Note || self == Self::Note => return Some(Self::Note),
             (Some(own), Some(other)) if own != other => return None,
             (Some(Part::Left), _) | (_, Some(Part::Left)) => (Self::Left, Self::RemoveLeft),
@@ -77,7 +81,7 @@ impl Group {
         match self {
             Self::Left | Self::RemoveLeft => Some(Part::Left),
             Self::Right | Self::RemoveRight => Some(Part::Right),
-            Self::Add | Self::Remove | Self::Note | Self::Ignore => None,
+            Self::Add | Self::Remove | Self::Note | Self::Ignore | Self::Allergy => None,
         }
     }
 }

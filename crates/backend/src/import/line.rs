@@ -7,6 +7,7 @@ use serde_json::{Number, Value, json};
 use brigade_types::ids::is_id;
 use brigade_types::item::{Item, Part};
 
+use super::allergies::is_understood;
 use super::groups::names_removal;
 use super::mapping::clean_text;
 use super::{Group, ImportError, Mapping, refuse};
@@ -39,7 +40,8 @@ impl Mapping {
         for modifier in &line.modifiers {
             match self.resolve_modifier(modifier)? {
                 (Group::Ignore, _) => {}
-                (Group::Note, key) => notes.push(key),
+                (Group::Allergy, _) if modifier.quantity == 0.0 => {}
+                (Group::Note | Group::Allergy, key) => notes.push(key),
                 (_, key) if self.sizes.contains_key(&key) => sizes.extend((modifier.quantity > 0.0).then_some(key)),
                 // A removal that was not chosen must not remove anything.
                 (group, _) if group.removes() && modifier.quantity == 0.0 => {}
@@ -85,7 +87,10 @@ impl Mapping {
     }
 
     /// Returns the meaning of a modifier's groups, and the key that names its option. For a note, the key is its text.
-    fn resolve_modifier(&self, Modifier { groups, key, .. }: &Modifier) -> Result<(Group, String), ImportError> {
+    fn resolve_modifier(
+        &self,
+        Modifier { groups, key, name: shown, .. }: &Modifier,
+    ) -> Result<(Group, String), ImportError> {
         let as_listed =
             |key: &str| Ok((if self.ignore.contains(key) { Group::Ignore } else { Group::Add }, key.to_owned()));
         // A name such as "Remove: Onions" contains its group.
@@ -98,15 +103,22 @@ impl Mapping {
         // A listed pair says what its own group means, but not what the groups around that one mean.
         let own = (!self.lists_modifier(&both) || self.find_group(name).is_some()).then_some(name);
         let means_removal = self.options.get(value).is_some_and(|choice| !choice.is_added());
+        let answer = shown.as_deref().unwrap_or(value);
+        let as_answer = || Ok((Group::Allergy, format!("{name}: {answer}")));
         match self.combine_groups(outer.chain(own)) {
-            Ok(group) if self.options.contains_key(&both) && !matches!(group, Group::Note | Group::Ignore) => {
+            Ok(group)
+                if self.options.contains_key(&both)
+                    && !matches!(group, Group::Note | Group::Allergy | Group::Ignore) =>
+            {
                 Ok((group, both))
             }
             Ok(_) if self.lists_modifier(&both) => as_listed(&both),
             Ok(Group::Note) => Ok((Group::Note, format!("{name}: {value}"))),
+            Ok(Group::Allergy) => as_answer(),
             _ if self.ignore.contains(value) => as_listed(value),
             Ok(group) => Ok((group, value.to_owned())),
             Err(_) if means_removal || self.sizes.contains_key(value) => as_listed(value),
+            Err(unknown) if self.asks_for_allergies(unknown) && is_understood(unknown, answer) => as_answer(),
             Err(unknown) => Err(refuse_group(unknown)),
         }
     }
@@ -129,10 +141,7 @@ impl Mapping {
 }
 
 pub(super) fn refuse_group(name: &str) -> ImportError {
-    refuse(format!(
-        "the option group \"{:.100}\" is unknown: list it under `groups` in the configuration, as add, remove, left, right or note",
-        name.trim()
-    ))
+    ImportError::UnknownGroup(name.trim().to_owned())
 }
 
 /// An option can't be on the whole pizza and on a half, so such a choice is spread over both halves. A removal from a half stands.

@@ -73,19 +73,22 @@ impl Mapping {
 
     pub(super) fn translate_order(&self, order: ForeignOrder) -> Result<Intent, ImportError> {
         let mut items = Vec::new();
-        for line in order.lines.into_iter().filter(|line| !self.ignore.contains(&line.product)) {
+        for line in order.lines.iter().filter(|line| !self.ignore.contains(&line.product)) {
             if line.count > ITEMS_MAX - items.len() {
                 return Err(refuse(format!("the order has more than {ITEMS_MAX} pizzas: split it")));
             }
             // Validate the item before making `line.count` copies of it, because it could still be arbitrarily large.
-            let item = self.translate_line(&line)?;
+            let item = self.translate_line(line)?;
             item.check().map_err(refuse)?;
             items.extend(std::iter::repeat_n(item, line.count));
         }
+        let mut avoided = self.read_note_allergens(order.note.as_deref().unwrap_or_default());
+        avoided.extend(order.lines.iter().flat_map(|line| self.read_line_allergens(line)));
         // Long names are truncated. Long notes are rejected instead, because a note may mention an allergy.
         let shorten = |text: Option<&str>, max| clean_text(text).chars().take(max).collect::<String>();
         Ok(Intent::Place(serde_json::from_value(json!({
             "items": items,
+            "avoid_allergens": avoided,
             "note": clean_text(order.note.as_deref()),
             "display_number": shorten(Some(&order.number), 16),
             "guest_name": shorten(order.guest_name.as_deref(), 100),

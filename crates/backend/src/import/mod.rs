@@ -2,6 +2,7 @@
 //!
 //! All functions are pure, and are called from `api::imports`. See tests/golden/imports for examples and for the source of each format.
 
+mod allergies;
 mod deliverect;
 mod groups;
 mod line;
@@ -72,6 +73,11 @@ pub enum ImportError {
     Format(#[from] serde_json::Error),
     #[error("{0}")]
     Invalid(String),
+    /// Contains the group's name.
+    #[error(
+        "the option group \"{0:.100}\" is unknown: say on head office's page whether it adds or removes, or list it under `groups` in the configuration"
+    )]
+    UnknownGroup(String),
 }
 
 pub fn import_order(platform: Platform, payload: &Value, mapping: &Mapping) -> Result<Import, ImportError> {

@@ -5,14 +5,16 @@
 //! lost order.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
+use brigade_menu::Menu;
 use brigade_protocol::exchange::Report;
 use brigade_protocol::{Id, Millis};
 
 use super::nearby::Nearby;
 use super::profile::Profile;
 use super::watch::Watch;
+use crate::configuration::served::find_menu_revision;
 use crate::options::Options;
 use crate::orders::new_order::Place;
 use crate::orders::routing::KitchenState;
@@ -47,6 +49,7 @@ struct Entry {
     recent: u64,
     /// Time of the last exchange that this instance has handled, or read of in a bulletin.
     heard_ms: Option<Millis>,
+    details: Option<(u64, Arc<Menu>)>,
 }
 
 /// A kitchen as the directory knows it.
@@ -62,6 +65,8 @@ pub(crate) struct Listing<'a> {
     pub unconfirmed: u64,
     /// Number of recently assigned pizzas; decays over time.
     pub recent: u64,
+    /// A revision of the menu, and those of its recipes that have details of allergens.
+    pub details: Option<&'a (u64, Arc<Menu>)>,
 }
 
 impl<'a> Listing<'a> {
@@ -147,7 +152,7 @@ impl Directory {
         }
         let Some(entry) = self.kitchens.get_mut(&id) else {
             let profile = profile.unwrap_or_default();
-            self.kitchens.insert(id, Entry { row, profile, unconfirmed: 0, recent: 0, heard_ms: None });
+            self.kitchens.insert(id, Entry { row, profile, unconfirmed: 0, recent: 0, heard_ms: None, details: None });
             self.nearby.take();
             return true;
         };
@@ -206,6 +211,23 @@ impl Directory {
     /// Returns a row, in order to change its report.
     pub(crate) fn row_mut(&mut self, kitchen: &Id) -> Option<&mut KitchenRow> {
         self.kitchens.get_mut(kitchen).map(|entry| &mut entry.row)
+    }
+
+    /// Returns the kitchens whose present menu may have details of allergens that are not loaded, each with that menu's revision.
+    pub(super) fn list_missing_details(&self) -> Vec<(Id, u64)> {
+        let check = |(id, entry): (&Id, &Entry)| {
+            let report = entry.row.report.as_ref()?;
+            let revision = find_menu_revision(report)?;
+            let is_loaded = entry.details.as_ref().is_some_and(|(loaded, _)| *loaded == revision);
+            (!is_loaded && brigade_kitchen::Rules(report.rules?).knows_allergies()).then(|| (id.clone(), revision))
+        };
+        self.kitchens.iter().filter_map(check).collect()
+    }
+
+    pub(super) fn put_details(&mut self, kitchen: &Id, revision: u64, menu: Arc<Menu>) {
+        if let Some(entry) = self.kitchens.get_mut(kitchen) {
+            entry.details = Some((revision, menu));
+        }
     }
 
     /// Replaces the counts of unconfirmed pizzas with those from the database.
@@ -337,9 +359,9 @@ impl Directory {
     }
 
     fn describe<'a>(&self, entry: &'a Entry, options: &Options, now: Now) -> Listing<'a> {
-        let Entry { row, profile, unconfirmed, recent, heard_ms: _ } = entry;
+        let Entry { row, profile, unconfirmed, recent, details, heard_ms: _ } = entry;
         let (report, state) = (row.report.as_ref().unwrap_or(&NO_REPORT), self.state_of(row, options, now));
-        Listing { row, profile, report, state, unconfirmed: *unconfirmed, recent: *recent }
+        Listing { row, profile, report, state, unconfirmed: *unconfirmed, recent: *recent, details: details.as_ref() }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Each kitchen's name, place, delivery area and groups, as head office records them, and this instance's memory of each kitchen.
 
 pub(crate) mod area;
+pub(crate) mod details;
 pub(crate) mod directory;
 mod figures;
 mod nearby;
@@ -9,6 +10,7 @@ pub(crate) mod profile;
 mod refreshing;
 pub(crate) mod registering;
 pub(crate) mod session;
+pub(crate) mod statements;
 pub mod watch;
 
 use std::sync::Arc;

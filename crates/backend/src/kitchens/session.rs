@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use parking_lot::Mutex;
 
+use brigade_protocol::envelope::OrderAllergy;
 use brigade_protocol::exchange::{ExchangeAnswer, Held};
 use brigade_protocol::recall::Recall;
 use brigade_protocol::{Id, Millis};
@@ -38,6 +39,8 @@ pub(crate) struct Grant {
     pub since_ms: Millis,
     pub beat: u64,
     pub series: Id,
+    /// The allergies that the kitchen reported in it.
+    pub allergies: Vec<OrderAllergy>,
 }
 
 /// The kitchen's open orders, as last read.

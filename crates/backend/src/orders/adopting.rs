@@ -82,7 +82,7 @@ fn describe_standing(kitchen: &Id, recalled: &RecalledOrder) -> Standing {
 }
 
 fn is_current(stored: &Standing, kitchen: &Id, recalled: &RecalledOrder) -> bool {
-    stored.kitchen.as_ref() == Some(kitchen) && stored.assignment == recalled.assignment
+    stored.is_assigned_to(kitchen, recalled.assignment)
 }
 
 /// Compares two accounts of the same assignment.
@@ -146,6 +146,9 @@ async fn insert(
         display_number,
         guest_name,
         reference,
+        // The allergy is not part of the account. The same transaction adds it.
+        avoid_allergens: Default::default(),
+        accept_allergen_conflicts: false,
     };
     let mut row = OrderRow::new(recalled.order.clone(), body, owner, standing, placed_wall);
     row.amendment.number = recalled.answered;
@@ -177,7 +180,9 @@ async fn update(
     let stored = &row.standing;
     let is_current = is_current(stored, kitchen, recalled);
     // A kitchen that was itself restored may have an older version of an order that it has finished.
-    let is_final = is_current && !stored.state.is_open();
+    let has_late_edit =
+        row.has_pending_change() || (stored.state == State::Ready && recalled.answered > row.amendment.number);
+    let is_final = is_current && !stored.state.is_open() && !has_late_edit;
     let is_confirmed = is_current && stored.state > State::Assigned;
     let is_edited = !is_final && merge_content(&mut row, recalled, is_confirmed);
     if is_edited {

@@ -1,8 +1,10 @@
-//! Handles changes to an order's items, note and time. Only the kitchen knows which pizzas it has started, so the backend stores each
+//! Handles changes to an order's items, note, allergy and time. Only the kitchen knows which pizzas it has started, so the backend stores each
 //! request and resends it in every exchange. The order is updated only when the kitchen reports the result (`confirming`).
 
 use std::collections::BTreeSet;
 
+use brigade_protocol::allergens::Allergy;
+use brigade_protocol::dish::Allergens;
 use brigade_protocol::exchange::ItemChange;
 use brigade_protocol::{Id, Item};
 use brigade_types::booking::Booking;
@@ -11,7 +13,7 @@ use brigade_web::Timestamp;
 
 use super::Orders;
 use super::capacity::Claim;
-use super::changes::{Amendment, Part, STALE, TOO_OLD};
+use super::changes::{Amendment, NO_ALLERGIES, Part, STALE, TOO_OLD};
 use super::explain::Exclusion;
 use super::new_order::{NewOrder, PROMISE_MS};
 use super::offers::check_offers;
@@ -33,6 +35,10 @@ pub struct OrderEdit {
     pub ticket: Option<Ticket>,
     /// The new ready time, in milliseconds since 1970. `Some(None)` means as soon as possible.
     pub ready_wall: Option<Option<u64>>,
+    /// Allergens to add to those that the guest avoids.
+    pub avoid_allergens: Allergens,
+    /// Accept all conflicts that the order has after this edit.
+    pub accept_allergen_conflicts: bool,
 }
 
 /// Why an edit was refused. Nothing has changed.
@@ -49,7 +55,7 @@ impl OrderRow {
     /// Returns the request that the kitchen has yet to answer.
     pub(crate) fn find_pending_change(&self, wall: u64) -> Option<ItemChange> {
         let Amendment { number, requested, requested_details, previous, .. } = &self.amendment;
-        let items = requested.clone().filter(|_| self.standing.state.is_open())?;
+        let items = requested.clone().filter(|_| self.has_pending_change())?;
         let count_down = |details: OrderDetails| OrderDetails {
             promise_ms: details.ready_wall.map_or(PROMISE_MS, |ready_wall| ready_wall.saturating_sub(wall)),
             ..details
@@ -61,7 +67,7 @@ impl OrderRow {
 
     /// Returns the reason why the last request was not carried out.
     pub fn find_change_refusal(&self) -> Option<String> {
-        let was_overtaken = self.amendment.requested.is_some() && !self.standing.state.is_open();
+        let was_overtaken = self.amendment.requested.is_some() && !self.has_pending_change();
         was_overtaken
             .then(|| "the order was closed before the change arrived".to_owned())
             .or(self.amendment.refusal.clone())
@@ -86,13 +92,26 @@ impl OrderEdit {
             Part::Note => self.note.is_some(),
             Part::Ticket => self.ticket.is_some(),
             Part::Time => self.ready_wall.is_some(),
+            Part::Allergy => !self.avoid_allergens.is_empty(),
         };
-        Part::ALL.into_iter().filter(is_named).collect()
+        Part::ALL.into_iter().chain([Part::Allergy]).filter(is_named).collect()
+    }
+
+    /// Returns the parts other than the allergy that this edit really changes.
+    fn list_changed_parts(&self, row: &OrderRow) -> Vec<Part> {
+        let (items, details) = row.find_target();
+        let changes = [
+            (Part::Items, self.items.as_ref().is_some_and(|new| !are_same_items(new, &items))),
+            (Part::Note, self.note.as_ref().is_some_and(|new| *new != details.note)),
+            (Part::Ticket, self.ticket.as_ref().is_some_and(|new| *new != details.ticket)),
+            (Part::Time, self.ready_wall.is_some_and(|new| new != details.ready_wall)),
+        ];
+        changes.into_iter().filter_map(|(part, is_changed)| is_changed.then_some(part)).collect()
     }
 
     /// Returns the items and details after this edit.
     fn apply_to(&self, (items, details): (Vec<Item>, OrderDetails)) -> (Vec<Item>, OrderDetails) {
-        let Self { items: new_items, note, ticket, ready_wall, previous_items: _ } = self.clone();
+        let Self { items: new_items, note, ticket, ready_wall, .. } = self.clone();
         let (note, ticket) = (note.unwrap_or(details.note), ticket.unwrap_or(details.ticket));
         let details =
             OrderDetails { note, ticket, ready_wall: ready_wall.unwrap_or(details.ready_wall), promise_ms: 0 };
@@ -108,27 +127,45 @@ impl Orders {
         edit: OrderEdit,
         entry: AuditEntry,
     ) -> Result<OrderRow, ChangeError> {
-        let (claim, is_forced) = match find_obstacle(row, &edit, false) {
+        let late = self.prepare_late_edit(row, &edit, &entry).await?;
+        let (claim, is_forced) = match find_obstacle(row, &edit, &late, false) {
             Ok(true) => (self.check_edit(row, &edit)?, false),
-            Ok(false) if self.may_differ_in_kitchen(row, &edit).await.map_err(PlaceError::from)? => (None, true),
+            Ok(false) if self.may_differ_in_kitchen(row, &edit, &late).await.map_err(PlaceError::from)? => (None, true),
             Ok(false) => return Ok(row.clone()),
             Err(hint) => return Err(row.refuse(hint)),
         };
         let (wall, id) = (self.core.now().wall, row.id.clone());
         // An instance of release 0.3.0 takes the number for a count, and would refuse further edits.
         let number_min = if self.core.is_upgrading() { 0 } else { wall };
-        let request = Request { edit, claim, entry, number_min, is_forced };
+        let request = Request { edit, late, claim, entry, number_min, is_forced };
         let written = self.core.store().write(move |c| Box::pin(request_in(c, id, request, wall))).await;
         let row = written.map_err(PlaceError::from)??;
         self.signal_change(&row.id, [row.standing.kitchen.as_ref(), None]);
         Ok(row)
     }
 
+    async fn prepare_late_edit(
+        &self,
+        row: &OrderRow,
+        edit: &OrderEdit,
+        entry: &AuditEntry,
+    ) -> Result<LateEdit, ChangeError> {
+        if row.has_allergy() || !edit.avoid_allergens.is_empty() {
+            self.routing.load_details().await;
+        }
+        let now = self.core.now();
+        let directory = self.routing.directory();
+        let kitchen = row.standing.kitchen.as_ref().filter(|_| row.standing.awaits_hand_out());
+        let kitchen = kitchen.and_then(|id| directory.find(id, self.core.options(), now));
+        let is_supported = kitchen.is_none_or(|kitchen| kitchen.find_rules().knows_allergies());
+        Ok(LateEdit { allergy: super::allergy::judge_edit(row, edit, kitchen, entry, now.wall)?, is_supported })
+    }
+
     /// Returns true if an edit that seems to change nothing must be sent all the same. The database may have lost an earlier edit, which
     /// this one takes back.
-    async fn may_differ_in_kitchen(&self, row: &OrderRow, edit: &OrderEdit) -> Result<bool, Error> {
+    async fn may_differ_in_kitchen(&self, row: &OrderRow, edit: &OrderEdit, late: &LateEdit) -> Result<bool, Error> {
         let is_new = !edit.list_parts().is_subset(&row.amendment.list_edited());
-        if !is_new || edit.previous_items.is_some() || find_obstacle(row, edit, true).is_err() {
+        if !is_new || edit.previous_items.is_some() || find_obstacle(row, edit, late, true).is_err() {
             return Ok(false);
         }
         self.core.store().awaits_kitchen(row.standing.kitchen.as_ref(), self.core.now().wall).await
@@ -142,8 +179,10 @@ impl Orders {
         if brigade_types::item::check_order(&items, &details.note).is_err() {
             return Err(row.refuse("its items and its note would be too large together: place another order"));
         }
-        let is_moved = details.ready_wall != row.body.ready_wall();
-        let added = subtract_items(&items, &row.body.items);
+        // A note or an allergy must not fail because a pending edit would no longer pass.
+        let names_only_texts = edit.items.is_none() && edit.ready_wall.is_none();
+        let is_moved = !names_only_texts && details.ready_wall != row.body.ready_wall();
+        let added = if names_only_texts { Vec::new() } else { subtract_items(&items, &row.body.items) };
         check_recipes(&directory, &added)?;
         check_ready_time(details.ready_wall.filter(|_| is_moved), now.wall)?;
         let Some(kitchen) = row.standing.owner().and_then(|owner| directory.find(owner, self.core.options(), now))
@@ -164,7 +203,7 @@ impl Orders {
         if is_moved {
             check_hours(&demand, &kitchen, now.wall).map_err(refuse)?;
         }
-        let needs_room = is_moved || items.len() > row.body.items.len();
+        let needs_room = is_moved || (!names_only_texts && items.len() > row.body.items.len());
         let booking = details.ready_wall.filter(|due_at| needs_room && *due_at > now.wall);
         let booking = booking.map(|due_at| Booking { due_at, pizzas: items.len() as u32 });
         Ok(booking.map(|_| Claim {
@@ -177,33 +216,63 @@ impl Orders {
 }
 
 /// Returns the items that `all` has in addition to `known`, without further copies of a known item.
-fn subtract_items(all: &[Item], known: &[Item]) -> Vec<Item> {
+pub(super) fn subtract_items(all: &[Item], known: &[Item]) -> Vec<Item> {
     all.iter().filter(|item| !known.contains(item)).cloned().collect()
 }
 
 /// Returns true if the edit changes the order, or the reason why the order's state does not allow it. An edit that `is_forced` always
 /// counts as a change.
-fn find_obstacle(row: &OrderRow, edit: &OrderEdit, is_forced: bool) -> Result<bool, &'static str> {
-    let (items, details) = row.find_target();
-    let (new_items, new_details) = edit.apply_to((items.clone(), details.clone()));
-    if are_same_items(&items, &new_items) && details == new_details && !is_forced {
-        Ok(false)
-    } else if !row.standing.state.is_open() || row.standing.cancel_requested {
+fn find_obstacle(row: &OrderRow, edit: &OrderEdit, late: &LateEdit, is_forced: bool) -> Result<bool, &'static str> {
+    let mut changed = edit.list_changed_parts(row);
+    let adds_allergen = !row.avoids_all(&late.allergy.avoid);
+    if changed.is_empty() && !adds_allergen && late.allergy.accepted.is_empty() && !is_forced {
+        return Ok(false);
+    }
+    changed.retain(|part| !(late.is_supported && *part == Part::Note));
+    let is_late_edit = late.is_supported && changed.is_empty() && row.standing.awaits_hand_out() && !is_forced;
+    let is_started = row.standing.state == State::InProgress;
+    if adds_allergen && !late.is_supported {
+        Err(NO_ALLERGIES)
+    } else if !is_late_edit && (!row.standing.state.is_open() || row.standing.cancel_requested) {
         Err("it can no longer be changed, so place a new order")
-    } else if details != new_details && row.standing.state == State::InProgress {
+    } else if is_started && changed.contains(&Part::Note) {
         Err("it has been started, so its time and note can no longer be changed")
-    } else if edit.previous_items.as_ref().is_some_and(|previous| !are_same_items(previous, &items)) {
+    } else if is_started && changed.iter().any(|part| *part != Part::Items) {
+        Err("it has been started, so its time, name and number can no longer be changed")
+    } else if edit.previous_items.as_ref().is_some_and(|previous| !are_same_items(previous, &row.find_target().0)) {
         Err(STALE)
-    } else if row.amendment.requests >= REQUESTS_MAX {
+    } else if row.amendment.requests >= REQUESTS_MAX && late.allergy.avoid.is_subset(&row.body.avoid_allergens) {
         Err("it has been changed too often, so place a new order")
     } else {
         Ok(true)
     }
 }
 
+/// The facts about the parts of an edit that are possible until the hand-out: the note and the allergy.
+struct LateEdit {
+    /// The edit's allergens and its decision.
+    allergy: Allergy,
+    /// False if the order's kitchen takes no allergy, and a note only before the start.
+    is_supported: bool,
+}
+
+impl LateEdit {
+    fn record(&self, row: &mut OrderRow, edit: &OrderEdit) {
+        let changed = edit.list_changed_parts(row);
+        if changed.contains(&Part::Note) {
+            row.amendment.has_late_edit |= self.is_supported;
+            row.amendment.is_note_separate = self.is_supported && changed == [Part::Note];
+            row.amendment.client_note = None;
+        }
+        row.amendment.has_late_edit |= row.standing.state == State::Ready;
+        row.add_allergy(&self.allergy);
+    }
+}
+
 /// An edit that has passed the checks, and is about to be stored.
 struct Request {
     edit: OrderEdit,
+    late: LateEdit,
     claim: Option<Claim>,
     entry: AuditEntry,
     number_min: u64,
@@ -213,7 +282,7 @@ struct Request {
 async fn request_in(
     connection: &mut Connection,
     id: Id,
-    Request { edit, claim, entry, number_min, is_forced }: Request,
+    Request { edit, late, claim, entry, number_min, is_forced }: Request,
     wall: u64,
 ) -> Result<Result<OrderRow, ChangeError>, Error> {
     if let Some(claim) = claim
@@ -222,14 +291,18 @@ async fn request_in(
         return Ok(Err(PlaceError::of(why, Vec::new()).into()));
     }
     let mut row = store::lock_order(connection, &id).await?.ok_or(Error::Contention)?;
-    match find_obstacle(&row, &edit, is_forced) {
+    match find_obstacle(&row, &edit, &late, is_forced) {
         Ok(true) => {}
         Ok(false) => return Ok(Ok(row)),
         Err(hint) => return Ok(Err(row.refuse(hint))),
     }
+    if row.amendment.requested.is_some() && !row.has_pending_change() {
+        row.amendment.settle();
+    }
     let (items, details) = edit.apply_to(row.find_target());
     let parts = edit.list_parts();
-    let forces_details = is_forced && parts.iter().any(|part| *part != Part::Items);
+    late.record(&mut row, &edit);
+    let forces_details = is_forced && parts.iter().any(|part| !matches!(part, Part::Items | Part::Allergy));
     row.amendment.edited = &row.amendment.list_edited() | &parts;
     // An edit that leaves the items alone must not undo a change that the kitchen's staff have just made to them.
     let previous = edit.previous_items.or_else(|| edit.items.is_none().then(|| items.clone()));
@@ -243,8 +316,8 @@ async fn request_in(
         forces_details || row.amendment.requested_details.is_some() || details != row.body.to_details(0);
     row.amendment.requested_details = edits_details.then_some(details);
     (row.amendment.requested, row.amendment.refusal) = (Some(items), None);
-    let what = if edits_details { "edit" } else { "change of items" };
+    let what = if edits_details || parts.contains(&Part::Allergy) { "edit" } else { "change of items" };
     store::amend_order(connection, &mut row, format!("{what} requested by {}", entry.actor), wall).await?;
-    store::add_audit(connection, &entry).await?;
+    store::add_audit(connection, &super::allergy::mention_decision(entry, &late.allergy)).await?;
     Ok(Ok(row))
 }

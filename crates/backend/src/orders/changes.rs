@@ -5,10 +5,13 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use brigade_protocol::Item;
+use brigade_protocol::allergens::Acceptance;
+use brigade_protocol::dish::Allergens;
 use brigade_types::ticket::OrderDetails;
 
 pub(super) const STALE: &str = "its items differ from previous_items, so read the order again";
 pub(super) const TOO_OLD: &str = "its kitchen must be upgraded before it can change orders in this way";
+pub(super) const NO_ALLERGIES: &str = "its kitchen must be upgraded before it can record an allergy: tell its staff, or cancel the order and place it again";
 pub(super) const SUPERSEDED: &str =
     "the database was restored, and the kitchen has another version of the order, so read it again";
 
@@ -39,6 +42,21 @@ pub struct Amendment {
     /// The number of an assignment, and the daily number that its kitchen has given the order.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub daily_number: Option<(u64, u32)>,
+    /// Decisions to serve dishes that conflict with the guest's allergy.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub accepted: Vec<Acceptance>,
+    /// The allergens that were added to the order, and that its kitchen has not reported yet.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub undelivered: Allergens,
+    /// True once a note or an allergy has been added. Requests then stay pending while the order is READY.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_late_edit: bool,
+    /// True if the pending note came in an edit of its own, so that it must not fail together with other edits.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_note_separate: bool,
+    /// The client's last note, if the kitchen's staff have changed it since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_note: Option<String>,
 }
 
 /// A part of an order that an edit can name.
@@ -49,9 +67,11 @@ pub enum Part {
     Note,
     Ticket,
     Time,
+    Allergy,
 }
 
 impl Part {
+    /// The parts that an edit replaces. An allergy only grows.
     pub(super) const ALL: [Self; 4] = [Self::Items, Self::Note, Self::Ticket, Self::Time];
 }
 
@@ -72,5 +92,6 @@ impl Amendment {
     /// Forgets the pending request.
     pub(super) fn settle(&mut self) {
         (self.requested, self.requested_details, self.previous, self.edited) = Default::default();
+        self.is_note_separate = false;
     }
 }

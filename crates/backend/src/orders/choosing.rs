@@ -1,5 +1,8 @@
 //! Finds the best kitchen that can serve an order, or the reason why there is none.
 
+use std::collections::BTreeSet;
+
+use brigade_protocol::allergens::{Conflict, describe_conflicts};
 use brigade_protocol::{Id, Item, Millis};
 
 use super::Routing;
@@ -18,11 +21,16 @@ pub(super) struct Pick {
     pub claim: Option<Claim>,
     /// Number of pizzas that have been added to the kitchen's load in the directory.
     pub load: u64,
+    /// The order's open conflicts with the guest's allergy in this kitchen.
+    pub conflicts: BTreeSet<Conflict>,
 }
 
 impl Routing {
     /// Chooses a kitchen. Unless this is a quote, the order counts towards the kitchen's load at once, so that concurrent orders spread out.
     pub(super) async fn find_kitchen(&self, demand: Demand<'_>) -> Result<Pick, PlaceError> {
+        if !demand.body.avoid_allergens.is_empty() {
+            self.load_details().await;
+        }
         let mut full: Vec<(Id, Exclusion)> = Vec::new();
         loop {
             let pick = self.pick_kitchen(&demand, &full)?;
@@ -57,6 +65,7 @@ impl Routing {
                 Err(why) => excluded.push((kitchen.id(), why)),
             }
         }
+        excluded.extend(exclude_conflicting(demand, &mut able, &setting));
         // The reasons that say most about the order come first.
         excluded.sort_by_key(|(_, why)| rank_exclusion(why));
         let mut choice = choose_among(demand, &able, &setting).unwrap_or_else(|| Err(explain_refusal(&excluded)))?;
@@ -67,8 +76,10 @@ impl Routing {
         let is_queued = demand.id.is_some() && demand.body.ready_at.is_none();
         let load =
             chosen.filter(|_| is_queued).map_or(0, |(kitchen, _)| kitchen.report.count_pizzas(&demand.body.items));
+        let conflicts =
+            chosen.map(|(kitchen, _)| kitchen.list_open_conflicts(&demand.body.items, &demand.to_allergy()));
         directory.assigned(&choice.kitchen, load);
-        Ok(Pick { choice, claim, load })
+        Ok(Pick { choice, claim, load, conflicts: conflicts.unwrap_or_default() })
     }
 
     /// Returns the kitchen that the order names, or else those near the guest.
@@ -121,6 +132,29 @@ impl Routing {
     }
 }
 
+/// Removes the kitchens in which a dish conflicts with the guest's allergy, and returns them. They stay if no other kitchen can serve the
+/// order, and the conflict is accepted or the order is already promised. In the latter case, the kitchen asks its staff.
+fn exclude_conflicting<'a>(
+    demand: &Demand<'_>,
+    able: &mut Vec<(Listing<'a>, Candidate<'a>)>,
+    setting: &Setting<'_>,
+) -> Vec<(&'a Id, Exclusion)> {
+    let allergy = demand.to_allergy();
+    if allergy.is_empty() {
+        return Vec::new();
+    }
+    let list_conflicts = |kitchen: &Listing<'_>| kitchen.list_open_conflicts(&demand.body.items, &allergy);
+    let (others, conflicting): (Vec<_>, Vec<_>) =
+        able.iter().cloned().partition(|(kitchen, _)| list_conflicts(kitchen).is_empty());
+    let may_conflict = demand.is_accepted || demand.body.accept_allergen_conflicts;
+    if may_conflict && !matches!(choose_among(demand, &others, setting), Some(Ok(_))) {
+        return Vec::new();
+    }
+    *able = others;
+    let explain = |kitchen: &Listing<'_>| Exclusion::AllergenConflict(describe_conflicts(&list_conflicts(kitchen)));
+    conflicting.iter().take(OTHERS_MAX).map(|(kitchen, _)| (kitchen.id(), explain(kitchen))).collect()
+}
+
 /// Returns the best of the kitchens that can serve the order, or None if there are none.
 fn choose_among(
     demand: &Demand<'_>,
@@ -142,11 +176,13 @@ fn choose_among(
 fn rank_exclusion(why: &Exclusion) -> (u8, u64) {
     match why {
         Exclusion::FullyBooked => (0, 0),
+        Exclusion::AllergenConflict(_) => (0, 1),
         Exclusion::Unreachable | Exclusion::OutOfOrder | Exclusion::Draining | Exclusion::Returned => (1, 0),
         Exclusion::SoldOut(_) => (2, 0),
         Exclusion::Refused => (3, 0),
         Exclusion::Closed(opens_wall) => (4, opens_wall.unwrap_or(u64::MAX)),
-        Exclusion::UnknownOption(_) => (5, 0),
+        Exclusion::NoAllergies => (5, 0),
+        Exclusion::UnknownOption(_) => (5, 1),
         Exclusion::NotOffered(_) => (6, 0),
         Exclusion::NotReported | Exclusion::TooOld | Exclusion::NoBookings => (7, 0),
         Exclusion::NoLocation | Exclusion::OutOfReach => (8, 0),
@@ -172,6 +208,8 @@ impl PlaceError {
     pub(super) fn of(why: Exclusion, others: Vec<Other>) -> Self {
         match why {
             Exclusion::FullyBooked => Self::FullyBooked,
+            Exclusion::AllergenConflict(conflicts) => Self::AllergenConflict(conflicts),
+            Exclusion::NoAllergies => Self::NoAllergies,
             Exclusion::SoldOut(item) => Self::SoldOut(item),
             Exclusion::Refused => Self::Refused,
             Exclusion::Closed(opens_wall) => Self::Closed { opens_wall },

@@ -6,11 +6,14 @@ use brigade_types::ticket::{OrderDetails, Ticket, are_same_items};
 use brigade_web::Timestamp;
 
 use super::Orders;
-use super::changes::{Part, STALE, SUPERSEDED, TOO_OLD};
+use super::changes::{NO_ALLERGIES, Part, STALE, SUPERSEDED, TOO_OLD};
 use super::new_order::{PROMISE_MS, PROMISE_MS_MAX};
 use super::order::State;
 use crate::input::make_printable;
 use crate::store::{self, Connection, Error, OrderRow};
+
+/// A restored kitchen is sent the edits of the READY orders that have changed within this time: one day.
+const READY_MS: u64 = 86_400_000;
 
 impl Orders {
     /// Applies a pending change request to an unassigned order. No kitchen has to confirm the change. Returns the updated order.
@@ -31,6 +34,8 @@ async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Res
         return Ok(row);
     };
     (row.amendment.requested, row.amendment.requested_details) = (None, None);
+    row.amendment.undelivered.clear();
+    let is_note_separate = std::mem::take(&mut row.amendment.is_note_separate);
     let previous = std::mem::take(&mut row.amendment.previous);
     let what = if previous.is_empty() || previous.iter().any(|list| are_same_items(list, &row.body.items)) {
         let before = std::mem::replace(&mut row.body.items, change.items);
@@ -38,6 +43,10 @@ async fn amend_waiting_in(connection: &mut Connection, id: Id, wall: u64) -> Res
         let is_edited = change.details.is_some_and(|details| apply_details(&mut row, &details, wall));
         if is_edited { "edited while waiting" } else { "items changed while waiting" }
     } else {
+        if let Some(OrderDetails { note, .. }) = change.details.filter(|_| is_note_separate) {
+            let details = OrderDetails { note, ..row.body.to_details(0) };
+            apply_details(&mut row, &details, wall);
+        }
         row.amendment.refusal = Some(STALE.to_owned());
         "change of items refused"
     };
@@ -78,44 +87,70 @@ pub(crate) async fn record_items(
         && item::check_order(&report.items, "").is_ok()
         && report.details.as_deref().is_none_or(are_details_valid);
     let row = store::lock_order(connection, order).await?;
-    let Some(mut row) = row.filter(|row| is_valid && row.standing.is_owned_by(kitchen, assignment)) else {
+    let Some(mut row) = row.filter(|row| is_valid && is_in_kitchen(row, kitchen, assignment)) else {
         return Ok(false);
     };
     let refusal = report.refusal.as_deref().map(|why| make_printable(why, 1_000));
+    if let Some(details) = &report.details {
+        row.protect_staff_note(&details.note);
+    }
     let is_edited = report.details.as_deref().is_some_and(|details| apply_details(&mut row, details, wall));
     let what = match &refusal {
         Some(why) => format!("{kitchen} refused to change the order: {why}"),
-        None if is_edited => format!("{kitchen} edited the order"),
+        None if is_edited || (row.has_allergy() && are_same_items(&row.body.items, &report.items)) => {
+            format!("{kitchen} edited the order")
+        }
         None => format!("{kitchen} changed the items"),
     };
-    if report.answered >= row.amendment.number && row.amendment.requested.is_some() {
-        // A kitchen of an earlier release ignores the details.
-        let is_ignored = row.amendment.requested_details.is_some() && report.details.is_none();
-        let is_superseded = report.answered > row.amendment.number;
-        let cause = is_ignored.then_some(TOO_OLD).or(is_superseded.then_some(SUPERSEDED));
-        row.amendment.refusal = refusal.or(cause.map(str::to_owned));
-        row.amendment.settle();
-    }
     let before = std::mem::replace(&mut row.body.items, report.items.clone());
     row.amendment.placed.get_or_insert(before);
+    if report.answered >= row.amendment.number && row.amendment.requested.is_some() {
+        record_answer(&mut row, report, refusal);
+    }
     store::amend_order(connection, &mut row, what, wall).await?;
     Ok(true)
+}
+
+fn record_answer(row: &mut OrderRow, report: &ItemReport, refusal: Option<String>) {
+    // A kitchen of an earlier release ignores the details and the allergy.
+    let is_ignored = row.amendment.requested_details.is_some() && report.details.is_none();
+    let lacks_allergen = !row.amendment.undelivered.is_empty();
+    let is_superseded = report.answered > row.amendment.number;
+    let cause = is_ignored
+        .then_some(TOO_OLD)
+        .or(is_superseded.then_some(SUPERSEDED))
+        .or(lacks_allergen.then_some(NO_ALLERGIES));
+    // A refusal outlasts the requests that the backend makes by itself.
+    row.amendment.refusal = refusal.or(cause.map(str::to_owned)).or(row.amendment.refusal.take());
+    row.settle_request(report.answered);
+    if is_superseded && lacks_allergen {
+        row.request_again(Part::Allergy, report.answered.saturating_add(1));
+    }
+}
+
+fn is_in_kitchen(row: &OrderRow, kitchen: &Id, assignment: u64) -> bool {
+    row.standing.awaits_hand_out() && row.standing.is_assigned_to(kitchen, assignment)
 }
 
 /// Resends edits to a kitchen that was restored from a backup, because the backup may be older than those edits. Returns the IDs of the
 /// affected orders.
 pub(crate) async fn repeat_changes(connection: &mut Connection, kitchen: &Id, wall: u64) -> Result<Vec<Id>, Error> {
     let mut open = store::list_open_orders(connection, kitchen).await?;
-    open.retain(|row| row.amendment.placed.is_some() || row.amendment.placed_details.is_some());
+    open.retain(|row| {
+        row.amendment.placed.is_some() || row.amendment.placed_details.is_some() || row.amendment.has_late_edit
+    });
+    open.extend(store::list_edited_ready_orders(connection, kitchen, wall.saturating_sub(READY_MS)).await?);
     let mut repeated = Vec::new();
     for listed in open {
         let row = store::lock_order(connection, &listed.id).await?;
-        let Some(mut row) = row.filter(|row| row.standing.is_owned_by(kitchen, listed.standing.assignment)) else {
+        let Some(mut row) = row.filter(|row| is_in_kitchen(row, kitchen, listed.standing.assignment)) else {
             continue;
         };
         // If it is the database that was restored, a number from the clock would undo the later edits that the kitchen has.
         row.amendment.number += 1;
         row.amendment.previous.clear();
+        row.amendment.refusal = None;
+        row.amendment.is_note_separate = row.amendment.has_late_edit;
         row.amendment.edited = Part::ALL.into();
         row.amendment.requested.get_or_insert_with(|| row.body.items.clone());
         if row.amendment.placed_details.is_some() {

@@ -92,6 +92,12 @@ pub enum Exclusion {
     /// Other orders for later have used up the kitchen's capacity at the requested time.
     #[error("fully booked")]
     FullyBooked,
+    /// The kitchen runs an earlier release, which would drop the guest's allergy.
+    #[error("must be upgraded to record allergies")]
+    NoAllergies,
+    /// Contains the conflicts. The text omits them, because an order's history outlives the guest's data.
+    #[error("has a conflict with the guest's allergy")]
+    AllergenConflict(String),
 }
 
 impl Other {

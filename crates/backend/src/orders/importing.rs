@@ -165,9 +165,21 @@ impl Orders {
         };
         let (ticket, ready_wall) =
             (Some(body.ticket()), Some(body.ready_wall().filter(|ready_wall| !is_now(ready_wall))));
-        let edit =
-            OrderEdit { items: Some(body.items), previous_items: None, note: Some(body.note), ticket, ready_wall };
-        Ok(self.edit_order(&row, edit, entry).await?)
+        let allergy = OrderEdit { avoid_allergens: body.avoid_allergens, ..OrderEdit::default() };
+        let edit = OrderEdit {
+            items: Some(body.items),
+            note: Some(body.note).filter(|note| row.amendment.client_note.as_ref() != Some(note)),
+            ticket,
+            ready_wall,
+            accept_allergen_conflicts: body.accept_allergen_conflicts,
+            ..allergy.clone()
+        };
+        let edited = self.edit_order(&row, edit, entry.clone()).await;
+        // The allergy must not wait until a person has settled the rest of the edit.
+        if edited.is_err() && !row.avoids_all(&allergy.avoid_allergens) {
+            self.edit_order(&row, allergy, entry).await?;
+        }
+        Ok(edited?)
     }
 
     /// Returns false if a later revision of the order has already been imported.

@@ -1,6 +1,7 @@
 //! The backend's orders: their state machine, the choice of a kitchen, and the requests that place, change and cancel them.
 
 pub(crate) mod adopting;
+pub(crate) mod allergy;
 pub mod amendment;
 mod capacity;
 pub(crate) mod changes;
@@ -10,6 +11,7 @@ pub mod explain;
 pub mod forecast;
 pub mod identity;
 pub(crate) mod importing;
+pub(crate) mod late_edits;
 pub mod later;
 pub(crate) mod menu;
 mod merging;
@@ -29,6 +31,7 @@ use std::sync::Arc;
 use parking_lot::{Mutex, MutexGuard};
 
 use crate::core::Core;
+use crate::kitchens::details::DetailLoader;
 use crate::kitchens::directory::Directory;
 use crate::signals::ChangeSignals;
 
@@ -43,10 +46,16 @@ pub(crate) struct Orders {
 pub(crate) struct Routing {
     pub core: Arc<Core>,
     pub directory: Arc<Mutex<Directory>>,
+    pub details: DetailLoader,
 }
 
 impl Routing {
     pub fn directory(&self) -> MutexGuard<'_, Directory> {
         self.directory.lock()
+    }
+
+    /// Brings the details of allergens in the directory up to date.
+    pub async fn load_details(&self) {
+        Box::pin(self.details.load_details(&self.core, &self.directory)).await;
     }
 }

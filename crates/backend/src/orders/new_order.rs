@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use brigade_protocol::allergens::read_avoided;
+use brigade_protocol::dish::Allergens;
 use brigade_protocol::{Id, Item, Millis, item};
 use brigade_types::text::read_line;
 use brigade_types::ticket::{OrderDetails, Ticket};
@@ -59,6 +61,14 @@ pub struct NewOrder {
     #[serde(default, deserialize_with = "read_line", skip_serializing_if = "String::is_empty")]
     #[schema(max_length = 255)]
     pub reference: String,
+    /// Allergens that the guest avoids, such as `nuts`.
+    // An earlier release can't read a stored order with this field, so its instances can't pass the order on without it.
+    #[serde(default, deserialize_with = "read_avoided", skip_serializing_if = "Allergens::is_empty")]
+    #[schema(value_type = Vec<String>)]
+    pub avoid_allergens: Allergens,
+    /// Place the order even if a dish conflicts with `avoid_allergens`. The decision is recorded.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub accept_allergen_conflicts: bool,
 }
 
 fn half_an_hour() -> Millis {

@@ -114,6 +114,15 @@ impl Standing {
         self.owner() == Some(kitchen) && self.assignment == assignment
     }
 
+    pub(crate) fn awaits_hand_out(&self) -> bool {
+        self.state.is_open() || self.state == State::Ready
+    }
+
+    /// Returns true if this is the order's latest assignment, in any state.
+    pub(crate) fn is_assigned_to(&self, kitchen: &Id, assignment: u64) -> bool {
+        self.kitchen.as_ref() == Some(kitchen) && self.assignment == assignment
+    }
+
     /// Decides how the input changes the order.
     pub fn decide(&self, input: &Input) -> Verdict {
         match input {

@@ -78,9 +78,13 @@ impl Orders {
         check_ready_time(body.ready_wall(), wall)?;
         let pick = self.routing.find_kitchen(Demand::new(Some(id), body, wall)).await?;
         let (kitchen, claim) = (&pick.choice.kitchen, pick.claim.clone());
-        let (body, client, why) = (body.clone(), client.to_owned(), Some(pick.choice.why.clone()));
-        let new = store::NewOrder { id: id.clone(), body, client, kitchen: Some(kitchen.clone()), why };
-        let created = self.core.store().write(move |c| Box::pin(insert_in(c, new, claim, entry, wall))).await?;
+        let body = NewOrder { accept_allergen_conflicts: false, ..body.clone() };
+        let mut row = OrderRow::new(id.clone(), body, client.to_owned(), Standing::new(Some(kitchen.clone())), wall);
+        let mut allergy = row.to_allergy();
+        allergy.accept(pick.conflicts.iter().cloned(), &entry.actor, &entry.reason, wall);
+        row.amendment.accepted = allergy.accepted;
+        let why = pick.choice.why.clone();
+        let created = self.core.store().write(move |c| Box::pin(insert_in(c, row, why, claim, entry, wall))).await?;
         if created.is_none() {
             self.routing.withdraw_pick(&pick);
             return Ok(None);
@@ -147,7 +151,8 @@ impl Orders {
 /// claim no longer holds.
 async fn insert_in(
     connection: &mut Connection,
-    new: store::NewOrder,
+    row: OrderRow,
+    why: Explanation,
     claim: Option<Claim>,
     entry: AuditEntry,
     wall: u64,
@@ -155,12 +160,11 @@ async fn insert_in(
     if !holds(connection, claim.as_ref(), wall).await? {
         return Ok(None);
     }
-    let cancellation = store::find_early_cancellation(connection, &new.client, &new.id, wall).await?;
-    let row = OrderRow::new(new.id, new.body, new.client, Standing::new(new.kitchen), wall);
-    let Some(row) = store::add_order(connection, row, "placed".to_owned(), new.why, wall).await? else {
+    let cancellation = store::find_early_cancellation(connection, &row.client, &row.id, wall).await?;
+    let Some(row) = store::add_order(connection, row, "placed".to_owned(), Some(why), wall).await? else {
         return Ok(None);
     };
-    store::add_audit(connection, &entry).await?;
+    store::add_audit(connection, &super::allergy::mention_decision(entry, &row.to_allergy())).await?;
     cancel_on_arrival(connection, row, cancellation, wall).await.map(Some)
 }
 

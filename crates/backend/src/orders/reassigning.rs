@@ -123,6 +123,8 @@ fn judge_refusal(error: &PlaceError, row: &OrderRow) -> Option<(Failure, String)
         PlaceError::UnknownKitchen(kitchen) => (Failure::NoKitchen, format!("kitchen {kitchen} has been retired")),
         PlaceError::NoKitchen(_)
         | PlaceError::FullyBooked
+        | PlaceError::AllergenConflict(_)
+        | PlaceError::NoAllergies
         | PlaceError::TooLate { .. }
         | PlaceError::BadId(_)
         | PlaceError::BadTime(_)

@@ -9,6 +9,10 @@ use crate::input::ReservedId;
 use crate::kitchens::directory::Directory;
 use crate::store::{Error, OrderRow};
 
+/// The words before and after the conflicts in `PlaceError::AllergenConflict`.
+const CONFLICT: &str = "the order conflicts with the guest's allergy: ";
+const ADVICE: &str = ". Choose other dishes, or set accept_allergen_conflicts";
+
 /// Why an order was rejected. Rejected orders are not stored.
 #[derive(Debug, thiserror::Error)]
 pub enum PlaceError {
@@ -67,6 +71,12 @@ pub enum PlaceError {
     /// A database operation failed.
     #[error(transparent)]
     Store(#[from] Error),
+    /// Dishes conflict with the guest's allergy in every kitchen that could make them. Contains the conflicts in one of these.
+    #[error("{CONFLICT}{0}{ADVICE}")]
+    AllergenConflict(String),
+    /// Every kitchen that could make the order would drop its allergy.
+    #[error("the kitchen must be upgraded before it can record an allergy: order from its staff instead")]
+    NoAllergies,
 }
 
 /// Why an order was not cancelled.
@@ -81,6 +91,11 @@ pub enum CancelError {
     /// A database operation failed.
     #[error(transparent)]
     Store(#[from] Error),
+}
+
+/// Returns the conflicts in the stored text of a `PlaceError::AllergenConflict`.
+pub(crate) fn extract_conflicts(reason: &str) -> Option<&str> {
+    Some(reason.strip_prefix(CONFLICT)?.trim_end_matches(ADVICE))
 }
 
 pub(super) fn check_ready_time(ready_wall: Option<u64>, wall: u64) -> Result<(), PlaceError> {

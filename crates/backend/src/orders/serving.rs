@@ -1,6 +1,7 @@
 //! The one test of whether a kitchen can serve an order. New orders, orders for later, quotes, imports, edits and orders that need another
 //! kitchen all pass it. The functions are pure. `capacity` then checks the stock and the bookings against the database.
 
+use brigade_protocol::allergens::{Acceptance, Allergy};
 use brigade_protocol::{Id, Millis};
 use brigade_types::booking::needs_working_kitchen;
 
@@ -30,6 +31,8 @@ pub(super) struct Demand<'a> {
     pub avoided: Option<&'a Id>,
     /// True if the order should stay where it is, rather than go to a kitchen that can't be reached.
     pub needs_contact: bool,
+    /// Decisions about conflicts with the guest's allergy.
+    pub decisions: &'a [Acceptance],
 }
 
 /// The facts, other than the kitchen and the order, that the test depends on.
@@ -44,11 +47,31 @@ pub(super) struct Setting<'a> {
 impl<'a> Demand<'a> {
     pub fn new(id: Option<&'a Id>, body: &'a NewOrder, wall: u64) -> Self {
         let returns = Returns::NONE;
-        Self { id, body, placed_wall: wall, is_accepted: false, returns, avoided: None, needs_contact: false }
+        Self {
+            id,
+            body,
+            placed_wall: wall,
+            is_accepted: false,
+            returns,
+            avoided: None,
+            needs_contact: false,
+            decisions: &[],
+        }
     }
 
     pub fn of(row: &'a OrderRow) -> Self {
-        Self { is_accepted: true, returns: &row.returns, ..Self::new(Some(&row.id), &row.body, row.placed_wall) }
+        Self {
+            is_accepted: true,
+            returns: &row.returns,
+            decisions: &row.amendment.accepted,
+            ..Self::new(Some(&row.id), &row.body, row.placed_wall)
+        }
+    }
+
+    pub fn to_allergy(self) -> Allergy {
+        let mut allergy = Allergy::new(self.body.avoid_allergens.clone());
+        allergy.accepted = self.decisions.to_vec();
+        allergy
     }
 
     pub fn due_wall(&self) -> u64 {
@@ -81,6 +104,9 @@ pub(super) fn check_kitchen<'a>(
     }
     check_hours(demand, kitchen, setting.wall)?;
     super::offers::check_offers(&demand.to_wanted(setting), kitchen)?;
+    if !demand.body.avoid_allergens.is_empty() && !kitchen.find_rules().knows_allergies() {
+        return Err(Exclusion::NoAllergies);
+    }
     if demand.returns.excludes(kitchen.id()) {
         return Err(Exclusion::Refused);
     }

@@ -16,8 +16,10 @@ mod error;
 mod escalations;
 mod file;
 mod history;
+mod import_groups;
 mod kitchen_menus;
 mod kitchens;
+mod late_edits;
 mod ledger;
 mod log_batches;
 mod logs;
@@ -78,8 +80,10 @@ pub(crate) use configurations::{
 };
 pub(crate) use escalations::{EscalationFilter, IMPORTS, add_own_escalation};
 pub(crate) use history::{knows_assignment, knows_start};
+pub(crate) use import_groups::{GroupRow, put_import_group, remove_import_group};
 pub(crate) use kitchen_menus::{MenuStamp, put_kitchen_menu};
 pub(crate) use kitchens::{kitchen_in, lock_kitchen, rename_kitchen};
+pub(crate) use late_edits::{list_active_orders, list_edited_ready_orders};
 pub(crate) use ledger::{Ledger, ReportRow, Silence, open_ledger, save_ledger, sight_kitchens};
 pub(crate) use logs::add_log_rows;
 pub(crate) use orders::{

@@ -215,7 +215,8 @@ pub(crate) async fn claim_order(
         .bind(order.as_str())
         .execute(&mut *connection)
         .await?;
-    row.body = body;
+    // The allergy stays as the kitchen has it, so a request with a further allergen does not pass as a retry.
+    row.body = Body { avoid_allergens: row.body.avoid_allergens, accept_allergen_conflicts: false, ..body };
     amend_order(connection, &mut row, format!("sent again by {client}"), wall).await
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct BackendState {
     pub receipt_key: String,
     /// Time of the last exchange before schema 6, or 0.
     pub upgraded_wall: u64,
-    /// Time of the last exchange under any earlier schema, or 0.
+    /// Time of the last exchange before schema 9, or 0.
     pub last_upgraded_wall: u64,
     /// Time of the last recovery, or 0.
     pub recovered_wall: u64,

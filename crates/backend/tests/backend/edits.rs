@@ -1,34 +1,12 @@
 //! Tests edits of orders, through the API and by importing them again, and the mapping of a platform's locations.
 
-use brigade_protocol::exchange::{ItemReport, News, Progress};
+use brigade_protocol::exchange::Progress;
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, from_value, json};
 
 use super::chain::{in_hours, summarize};
 use super::kitchen::id;
-use super::support::{Instance, Line, Site, both};
-
-/// Carries out the pending change, and reports it.
-async fn confirm_change(line: &mut Line) {
-    let change = line.turn(0).await.changes.remove(0);
-    let report = ItemReport {
-        items: change.items,
-        answered: change.number,
-        refusal: None,
-        details: change.details.map(Box::new),
-    };
-    let (order, assignment, status) = (change.order, change.assignment, Progress::Accepted);
-    line.kitchen.report_news(News::Order {
-        order,
-        assignment,
-        status,
-        reason: None,
-        change: Some(report),
-        daily_number: None,
-        reopened: false,
-    });
-    line.turn(0).await;
-}
+use super::support::{Instance, Site, both};
 
 async fn import(api: &Instance, key: &str, location: &str, more: Value) -> (StatusCode, Value) {
     let payload =
@@ -44,14 +22,14 @@ both! {
         let edit = json!({ "ready_at": second, "note": "thin", "items": ["funghi"] });
         let (status, order) = api.patch("/v1/orders/o1", &edit).await;
         assert_eq!((status.as_u16(), &order["ready_at"]), (202, &json!(first)));
-        confirm_change(&mut line).await;
+        line.answer_changes(None).await;
         let (status, order) = api.patch("/v1/orders/o1", &edit).await;
         assert_eq!(json!([status.as_u16(), order["ready_at"], order["note"], order["items"]]), json!([200, second, "thin", ["funghi"]]));
         assert_eq!(api.route("o1", &json!({ "ready_at": first })).await, "k1", "the first request is still a retry");
         assert_eq!(summarize(api.patch("/v1/orders/o1", &json!({ "ready_at": "2020-01-01T00:00:00Z" })).await), "invalid");
         line.kitchen.report_progress(&id("o1"), Progress::InProgress);
         line.turn(0).await;
-        assert_eq!(summarize(api.patch("/v1/orders/o1", &json!({ "note": "thick" })).await), "order-state");
+        assert_eq!(summarize(api.patch("/v1/orders/o1", &json!({ "ready_at": first })).await), "order-state");
     }
 
     async fn edit_is_refused_if_kitchen_runs_older_rules(site: Site) {
@@ -69,7 +47,7 @@ both! {
         let second = json!({ "pickupTime": in_hours(6), "_updated": "2027-01-01T10:05:00Z", "note": "thin" });
         let (_, placed) = import(api, "a", "anywhere", first.clone()).await;
         assert_eq!(import(api, "a", "anywhere", second.clone()).await.0, 202);
-        confirm_change(&mut line).await;
+        line.answer_changes(None).await;
         let (status, order) = import(api, "a", "anywhere", first).await;
         assert_eq!((status.as_u16(), &order["id"]), (200, &placed["id"]));
         assert_eq!([&order["ready_at"], &order["note"]], [&second["pickupTime"], &second["note"]]);

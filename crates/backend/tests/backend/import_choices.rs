@@ -12,6 +12,7 @@ pub fn describe_item(platform: Platform, payload: &Value, mapping: &Value) -> St
     match import_order(platform, payload, &serde_json::from_value(mapping.clone()).unwrap()).map(|import| import.intent)
     {
         Ok(Intent::Place(order)) => format!("{}{}", order.items[0].describe_extras(), order.items[0].note),
+        Err(error) => error.to_string(),
         other => format!("{other:?}"),
     }
 }

@@ -8,6 +8,7 @@ use brigade_protocol::exchange::{EXCHANGE_REVISION, LogLine};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+use super::allergies::{ORDER, avoid, declare, list_kept};
 use super::kitchen::FakeKitchen;
 use super::support::{Instance, Kind, Line, column, create_database, plain, wait_for};
 
@@ -75,10 +76,10 @@ async fn old_and_new_instance_share_database() {
     let new = Instance::start(Options { operator_token: Some(ROOT.to_owned()), ..options }).await;
     for number in 0..10 {
         let urls = if number % 2 == 0 { [&*old.1, &new.url] } else { [&*new.url, &old.1] };
-        cook(&mut line, urls, &format!("o{number}"), &mut logged).await;
+        cook(&mut line, urls, &format!("n{number}"), &mut logged).await;
     }
     assert_eq!(line.kitchen.started.len(), 11);
-    for path in ["/v1/logs?limit=1000", "/v1/logs?order=o3", "/v1/orders/o3/history"] {
+    for path in ["/v1/logs?limit=1000", "/v1/logs?order=n3", "/v1/orders/n3/history"] {
         assert_eq!(call(&old.1, Method::GET, path, Value::Null).await, new.get(path).await, "{path}");
     }
     assert_eq!(column(&new.get("/v1/logs?limit=1000").await, "order").len() as u64, logged);
@@ -93,4 +94,20 @@ async fn old_and_new_instance_share_database() {
         changes.first().and_then(|change| change.details.as_ref()).is_some_and(|details| details.note == "crisp")
     })
     .await;
+    check_allergy(&old, &new, &mut line).await;
+}
+
+/// The old instance must fail, instead of passing an order on without its allergy.
+async fn check_allergy(old: &OldInstance, new: &Instance, line: &mut Line) {
+    line.url.clone_from(&new.url);
+    declare(line, &["milk"]).await;
+    assert_eq!(new.route("o1", &avoid("nuts")).await, "k1");
+    line.url.clone_from(&old.1);
+    line.kitchen.work();
+    assert_eq!(line.try_send(&line.kitchen.id, &json!(line.kitchen.request()), 0).await.0, 503);
+    let edit = plain().patch(format!("{}{ORDER}", old.1)).bearer_auth(ROOT).json(&json!({ "note": "thin" }));
+    assert_eq!(edit.send().await.unwrap().status(), 503);
+    line.url.clone_from(&new.url);
+    line.turn(0).await;
+    assert_eq!(list_kept(line), ["nuts"]);
 }

@@ -1,5 +1,7 @@
 //! Tests the main backend over real HTTP, with simulated kitchens. Most tests run against both SQLite and PostgreSQL.
 
+mod allergen_menus;
+mod allergies;
 mod audit;
 mod cancelling;
 mod chain;
@@ -8,11 +10,13 @@ mod edits;
 mod exchanging;
 mod head_office;
 mod hosted;
+mod import_answers;
 mod import_choices;
 mod imports;
 mod inputs;
 mod isolation;
 mod last_release;
+mod late_edits;
 mod leases;
 mod logs;
 mod menu;

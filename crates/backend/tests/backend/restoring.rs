@@ -7,6 +7,7 @@ use brigade_protocol::recall::RecallPage;
 use brigade_testkit::postgres_server::Server;
 use serde_json::json;
 
+use super::allergies::{ORDER, avoid, declare, list_kept};
 use super::kitchen::id;
 use super::support::{Instance, Kind, Line, Site, column, wait_for};
 
@@ -95,6 +96,31 @@ impl Scene {
 }
 
 scenes! {
+    async fn lost_ready_order_returns_with_its_allergy(scene) {
+        declare(&mut scene.one, &["milk"]).await;
+        scene.api().route("o1", &avoid("nuts")).await;
+        scene.one.finish().await;
+        scene.restore().await;
+        scene.check_in().await;
+        assert_eq!(scene.api().get(ORDER).await["allergy"]["avoid"], json!(["nuts"]));
+    }
+
+    async fn lost_allergy_joins_one_that_is_added_before_recall(scene) {
+        declare(&mut scene.one, &["milk"]).await;
+        scene.order_from("k1", "o1").await;
+        scene.one.finish().await;
+        scene.back_up().await;
+        scene.api().patch(ORDER, &json!({ "avoid_allergens": ["nuts"], "note": "No kiwi" })).await;
+        scene.one.answer_changes(None).await;
+        scene.restore().await;
+        assert_eq!(scene.api().patch(ORDER, &avoid("soy")).await.0, 202);
+        scene.check_in().await;
+        scene.one.answer_changes(None).await;
+        assert_eq!(list_kept(&scene.one), ["nuts", "soy"]);
+        let order = scene.api().get(ORDER).await;
+        assert_eq!(json!([order["allergy"]["avoid"], order["note"]]), json!([["nuts", "soy"], "No kiwi"]));
+    }
+
     async fn lost_orders_return_with_their_owner_and_are_not_made_again(scene) {
         scene.order_from("k1", "made").await;
         scene.one.finish().await;
