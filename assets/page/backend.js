@@ -3,6 +3,7 @@
 import { drawHeadline, h, patch } from "./dom.js";
 import { page, read } from "./office/api.js";
 import * as compare from "./office/compare.js";
+import { listImports } from "./office/imports.js";
 import * as kitchen from "./office/kitchen.js";
 import * as menu from "./office/menu.js";
 import * as counter from "./office/ordering.js";
@@ -34,7 +35,7 @@ function draw() {
 function headline(name, current) {
   if (lostAt) return ["warning", t("headline.old", { time: formatTime(lostAt) })];
   if (!chain) return ["", t("page.loading")];
-  return name === "kitchen" && current?.data ? kitchen.headline(current.data) : kitchens.headline(chain, current?.data?.escalations);
+  return name === "kitchen" && current?.data ? kitchen.headline(current.data) : kitchens.headline(chain, current?.data?.escalations, chain.waiting);
 }
 
 /** A refusal concerns only this view, such as a kitchen outside the token's group. */
@@ -54,7 +55,9 @@ for (draw(); ; draw()) {
   try {
     // The first read checks the token, so that a wrong one counts as a single failed login.
     const totals = await read("/v1/overview?limit=3");
-    [shown, chain, lostAt] = [await load(findRoute()), totals, null];
+    shown = await load(findRoute());
+    chain = { ...totals, waiting: (shown.data?.imports ?? await listImports()).length };
+    lostAt = null;
     closeTokenDialog();
   } catch (error) {
     if (![401, 403].includes(error.status)) lostAt ??= Date.now();

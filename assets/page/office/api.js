@@ -51,3 +51,11 @@ export function readForm(event) {
   const fields = new FormData(/** @type {HTMLFormElement} */ (event.target));
   return (/** @type {string} */ name) => String(fields.get(name) ?? "").trim();
 }
+
+/**
+ * Reads a list that a token for one group of kitchens may not see. It is then empty.
+ * @template T
+ * @param {string} path
+ * @returns {Promise<T[]>}
+ */
+export const readIfAllowed = path => read(path).then(({ items }) => items, error => (error.status === 403 ? [] : Promise.reject(error)));

@@ -2,9 +2,11 @@
 
 /** @import { EscalationView, OrderView, Sentence } from "backend-api" */
 
+import { describeAllergy } from "../allergy.js";
 import { h } from "../dom.js";
 import { formatHour, t, translate } from "../text.js";
-import { formatTime, nameOrder, table, tone } from "../words.js";
+import { drawAllergy, drawNote } from "../ticket.js";
+import { formatTime, listAllergens, nameOrder, table, tone } from "../words.js";
 import { send } from "./api.js";
 
 /**
@@ -65,7 +67,18 @@ function drawOrder(order, titles) {
   return h("tr", { key: order.id }, h("td", { title: order.id }, nameOrder(order)),
     h("td", { class: tone(order.status) }, translate("order", state), order.status === "FAILED" && order.reason && `: ${order.reason}`),
     drawCells([order.ready_at_p50 ? formatTime(order.ready_at_p50) : "–", order.kitchen ? linkKitchen(order.kitchen, order.kitchen_name ?? order.kitchen) : "–",
-      dishes.join(", "), formatTime(order.promised_at), order.client.replace(/^operator:/, "")]));
+      [dishes.join(", "), drawWarnings(order, dishes)], formatTime(order.promised_at), order.client.replace(/^operator:/, "")]));
+}
+
+/**
+ * Returns an order's allergy and its note.
+ * @param {OrderView} order
+ * @param {string[]} dishes The title of each item.
+ */
+function drawWarnings(order, dishes) {
+  const titled = /** @type {any} */ ({ ...order, lines: dishes.map(title => ({ title, options: [] })) });
+  return h("span.ticket-body", {}, drawAllergy(describeAllergy(titled)), order.note && drawNote("ticket.order_note", order.note),
+    order.requested_allergens && h("b.conflict", {}, t("office.allergy_undelivered", { allergens: listAllergens(order.requested_allergens) })));
 }
 
 /**

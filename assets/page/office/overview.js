@@ -1,11 +1,12 @@
 // The first view of head office: one page of kitchens with the problems first, open escalations, and the latest orders.
 
-/** @import { EscalationView, KitchenSummary, MenuView, OrderPage, OverviewPage } from "backend-api" */
+/** @import { EscalationView, ImportGroupView, KitchenSummary, MenuView, OrderPage, OverviewPage } from "backend-api" */
 
 import { h } from "../dom.js";
 import { t } from "../text.js";
 import { formatTime } from "../words.js";
-import { read } from "./api.js";
+import { read, readIfAllowed } from "./api.js";
+import { drawAnswers } from "./import-groups.js";
 import { drawImports, loadImports } from "./imports.js";
 import { drawEscalations, drawOrders, drawStatus, linkKitchen, say } from "./lists.js";
 import { KitchenSearch } from "./search.js";
@@ -28,20 +29,23 @@ export async function load() {
     const { items, sold_out } = await read("/v1/menu");
     Object.assign(menu, { readAt: Date.now(), titles: new Map([...items, ...sold_out].map(offer => [offer.recipe, offer.title])) });
   }
-  return { kitchens, orders: orders.items, escalations: escalations.items, imports: await loadImports() };
+  /** @type {ImportGroupView[]} */
+  const groups = await readIfAllowed("/v1/import-groups");
+  return { kitchens, groups, orders: orders.items, escalations: escalations.items, imports: await loadImports() };
 }
 
 /**
  * Returns the level and the sentences of the headline for the whole chain.
  * @param {OverviewPage} chain Its items are the kitchens with the worst problems.
  * @param {EscalationView[]} escalations Only those about imports have a `detail`.
+ * @param {number} waiting Number of refused imports.
  */
-export function headline({ items, counts }, escalations = []) {
+export function headline({ items, counts }, escalations = [], waiting = 0) {
   const describe = (/** @type {"alarm" | "warning"} */ level) => {
     const names = items.filter(kitchen => kitchen.level === level).map(kitchen => kitchen.name), count = counts[level];
     return count > 0 && (names.length === count ? t(`backend.${level}_in`, { kitchens: names.join(", ") }) : t(`backend.${level}_count`, { count }));
   };
-  const problems = [describe("alarm"), describe("warning")].filter(Boolean);
+  const problems = [describe("alarm"), waiting > 0 && t("backend.waiting_guests", { count: waiting }), describe("warning")].filter(Boolean);
   if (problems.length > 0) return [counts.alarm > 0 ? "alarm" : "warning", ...problems];
   if (counts.all === 0) return ["warning", t("backend.none")];
   if (escalations.some(escalation => escalation.detail)) return ["warning", t("backend.refused_imports")];
@@ -49,9 +53,9 @@ export function headline({ items, counts }, escalations = []) {
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
-export const draw = ({ kitchens, orders, escalations, imports }) => [
+export const draw = ({ kitchens, orders, escalations, imports, groups }) => [
   drawImports(imports), drawEscalations(escalations.filter(escalation => !escalation.detail || imports.length === 0)), h("h2", { key: "title" }, t("view.kitchens")), search.draw(kitchens),
-  h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)), drawOrders(orders, menu.titles)];
+  h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)), drawOrders(orders, menu.titles), drawAnswers(groups)];
 
 /** @param {KitchenSummary} kitchen */
 function drawCard(kitchen) {
