@@ -22,7 +22,8 @@ import { listAllergens } from "./words.js";
  */
 export const drawPicker = (chosen, fixed, toggle) => h("div.allergy-picker", { key: "picker", role: "group", "aria-label": t("allergy.avoids") },
   ALLERGENS.map(tag => h("button", { key: tag, type: "button", value: tag, disabled: fixed.includes(tag), "aria-pressed": String([...chosen, ...fixed].includes(tag)), onclick: () => toggle(tag) },
-    capital(translate("allergen", tag)))));
+    capital(translate("allergen", tag)))),
+  [...chosen, ...fixed].filter(tag => tag === "nuts" || tag === "peanuts").length === 1 && h("p.warn", { key: "nuts" }, t("allergy.nuts_and_peanuts")));
 
 /**
  * @param {string[]} tags

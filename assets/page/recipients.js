@@ -28,7 +28,7 @@ async function showRecipients(recipes) {
   const modal = openModal("recipients", t("recipients.title"));
   /** @type {Map<string, unknown>} */
   const lists = new Map();
-  const draw = () => modal.draw(
+  const draw = () => modal.draw(h("p.warn", {}, t("recipients.as_declared")),
     h("div.scroll", { tabindex: 0 }, recipes.map(recipe => h("section", { key: recipe }, h("h3", {}, nameDish(recipe)), lists.get(recipe) ?? h("p.soft", {}, t("page.loading"))))),
     h("div.row", {}, h("button", { onclick: modal.close }, t("dialog.close"))));
   draw();

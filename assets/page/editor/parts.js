@@ -4,11 +4,9 @@
 
 import { h } from "../dom.js";
 import { amountsInput, field, numberInput, textInput, timeInput } from "../fields.js";
-import { ALLERGENS } from "../statement.js";
 import { t } from "../text.js";
 import { compareNames, countMinorDigits } from "../words.js";
 
-export { ALLERGENS };
 /** The times of a pizza, each with the unit in which it is edited. */
 export const TIMES = /** @type {const} */ ({ bake_ms: "min", prep_ms: "min", finish_ms: "min", transfer_ms: "s", window_ms: "min", stale_ms: "min" });
 
