@@ -57,7 +57,9 @@ def kitchen(start_kitchen):
 def place_order(kitchen, count):
     choices = [{"id": "walnusse", "part": "left"}, {"id": "zwiebeln", "quantity": 0}]
     first = {"recipe": "dish0", "size": "gross", "options": choices, "note": "well done"}
-    return kitchen.put("/v1/orders/long", {"items": [first, *(f"dish{n}" for n in range(1, count))], "note": NOTE})
+    items = [first, *(f"dish{n}" for n in range(1, count))]
+    allergy = {"avoid_allergens": ["sesame"], "accept_allergen_conflicts": True}
+    return kitchen.put("/v1/orders/long", {"items": items, "note": NOTE, **allergy})
 
 
 def check_ticket(page, language, number, titles, name):
@@ -65,12 +67,14 @@ def check_ticket(page, language, number, titles, name):
     texts = json.loads((Path(__file__).parents[2] / f"assets/text/{language}.json").read_text(encoding="utf-8"))
     allergens = ", ".join(texts[f"allergen.{tag}"] for tag in ALLERGENS)
     choices = [texts["item.without"].format(name="Rote Zwiebeln"), texts["item.left"].format(name="Walnüsse")]
+    band = texts["ticket.allergy"].format(allergens=texts["allergen.sesame"])
+    wanted = [f"#{number}", band, *titles, "Groß", *choices, "well done", NOTE]
     for width, height in [PHONE, TABLET]:
         page.set_viewport_size({"width": width, "height": height})
         wait_for_redraw(page)
         # Nobody can scroll a screen on the wall.
         shown = page.locator(".ticket-body:visible").evaluate(READ_VISIBLE_WORDS, name == "wall" and width > 1000)
-        missing = [part for part in [f"#{number}", *titles, "Groß", *choices, "well done", NOTE] if part not in shown]
+        missing = [part for part in wanted if part not in shown]
         assert (missing, shown.count(allergens)) == ([], len(titles)), f"{name} at {width} px shows {shown}"
     inspect(page, f"ticket-{name}-{language}", sizes=(PHONE, TABLET), schemes=("light",), is_whole=True)
 
