@@ -9,6 +9,8 @@ import { describeProblem, t } from "./text.js";
 import { nameOrder } from "./words.js";
 
 const SEPARATOR = " · ";
+const ANSWER_MS = 10_000;
+const POLL_MS = 250;
 
 export class Addendum {
   /** @type {string[]} */
@@ -52,18 +54,30 @@ export class Addendum {
     else this.modal.close();
   }
 
-  /** Returns the reason why nothing was sent, or an empty text. */
+  /** Returns the reason why the kitchen may lack the addition, or an empty text. */
   async #send() {
     const path = `/v1/orders/${this.order.id}`;
     // Someone else may have written a note since the dialog opened.
     const { json: now } = await this.ask(path);
     if (now.status === "COLLECTED") return t("allergy.handed_out");
     const body = { ...(this.added.length > 0 && { avoid_allergens: this.added }), ...(this.note && { note: appendNote(now.note ?? "", this.note) }) };
-    const { json } = await this.ask(path, { method: "PATCH", body, limitMs: 15_000 });
-    this.saved?.(json);
+    let { json: order } = await this.ask(path, { method: "PATCH", body, limitMs: 15_000 });
+    const deadline = performance.now() + ANSWER_MS;
+    while (isPending(order) && performance.now() < deadline) {
+      await new Promise(resolve => setTimeout(resolve, POLL_MS));
+      order = (await this.ask(path)).json;
+    }
+    if (isPending(order) || order.change_refused) return t("allergy.not_confirmed");
+    this.saved?.(order);
     return "";
   }
 }
+
+/**
+ * The main backend responds before the kitchen has the change.
+ * @param {{ requested_items?: unknown[] | null, requested_allergens?: string[] }} order
+ */
+const isPending = order => Boolean(order.requested_items || order.requested_allergens?.length);
 
 /**
  * A retry adds nothing.
