@@ -52,7 +52,8 @@ def test_refused_order_of_each_platform_is_shown_whole(chain, page):
 
 def test_answers_on_card_place_order_and_can_be_corrected(chain, page):
     times = dict(prep_ms=2000, transfer_ms=400, bake_ms=8000, window_ms=3000, stale_ms=45000, finish_ms=1500)
-    recipe = {"title": "Pesto", "allergens": ["nuts"], "options": {"onions": {}}, "oven_program": "funghi-320", **times}
+    options = {"onions": {"title": "Onions"}}
+    recipe = {"title": "Pesto", "allergens": ["nuts"], "options": options, "oven_program": "funghi-320", **times}
     chain.call("PUT", "/v1/configuration", {"recipes": {"pesto": recipe}})
     wait_until("the dish is offered", lambda: "pesto" in str(chain.call("GET", "/v1/menu?kitchen=kitchen1")["items"]))
     send_refused(chain, "deliverect", DELIVERECT)
@@ -68,7 +69,7 @@ def test_answers_on_card_place_order_and_can_be_corrected(chain, page):
     expect(card).to_have_count(0)
     expect(page.locator("tr:has(.allergy-band)")).to_contain_text("Pesto: contains nuts. Accepted by")
     order = chain.call("GET", f"/v1/orders/{refused['id']}")
-    assert (order["note"], order["items"][0]["options"]) == (NOTE, [{"id": "onions", "quantity": 0}])
+    assert (order["note"], order["items"][0]["options"]) == (NOTE, [{"id": "onions", "quantity": 0, "part": "whole"}])
 
     answers = page.locator(".group-answers")
     answers.locator("summary").click()
