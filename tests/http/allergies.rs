@@ -14,6 +14,7 @@ fn describe_cake(allergens: &[&str]) -> Value {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn conflict_stops_order_and_hand_out_until_it_is_accepted() {
     let kitchen = Kitchen::without_menu(1).await;
+    kitchen.members[&kitchen.leader().await].node.take_charge(1).await.unwrap();
     let url = kitchen.url(1, "");
     kitchen.put("/v1/recipes/cake", describe_cake(&["nuts"])).await.expect(StatusCode::CREATED);
     let order = |avoided: &str| json!({ "items": ["cake"], "avoid_allergens": [avoided] });
@@ -22,7 +23,7 @@ async fn conflict_stops_order_and_hand_out_until_it_is_accepted() {
     kitchen.put("/v1/orders/o1", order("milk")).await.expect(StatusCode::CREATED);
 
     let edited = ctl(&url, &["orders", "edit", "o1", "--avoid", "nuts"]).await.unwrap();
-    assert!(edited.contains("milk, nuts") && edited.contains("cake contains nuts"), "{edited}");
+    assert!(edited.contains("milk nuts") && edited.contains("cake contains nuts"), "{edited}");
     assert!(ctl(&url, &["orders", "collect", "o1"]).await.is_err());
     assert!(!ctl(&url, &["orders", "received", "cake"]).await.unwrap().contains("o1"));
     ctl(&url, &["orders", "edit", "o1", "--accept-allergen-conflicts"]).await.unwrap();

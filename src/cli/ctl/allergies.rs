@@ -40,7 +40,12 @@ impl AllergyOptions {
 pub(super) fn describe_allergens(dish: &Value) -> String {
     let allergens = Deserialize::deserialize(&dish["allergens"]).unwrap_or_default();
     let details = Deserialize::deserialize(&dish["allergen_details"]).unwrap_or_default();
-    text(Statement::new(allergens, details, dish["allergens_unconfirmed"] == true).to_string())
+    let statement = Statement::new(allergens, details, dish["allergens_unconfirmed"] == true);
+    if statement.is_unconfirmed || !statement.details.is_empty() {
+        text(statement.to_string())
+    } else {
+        text(&dish["allergens"])
+    }
 }
 
 /// Returns the lines about an order's allergy, if it has one.
