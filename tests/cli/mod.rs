@@ -15,7 +15,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 146] = [
+const COMMANDS: [&str; 148] = [
     "",
     "controller",
     "backend",
@@ -45,6 +45,7 @@ const COMMANDS: [&str; 146] = [
     "ctl orders list",
     "ctl orders show",
     "ctl orders timeline",
+    "ctl orders received",
     "ctl orders place",
     "ctl orders cancel",
     "ctl orders edit",
@@ -90,6 +91,7 @@ const COMMANDS: [&str; 146] = [
     "ctl menu available",
     "ctl menu import",
     "ctl menu export",
+    "ctl menu confirm",
     "ctl ingredients",
     "ctl ingredients list",
     "ctl ingredients deliver",
