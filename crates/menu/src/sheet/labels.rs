@@ -70,7 +70,7 @@ fn list_labels(record: &Record) -> Vec<(usize, &Column, &str)> {
         let text = record.read_at(at);
         let texts = match column {
             // The ledger has quoted it already.
-            Column::Name if record.find_choice_kind().is_none() && !record.is_surely_dish() => continue,
+            Column::Name if !record.is_surely_entry() => continue,
             Column::Name | Column::Category | Column::Kind | Column::Size => vec![text],
             Column::Plain(plain) if plain.form == Form::Text => vec![text],
             Column::Offers(Shared::Sizes) => split_list(text),

@@ -166,7 +166,7 @@ impl Ledger {
 /// Returns true if the import refuses the cell unless it understands it, or keeps it as a label. `labels` checks the latter.
 fn is_used(record: &Record, is_choice: bool, column: &Column, text: &str) -> bool {
     match column {
-        Column::Name => is_choice || record.is_surely_dish(),
+        Column::Name => record.is_surely_entry(),
         Column::Kind => {
             Kind::is_named(text)
                 || (!is_choice && record.find_cell(&Column::Category).is_none() && record.section.is_empty())

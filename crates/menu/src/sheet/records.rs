@@ -111,11 +111,11 @@ impl Record {
     }
 
     /// Returns true if the row has a cell that no legend or footnote would have: a kind, a price, or any value in a table without prices.
-    pub(super) fn is_surely_dish(&self) -> bool {
+    pub(super) fn is_surely_entry(&self) -> bool {
         let has_prices = self.list_columns().any(|(_, column)| column.is_price());
         self.list_cells().filter(|(.., text)| !text.is_empty()).any(|(column, _, text)| match column {
             Column::Kind => Kind::is_named(text),
-            Column::Category => !has_prices && Kind::is_named(text),
+            Column::Category => Kind::is_named(text) && (!has_prices || self.find_choice_kind().is_some()),
             Column::Allergens { .. } | Column::Mark(_) | Column::Plain(_) => !has_prices,
             other => other.is_price(),
         })

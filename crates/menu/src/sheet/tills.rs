@@ -8,7 +8,7 @@ use super::columns::{Column, Kind};
 use super::grid::{Cell, Row, Sheet, Shown};
 use super::labels::is_plain_label;
 use super::table::Table;
-use crate::values::{NONE, is_one_of, list_named_allergens};
+use crate::values::{NONE, is_accent, is_one_of, list_named_allergens};
 
 /// The headings of an export, in lower case. One that ends in `*` is followed by a name or a number.
 pub(super) struct Till {
@@ -104,7 +104,8 @@ impl Role {
         let is_label = |text: &str| is_plain_label(text) && list_named_allergens(text).is_empty();
         match self {
             Self::Code | Self::Modifiers | Self::Price | Self::LocalPrice | Self::LocalOffer => {
-                text.chars().all(|c| c.is_alphanumeric() || "#-_.,/$€£".contains(c))
+                let is_number = text.chars().all(|c| c.is_numeric() || " .,-".contains(c));
+                is_number || text.chars().all(|c| c.is_alphanumeric() || is_accent(c) || "#-_.,/$€£".contains(c))
             }
             Self::Label => is_label(text) || is_one_of(text, "prepared food and beverage"),
             Self::Variant => is_label(text),

@@ -57,6 +57,8 @@ fn text_that_could_pass_for_part_of_table_is_quoted() {
     ] {
         assert_eq!(list_unread(file), [text], "{file}");
     }
+    let sheets = [("Pizzas", "Name;Milk\nRoma;x"), ("Toppings", "Name;Milk\nFeta;x\nSans")];
+    assert_eq!(list_unread(write_workbook(&sheets)), ["Sans"]);
     assert_eq!(list_unread(write_workbook(&[("Free from", "Name;Milk\nRoma;x")])), ["Free from"]);
 }
 
