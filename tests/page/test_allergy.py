@@ -245,11 +245,19 @@ def test_added_allergen_reaches_ticket_and_lists_recipients(kitchen, visit):
 
 def test_head_office_marks_conflicts_and_adds_allergy_on_receipt(chain, page):
     page.goto(chain.page_url)
+    expect(page.locator("main .card").first).to_be_visible()
     show(page, "counter/kitchen1")
     avoid(page, "milk")
     page.locator(".dish:enabled:has(.conflict)").first.click()
     page.check("[name=override]")
-    page.click(".counter .main")
+
+    def is_placed():
+        # On a busy machine, the kitchen can be out of order for a moment. The page then asks for another press.
+        with page.expect_response(lambda response: response.request.method == "PUT") as sent:
+            page.click(".counter .main")
+        return sent.value.status != 503
+
+    wait_until("the order is placed", is_placed)
     expect(page.locator(".receipt .ticket-accepted")).to_contain_text("milk")
     page.click(".receipt .add-allergy")
     page.click("#addendum [value=nuts]")
