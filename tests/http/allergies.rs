@@ -45,12 +45,14 @@ async fn client_that_omits_flag_confirms_nothing() {
     kitchen.put("/v1/recipes/cake", cake.clone()).await.expect(StatusCode::CREATED);
     kitchen.put("/v1/recipes/cake", describe_cake(&["gluten"])).await.expect(StatusCode::OK);
     assert!(ctl(&url, &["menu", "show"]).await.unwrap().contains("ask staff"));
+    assert!(kitchen.get("/v1/checklist").await.text.contains("allergens"));
     let conflicts = kitchen.get("/v1/menu/conflicts?avoid=soy").await.expect(StatusCode::OK);
     assert_eq!(conflicts["items"], json!([{ "recipe": "cake", "allergen": "soy", "cause": "unknown" }]));
 
     cake["allergens_unconfirmed"] = json!(false);
     cake["allergen_details"] = json!({ "contains": { "gluten": ["wheat"] }, "may_contain": { "nuts": [] } });
     let saved = kitchen.put("/v1/recipes/cake", cake).await.expect(StatusCode::OK);
+    assert!(!kitchen.get("/v1/checklist").await.text.contains("allergens"));
     assert_eq!(saved["allergens"], json!(["gluten", "nuts"]));
     assert!(ctl(&url, &["menu", "show"]).await.unwrap().contains("gluten (wheat); may contain nuts"));
 }

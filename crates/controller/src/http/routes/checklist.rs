@@ -29,7 +29,7 @@ pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
     let backups = upkeep::show_backups(State(api.clone())).await.body;
     api.read_now(|kitchen, _| {
         let packed = kitchen.meta().packed;
-        let steps = [
+        let mut steps = vec![
             ("menu", kitchen.recipes().any(|recipe| recipe.kind.is_pizza())),
             ("devices", has_whole_line(kitchen)),
             ("hours", kitchen.hours().is_some()),
@@ -39,6 +39,9 @@ pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
             ("alerts", kitchen.webhooks().values().any(|row| row.webhook.shop.as_deref() == Some(ALERTS))),
             ("pizza", packed > 0),
         ];
+        if kitchen.recipes().any(|recipe| recipe.state_allergens().is_unconfirmed) {
+            steps.insert(1, ("allergens", false));
+        }
         Checklist::new(packed < TEST_PIZZAS_MAX, &steps)
     })
 }
