@@ -39,7 +39,7 @@ pub struct Label {
     pub allergens_unconfirmed: bool,
     /// Allergens that the guest avoids.
     pub avoided: Vec<String>,
-    /// Those of them with which this pizza conflicts, whether or not somebody has accepted that.
+    /// Those of them with which this pizza conflicts, even if the conflict is accepted.
     pub conflicts: Vec<String>,
     /// Content of the QR code. If it is too long to encode, the QR code is omitted.
     pub code: String,

@@ -28,7 +28,7 @@ struct Judge {
     /// Every allergen that a pizza's recipe has declared since the pizza was started.
     boxes: BTreeMap<PizzaId, Tags>,
     unconfirmed: BTreeSet<String>,
-    /// Orders for which somebody has asked to accept conflicts.
+    /// Orders for which a caller has asked to accept conflicts.
     decided: BTreeSet<String>,
     handed_out: BTreeSet<String>,
     overrides: usize,

@@ -160,7 +160,7 @@ fn is_narrowed(terms: &[Term], possible: &[bool], at: usize) -> bool {
 fn state_term(term: &Term) -> Option<Statement> {
     let tags: Allergens = term.list_tags().into_iter().map(|tag| tag.parse().ok()).collect::<Option<_>>()?;
     let mut details = AllergenDetails::default();
-    // "Shellfish" is wider than each of its allergens, so it is no kind.
+    // "Shellfish" is wider than each of its allergens, so it is not a kind.
     if let (Term::Part(_, kind), 1) = (term, tags.len()) {
         details.contains.extend(tags.iter().map(|tag| (tag.clone(), BTreeSet::from([kind.clone()]))));
     }
