@@ -41,6 +41,7 @@ pub async fn confirm(session: &Session, asked: Confirmation, out: Out<'_>) -> Re
             "{}",
             table(["ID", "DISH", "ALLERGENS AS READ"], open.iter().flat_map(|recipe| list_rows(recipe)))
         )?;
+        writeln!(out, "Compare these with your file's legends and notes. `menu import FILE --dry-run` quotes them.")?;
     }
     if open.is_empty() || (asked.dishes.is_empty() && !asked.all) {
         let advice = if open.is_empty() {

@@ -41,13 +41,22 @@ impl Import {
             } else {
                 !is_plain_label(label)
             };
-            let is_missing = |tag: &String| !new.allergens.iter().any(|own| own.as_str() == tag);
-            if is_remark || is_long || list_named_allergens(label).iter().any(is_missing) {
+            if is_remark || is_long || names_missing_allergen(label, new) {
                 has_doubt = true;
                 self.findings.ledger.doubts_all |= !is_known && (is_remark || kind == Kind::Choice(Shared::Sizes));
                 if self.quoted.insert(label.to_owned()) {
                     self.findings.ledger.quote_cell(record, at, label);
                 }
+            }
+        }
+        let is_settled = is_exported || (was_checked && old == *new);
+        for (at, column) in record.list_columns().filter(|_| !is_settled && kind != Kind::Choice(Shared::Sizes)) {
+            let text = record.read_at(at);
+            if matches!(column, Column::Plain(plain) if plain.form == Form::Amounts)
+                && names_missing_allergen(text, new)
+            {
+                has_doubt = true;
+                self.findings.ledger.quote_cell(record, at, text);
             }
         }
         has_doubt
@@ -62,6 +71,10 @@ impl Import {
         let mut own = ["title", "category", "oven_program"].into_iter().filter_map(|field| entry.get(field)?.as_str());
         own.any(|text| clean_cell(text).replace('\n', " ") == label.replace('\n', " "))
     }
+}
+
+fn names_missing_allergen(text: &str, declared: &Statement) -> bool {
+    list_named_allergens(text).iter().any(|tag| !declared.allergens.iter().any(|own| own.as_str() == tag))
 }
 
 fn list_labels(record: &Record) -> Vec<(usize, &Column, &str)> {

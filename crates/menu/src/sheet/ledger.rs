@@ -46,7 +46,7 @@ impl Ledger {
             Some(Column::PriceOf(_)) if heading.find_doubtful_size().is_some() => false,
             // Assigning "Dish (x = free from)" says nothing about the legend in it.
             Some(column) if heading.is_assigned || *column == Column::Name => is_plain_label(&heading.strip_units()),
-            Some(_) => true,
+            Some(column) => !(column.is_about_allergens() && points_elsewhere(&heading.text)),
         };
         for (at, _) in table.headings.iter().filter(|(_, heading)| is_understood(heading)) {
             self.claim(table, table.row, *at);
@@ -179,8 +179,14 @@ fn is_used(record: &Record, is_choice: bool, column: &Column, text: &str) -> boo
         Column::Archived | Column::Available => Mark::read(text).is_some(),
         // "Mozzarella (7)" is more likely an allergen's number than an amount.
         Column::Plain(plain) => plain.form != Form::Amounts || !has_brackets(text),
-        Column::Id | Column::Category | Column::Allergens { .. } | Column::Mark(_) => true,
+        Column::Allergens { .. } | Column::Mark(_) => !points_elsewhere(text),
+        Column::Id | Column::Category => true,
     }
+}
+
+/// Returns true if a text refers to a footnote, or is unfinished.
+fn points_elsewhere(text: &str) -> bool {
+    (text.contains('*') && text != "*") || text.contains("..")
 }
 
 /// Returns true if a text has no word besides a currency.

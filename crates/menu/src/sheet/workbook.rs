@@ -78,11 +78,15 @@ fn read_sheet(
     {
         let mut cells = workbook.worksheet_cells_reader(name).map_err(refuse_workbook)?;
         let symbols: Vec<_> = cells.styles().iter().map(find_currency).collect();
+        let mut wordings: Vec<_> = cells.styles().iter().map(find_wording).collect();
         while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(refuse_workbook)? {
             let read = match uncalculated.contains(&cell.get_position()) {
                 true => Cell::of(Err(Unread::NoResult)),
                 false => read_cell(cell.get_value(), symbols.get(style).copied().flatten()),
             };
+            let wording =
+                wordings.get_mut(style).filter(|_| *cell.get_value() != DataRef::Empty).and_then(Option::take);
+            sheet.remarks.extend(wording.map(|text| (Some(place(cell.get_position()).0), text)));
             sheet.add_cell(budget, place(cell.get_position()), read)?;
         }
     }
@@ -110,6 +114,12 @@ fn list_uncalculated(
 /// Returns the currency in a number format such as `[$CHF-807] #,##0.00`.
 fn find_currency(style: &Style) -> Option<&'static str> {
     find_symbol(&style.number_format.as_ref()?.format_code.replace("[$", " ").replace('\\', ""))
+}
+
+/// Returns a format that adds words to a cell's text, such as `@" free"`.
+fn find_wording(style: &Style) -> Option<String> {
+    let for_text = style.number_format.as_ref()?.format_code.split(';').find(|section| section.contains('@'))?;
+    for_text.contains(char::is_alphabetic).then(|| clean_cell(for_text))
 }
 
 fn read_cell(value: &DataRef<'_>, symbol: Option<&'static str>) -> Cell {

@@ -169,7 +169,7 @@ fn state_term(term: &Term) -> Option<Statement> {
 
 /// Returns those of the 14 allergens that any word of a text names.
 pub(crate) fn list_named_allergens(text: &str) -> Vec<String> {
-    let terms = split_terms(text);
+    let terms: Vec<Term> = split_terms(text).into_iter().map(Term::open_compound).collect();
     terms
         .iter()
         .filter(|term| !matches!(term, Term::OtherFood(_)))

@@ -16,6 +16,8 @@ const MAY: &str = "may|might|can|kann|konnen|konnte";
 const TRACES: &str = "possible|possibly|trace|traces|spur|spuren";
 /// Endings of compounds such as "Milcherzeugnisse".
 const ENDINGS: [&str; 3] = ["erzeugnisse", "produkte", "eiweiss"];
+/// Shorter names start too many other words, such as "Eis" and "eggplant".
+const STEM_CHARS_MIN: usize = 4;
 /// Maximum number of words in a name.
 const WORDS_MAX: usize = 3;
 
@@ -52,6 +54,14 @@ impl Term {
             Self::Part(tags, _) => Self::Part(tags, format!("{:.40}", written.to_lowercase())),
             other => other.clone(),
         })
+    }
+
+    /// Replaces an unknown word such as "Walnusspizza" by the longest name with which it starts. This may only raise a doubt.
+    pub fn open_compound(self) -> Self {
+        let Self::Unknown(word) = &self else { return self };
+        let word = fold(word);
+        let mut starts = (STEM_CHARS_MIN..word.len().min(20)).rev().filter_map(|end| TERMS.get(word.get(..end)?));
+        starts.find(|term| term.is_name()).cloned().unwrap_or(self)
     }
 
     /// Returns the tags that the term names.

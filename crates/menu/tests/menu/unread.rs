@@ -104,3 +104,30 @@ fn confirmed_name_is_doubted_again_only_if_allergens_change() {
     assert_eq!(list_statements(&import(&menu, export_menu(&menu, SheetFormat::Csv))), ["milk, nuts"]);
     assert_eq!(list_statements(&import(&menu, file)), ["unconfirmed: milk"]);
 }
+
+#[test]
+fn hint_at_further_allergens_is_quoted() {
+    for (file, text) in [
+        ("Name,Price,Allergens\nWalnusspizza,8,milk", "Walnusspizza"),
+        ("Name,Price,Allergens\nRoma,8,milk*", "milk*"),
+        ("Name,Price,Allergens\nRoma,8,milk ...", "milk ..."),
+        ("Name,Price,Gluten*\nRoma,8,x", "Gluten*"),
+        ("Name,Price,Allergens,Ingredients\nRoma,8,milk,walnuts=20", "walnuts=20"),
+    ] {
+        assert_eq!(list_unread(file), [text]);
+    }
+    let formatted = build(&[&["Name", "Price", "Milk"], &["Roma", "8", "x"]], |sheet| {
+        sheet.write_with_format(0, 2, "Milk", &rust_xlsxwriter::Format::new().set_num_format("@\" free\"")).unwrap();
+    });
+    assert_eq!(list_unread(formatted), ["@\" free\""]);
+}
+
+#[test]
+fn new_side_or_topping_from_price_list_is_unconfirmed() {
+    let present = import(&Menu::new(), "Name,Kind,Price,Allergens\nCola,side,2,none\nRoma,pizza,8,gluten");
+    let menu = import(
+        &present,
+        "Name,Kind,Price,Toppings\nBaklava,side,3,\nCola,side,3,\nRoma,pizza,8,Pistacchio\nPistacchio,topping,1,",
+    );
+    assert_eq!(menu.values().map(|dish| dish.allergens_unconfirmed).collect::<Vec<_>>(), [true, false, true]);
+}
