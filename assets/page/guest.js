@@ -36,6 +36,7 @@ function draw() {
   document.getElementById("kitchen").textContent = order.kitchen || "Brigade";
   document.title = translate("guest", order.stage);
   return [order.display_number && h("p.soft", {}, t("guest.number")), h("p.number", {}, order.display_number), h("h2", { class: isReady && "good" }, translate("guest", order.stage)),
+    order.avoid_allergens?.some(tag => order.lines.some(line => line.allergens_unconfirmed || line.allergens.includes(tag))) && h("p.warn", { role: "alert" }, t("guest.conflict")),
     order.failure && h("p", {}, translate("guest.failure", order.failure)),
     h("p.time", { class: isOld && "warn" }, isOld ? t("guest.old", { time: formatTime(readAt) }) : isReady ? t("guest.collect") : order.expected_at && t("guest.expected", { time: formatTime(order.expected_at) })),
     h("ol.steps", {}, at >= 0 && STEPS.map((step, n) => h("li", { class: (n < at || isReady) && "done", "aria-current": n === at && !isReady && "step" }, translate("guest", step)))),

@@ -22,6 +22,8 @@ async fn conflict_stops_order_and_hand_out_until_it_is_accepted() {
     assert!(kitchen.put("/v1/orders/o1", order("nutz")).await.text.contains("unknown allergen"));
     kitchen.put("/v1/orders/o1", order("milk")).await.expect(StatusCode::CREATED);
 
+    let mixed = ctl(&url, &["orders", "add", "o1", "cake", "--avoid", "nuts"]).await.unwrap_err().to_string();
+    assert!(mixed.contains("NOT recorded"), "{mixed}");
     let edited = ctl(&url, &["orders", "edit", "o1", "--avoid", "nuts"]).await.unwrap();
     assert!(edited.contains("milk nuts") && edited.contains("cake contains nuts"), "{edited}");
     assert!(ctl(&url, &["orders", "collect", "o1"]).await.is_err());

@@ -48,7 +48,7 @@ async function settle(id, method, path, body) {
   if (faults.get(id) || (await listImports()).length > 0) return;
   /** @type {{ items: EscalationView[] }} */
   const { items } = await read("/v1/escalations?open=true&limit=100");
-  for (const escalation of items.filter(it => it.detail)) await send("POST", `/v1/escalations/${escalation.id}/acknowledgement`, {});
+  for (const escalation of items.filter(isAboutImports)) await send("POST", `/v1/escalations/${escalation.id}/acknowledgement`, {});
 }
 
 /** @param {RefusedImportView[]} imports */
@@ -84,3 +84,9 @@ function drawImport({ id, platform, reference, reason, refused_at }) {
 const drawAcceptance = (reason, accept) => h("form.row.acceptance", { key: reason, onsubmit: (/** @type {SubmitEvent} */ event) => readForm(event)("told") && accept() },
   h("label", {}, h("input", { type: "checkbox", name: "told", required: true }), " ", t("allergy.override")),
   h("button.danger", { type: "submit" }, t("refused_import.accept")));
+
+/**
+ * The backend's other escalations must stay until a person has seen them.
+ * @param {EscalationView} escalation
+ */
+export const isAboutImports = ({ detail, device }) => Boolean(detail) && !["allergy", "database"].includes(device);

@@ -7,7 +7,7 @@ import { t } from "../text.js";
 import { formatTime } from "../words.js";
 import { read, readIfAllowed } from "./api.js";
 import { drawAnswers } from "./import-groups.js";
-import { drawImports, loadImports } from "./imports.js";
+import { drawImports, isAboutImports, loadImports } from "./imports.js";
 import { drawEscalations, drawOrders, drawStatus, linkKitchen, say } from "./lists.js";
 import { KitchenSearch } from "./search.js";
 
@@ -37,7 +37,7 @@ export async function load() {
 /**
  * Returns the level and the sentences of the headline for the whole chain.
  * @param {OverviewPage} chain Its items are the kitchens with the worst problems.
- * @param {EscalationView[]} escalations Only those about imports have a `detail`.
+ * @param {EscalationView[]} escalations Only the backend's own have a `detail`.
  * @param {number} waiting Number of refused imports.
  */
 export function headline({ items, counts }, escalations = [], waiting = 0) {
@@ -45,8 +45,9 @@ export function headline({ items, counts }, escalations = [], waiting = 0) {
     const names = items.filter(kitchen => kitchen.level === level).map(kitchen => kitchen.name), count = counts[level];
     return count > 0 && (names.length === count ? t(`backend.${level}_in`, { kitchens: names.join(", ") }) : t(`backend.${level}_count`, { count }));
   };
-  const problems = [describe("alarm"), waiting > 0 && t("backend.waiting_guests", { count: waiting }), describe("warning")].filter(Boolean);
-  if (problems.length > 0) return [counts.alarm > 0 ? "alarm" : "warning", ...problems];
+  const hasLostAllergy = escalations.some(({ detail, device }) => detail && device === "allergy");
+  const problems = [hasLostAllergy && t("backend.lost_allergy"), describe("alarm"), waiting > 0 && t("backend.waiting_guests", { count: waiting }), describe("warning")].filter(Boolean);
+  if (problems.length > 0) return [counts.alarm > 0 || hasLostAllergy ? "alarm" : "warning", ...problems];
   if (counts.all === 0) return ["warning", t("backend.none")];
   if (escalations.some(escalation => escalation.detail)) return ["warning", t("backend.refused_imports")];
   return ["ok", t(counts.closed === counts.all ? "backend.all_closed" : "headline.ok")];
@@ -54,7 +55,7 @@ export function headline({ items, counts }, escalations = [], waiting = 0) {
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
 export const draw = ({ kitchens, orders, escalations, imports, groups }) => [
-  drawImports(imports), drawEscalations(escalations.filter(escalation => !escalation.detail || imports.length === 0)), h("h2", { key: "title" }, t("view.kitchens")), search.draw(kitchens),
+  drawImports(imports), drawEscalations(escalations.filter(escalation => !isAboutImports(escalation) || imports.length === 0)), h("h2", { key: "title" }, t("view.kitchens")), search.draw(kitchens),
   h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)), drawOrders(orders, menu.titles), drawAnswers(groups)];
 
 /** @param {KitchenSummary} kitchen */

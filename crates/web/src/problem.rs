@@ -112,6 +112,15 @@ macro_rules! problems {
                 self
             }
 
+            /// Warns that a refused edit has not stored its allergy either. After a server error, the outcome may be unknown.
+            #[allow(dead_code, reason = "not every API has orders")]
+            pub(crate) fn warn_of_lost_allergy(mut self, has_allergy: bool) -> Self {
+                if has_allergy && $crate::ProblemKind::spec(self.0.kind).0 < 500 {
+                    self.0.detail += ". The allergy in this request was NOT recorded: send it without the other changes";
+                }
+                self
+            }
+
             /// Sets the `Retry-After` header.
             pub fn retry_after(self, seconds: u32) -> Self {
                 self.with_header(axum::http::header::RETRY_AFTER, seconds)

@@ -102,10 +102,12 @@ pub async fn edit(
     if let Some(fault) = note_fault.or_else(|| NewOrder::find_item_fault(items.as_ref()?)) {
         return Err(Problem::new(Kind::Invalid, fault));
     }
+    let is_mixed = !avoid_allergens.is_empty() && (items.is_some() || ready_at.is_some());
     let ready_wall = ready_at.map(|time| time.map(|time| time.0));
     let edit =
         OrderEdit { items, note, ready_wall, avoid_allergens, accept_allergen_conflicts, ..OrderEdit::default() };
-    let row = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await?;
+    let edited = backend.edit_order(&find(&backend, &client, &id).await?, edit, entry).await;
+    let row = edited.map_err(|error| Problem::from(error).warn_of_lost_allergy(is_mixed))?;
     Ok(show_edited(&backend, &row))
 }
 

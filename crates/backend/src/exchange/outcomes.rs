@@ -139,6 +139,9 @@ async fn record_progress(
             row.amendment.note_acceptance(assignment, number);
         }
         if store::change_own_order(connection, &row, &change, intake.wall).await? {
+            if status == Progress::Collected {
+                row.escalate_lost_allergy(connection, intake.wall).await?;
+            }
             if returned {
                 count_return(connection, intake, &row).await?;
             } else if new_number.is_some() {

@@ -16,6 +16,15 @@ impl OrderRow {
         self.amendment.requested.is_some() && (self.standing.state.is_open() || is_late)
     }
 
+    /// Tells head office if the order's kitchen lacks a part of its allergy. Call this once no request can deliver it any more.
+    pub(crate) async fn escalate_lost_allergy(&self, connection: &mut Connection, wall: u64) -> Result<(), Error> {
+        let Some(kitchen) = self.standing.kitchen.as_ref().filter(|_| !self.amendment.undelivered.is_empty()) else {
+            return Ok(());
+        };
+        let detail = format!("The allergy of order {} did not reach {kitchen} in time. Warn the guest now.", self.id);
+        store::add_own_escalation(connection, "allergy", &detail, wall).await
+    }
+
     /// Gives the pending request a new number of at least `number_min`. Without one, starts a request that leaves the items alone.
     pub(super) fn request_again(&mut self, part: Part, number_min: u64) {
         if !self.has_pending_change() {
@@ -58,5 +67,6 @@ pub(crate) async fn abandon_request(connection: &mut Connection, row: &mut Order
     row.amendment.settle();
     row.amendment.refusal =
         Some("the order is ready, and its kitchen has not taken the change: tell its staff".to_owned());
+    row.escalate_lost_allergy(connection, wall).await?;
     store::amend_order(connection, row, "edit given up".to_owned(), wall).await
 }

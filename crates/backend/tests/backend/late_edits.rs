@@ -56,6 +56,7 @@ both! {
         line.kitchen.report_news(serde_json::from_value::<News>(collected).unwrap());
         line.turn(0).await;
         assert_eq!(read_delivery(api).await, json!([null, ["nuts"], "refused"]));
+        assert_eq!(api.get("/v1/escalations").await["items"][0]["device"], "allergy");
         assert_eq!(summarize(api.patch(ORDER, &avoid("nuts")).await), "order-state");
     }
 

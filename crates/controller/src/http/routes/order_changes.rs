@@ -62,12 +62,17 @@ pub async fn edit(
     let new_note = note.as_deref().unwrap_or_default();
     brigade_kitchen::item::check_note(new_note).map_err(|why| Problem::new(Kind::Invalid, why))?;
     items.as_deref().map_or(Ok(()), |items| check_items(items, new_note))?;
+    let is_mixed = !avoid_allergens.is_empty() && (items.is_some() || ready_at.is_some());
     let time = ready_at.map(|time| Timing { ready_wall: time.map(|time| time.0), promise_ms: None });
-    let asked = requester.context_from_headers()?;
+    let mut asked = requester.context_from_headers()?;
+    if !avoid_allergens.is_empty() && items.is_none() {
+        // The audit log outlasts the order, so it does not name the guest's allergens.
+        asked.change = "allergy added".to_owned();
+    }
     let consent = accept_allergen_conflicts.then(|| sign_consent(&asked));
     let edit =
         OrderChange::Edit(Edit { items, note, ticket: None, time, allergy: Allergy::new(avoid_allergens), consent });
-    change(&api, asked, id, edit).await
+    change(&api, asked, id, edit).await.map_err(|problem| problem.warn_of_lost_allergy(is_mixed))
 }
 
 /// `PUT /v1/orders/{id}/items`: adds, changes or removes items in an open order.
