@@ -38,12 +38,16 @@ impl Import {
         let doubtful = rows.iter().filter(|record| self.check_labels(record, kind, entry, &statement)).count();
         let has_columns = rows[0].list_columns().any(|(_, column)| column.is_about_allergens());
         // A pizza that declares nothing counts as unknown anyway. A side or a topping would look free of everything.
-        let is_unstated = !has_columns && kind != Kind::Pizza && !entry.contains_key("title");
+        let is_unstated =
+            !has_columns && matches!(kind, Kind::Side | Kind::Choice(Shared::Options)) && !entry.contains_key("title");
         if self.query.confirm_allergens {
             // A list of prices says nothing about an earlier doubt.
             statement.is_unconfirmed &= !has_columns;
         } else {
             statement.is_unconfirmed |= doubtful > 0 || is_unstated;
+            if is_unstated {
+                self.doubt(Message::new("warning.allergens_unstated"), &rows[0].read_text(&Column::Name));
+            }
         }
         if kind != Kind::Choice(Shared::Sizes) {
             write_statement(entry, &statement);
