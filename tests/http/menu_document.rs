@@ -27,7 +27,7 @@ async fn export_imports_again_without_difference() {
     let preview = import(&kitchen, MENU, &["--dry-run"]).await.unwrap();
     assert!(preview.contains("Taken off the menu") && preview.contains("=Cola"), "{preview}");
     assert_eq!(read_document(&kitchen).await, before);
-    import(&kitchen, MENU, &[]).await.unwrap();
+    import(&kitchen, MENU, &["--confirm-allergens"]).await.unwrap();
     assert_eq!(read_document(&kitchen).await["menu"]["dishes"].as_object().unwrap().len(), 2);
     for name in ["menu.csv", "menu.xlsx"] {
         let path = dir.path().join(name).to_str().unwrap().to_owned();

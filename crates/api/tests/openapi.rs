@@ -159,7 +159,8 @@ fn read_all_samples(content: Content) -> Vec<(Value, Value)> {
 
 /// Removes the fields that the released types lack, because those types can't gain one. Clients read them from the JSON.
 fn remove_later_fields(value: Value) -> Value {
-    const LATER: [&str; 4] = ["allergy", "allergen_details", "allergens_unconfirmed", "option_allergen_details"];
+    const LATER: [&str; 5] =
+        ["allergy", "requested_allergens", "allergen_details", "allergens_unconfirmed", "option_allergen_details"];
     match value {
         Value::Array(values) => values.into_iter().map(remove_later_fields).collect(),
         Value::Object(mut fields) => {
