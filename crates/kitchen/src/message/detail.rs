@@ -1,7 +1,10 @@
 //! Short descriptions of requests and their results.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
+use crate::allergens::{Conflict, describe_conflicts};
 use crate::enrolment::Purpose;
 use crate::ids::DeliveryId;
 use crate::{DeviceId, Lane, NodeId, RecipeId, Role};
@@ -54,6 +57,8 @@ pub(crate) enum Detail {
     Devices { devices: Vec<DeviceId> },
     #[error("{}", .urls.join(", "))]
     Backend { urls: Vec<String> },
+    #[error("{}", describe_conflicts(.conflicts))]
+    Conflicts { conflicts: BTreeSet<Conflict> },
 }
 
 fn list_recipes(recipes: &[RecipeId]) -> String {

@@ -113,7 +113,7 @@ pub(crate) fn record_request(
     archive: &dyn Archive,
 ) {
     let accepted = kitchen.scratch.allergies.accepted.take().map(|(order, conflicts)| {
-        ("accept_allergen_conflicts", format!("orders/{order}"), Some(Message::Verbatim(conflicts)))
+        ("accept_allergen_conflicts", format!("orders/{order}"), Some(Detail::Conflicts { conflicts }.into()))
     });
     for description in
         describe(&entry.command).into_iter().chain(describe_withdrawals(kitchen, &entry.command)).chain(accepted)

@@ -16,7 +16,7 @@ pub(crate) use questions::{check_decision, follow_decision, review_allergies};
 use std::collections::BTreeSet;
 
 use super::{changes, counter};
-use crate::allergens::{Allergy, Conflict, describe_conflicts};
+use crate::allergens::{Allergy, Conflict};
 use crate::message::{Denial, Hint};
 use crate::order::RemakeRequest;
 use crate::{Archive, ArchivedOrder, Edit, Event, Item, Kitchen, NewOrder, Order, OrderId, RecipeId, Refusal};
@@ -33,7 +33,7 @@ pub(crate) struct Pending {
     recipes: BTreeSet<RecipeId>,
     added: AddedAllergens,
     /// The conflicts that were accepted, for the audit log.
-    pub(crate) accepted: Option<(OrderId, String)>,
+    pub(crate) accepted: Option<(OrderId, BTreeSet<Conflict>)>,
 }
 
 impl Pending {
@@ -123,7 +123,7 @@ fn accept_conflicts(
 ) -> bool {
     let wall = kitchen.wall();
     kitchen.scratch.allergies.orders.insert(id.clone());
-    kitchen.scratch.allergies.accepted = Some((id.clone(), describe_conflicts(&conflicts)));
+    kitchen.scratch.allergies.accepted = Some((id.clone(), conflicts.clone()));
     counter::update_order(kitchen, id, archive, |order| {
         order.allergy.accept(conflicts, &word.actor, &word.reason, wall)
     })
