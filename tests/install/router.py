@@ -122,5 +122,11 @@ def copy_of_a_box_is_refused_or_reported(network):
     assert f"node 3 already runs at {box3.address}" in copy.fail(f"brigade controller --config {config}")
 
     config.write_text(config.read_text().replace(box3.address, copy.address))
-    copy.start(f"brigade controller --config {config}")
-    wait_for("the warning", lambda: "node 3 runs on two machines" in str(call(box1, "/readyz")[1]["warnings"]))
+    forced = copy.start(f"brigade controller --config {config}")
+
+    def is_noticed():
+        # If node 3 votes before the next search, the copy finds its identity file outdated, and stops.
+        is_refused = not forced.is_running and "is an old copy" in forced.output
+        return is_refused or "node 3 runs on two machines" in str(call(box1, "/readyz")[1]["warnings"])
+
+    wait_for("the warning or the refusal", is_noticed)
