@@ -1,4 +1,4 @@
-//! A guest's allergy. No order leaves the kitchen with a conflict that nobody has accepted. Since rules version 10.
+//! A guest's allergy. No order leaves the kitchen with a conflict, unless staff have accepted it. Since rules version 10.
 //!
 //! Conflicts are computed, never stored with the order. `check_hand_out` therefore holds even if a question is missing or has expired.
 
