@@ -6,15 +6,21 @@ use brigade_types::allergens::Statement;
 
 use super::columns::{Column, Form, Kind};
 use super::grid::clean_cell;
+use super::headings::Heading;
 use super::import::Import;
 use super::records::Record;
 use crate::document::Shared;
 use crate::statements::read_statement;
-use crate::values::{fold, is_accent, is_none, list_named_allergens, split_list};
+use crate::values::{fold, has_word, is_accent, is_none, list_named_allergens, split_list};
 
 /// "Pizza Prosciutto e Funghi" is a name. A longer text may be a sentence.
 const NAME_WORDS_MAX: usize = 4;
 const LABEL_WORDS_MAX: usize = 3;
+/// Foods that pizzas are often named after. They only raise a doubt, because a vegan dish may borrow their names.
+const FOODS: [(&str, &str); 2] = [
+    ("fish", "tuna|tonno|thunfisch|anchovy|anchovies|sardellen|salmon|salmone|lachs"),
+    ("milk", "cheese|cheeses|cheesecake|kase|formaggi|formaggio|mozzarella|gorgonzola|parmesan"),
+];
 
 impl Import {
     /// Quotes each label in a row that may say more than the allergens `new`. Returns true if there is one. `entry` is still as it was.
@@ -41,7 +47,13 @@ impl Import {
             } else {
                 !is_plain_label(label)
             };
-            if is_remark || is_long || names_missing_allergen(label, new) {
+            let is_stated = kind == Kind::Choice(Shared::Sizes)
+                || record.list_columns().any(|(_, column)| column.is_about_allergens());
+            if is_remark
+                || is_long
+                || names_missing_allergen(label, new)
+                || (is_stated && names_missing_food(label, new))
+            {
                 has_doubt = true;
                 self.findings.ledger.doubts_all |= !is_known && (is_remark || kind == Kind::Choice(Shared::Sizes));
                 if self.quoted.insert(label.to_owned()) {
@@ -75,6 +87,19 @@ impl Import {
 
 fn names_missing_allergen(text: &str, declared: &Statement) -> bool {
     list_named_allergens(text).iter().any(|tag| !declared.allergens.iter().any(|own| own.as_str() == tag))
+}
+
+fn names_missing_food(text: &str, declared: &Statement) -> bool {
+    FOODS.iter().any(|(tag, foods)| has_word(text, foods) && !declared.allergens.iter().any(|own| own.as_str() == *tag))
+}
+
+/// Returns true if an assigned heading says more than a name in another language would, as "Glutenfrei" and "Senza latte" do.
+pub(super) fn may_negate(heading: &Heading) -> bool {
+    let text = &heading.text;
+    !heading.is_unheaded
+        && (count_words(text) > 1
+            || has_word(text, "free|frei|no|without|ohne")
+            || !list_named_allergens(text).is_empty())
 }
 
 fn list_labels(record: &Record) -> Vec<(usize, &Column, &str)> {

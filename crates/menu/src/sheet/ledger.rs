@@ -9,7 +9,7 @@ use brigade_api::menu_reading::{Reading, UnreadText};
 use super::columns::{Column, Form, Kind};
 use super::grid::Sheet;
 use super::headings::Heading;
-use super::labels::{has_brackets, is_plain_label};
+use super::labels::{has_brackets, is_plain_label, may_negate};
 use super::marks::Mark;
 use super::records::Record;
 use super::table::Table;
@@ -44,6 +44,8 @@ impl Ledger {
             _ if heading.role.is_some() => true,
             None => false,
             Some(Column::PriceOf(_)) if heading.find_doubtful_size().is_some() => false,
+            // Assigning "Gluten free" to gluten does not say which way round the marks are.
+            Some(column) if heading.is_assigned && column.is_about_allergens() && may_negate(heading) => false,
             // Assigning "Dish (x = free from)" says nothing about the legend in it.
             Some(column) if heading.is_assigned || *column == Column::Name => is_plain_label(&heading.strip_units()),
             Some(column) => !(column.is_about_allergens() && points_elsewhere(&heading.text)),

@@ -46,7 +46,7 @@ fn same_menu_in_other_forms_gives_same_recipes() {
         ("Food", pizzas),
         ("Bar", "Name;Category;Price\nCola;Drinks;2.5"),
     ]);
-    let expected = import(&Menu::new(), WIDE);
+    let expected = save(&Menu::new(), answer(&Menu::new(), WIDE, json!({ "confirm_allergens": true })));
     for (n, file) in [german.as_bytes(), long.as_bytes(), ticks.as_bytes(), &windows_1252, &utf_16, &workbook]
         .into_iter()
         .enumerate()

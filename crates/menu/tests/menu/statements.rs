@@ -37,7 +37,7 @@ fn columns_keep_kinds_and_traces() {
     assert_eq!(list_statements(&import(&Menu::new(), file)), ["eggs, gluten (wheat), nuts; may contain fish, soy"]);
     let reversed = answer(
         &Menu::new(),
-        "Name,Eggs,Fish,Milk,Nuts,Soy\nRoma,yes,no,contains,traces,",
+        "Name,Gluten,Fish,Milk,Nuts,Soy\nRoma,yes,no,contains,traces,",
         json!({ "free_from": true }),
     );
     assert_eq!(list_statements(&save(&Menu::new(), reversed)), ["fish, milk, soy; may contain nuts"]);

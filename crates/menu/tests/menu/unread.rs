@@ -131,3 +131,28 @@ fn new_side_or_topping_from_price_list_is_unconfirmed() {
     );
     assert_eq!(menu.values().map(|dish| dish.allergens_unconfirmed).collect::<Vec<_>>(), [true, false, true]);
 }
+
+#[test]
+fn assigned_heading_that_may_reverse_its_marks_confirms_nothing() {
+    let is_confirmed = |heading: &str| {
+        let file = format!("Name,Price,Gluten,{heading}\nRoma,8,x,x");
+        let query = json!({ "columns": json!({ heading: "Milk" }).to_string() });
+        save(&Menu::new(), answer(&Menu::new(), &file, query)).values().all(|dish| !dish.allergens_unconfirmed)
+    };
+    assert_eq!(["Dairy free", "Laktosefrei", "Senza latte", "Lait"].map(is_confirmed), [false, false, false, true]);
+}
+
+#[test]
+fn table_about_few_allergens_confirms_no_new_dish() {
+    for file in ["Name,Price,Nuts\nRoma,8,x", "Name,Price,May contain\nRoma,8,nuts"] {
+        assert!(import(&Menu::new(), file).values().all(|dish| dish.allergens_unconfirmed), "{file}");
+        let present = import(&Menu::new(), "Name,Price,Allergens\nRoma,8,gluten");
+        assert!(import(&present, file).values().all(|dish| !dish.allergens_unconfirmed), "{file}");
+    }
+}
+
+#[test]
+fn name_of_fish_or_cheese_without_its_allergen_is_quoted() {
+    assert_eq!(list_unread("Name,Price,Allergens\nTonno,8,gluten\nFour cheese,9,milk"), ["Tonno"]);
+    assert_eq!(list_unread("Name,Size,Price,Allergens\nRoma,Cheese crust,8,gluten"), ["Cheese crust"]);
+}
