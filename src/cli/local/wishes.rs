@@ -12,7 +12,7 @@ pub fn add_options(mut recipe: Value) -> Value {
     recipe["sizes"] = json!({ "large": { "title": "Large", "uses_pct": 150, "surcharge": 300 } });
     recipe["options"] = json!({
         "anchovies": { "title": "Anchovies", "uses": { "anchovies": 30 }, "allergens": ["fish"], "surcharge": 150 },
-        "cheese": { "title": "Extra cheese", "uses": { "mozzarella": 50 }, "surcharge": 100 },
+        "cheese": { "title": "Extra cheese", "uses": { "mozzarella": 50 }, "allergens": ["milk"], "surcharge": 100 },
     });
     recipe["params"] = json!({ "slices": 8 });
     recipe

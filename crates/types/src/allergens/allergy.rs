@@ -128,9 +128,11 @@ impl Allergy {
 }
 
 impl Statement {
-    /// Returns true if this statement about a dish without toppings can't be complete. Hardly any pizza is without an allergen.
+    /// Returns true if this statement about a dish without toppings can't be complete. Hardly any pizza is without an allergen, and
+    /// neither a trace nor a food such as garlic counts as one.
     pub fn is_undeclared(&self, kind: DishKind) -> bool {
-        kind.is_pizza() && self.allergens.is_empty()
+        let is_allergen = |tag: &AllergenId| list_covered(tag.as_str()).is_none_or(|covered| !covered.is_empty());
+        kind.is_pizza() && !self.list_contained().keys().any(is_allergen)
     }
 
     fn find_cause(&self, avoided: &AllergenId) -> Option<Cause> {
@@ -195,6 +197,16 @@ mod tests {
         assert_eq!(["nuts", "pine-nuts", "Tree_Nuts", "walnuesse"].map(judge), [Some(Cause::Contains); 4]);
         assert_eq!(["noix", "H", "ground-nuts", "ask-staff"].map(judge), [Some(Cause::Unknown); 4]);
         assert_eq!(["milk", "garlic", "peanuts"].map(judge), [None; 3]);
+    }
+
+    #[test]
+    fn trace_or_other_food_does_not_declare_a_pizza() {
+        let is_undeclared = |tag: &str, is_trace: bool| {
+            let mut statement = Statement::new([tag.parse().unwrap()].into(), Default::default(), false);
+            statement.details.may_contain.extend(is_trace.then(|| (tag.parse().unwrap(), BTreeSet::new())));
+            statement.is_undeclared(DishKind::default())
+        };
+        assert!(is_undeclared("nuts", true) && is_undeclared("garlic", false) && !is_undeclared("nuts", false));
     }
 
     #[test]
