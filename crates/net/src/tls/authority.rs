@@ -69,6 +69,8 @@ impl Authority {
         params.distinguished_name.push(DnType::CommonName, name);
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+        // Windows trusts an imported CA for every purpose that it does not exclude, such as signing programs.
+        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.name_constraints = constraints;
         Validity { from: params.not_before, until: params.not_after } = Validity::unlimited();
         let text = params.self_signed(&pair).map_err(make)?.pem();

@@ -1,8 +1,16 @@
 //! Limits a new CA to local names and private addresses, so that a thief with its key can't pose as a website to the kitchen's screens.
 
 use std::net::IpAddr;
+use std::path::Path;
 
 use rcgen::{CidrSubnet, GeneralSubtree, NameConstraints};
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::server::ParsedCertificate;
+
+use super::trust::Anchors;
+use super::{CA, parse_roots, provider};
 
 /// Domains that the public DNS does not contain.
 const LOCAL_DOMAINS: [&str; 5] = ["local", "localhost", "internal", "lan", "home.arpa"];
@@ -29,11 +37,45 @@ pub(super) fn permit_hosts(hosts: &[String]) -> Option<NameConstraints> {
     Some(NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() })
 }
 
-/// `box1.kitchen.example` permits all of `kitchen.example`, in which further nodes are likely to be.
+/// A name permits itself and the names below it. Its parent may be a public suffix such as `co.uk`, or a provider of dynamic DNS.
 fn permit_host(host: &str) -> Option<GeneralSubtree> {
     if let Ok(ip) = host.parse::<IpAddr>() {
         return Some(GeneralSubtree::IpAddress(CidrSubnet::from_addr_prefix(ip, if ip.is_ipv4() { 32 } else { 128 })));
     }
-    let domain = host.split_once('.').map(|(_, domain)| domain).or((host == "localhost").then_some(host))?;
-    Some(GeneralSubtree::DnsName(if domain.contains('.') { domain } else { host }.to_owned()))
+    (host.contains('.') || host == "localhost").then(|| GeneralSubtree::DnsName(host.to_owned()))
+}
+
+/// Returns true if only the name constraints of the CAs in `authorities` keep a browser from accepting a certificate. Both are PEM.
+pub fn is_outside_constraints(certificate: &str, authorities: &str) -> bool {
+    let judge = || {
+        let roots = parse_roots(authorities.as_bytes(), Path::new(CA)).ok()?;
+        let der = CertificateDer::from_pem_slice(certificate.as_bytes()).ok()?;
+        let parsed = ParsedCertificate::try_from(&der).ok()?;
+        let algorithms = provider().signature_verification_algorithms.all;
+        let is_trusted =
+            |store| verify_server_cert_signed_by_trust_anchor(&parsed, store, &[], UnixTime::now(), algorithms).is_ok();
+        let unconstrained = Anchors::of(&roots).all;
+        Some(is_trusted(&*unconstrained) && !is_trusted(&*roots))
+    };
+    judge().unwrap_or(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tls::authority::Authority;
+
+    #[test]
+    fn authority_permits_only_the_named_hosts_and_domains() {
+        let dir = tempfile::tempdir().unwrap();
+        let named = ["pizzeria.co.uk", "kitchen.example"].map(str::to_owned);
+        let (pem, key) = (dir.path().join("ca.pem"), dir.path().join("ca.key"));
+        let authority = Authority::create_constrained(&pem, &key, "Brigade kitchen k", &named).unwrap();
+        let is_refused = |host: &str| {
+            let issued = authority.issue_pem("node", &[host.to_owned()], 30).unwrap();
+            is_outside_constraints(&issued.certificate, authority.certificate())
+        };
+        assert_eq!(["pizzeria.co.uk", "box2.kitchen.example", "k.local", "10.0.0.9"].map(is_refused), [false; 4]);
+        assert_eq!(["bank.co.uk", "other.example", "198.51.100.7"].map(is_refused), [true; 3]);
+    }
 }

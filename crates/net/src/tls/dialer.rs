@@ -67,7 +67,7 @@ impl Dialer {
         if roots.is_empty() {
             tracing::warn!("This system trusts no public CA, so HTTPS connections will fail: install ca-certificates");
         }
-        Self::new(client(ServerVerifier::new(&roots)), "https")
+        Self::new(client(ServerVerifier::strict(roots)), "https")
     }
 
     /// Creates a dialer that trusts the CAs in `authority`, falling back to the system's trust store if it is None.

@@ -18,7 +18,7 @@ mod client_verifier;
 #[cfg(feature = "server")]
 mod cluster_secret;
 #[cfg(feature = "server")]
-mod constraints;
+pub mod constraints;
 #[cfg(all(test, feature = "server"))]
 mod date_tests;
 mod dialer;

@@ -71,6 +71,12 @@ impl ServerVerifier {
         Self { file: None, loaded, algorithms: provider().signature_verification_algorithms }
     }
 
+    /// Applies all the usual checks, also to Brigade's own CAs. A machine that is also a screen has the kitchen's CA in its system store.
+    pub fn strict(store: RootCertStore) -> Self {
+        let anchors = Anchors { all: Arc::new(store), own: Arc::new(RootCertStore::empty()) };
+        Self { loaded: Mutex::new((None, Arc::new(anchors))), ..Self::new(&RootCertStore::empty()) }
+    }
+
     pub fn following(file: &Path) -> Result<Self, Error> {
         Ok(Self { file: Some(file.to_owned()), ..Self::new(&*roots(file)?) })
     }
