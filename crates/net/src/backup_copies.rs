@@ -1,80 +1,155 @@
 //! Runs the operator's command for each new backup, so that a copy leaves the building. Nothing else ever waits for that command.
 
-use std::collections::BTreeMap;
+mod command;
+mod local;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::path::PathBuf;
-use std::process::Stdio;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-use rustix::process::{Pid, Signal, kill_process_group};
-use tokio::io::AsyncReadExt;
-use tokio::process::Command;
-use tokio::time::{sleep, timeout};
+use parking_lot::Mutex;
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
 
-use crate::clock::wall_ms;
+use crate::clock::{boottime_ms, wall_ms};
 use crate::files;
 
-const CHECK_INTERVAL: Duration = Duration::from_secs(2);
-const RETRY_PAUSE: Duration = Duration::from_secs(60);
+pub use local::list_rclone_configurations;
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const RETRY_MS: u64 = 60_000;
 /// Time after which a command is killed. A slow uplink carries about 2 GB in this time.
 const TIME_LIMIT: Duration = Duration::from_secs(3_600);
-/// How much of a failed command's error output is logged, in bytes.
-const OUTPUT_BYTES_MAX: u64 = 2_000;
 
 /// Backups by name, with the time at which each was written, in milliseconds since 1970.
 type Backups = BTreeMap<String, u64>;
 
-/// The backups of one server. Several servers may share a directory.
+/// The backups of one server. Several servers may share a directory. Clones share the results of `run`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Copies {
     dir: PathBuf,
     /// How the names of this server's backups begin and end.
     affixes: [String; 2],
+    failures: Arc<Mutex<Failures>>,
+}
+
+/// The attempts that have failed since the last success.
+#[derive(Debug, Default)]
+struct Failures {
+    backups: BTreeSet<String>,
+    why: Option<String>,
+    /// When these backups are tried again (CLOCK_BOOTTIME). A newer one is tried at once.
+    retry_at: u64,
 }
 
 impl Copies {
     pub fn new(dir: PathBuf, prefix: &str, suffix: &str) -> Self {
-        Self { dir, affixes: [prefix, suffix].map(str::to_owned) }
+        Self { dir, affixes: [prefix, suffix].map(str::to_owned), failures: Arc::default() }
+    }
+
+    pub fn dir(&self) -> &Path {
+        &self.dir
+    }
+
+    pub(crate) fn affixes(&self) -> [&str; 2] {
+        [&self.affixes[0], &self.affixes[1]]
     }
 
     /// Returns when the newest backup was written, in milliseconds since 1970.
     pub fn find_newest_backup(&self) -> Option<u64> {
-        find_newest(&self.list_backups().ok()?)
+        self.locate_newest_backup().map(|(_, written)| written)
+    }
+
+    /// Like `find_newest_backup`, but also returns the file.
+    pub fn locate_newest_backup(&self) -> Option<(PathBuf, u64)> {
+        self.find_newest(self.list_backups().ok()?, wall_ms())
     }
 
     /// Like `find_newest_backup`, for the backups that have been copied.
     pub fn find_newest_copy(&self) -> Option<u64> {
-        find_newest(&self.read_record())
+        self.locate_newest_copy(wall_ms()).map(|(_, written)| written)
+    }
+
+    pub(crate) fn locate_newest_copy(&self, wall: u64) -> Option<(PathBuf, u64)> {
+        self.find_newest(self.read_record(), wall)
+    }
+
+    /// Times in the future are ignored, because a backup from a start with a wrong clock would otherwise look fresh for years.
+    fn find_newest(&self, backups: Backups, wall: u64) -> Option<(PathBuf, u64)> {
+        let past = backups.into_iter().filter(|(_, written)| *written <= wall);
+        past.max_by_key(|(_, written)| *written).map(|(name, written)| (self.dir.join(name), written))
+    }
+
+    /// Returns true if the command has not yet ended for this backup.
+    pub(crate) fn is_waiting(&self, name: &str) -> bool {
+        !self.read_record().contains_key(name) && !self.failures.lock().backups.contains(name)
+    }
+
+    pub(crate) fn describe_failure(&self) -> Option<String> {
+        self.failures.lock().why.clone()
     }
 
     /// Copies each backup once, until this future is dropped. Without a command, it only publishes the metric.
     pub async fn run(self, command: Option<String>) {
         loop {
-            let newest_s = self.find_newest_copy().unwrap_or(0) / 1_000;
-            metrics::gauge!("brigade_backup_last_copy_timestamp_seconds").set(newest_s as f64);
+            // The backups may be on a network disk that hangs.
+            let own = self.clone();
+            let Ok((newest, next)) = spawn_blocking(move || (own.find_newest_copy(), own.choose_next())).await else {
+                return;
+            };
+            metrics::gauge!("brigade_backup_last_copy_timestamp_seconds").set((newest.unwrap_or(0) / 1_000) as f64);
             let Some(command) = &command else { return };
-            match self.copy_next(command).await {
-                Ok(()) => sleep(CHECK_INTERVAL).await,
-                Err(error) => {
-                    tracing::warn!(%error, "backup.copy_command failed, and is repeated in a minute: {error}");
-                    sleep(RETRY_PAUSE).await;
-                }
+            match next {
+                Some((name, written)) => self.try_copy(command, name, written).await,
+                None => sleep(CHECK_INTERVAL).await,
             }
         }
     }
 
-    async fn copy_next(&self, command: &str) -> io::Result<()> {
-        let (backups, mut record) = (self.list_backups().unwrap_or_default(), self.read_record());
-        let waiting = backups.iter().filter(|(name, _)| !record.contains_key(*name));
-        let Some((name, written)) = waiting.max_by_key(|(_, written)| **written) else { return Ok(()) };
-        run_command(command, self.dir.join(name), TIME_LIMIT).await?;
-        tracing::info!("Copied the backup {name}");
+    /// Returns the newest backup that has not been copied, unless it must wait after a failure.
+    fn choose_next(&self) -> Option<(String, u64)> {
+        let record = self.read_record();
+        let waiting = self.list_backups().ok()?.into_iter().filter(|(name, _)| !record.contains_key(name));
+        let next = waiting.max_by_key(|(_, written)| (*written <= wall_ms(), *written))?;
+        let failures = self.failures.lock();
+        (!failures.backups.contains(&next.0) || boottime_ms() >= failures.retry_at).then_some(next)
+    }
+
+    async fn try_copy(&self, command: &str, name: String, written: u64) {
+        let result = self.copy(command, &name, written).await;
+        let mut failures = self.failures.lock();
+        let Err(error) = result else { return *failures = Failures::default() };
+        tracing::warn!(%error, "backup.copy_command failed, and is repeated in a minute: {error}");
+        failures.backups = BTreeSet::from([name]);
+        failures.why = Some(error.to_string());
+        failures.retry_at = boottime_ms() + RETRY_MS;
+    }
+
+    async fn copy(&self, command: &str, name: &str, written: u64) -> io::Result<()> {
+        let output = command::run_command(command, &self.dir.join(name), TIME_LIMIT).await?;
+        let (own, command, name) = (self.clone(), command.to_owned(), name.to_owned());
+        let conclude = move || {
+            if let Some(path) = local::find_local_copy(&command, &own.dir.join(&name)) {
+                return Err(io::Error::other(format!(
+                    "the copy {} is on this machine's own disk. Mount the other disk, or end the name of an rclone remote with a colon",
+                    path.display()
+                )));
+            }
+            tracing::info!("Copied the backup {name}{}{output}", if output.is_empty() { "" } else { ": " });
+            own.add_to_record(name, written)
+        };
+        spawn_blocking(conclude).await?
+    }
+
+    fn add_to_record(&self, name: String, written: u64) -> io::Result<()> {
+        let (backups, mut record) = (self.list_backups()?, self.read_record());
         record.retain(|name, _| backups.contains_key(name));
-        record.insert(name.clone(), *written);
-        let (path, lines) = (self.locate_record(), record.iter().map(|(name, written)| format!("{written} {name}\n")));
-        let text: String = lines.collect();
-        tokio::task::spawn_blocking(move || files::replace(&path, text, files::PRIVATE)).await?
+        record.insert(name, written);
+        let text: String = record.iter().map(|(name, written)| format!("{written} {name}\n")).collect();
+        files::replace(&self.locate_record(), text, files::PRIVATE)
     }
 
     fn list_backups(&self) -> io::Result<Backups> {
@@ -97,63 +172,53 @@ impl Copies {
     }
 }
 
-/// Times in the future are ignored, because a backup from a start with a wrong clock would otherwise look fresh for years.
-fn find_newest(backups: &Backups) -> Option<u64> {
-    backups.values().copied().filter(|written| *written <= wall_ms()).max()
-}
-
-/// The backup's path is passed in a variable, so that no character in it can change the command.
-async fn run_command(command: &str, backup: PathBuf, limit: Duration) -> io::Result<()> {
-    let mut shell = Command::new("sh");
-    shell.args(["-c", command]).env("BACKUP_FILE", backup).process_group(0);
-    let mut child = shell.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
-    let _group = ProcessGroup(child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)));
-    let (mut errors, mut output) = (child.stderr.take().expect("the stream is piped"), Vec::new());
-    let finish = async {
-        (&mut errors).take(OUTPUT_BYTES_MAX).read_to_end(&mut output).await?;
-        tokio::io::copy(&mut errors, &mut tokio::io::sink()).await?;
-        child.wait().await
-    };
-    let status =
-        timeout(limit, finish).await.map_err(|_| io::Error::other(format!("it did not end in {limit:?}")))??;
-    let output = brigade_types::text::escape_controls(String::from_utf8_lossy(&output).trim());
-    if status.success() { Ok(()) } else { Err(io::Error::other(format!("{status}: {output}"))) }
-}
-
-/// Kills a command with all that it has started.
-struct ProcessGroup(Option<Pid>);
-
-impl Drop for ProcessGroup {
-    fn drop(&mut self) {
-        // This fails if all have ended.
-        let _ = self.0.map(|group| kill_process_group(group, Signal::KILL));
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[tokio::test]
-    async fn each_backup_is_copied_once_and_a_failure_is_not_recorded() {
-        let dir = tempfile::tempdir().unwrap();
-        let copies = Copies::new(dir.path().to_owned(), "k-node1-", ".backup");
+    async fn copy_next(copies: &Copies, command: &str) {
+        copies.failures.lock().retry_at = 0;
+        if let Some((name, written)) = copies.choose_next() {
+            copies.try_copy(command, name, written).await;
+        }
+    }
+
+    fn create_backups(dir: &Path) -> Copies {
+        std::fs::create_dir(dir.join("backups")).unwrap();
         for name in ["k-node1-$(a b).backup", "k-node1-2.backup.part", "k-node2-1.backup"] {
-            std::fs::write(dir.path().join(name), "").unwrap();
+            std::fs::write(dir.join("backups").join(name), [0; 5_000]).unwrap();
         }
-        let error = copies.copy_next("echo no route >&2; exit 3").await.unwrap_err().to_string();
-        assert!(error.contains("no route") && copies.find_newest_copy().is_none(), "{error}");
-        let log = dir.path().join("log");
-        for _ in 0..2 {
-            copies.copy_next(&format!("basename \"$BACKUP_FILE\" >>{log:?}")).await.unwrap();
-        }
-        assert_eq!(std::fs::read_to_string(log).unwrap(), "k-node1-$(a b).backup\n");
-        assert!(copies.find_newest_copy().is_some() && copies.find_newest_copy() == copies.find_newest_backup());
+        Copies::new(dir.join("backups"), "k-node1-", ".backup")
     }
 
     #[tokio::test]
-    async fn hanging_command_is_ended() {
-        let error = run_command("sleep 1000", PathBuf::new(), Duration::from_millis(1)).await.unwrap_err();
-        assert!(error.to_string().contains("did not end"), "{error}");
+    async fn each_backup_is_copied_once_and_a_failure_is_not_recorded() {
+        let dir = tempfile::tempdir().unwrap();
+        let copies = create_backups(dir.path());
+        copy_next(&copies, "echo no route >&2; exit 3").await;
+        assert!(copies.describe_failure().unwrap().contains("no route") && copies.find_newest_copy().is_none());
+        let log = dir.path().join("log");
+        for _ in 0..2 {
+            copy_next(&copies, &format!("basename \"$BACKUP_FILE\" >>{log:?}")).await;
+        }
+        assert_eq!(std::fs::read_to_string(log).unwrap(), "k-node1-$(a b).backup\n");
+        assert!(copies.find_newest_copy().is_some() && copies.find_newest_copy() == copies.find_newest_backup());
+        assert_eq!(copies.describe_failure(), None);
+    }
+
+    #[tokio::test]
+    async fn copy_on_own_disk_is_a_failure() {
+        let dir = tempfile::tempdir().unwrap();
+        let copies = create_backups(dir.path());
+        let root = dir.path().display();
+        std::fs::write(dir.path().join("rclone.conf"), format!("[safe]\nremote = {root}/nas\n")).unwrap();
+        for command in [
+            format!("mkdir {root}/mnt && gzip <\"$BACKUP_FILE\" >{root}/mnt/\"$(basename \"$BACKUP_FILE\").gz\""),
+            format!(": --config={root}/rclone.conf; cd $(dirname \"$BACKUP_FILE\") && install -D k-node2* ../nas/x"),
+        ] {
+            copy_next(&copies, &command).await;
+            let why = copies.describe_failure().unwrap_or_default();
+            assert!(why.contains("own disk") && copies.find_newest_copy().is_none(), "{command}: {why}");
+        }
     }
 }

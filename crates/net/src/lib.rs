@@ -4,6 +4,8 @@
 pub mod address;
 #[cfg(feature = "server")]
 pub mod backup_copies;
+#[cfg(feature = "server")]
+pub mod backups;
 pub mod clock;
 #[cfg(feature = "server")]
 pub mod discovery;
