@@ -129,6 +129,8 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
         "STOPPED_ROBOTS" => after.attempts().any(|attempt| attempt.id.task.is_home()),
         "STANDSTILLS" => matches!(entry.command, Command::NoteStandstill { .. }) && !applied.archive.is_empty(),
         "ALLERGIES" => step.asks(|question| matches!(question, Question::AllergyConflict { .. })),
+        "RECORDED_ALERTS" => after.webhooks().values().any(|row| row.alerts.is_confirmed),
+        "SHARED_SETTINGS" => after.enrolment().settings().is_some_and(|settings| !settings.kitchen.is_empty()),
         "OVEN_DOORS" => after.attempts().any(|attempt| after.settings().one_door_ovens.contains(&attempt.device)),
         "CARGO" => after.outbox().any(|it| matches!(&it.op, brigade_kitchen::Op::Start(task) if task.params.oven.is_some() && task.params.recipe.is_some())),
         _ => panic!("describe the effect of Rules::{rule} here, and add it to the script"),

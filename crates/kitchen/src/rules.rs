@@ -135,6 +135,10 @@ impl Rules {
     pub const STANDSTILLS: Self = Self(10);
     /// Orders name allergens to avoid (`orders::allergies`), and a dish's allergens have details and may be unconfirmed.
     pub const ALLERGIES: Self = Self(10);
+    /// The attempts to send alerts are recorded (`webhooks::alerts`).
+    pub const RECORDED_ALERTS: Self = Self(10);
+    /// The kitchen keeps the settings that all its nodes need (`enrolment::settings`).
+    pub const SHARED_SETTINGS: Self = Self(10);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(10);
 }
@@ -346,6 +350,10 @@ predicates! {
     records_standstills: Self::STANDSTILLS,
     /// Orders have allergies, and an added allergen reaches the orders that are ready.
     knows_allergies: Self::ALLERGIES,
+    /// A new leader knows what each receiver of alerts has been told.
+    records_alerts: Self::RECORDED_ALERTS,
+    /// A new or restored node gets the settings of the earlier ones.
+    shares_settings: Self::SHARED_SETTINGS,
 }
 
 impl Rules {
@@ -385,6 +393,8 @@ impl Command {
                 Rules::ALLERGIES
             }
             Self::NoteStandstill { .. } => Rules::STANDSTILLS,
+            Self::ChangeWebhook(WebhookChange::RecordAlert(_)) => Rules::RECORDED_ALERTS,
+            Self::ChangeEnrolment(crate::enrolment::EnrolmentChange::NoteSettings { .. }) => Rules::SHARED_SETTINGS,
             Self::RecordClearReport { .. } => Rules::STOPPED_ROBOTS,
             Self::RecordFacts { facts, .. } if facts.declares_layout() => Rules::LAYOUTS,
             Self::RecordReport { report, .. } if report.tasks.iter().any(|task| task.photo.is_some()) => Rules::PHOTOS,

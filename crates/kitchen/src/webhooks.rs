@@ -4,12 +4,15 @@
 //! sends the deliveries (`node::webhooks` in the controller), and records each result in a separate log entry. Cooking never depends on a
 //! delivery.
 
+mod alerts;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+pub use alerts::AlertAttempt;
 pub use brigade_types::webhook::{
-    Delivery, DeliveryState, Endpoint, FAILURES_MAX, Headers, Notice, Retry, Secret, SendResult, Webhook,
+    AlertLog, Delivery, DeliveryState, Endpoint, FAILURES_MAX, Headers, Notice, Retry, Secret, SendResult, Webhook,
 };
 
 use crate::message::{Denial, Detail, Message, Violation};
@@ -42,6 +45,8 @@ pub enum WebhookChange {
     PutWithHeaders { webhook: Webhook, rotate_secret: bool, headers: Headers },
     /// Like `RecordAttempt`, for a failure. Since rules version 8.
     RecordFailure { id: String, number: u64, attempts: u32, result: SendResult, retry: Retry },
+    /// Records an attempt to send an alert or a heartbeat. Since rules version 10.
+    RecordAlert(Box<AlertAttempt>),
 }
 
 impl WebhookChange {
@@ -51,7 +56,7 @@ impl WebhookChange {
             Self::Put { webhook, .. } | Self::PutWithHeaders { webhook, .. } => ("put_webhook", &webhook.id, None),
             Self::Remove { id } => ("remove_webhook", id, None),
             Self::Redeliver { id, number } => ("redeliver_webhook", id, *number),
-            Self::RecordAttempt { .. } | Self::RecordFailure { .. } => return None,
+            Self::RecordAttempt { .. } | Self::RecordFailure { .. } | Self::RecordAlert(_) => return None,
         };
         Some((action, format!("webhooks/{id}"), number.map(|number| Detail::WebhookDelivery { number }.into())))
     }
@@ -65,6 +70,9 @@ pub struct WebhookRow {
     /// Since rules version 8.
     #[serde(default, skip_serializing_if = "Endpoint::is_default")]
     pub endpoint: Endpoint,
+    /// Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub alerts: AlertLog,
 }
 
 /// Amount by which a restore advances webhook delivery numbers. The numbers must never go backwards, because a receiver may ignore any
@@ -109,10 +117,11 @@ impl Webhooks {
         self.deliveries.range((id.to_owned(), state, 0)..=(id.to_owned(), state, u64::MAX)).map(|(_, row)| row)
     }
 
-    /// Returns the deliveries that may be sent at `now`. Only the oldest pending delivery of each order qualifies.
+    /// Returns the deliveries that may be sent at `now`. Only the oldest pending delivery of each order qualifies. Alerts are only
+    /// recorded here, because they must also leave a kitchen without a majority.
     pub fn list_due_deliveries(&self, id: &str, now: Millis) -> impl Iterator<Item = &Delivery> {
         let mut orders = BTreeSet::new();
-        let is_open = self.find(id).is_ok_and(|row| row.endpoint.takes_messages(now));
+        let is_open = self.find(id).is_ok_and(|row| row.endpoint.takes_messages(now) && !row.webhook.is_for_alerts());
         self.list_deliveries(id, DeliveryState::Pending)
             .take_while(move |_| is_open)
             .filter(move |d| orders.insert(&d.notice.order) && d.due_at <= now)
@@ -168,6 +177,7 @@ impl Webhooks {
             WebhookChange::RecordFailure { id, number, attempts, result, retry } => Ok(self
                 .record_delivery(id, *number, *attempts, (result, *retry), clock, rules)
                 .unwrap_or(Reply::Unchanged)),
+            WebhookChange::RecordAlert(attempt) => Ok(self.record_alert(attempt, clock, rules)),
         }
     }
 
@@ -198,7 +208,8 @@ impl Webhooks {
             self.remove(&webhook.id)?;
         }
         let counts = self.rows.get(&webhook.id).map_or([0; 3], |row| row.counts);
-        self.rows.insert(webhook.id.clone(), WebhookRow { webhook, counts, endpoint });
+        let alerts = self.rows.get(&webhook.id).map(|row| row.carry_alerts(&webhook, &endpoint)).unwrap_or_default();
+        self.rows.insert(webhook.id.clone(), WebhookRow { webhook, counts, endpoint, alerts });
         Ok(Reply::Done)
     }
 
@@ -223,7 +234,9 @@ impl Webhooks {
         if rules.tracks_endpoints() {
             self.rows.get_mut(&id.to_owned()).expect("it was found above").endpoint.resume();
         }
-        for number in numbers {
+        // An old alert would report a state that has passed.
+        let has_orders = !self.find(id)?.webhook.is_for_alerts();
+        for number in numbers.into_iter().filter(|_| has_orders) {
             let Some(delivery) = self.take_delivery(id, number) else { continue };
             self.store_delivery(
                 id,

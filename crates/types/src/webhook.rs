@@ -1,5 +1,6 @@
 //! Webhooks and their deliveries, as stored by the kitchen and the main backend. The `webhook` crate sends the deliveries.
 
+mod alerts;
 mod endpoint;
 
 use std::fmt;
@@ -7,6 +8,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::Millis;
+pub use alerts::AlertLog;
 pub use endpoint::{Endpoint, Headers, Retry};
 
 /// Maximum delay between attempts. The delay starts at one second, and doubles after each failure.
@@ -92,7 +94,7 @@ impl DeliveryState {
 pub struct SendResult {
     pub wall: u64,
     pub is_delivered: bool,
-    /// HTTP status or error message. It never contains the response's body.
+    /// HTTP status or error message. Only for an alert, it includes the start of the response's body.
     pub text: String,
 }
 

@@ -7,6 +7,7 @@ mod invitations;
 mod members;
 mod pairing;
 mod refusal;
+mod settings;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,6 +25,7 @@ pub use members::{Member, NewMember, Timers};
 pub(crate) use pairing::Pairings;
 pub use pairing::{PAIRINGS_MAX, Pairing};
 pub use refusal::EnrolmentRefusal;
+pub use settings::{NodeSettings, SharedSettings};
 
 /// A command that changes the invitations, or the access that they have granted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +60,11 @@ pub enum EnrolmentChange {
     },
     /// Replaces the connection to the backend. None ends it.
     LinkBackend(Option<BackendLink>),
+    /// Records the settings with which a node runs. Since rules version 10.
+    NoteSettings {
+        node: NodeId,
+        settings: NodeSettings,
+    },
 }
 
 /// The machine or person that uses an invitation.
@@ -99,6 +106,9 @@ pub(crate) struct Common {
     last_node: NodeId,
     timers: Option<Timers>,
     backend: Option<BackendLink>,
+    /// Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    settings: SharedSettings,
 }
 
 /// A table with at most one row.
@@ -153,6 +163,10 @@ impl Enrolment {
     pub fn backend(&self) -> Option<&BackendLink> {
         self.common.get(&0)?.backend.as_ref()
     }
+
+    pub fn settings(&self) -> Option<&SharedSettings> {
+        Some(&self.common.get(&0)?.settings)
+    }
 }
 
 pub(crate) fn change_enrolment(
@@ -176,6 +190,10 @@ pub(crate) fn change_enrolment(
             kitchen.enrolment.common.update(|common| common.backend.clone_from(link));
             Ok(Reply::Done)
         }
+        EnrolmentChange::NoteSettings { node, settings } => {
+            kitchen.enrolment.common.update(|common| common.settings.note(*node, settings));
+            Ok(Reply::Done)
+        }
     }
 }
 
@@ -184,9 +202,11 @@ pub(crate) fn forget_machines(kitchen: &mut Kitchen) {
     for node in kitchen.enrolment.members.keys().copied().collect::<Vec<_>>() {
         members::forget(kitchen, node);
     }
-    let backend = std::mem::take(&mut kitchen.enrolment).backend().cloned();
-    if backend.is_some() {
-        kitchen.enrolment.common.update(|common| common.backend = backend);
+    let old = std::mem::take(&mut kitchen.enrolment);
+    let settings = old.settings().cloned().unwrap_or_default();
+    let kept = Common { backend: old.backend().cloned(), settings, ..Common::default() };
+    if kept != Common::default() {
+        kitchen.enrolment.common.update(|common| *common = kept);
     }
 }
 
@@ -207,7 +227,10 @@ impl EnrolmentChange {
                 ("connect_backend", "backend".to_owned(), Some(Detail::Backend { urls: link.urls.clone() }))
             }
             Self::LinkBackend(None) => ("disconnect_backend", "backend".to_owned(), None),
-            Self::RegisterFounder { .. } | Self::ConfirmNode { .. } | Self::ForgetNode { .. } => return None,
+            Self::RegisterFounder { .. }
+            | Self::ConfirmNode { .. }
+            | Self::ForgetNode { .. }
+            | Self::NoteSettings { .. } => return None,
         };
         Some((action, object, detail.map(Into::into)))
     }

@@ -52,16 +52,6 @@ pub(crate) struct Holding {
 
 owns_rows!(Holding, PizzaId, Packed);
 
-impl Holding {
-    /// Follows a pizza to its new ID after a restore.
-    pub(super) fn rename(&mut self, old: PizzaId, new: PizzaId) {
-        if let Some(packed) = self.rows.remove(&old) {
-            // A restore removes all incidents, so staff must be asked again.
-            self.rows.insert(new, Packed { is_reported: packed.release.is_some(), ..packed });
-        }
-    }
-}
-
 /// Returns the row for a packed pizza, or None if its recipe has no limit.
 pub(super) fn describe_packed(kitchen: &Kitchen, order: &Order, pizza: &Pizza) -> Option<(PizzaId, Packed)> {
     let limit_ms = kitchen.recipes.get(&pizza.recipe)?.holding_ms?;

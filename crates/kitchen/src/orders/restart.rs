@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use crate::message::Ending;
 use crate::order::{DiscardedPizza, Waiting};
 use crate::{DiscardReason, Kitchen, Order, Pizza, PizzaId, PizzaState};
 
-/// Renumbers the open orders consecutively, ending at the current log index, and queues their unpacked pizzas again.
+/// Renumbers the open orders consecutively, ending at the current log index, and queues their pizzas again. A packed one may
+/// have been handed out since the backup, or have burnt with the kitchen.
 pub(crate) fn restart_orders(kitchen: &mut Kitchen) {
     let mut orders: Vec<Order> = kitchen.orders.values().cloned().collect();
     orders.sort_by_key(|order| order.number);
@@ -28,9 +30,8 @@ fn restart_order(kitchen: &mut Kitchen, mut order: Order, number: u64, old: &mut
         let id = PizzaId { order: number, ..previous.id };
         order.pizzas[item] = id;
         if previous.state == PizzaState::Packed {
-            kitchen.holding.rename(previous.id, id);
-            kitchen.pizzas.insert(Pizza { id, ..previous }, Waiting::ToBegin);
-            continue;
+            kitchen.pizzas.packed -= 1;
+            super::holding::forget_pizza(kitchen, &order.id, previous.id, Ending::PizzaDiscarded);
         }
         let mut new = Pizza::new(id, &order, previous.item(), previous.work_ms, kitchen.now());
         super::lifecycle::fill_pizza(kitchen, &mut new);

@@ -187,7 +187,8 @@ impl Question {
             Self::Refill(refill) => refill.describe(),
             Self::AllergenRemoved(removed) => removed.describe(),
             Self::MenuRestored { .. } => {
-                "The menu is from a backup. Add any allergen that was declared since, then choose `resolved`".to_owned()
+                "The menu and the orders are from a backup. Add any allergen that was declared since. Check that each ready order is on the \
+                 counter, and remake any that is missing. Then choose `resolved`".to_owned()
             }
             Self::ColdOven { device } => {
                 format!("Oven {device} stays too cold, and gets no pizzas. Check its heat, then choose `resolved`")

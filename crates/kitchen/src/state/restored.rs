@@ -2,7 +2,7 @@
 //! all replicas are stopped.
 //!
 //! The backup does not contain the work done since it was made, but the devices still remember the IDs of that work. All
-//! unfinished work therefore gets new IDs and starts again. Each open order gets a new number, and each of its unpacked pizzas is
+//! unfinished work therefore gets new IDs and starts again. Each open order gets a new number, and each of its pizzas is
 //! made from the beginning. The pizzas left in grippers and ovens no longer belong to an order, and are thrown away (`clearing`).
 
 use crate::rows::BadRow;

@@ -104,7 +104,10 @@ fn restore_keeps_question_and_asks_about_later_allergens() {
     let mut line = open_with_satay();
     put(&mut line, declare("satay", &[], &["soy"]));
     let restored = line.kitchen().clone().restored(7, 5_000_000).unwrap();
-    assert_eq!(list_questions(&restored), ["ann removed the allergen peanuts from satay", "The menu is from a backup"]);
+    assert_eq!(
+        list_questions(&restored),
+        ["ann removed the allergen peanuts from satay", "The menu and the orders are from a backup"]
+    );
 }
 
 #[test]

@@ -4,6 +4,7 @@
 //! `properties` injects random faults. The other modules contain tests, and are named after their subjects.
 
 mod access;
+mod alerts;
 mod allergens;
 mod allergies;
 mod answers;

@@ -13,7 +13,9 @@ fn restored_kitchen_restarts_open_orders_with_new_numbers() {
     for n in 0..6 {
         line.order(&format!("o{n}"), &["plain", "seen", "plain"]);
     }
-    line.until("one order is ready and others are not", |l| l.end_of("o0") == Some(OrderStatus::Ready));
+    line.until("one order is ready and others are not", |l| {
+        l.end_of("o0") == Some(OrderStatus::Ready) && l.kitchen().pizzas().any(|p| p.state == PizzaState::Packed)
+    });
     let old = line.kitchen().clone();
     assert!(old.attempts().next().is_some() && old.orders().count() > 2, "the kitchen must be busy");
     let new = old.clone().restored(7, INDEX).expect("its rows can be read");
@@ -23,11 +25,9 @@ fn restored_kitchen_restarts_open_orders_with_new_numbers() {
     assert!(new.incidents().all(|incident| matches!(incident.question, Question::MenuRestored { .. })));
     let ids = |k: &Kitchen| k.orders().map(|o| o.id.clone()).collect::<Vec<_>>();
     assert_eq!(ids(&new), ids(&old));
-    let kept = [PizzaState::Queued, PizzaState::Packed];
+    let kept = [PizzaState::Queued];
     assert!(new.pizzas().all(|p| kept.contains(&p.state) && p.id.order > INDEX - 10 && p.id.order <= INDEX));
-    let packed = |k: &Kitchen| k.pizzas().filter(|p| p.state == PizzaState::Packed).count();
-    assert_eq!(packed(&new), packed(&old));
     let begun = old.pizzas().filter(|p| !kept.contains(&p.state)).count();
     let given_up = |k: &Kitchen| k.orders().map(|o| o.discarded.len()).sum::<usize>();
-    assert_eq!(given_up(&new) - given_up(&old), begun, "pizzas in progress are recorded as discarded");
+    assert_eq!(given_up(&new) - given_up(&old), begun, "started and packed pizzas are recorded as discarded");
 }

@@ -21,7 +21,7 @@ use serde_json::Value;
 
 use crate::line::Line;
 
-const CHAPTERS: [fn(&mut Line); 31] = [
+const CHAPTERS: [fn(&mut Line); 32] = [
     people::set_up,
     people::manage_tokens_and_webhooks,
     people::enrol,
@@ -52,6 +52,7 @@ const CHAPTERS: [fn(&mut Line); 31] = [
     devices::refer_with_photo,
     devices::bake_on_conveyor,
     orders::fill_archive,
+    people::alert_owner,
     devices::meet_rival,
 ];
 

@@ -121,3 +121,19 @@ pub fn hold_and_stop(line: &mut Line) {
     line.pass(20_000);
     line.send(json!({ "hold_zone": { "zone": "", "held": false, "actor": "bob" } }));
 }
+
+pub fn alert_owner(line: &mut Line) {
+    if !line.supports(Rules::RECORDED_ALERTS) {
+        return;
+    }
+    crate::alerts::put_phone(line, "https://phone.example/typo");
+    for (state, is_delivered) in [("alarm", false), ("alarm", true), ("warning", false), ("", true)] {
+        crate::alerts::record(line, "https://phone.example/typo", state, is_delivered);
+    }
+    crate::alerts::put_phone(line, "https://phone.example/");
+    for (node, settings) in
+        [(1, json!({ "backup.keep": "7" })), (2, json!({ "site.title": "\"Roma\"" })), (1, json!({}))]
+    {
+        line.send(json!({ "change_enrolment": { "note_settings": { "node": node, "settings": settings } } }));
+    }
+}
