@@ -24,8 +24,8 @@ pub enum Error {
     #[error("no server in the code responded ({0}): check the network and the firewall, or ask for a new code")]
     Unreachable(String),
     #[error(
-        "the certificate of {0} does not match the fingerprint in the code, so the code was not sent. Another kitchen, or an impostor, \
-         has this address: ask for a new code"
+        "the certificate of {0} does not match the fingerprint in the code, so the code was not sent. The keys have been replaced, or \
+         another kitchen or an impostor has this address: ask for a new code"
     )]
     Fingerprint(String),
     #[error("the server does not know this code, or it is no longer valid: ask for a new one")]

@@ -1,59 +1,104 @@
-//! Messages about a kitchen's health. They are not queued like those about orders, because they must also leave a kitchen that has lost
-//! its majority, and because a late one is useless. A receiver can get a message twice.
+//! Messages about a kitchen's health. They follow the delivery rules of all webhooks, but wait in an `Outbox` instead of a stored queue,
+//! because they must also leave a kitchen that has lost its majority. A receiver can get a message twice.
 
 use std::time::Duration;
 
-use serde_json::json;
+use futures::future::join_all;
 
 use brigade_net::clock::wall_ms;
-use brigade_types::webhook::{Endpoint, Webhook};
+use brigade_types::webhook::{Delivery, Endpoint, Notice, Retry, SendResult, Webhook};
 
-use super::Sender;
+use super::{Job, Sender};
+
+pub use super::outbox::{Attempt, Outbox, convert_pause};
 
 /// The `shop` of a webhook that receives alerts instead of orders. No token can have this name.
 pub const ALERTS: &str = "#alerts";
-/// The `shop` of a webhook that is called every minute, so that its receiver notices a silence.
+/// The `shop` of a webhook that is called every minute, so that its receiver notices a silence. It is also the topic of those calls.
 pub const HEARTBEAT: &str = "#heartbeat";
+/// The topic of the problems that don't affect the cooking yet, such as a failing backup.
+pub const UPKEEP: &str = "#upkeep";
 
-/// Timeout for one message. A test must end before its request does.
-const TIMEOUT: Duration = Duration::from_secs(5);
+/// The types that must wake the owner.
+const URGENT: [&str; 2] = ["kitchen.alarm", "kitchen.silent"];
+/// A test must end before its request does.
+pub const TEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A webhook, with the headers that its receiver requires.
 pub type Receiver = (Webhook, Endpoint);
 
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Alert {
-    id: String,
-    body: String,
-}
+pub struct Alert(pub(super) Notice);
 
 impl Alert {
     /// `kind` is the message's type, such as `kitchen.alarm`. `source` names the kitchen or kitchens that it is about.
     pub fn new(kind: &str, source: &str, text: &str) -> Self {
-        let data = json!({ "kitchen": source, "text": text });
-        let body = json!({ "type": kind, "timestamp": crate::rfc3339(wall_ms()), "data": data }).to_string();
-        Self { id: format!("msg_{:032x}", rand::random::<u128>()), body }
+        Self(Notice {
+            order: ALERTS.to_owned(),
+            status: kind.to_owned(),
+            wall: wall_ms(),
+            reason: Some(text.to_owned()),
+            kitchen: Some(source.to_owned()),
+            reference: kind.to_owned(),
+            ..Notice::default()
+        })
+    }
+
+    /// Sets the topic, and the state that the message reports. The state is empty if all is well. A receiver gets each change once.
+    pub fn reporting(self, topic: &str, state: &str) -> Self {
+        Self(Notice { order: topic.to_owned(), reference: state.to_owned(), ..self.0 })
     }
 
     pub fn test(source: &str) -> Self {
-        Self::new("kitchen.test", source, "This is a test. Alerts reach you.")
+        Self::test_from(source, source)
     }
 
-    /// Sends the message to all receivers at once. Returns those that did not take it, each with the reason.
-    pub async fn send(&self, sender: &Sender, receivers: Vec<Receiver>) -> Vec<(Receiver, String)> {
-        let send = async |receiver: Receiver| {
-            let posting = sender.post_body(&receiver.0, &receiver.1, &self.id, self.body.clone());
-            let why = match tokio::time::timeout(TIMEOUT, posting).await {
-                Ok(Ok(response)) if response.status().is_success() => return None,
-                Ok(Ok(response)) => response.status().to_string(),
-                Ok(Err(error)) => super::sender::describe_cause(&*error),
-                Err(_) => format!("no response within {TIMEOUT:?}"),
-            };
-            Some((receiver, why))
-        };
-        futures::future::join_all(receivers.into_iter().map(send)).await.into_iter().flatten().collect()
+    /// Like `test`, but the text names the machine that sends it.
+    pub fn test_from(source: &str, machine: &str) -> Self {
+        Self::new("kitchen.test", source, &format!("This is a test. Alerts from {machine} reach you."))
+            .reporting("#test", "")
     }
+
+    /// Returns the message about the present problems of upkeep. Each has a code and a text.
+    pub fn of_upkeep(source: &str, problems: &[(String, String)]) -> Self {
+        let (codes, texts): (Vec<&str>, Vec<&str>) = problems.iter().map(|(code, text)| (&**code, &**text)).unzip();
+        let alert = match problems {
+            [] => Self::new("kitchen.upkeep_ok", source, "The problems with backups, disks or alerts have ended."),
+            _ => Self::new("kitchen.upkeep", source, &texts.join(" ")),
+        };
+        alert.reporting(UPKEEP, &codes.join(" "))
+    }
+
+    /// Sends the message to all receivers at once, without a retry. Returns those that did not take it, each with the reason.
+    pub async fn send(&self, sender: &Sender, receivers: Vec<Receiver>) -> Vec<(Receiver, String)> {
+        list_failures(&self.try_once(sender, receivers).await)
+    }
+
+    /// Like `send`, but returns every attempt.
+    pub async fn try_once(&self, sender: &Sender, receivers: Vec<Receiver>) -> Vec<Attempt> {
+        let send = async |receiver: Receiver| {
+            let delivery = Delivery { notice: self.0.clone(), ..Delivery::default() };
+            let job = Job { webhook: receiver.0.clone(), delivery };
+            let sent = tokio::time::timeout(TEST_TIMEOUT, sender.send_to_endpoint(&job, &receiver.1)).await;
+            let (result, retry) = sent.unwrap_or_else(|_| {
+                let text = format!("no response within {TEST_TIMEOUT:?}");
+                (SendResult { wall: wall_ms(), is_delivered: false, text }, Retry::default())
+            });
+            Attempt { number: 0, receiver, notice: job.delivery.notice, result, retry }
+        };
+        join_all(receivers.into_iter().map(send)).await
+    }
+}
+
+pub(super) fn is_urgent(notice: &Notice) -> bool {
+    notice.is_alert() && URGENT.contains(&notice.status.as_str())
+}
+
+/// Returns the receivers that did not take a message, each with the reason.
+pub fn list_failures(attempts: &[Attempt]) -> Vec<(Receiver, String)> {
+    let failed = attempts.iter().filter(|attempt| !attempt.result.is_delivered);
+    failed.map(|attempt| (attempt.receiver.clone(), attempt.result.text.clone())).collect()
 }
 
 /// Returns one sentence about the receivers that did not take a message, or None if all did.
@@ -61,40 +106,4 @@ pub fn describe_failures(failures: &[(Receiver, String)]) -> Option<String> {
     let each: Vec<_> =
         failures.iter().map(|((webhook, _), why)| format!("webhook {} failed: {why}", webhook.id)).collect();
     (!each.is_empty()).then(|| each.join("; "))
-}
-
-/// The latest alert, until every receiver has taken it. A newer one replaces it.
-#[derive(Default)]
-#[non_exhaustive]
-pub struct Outbox {
-    waiting: Option<(Alert, Vec<Receiver>)>,
-    failures: u32,
-    due_ms: u64,
-}
-
-impl Outbox {
-    /// Longest pause between attempts, in milliseconds.
-    const PAUSE_MS_MAX: u64 = 60_000;
-
-    pub fn replace(&mut self, alert: Alert, receivers: Vec<Receiver>) {
-        *self = Self { waiting: Some((alert, receivers)), ..Self::default() };
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.waiting.is_none()
-    }
-
-    /// Sends the alert if an attempt is due. `current` are the receivers that still exist.
-    pub async fn send_if_due(&mut self, sender: &Sender, current: &[Receiver], now_ms: u64) {
-        let Some((alert, mut receivers)) = self.waiting.take_if(|_| now_ms >= self.due_ms) else { return };
-        receivers.retain(|(webhook, _)| current.iter().any(|(known, _)| known == webhook));
-        let failed = alert.send(sender, receivers).await;
-        let Some(why) = describe_failures(&failed) else { return };
-        if self.failures == 0 {
-            tracing::warn!("An alert will be sent again, because {why}");
-        }
-        self.failures += 1;
-        self.due_ms = now_ms + Self::PAUSE_MS_MAX.min(1_000 << self.failures.min(16));
-        self.waiting = Some((alert, failed.into_iter().map(|(receiver, _)| receiver).collect()));
-    }
 }

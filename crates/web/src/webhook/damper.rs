@@ -36,6 +36,31 @@ impl Damper {
     }
 }
 
+/// Follows the problems of upkeep, each with a damper of its own.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Problems {
+    /// The damper and the latest text of each problem, by its code.
+    known: std::collections::BTreeMap<String, (Damper, String)>,
+    began_at: Option<u64>,
+}
+
+impl Problems {
+    /// Returns the code and the text of each problem that lasts. Returns None at first, because one may not have lasted long enough yet.
+    pub fn observe(&mut self, present: &[(String, String)], now_ms: u64) -> Option<Vec<(String, String)>> {
+        for (code, text) in present {
+            self.known.entry(code.clone()).or_default().1.clone_from(text);
+        }
+        let mut lasting = Vec::new();
+        for (code, (damper, text)) in &mut self.known {
+            if damper.observe(present.iter().any(|(other, _)| other == code), CALM_MS, now_ms) {
+                lasting.push((code.clone(), text.clone()));
+            }
+        }
+        (now_ms >= *self.began_at.get_or_insert(now_ms) + CALM_MS + STEP_MS_MAX).then_some(lasting)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -55,6 +55,22 @@ pub trait Queue: Clone + Send + Sync + 'static {
     ) -> impl Future<Output = Result<(), Self::Error>> + Send {
         self.record_result(job, result)
     }
+
+    /// Records any attempt. `_used` has the headers with which it was made.
+    fn record_attempt(
+        &self,
+        job: &Job,
+        _used: &Endpoint,
+        result: SendResult,
+        retry: Retry,
+    ) -> impl Future<Output = Result<(), Self::Error>> + Send {
+        async move {
+            match result.is_delivered {
+                true => self.record_result(job, result).await,
+                false => self.record_failure(job, result, retry).await,
+            }
+        }
+    }
 }
 
 /// Sends deliveries until the future is dropped.
@@ -94,28 +110,29 @@ async fn run_job(queue: impl Queue, sender: Arc<Sender>, job: Job) -> Job {
     job
 }
 
-async fn try_job<Q: Queue>(queue: &Q, sender: &Sender, job: &Job) -> Result<(), Q::Error> {
+pub(super) async fn try_job<Q: Queue>(queue: &Q, sender: &Sender, job: &Job) -> Result<(), Q::Error> {
     let Some(endpoint) = queue.find_endpoint(job).await? else { return Ok(()) };
     if !queue.claim_job(job).await? {
         return Ok(());
     }
     let (result, retry) = sender.send_to_endpoint(job, &endpoint).await;
-    if result.is_delivered {
-        return queue.record_result(job, result).await;
-    }
     if retry.is_gone {
         warn!("The receiver of webhook {} is gone (410): put the webhook again, or remove it", job.webhook.id);
-    } else {
+    } else if !result.is_delivered {
         log_failure(job, &result.text);
     }
-    queue.record_failure(job, result, retry).await
+    queue.record_attempt(job, &endpoint, result, retry).await
 }
 
 /// Logs only the first and the last failure of a delivery.
 fn log_failure(Job { webhook, delivery }: &Job, cause: &str) {
+    let message = match delivery.notice.is_alert() {
+        true => format!("The message {}", delivery.notice.status),
+        false => format!("Delivery {}", delivery.number),
+    };
     match delivery.failures + 1 {
-        1 => warn!("Delivery {} of webhook {} failed, will retry: {cause}", delivery.number, webhook.id),
-        FAILURES_MAX => warn!("Delivery {} of webhook {} was abandoned: {cause}", delivery.number, webhook.id),
+        1 => warn!("{message} of webhook {} failed, will retry: {cause}", webhook.id),
+        FAILURES_MAX => warn!("{message} of webhook {} was abandoned: {cause}", webhook.id),
         _ => {}
     }
 }

@@ -3,6 +3,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac::{Hmac, Mac};
 use serde::Serialize;
+use serde_json::json;
 use sha2::Sha256;
 use utoipa::ToSchema;
 
@@ -15,7 +16,11 @@ impl WebhookMessage {
     pub fn of(delivery: &Delivery) -> Self {
         let Notice { order, status, wall, reason, kitchen, display_number, reference } = delivery.notice.clone();
         Self {
-            r#type: format!("order.{}", status.to_lowercase()),
+            r#type: if delivery.notice.is_alert() {
+                status.clone()
+            } else {
+                format!("order.{}", status.to_lowercase())
+            },
             timestamp: crate::rfc3339(wall),
             data: WebhookOrder {
                 id: order,
@@ -30,10 +35,25 @@ impl WebhookMessage {
     }
 }
 
+/// Returns the body of a request. An alert repeats its text at the top level, where Slack's incoming webhooks require it.
+pub(super) fn format_body(delivery: &Delivery) -> serde_json::Result<String> {
+    let Notice { status, wall, reason, kitchen, .. } = &delivery.notice;
+    if !delivery.notice.is_alert() {
+        return serde_json::to_string(&WebhookMessage::of(delivery));
+    }
+    let text = format!("{}: {}", kitchen.as_deref().unwrap_or_default(), reason.as_deref().unwrap_or_default());
+    // Slack takes these characters for links and mentions, and a text can contain a person's words.
+    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    let data = json!({ "kitchen": kitchen, "text": reason });
+    serde_json::to_string(&json!({ "type": status, "timestamp": crate::rfc3339(*wall), "text": text, "data": data }))
+}
+
 /// Returns the `webhook-id` header, which is the same for every attempt. The delivery number alone can't serve as the ID, because the same
 /// number can occur in another kitchen, or be reused after a restore.
 pub fn identify_message(Delivery { number, notice, .. }: &Delivery) -> String {
-    format!("msg_{}", &brigade_net::secret::digest(&format!("{number} {} {}", notice.wall, notice.order))[..32])
+    // An alert gets its number only after it has been sent.
+    let key = if notice.is_alert() { format!("{:?} {:?}", notice.kitchen, notice.reason) } else { number.to_string() };
+    format!("msg_{}", &brigade_net::secret::digest(&format!("{key} {} {}", notice.wall, notice.order))[..32])
 }
 
 /// Returns the `webhook-signature` header.

@@ -10,11 +10,12 @@ mod damper;
 mod dispatch;
 mod headers;
 mod message;
+mod outbox;
 mod sender;
 mod targets;
 
 pub use brigade_types::webhook::Secret;
-pub use damper::Damper;
+pub use damper::{Damper, Problems};
 pub use dispatch::{IN_FLIGHT_MAX, Job, Queue, dispatch, send_due};
 pub use message::sign_message;
 pub use sender::Sender;

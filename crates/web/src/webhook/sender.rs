@@ -1,19 +1,21 @@
-//! Sends a single message. The sender does not follow redirects or use a proxy, because either would bypass the address check. It never
-//! reads the response body.
+//! Sends a single message. The sender does not follow redirects or use a proxy, because either would bypass the address check. It reads
+//! a response's body only to say why an alert was refused.
 
 use std::error::Error;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use reqwest::header::HeaderValue;
 use reqwest::{Client, Response, StatusCode, redirect};
 
 use brigade_net::clock::wall_ms;
 use brigade_net::tls::{self, Dialer};
 use brigade_types::text::escape_controls;
-use brigade_types::webhook::{Endpoint, Retry, SendResult, Webhook};
+use brigade_types::webhook::{Endpoint, Retry, SendResult};
 
+use super::alerts::is_urgent;
 use super::headers::{convert_headers, read_retry_after};
-use super::message::{WebhookMessage, identify_message, sign_message};
+use super::message::{format_body, identify_message, sign_message};
 use super::{Job, Options};
 
 /// Timeout for one attempt, including the time to connect.
@@ -53,9 +55,12 @@ impl Sender {
                 .unwrap_or(0),
             is_gone: response.as_ref().is_ok_and(|response| response.status() == StatusCode::GONE),
         };
-        let (is_delivered, text) = match response.map(|response| response.status()) {
-            Ok(status) if status.is_redirection() => (false, format!("{status}: register the final URL instead")),
-            Ok(status) => (status.is_success(), status.to_string()),
+        let (is_delivered, text) = match response.map(|response| (response.status(), response)) {
+            Ok((status, _)) if status.is_redirection() => (false, format!("{status}: register the final URL instead")),
+            Ok((status, response)) if status.is_client_error() && job.delivery.notice.is_alert() => {
+                (false, quote_refusal(response).await)
+            }
+            Ok((status, _)) => (status.is_success(), status.to_string()),
             Err(error) => (false, describe_cause(&*error)),
         };
         (SendResult { wall: wall_ms(), is_delivered, text }, retry)
@@ -66,17 +71,8 @@ impl Sender {
         Job { webhook, delivery }: &Job,
         endpoint: &Endpoint,
     ) -> Result<Response, Box<dyn Error + Send + Sync>> {
-        let body = serde_json::to_string(&WebhookMessage::of(delivery))?;
-        self.post_body(webhook, endpoint, &identify_message(delivery), body).await
-    }
-
-    pub(super) async fn post_body(
-        &self,
-        webhook: &Webhook,
-        endpoint: &Endpoint,
-        id: &str,
-        body: String,
-    ) -> Result<Response, Box<dyn Error + Send + Sync>> {
+        let id = &identify_message(delivery);
+        let body = format_body(delivery)?;
         // Check the URL again, because the address check in the client's DNS resolver does not run for literal IP addresses. The
         // configuration may also have changed since the webhook was registered.
         let url = self.options.parse_target(&webhook.url)?;
@@ -84,11 +80,17 @@ impl Sender {
         let old = endpoint.old_secret.iter().filter(|(_, until)| wall_ms() < *until).map(|(secret, _)| secret);
         let secrets = [&webhook.secret].into_iter().chain(old);
         let signatures: Vec<_> = secrets.map(|secret| sign_message(secret, id, timestamp_s, &body)).collect();
+        let mut headers = convert_headers(&endpoint.headers)?;
+        let has_priority = url.query_pairs().any(|(name, _)| ["priority", "prio", "p"].contains(&&*name));
+        if is_urgent(&delivery.notice) && !has_priority && !headers.contains_key("priority") {
+            // At its default priority, ntfy vibrates once. Other receivers ignore this header.
+            headers.entry("x-priority").or_insert(HeaderValue::from_static("urgent"));
+        }
         let request = self
             .client
             .get_or_init(|| self.build_client())
             .post(url)
-            .headers(convert_headers(&endpoint.headers)?)
+            .headers(headers)
             .header("content-type", "application/json")
             .header("webhook-signature", signatures.join(" "))
             .header("webhook-id", id)
@@ -103,8 +105,16 @@ impl Sender {
     }
 }
 
+/// Returns the status with the start of the body, in which a service says what is wrong.
+async fn quote_refusal(mut response: Response) -> String {
+    let start = response.chunk().await.ok().flatten().unwrap_or_default();
+    let words = escape_controls(String::from_utf8_lossy(&start).trim());
+    let separator = if words.is_empty() { "" } else { ": " };
+    format!("{}{separator}{words:.RESULT_CHARS_MAX$}", response.status())
+}
+
 /// Returns the innermost cause, such as "Connection refused".
-pub(super) fn describe_cause(error: &dyn Error) -> String {
+fn describe_cause(error: &dyn Error) -> String {
     error
         .source()
         .map_or_else(|| escape_controls(&error.to_string()).chars().take(RESULT_CHARS_MAX).collect(), describe_cause)
