@@ -123,12 +123,12 @@ fn controller_api_layers_use_only_lower_layers() {
 #[test]
 fn controller_modules_use_only_earlier_ones() {
     let (source, order) =
-        (root().join("crates/controller/src"), ["config", "headline", "leader", "enrolment", "http", "node"]);
+        (root().join("crates/controller/src"), ["config", "headline", "leader", "enrolment", "upkeep", "http", "node"]);
     let mut paths = Vec::new();
     sources(&source, &mut paths);
     for path in paths {
         let module = path.strip_prefix(&source).ok().and_then(|inner| Path::new(inner.iter().next()?).file_stem());
-        // The small modules that are not listed must use none of the six.
+        // The small modules that are not listed must use none of these.
         let allowed = order.iter().position(|name| module == Some(name.as_ref())).map_or(0, |position| position + 1);
         let text = fs::read_to_string(&path).expect("the source file is readable");
         let later = order[allowed..].iter().find(|later| text.contains(&format!("crate::{later}::")));

@@ -110,7 +110,14 @@ async fn write_attempts_are_audited_but_reads_are_not() {
         // Two of the write requests leave no audit record in this test. A backend exchange is audited only if it assigns orders, and this
         // one assigns none. Cancelling a pizza is audited as an action on its order, and the pizza used here does not belong to any order.
         // A connection needs a real backend, so tests/install checks its record.
-        let unrecorded = ["/v1/quotes", "/v1/backend/exchange", "/v1/pizzas/{id}/cancellation", "/v1/alerts/test"];
+        // Testing the alerts and asking for a backup change nothing in the kitchen.
+        let unrecorded = [
+            "/v1/quotes",
+            "/v1/backend/exchange",
+            "/v1/pizzas/{id}/cancellation",
+            "/v1/alerts/test",
+            "/v1/cluster/backups",
+        ];
         let is_read = method == "GET"
             || path.ends_with("previews")
             || unrecorded.contains(&path)

@@ -94,7 +94,9 @@ async fn checklist_ticks_itself() {
     run(&kitchen, "tokens add --name tablet --role operator").await.unwrap();
     // This replica does not send webhooks, so the URL is never contacted.
     run(&kitchen, "webhooks put phone https://192.0.43.8/kitchen --alerts").await.unwrap();
-    assert_eq!(list_done().await, ["menu", "hours", "people", "alerts"]);
+    assert_eq!(list_done().await, ["menu", "hours", "people"], "no message has reached the phone");
+    run(&kitchen, "webhooks put phone https://192.0.43.8/corrected --rotate-secret").await.unwrap();
+    assert_eq!(kitchen.get("/v1/webhooks").await.expect(StatusCode::OK)["items"][0]["shop"], "#alerts");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -89,4 +89,4 @@ const drawAcceptance = (reason, accept) => h("form.row.acceptance", { key: reaso
  * The backend's other escalations must stay until a person has seen them.
  * @param {EscalationView} escalation
  */
-export const isAboutImports = ({ detail, device }) => Boolean(detail) && !["allergy", "database"].includes(device);
+export const isAboutImports = ({ detail, device }) => Boolean(detail) && !["allergy", "database", "alerts"].includes(device);

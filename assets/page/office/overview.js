@@ -49,7 +49,8 @@ export function headline({ items, counts }, escalations = [], waiting = 0) {
   const problems = [hasLostAllergy && t("backend.lost_allergy"), describe("alarm"), waiting > 0 && t("backend.waiting_guests", { count: waiting }), describe("warning")].filter(Boolean);
   if (problems.length > 0) return [counts.alarm > 0 || hasLostAllergy ? "alarm" : "warning", ...problems];
   if (counts.all === 0) return ["warning", t("backend.none")];
-  if (escalations.some(escalation => escalation.detail)) return ["warning", t("backend.refused_imports")];
+  if (escalations.some(isAboutImports)) return ["warning", t("backend.refused_imports")];
+  if (escalations.some(escalation => escalation.device === "alerts" && escalation.detail)) return ["warning", t("backend.open_escalation")];
   return ["ok", t(counts.closed === counts.all ? "backend.all_closed" : "headline.ok")];
 }
 

@@ -5,7 +5,7 @@ import { t } from "../text.js";
 
 const COMMANDS = {
   backups: `copy_command = 'rclone copy --config /etc/brigade/rclone.conf "$BACKUP_FILE" safe:'`,
-  alerts: "brigade ctl webhooks put phone URL --alerts",
+  alerts: "brigade ctl webhooks put phone URL --alerts && brigade ctl webhooks test",
 };
 
 export const drawSafeguards = () => Object.entries(COMMANDS).map(([name, command]) => h("section.panel", { key: name, id: `setup/${name}` },

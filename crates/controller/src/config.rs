@@ -15,6 +15,7 @@ mod embedded_access;
 pub(crate) mod enrolment;
 pub mod environment;
 pub mod error;
+pub mod shared;
 mod signing;
 pub(crate) mod traces;
 

@@ -1,7 +1,7 @@
 //! One controller node of a kitchen. `leader` runs the leadership loop, `http` is the API, `config` reads the
 //! configuration, and `node` starts and stops all components.
 //!
-//! Each of these modules may use only those before it: `config`, `headline`, `leader`, `enrolment`, `http`, `node`.
+//! Each of these modules may use only those before it: `config`, `headline`, `leader`, `enrolment`, `upkeep`, `http`, `node`.
 
 mod address;
 mod audit_log;
@@ -18,3 +18,4 @@ mod offers;
 mod photos;
 mod site;
 mod token;
+pub mod upkeep;

@@ -5,7 +5,6 @@
 
 pub mod backups;
 mod chronicle;
-mod copies;
 mod enrolled;
 mod supervisor;
 pub mod syslog;
@@ -31,6 +30,7 @@ use crate::enrolment::{neighbours, renewal};
 use crate::http;
 use crate::leader::backend_sync::contact;
 use crate::leader::{self, HeartbeatRecorder};
+use crate::upkeep::Upkeep;
 use brigade_mqtt::broker::{Broker, Options as BrokerOptions};
 use brigade_net::files;
 use brigade_net::tls::{self, Acceptor, Dialer};
@@ -55,13 +55,18 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     let (_, api_address) = config.listen_addresses()?;
     let access = config.access_options()?;
     let signing_key = config.read_signing_key()?;
-    let webhook_sender = brigade_web::webhook::Sender::new(config.webhooks.clone()).context("webhooks.ca")?;
+    let webhook_sender = Arc::new(brigade_web::webhook::Sender::new(config.webhooks.clone()).context("webhooks.ca")?);
     config
         .unsafe_notes()
         .into_iter()
         .chain(crate::config::environment::list_near_misses())
         .for_each(|note| warn!("{note}"));
     let _own = claim(&config.data_dir)?;
+    if let Some(copies) = config.find_copies() {
+        // A network disk may hang, and must not keep the node from starting.
+        let removing = tokio::task::spawn_blocking(move || brigade_net::backups::remove_unfinished(&copies));
+        drop(tokio::time::timeout(std::time::Duration::from_secs(2), removing).await);
+    }
     renewal::update_names(&config).await;
     let Opened { tls, broker, peers, api, chronicle, node } = open(&config).await?;
     let (peers_dialer, dialer) = dialers(tls.as_ref());
@@ -74,7 +79,9 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     if let Some(chronicle) = chronicle {
         supervisor.spawn_observer(chronicle.follow(status.subscribe()));
     }
-    let routes = route_peers(node.clone(), recorder.clone(), status.subscribe(), &config);
+    let upkeep =
+        Upkeep::new(node.clone(), config.clone(), webhook_sender.clone(), peers_dialer.clone(), status.clone());
+    let routes = route_peers(node.clone(), recorder.clone(), status.subscribe()).merge(upkeep.route());
     let routes = routes.merge(enrolled::route_peers(&node, &config, status.subscribe(), stop));
     supervisor.spawn(|stop| serve_peers(peers, node.clone(), routes, peers_acceptor, stop));
     if let Some(tls) = tls {
@@ -99,7 +106,7 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
         more_metrics: Some(Arc::new(telemetry::record())),
         stop,
     };
-    supervisor.spawn(|stop| serve_api(api, sources(stop), status.clone(), config.clone(), acceptor));
+    supervisor.spawn(|stop| serve_api(api, sources(stop), status.clone(), (config.clone(), upkeep.clone()), acceptor));
     supervisor.spawn_observer(leader::control::follow(
         node.clone(),
         peers_dialer.clone(),
@@ -113,10 +120,7 @@ async fn serve(config: Arc<Config>, stop: &CancellationToken) -> Result<()> {
     }
     supervisor.spawn(|stop| webhooks::run(node.clone(), webhook_sender, stop));
     spawn_optional_services(&mut supervisor, &config, &node);
-    if let (Some(own), Some(backup)) = (config.find_copies(), &config.backup) {
-        supervisor.spawn_observer(own.clone().run(backup.copy_command.clone()));
-        supervisor.spawn_observer(copies::follow(node.clone(), own, peers_dialer.clone(), status.clone()));
-    }
+    supervisor.spawn_observer(upkeep.run());
     let options =
         leader::Options { signing_key, broker_dialer: dialer, peer_dialer: peers_dialer, ..config.leader_options() };
     let leading = tokio::spawn(leader::run(Arc::new(options), node, recorder, status, requests, stop.clone()));
@@ -129,16 +133,13 @@ fn describe_cluster(config: &Config) -> http::ClusterInfo {
     http::ClusterInfo { kitchen: config.kitchen.to_string(), site: config.site.clone(), version }
 }
 
-/// Starts the export of traces and audit records, and the scheduled backups, if they are configured.
+/// Starts the export of traces and audit records, if they are configured.
 fn spawn_optional_services(supervisor: &mut Supervisor, config: &Config, node: &RaftNode) {
     if let Some(traces) = config.traces.clone() {
         supervisor.spawn(|stop| traces::follow(node.clone(), config.kitchen.to_string(), traces, stop));
     }
     if let Some(address) = config.access.audit_syslog.clone() {
         supervisor.spawn(|stop| syslog::follow(node.clone(), address, stop));
-    }
-    if let Some(backup) = config.backup.clone() {
-        supervisor.spawn(|stop| backups::run(node.clone(), backup, stop));
     }
 }
 
@@ -249,18 +250,10 @@ fn unbound(address: SocketAddr, clients: &str, key: &str, error: &std::io::Error
 }
 
 /// Returns the controller's own routes on the peer port.
-fn route_peers(
-    node: RaftNode,
-    recorder: Arc<HeartbeatRecorder>,
-    status: watch::Receiver<leader::Status>,
-    config: &Config,
-) -> Router {
+fn route_peers(node: RaftNode, recorder: Arc<HeartbeatRecorder>, status: watch::Receiver<leader::Status>) -> Router {
     let report = get(move || std::future::ready(Json(recorder.report().with_node_state(&node))));
     let backend_problem = get(move || std::future::ready(Json(status.borrow().backend_problem)));
-    Router::new()
-        .route("/witness", report)
-        .route(contact::PATH, backend_problem)
-        .merge(copies::route(config.find_copies()))
+    Router::new().route("/witness", report).route(contact::PATH, backend_problem)
 }
 
 async fn serve_peers(
@@ -280,12 +273,12 @@ async fn serve_api(
     listener: TcpListener,
     sources: http::Sources,
     status: Arc<watch::Sender<leader::Status>>,
-    config: Arc<Config>,
+    whole: (Arc<Config>, Arc<Upkeep>),
     acceptor: Option<Acceptor>,
 ) {
     let limits = http::Limits { connections_max: http::CONNECTIONS_MAX, ..http::Limits::default() };
     let stop = sources.stop.clone();
-    let router = http::Api::router_with_status(sources, status, Some(config));
+    let router = http::Api::router_with_status(sources, status, Some(whole));
     if let Err(error) = http::serve_with(listener, router, limits, acceptor, stop).await {
         error!(%error, "The API server failed");
     }

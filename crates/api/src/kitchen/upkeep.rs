@@ -17,6 +17,86 @@ pub struct BackupsView {
     pub copy_age_ms: Option<u64>,
     /// True if backups are scheduled, but no copy is younger than two intervals.
     pub copy_overdue: bool,
+    /// The parts of the setup that have changed since the newest copy: `menu`, `access` or `settings`.
+    #[serde(default)]
+    pub copy_lacks: Vec<String>,
+    /// Number of pizzas that have been packed since the newest copy. Null if that is unknown.
+    #[serde(default)]
+    pub pizzas_since_copy: Option<u64>,
+    /// The present problems with backups, disks and receivers of alerts.
+    #[serde(default)]
+    pub problems: Vec<crate::Message>,
+    /// The members, as this node has last heard of them. Empty unless the caller is an admin.
+    #[serde(default)]
+    pub nodes: Vec<NodeUpkeepView>,
+}
+
+/// The backups and the settings of one node.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct NodeUpkeepView {
+    /// Node ID.
+    pub node: u64,
+    /// False if the node has not reported lately, or runs a release before 0.5.0. Its other fields may then be old or empty.
+    pub responds: bool,
+    /// True if it is a witness.
+    pub witness: bool,
+    /// True if it writes backups by itself.
+    pub scheduled: bool,
+    /// Name of its newest backup.
+    pub backup: Option<String>,
+    /// Why it can't take a backup.
+    pub backup_failure: Option<String>,
+    /// True if it has a `backup.copy_command`.
+    pub copies: bool,
+    /// True until that command has ended for the newest backup.
+    pub copying: bool,
+    /// Why the command has last failed. Null after a success.
+    pub copy_failure: Option<String>,
+    /// The last request for a backup that it has handled.
+    pub request: u64,
+    /// True if it is in charge, and its last exchange with the main backend has succeeded.
+    pub reaches_backend: bool,
+    /// Why that exchange has failed.
+    pub backend_failure: Option<String>,
+    /// Its settings that all nodes need, unless they have their defaults: JSON values by dotted key.
+    pub settings: BTreeMap<String, String>,
+}
+
+/// A request for a backup on every node.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct BackupRequestView {
+    /// A node has handled the request once its `request` in `GET /v1/cluster/backups` is at least this number.
+    pub request: u64,
+}
+
+impl BackupRequestView {
+    pub fn new(request: u64) -> Self {
+        Self { request }
+    }
+}
+
+/// The result of the last attempts to reach a receiver of alerts or heartbeats.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ReceiverView {
+    /// Webhook ID.
+    pub id: String,
+    /// True once it has taken a message at its present address.
+    pub confirmed: bool,
+    /// Why the last attempt failed. Null after a success.
+    pub failure: Option<String>,
+    /// Why this node may not call it. Null if it may.
+    pub refusal: Option<String>,
+}
+
+/// The receivers of alerts and heartbeats.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ReceiversView {
+    /// The receivers, sorted by ID.
+    pub items: Vec<ReceiverView>,
 }
 
 /// One node, in the format of Prometheus' HTTP service discovery.

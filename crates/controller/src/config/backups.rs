@@ -44,6 +44,10 @@ impl Options {
         [hours, keep, dir, command].into_iter().flatten().collect()
     }
 
+    pub(crate) fn locate(&self, kitchen: &str, node: u64) -> Copies {
+        Copies::new(self.dir.clone(), &format!("{kitchen}-node{node}-"), ".backup")
+    }
+
     pub(crate) fn every(&self) -> Duration {
         Duration::from_secs(self.every_h * 3_600)
     }
@@ -52,6 +56,6 @@ impl Options {
 impl super::Config {
     /// Returns this node's scheduled backups and their copies.
     pub fn find_copies(&self) -> Option<Copies> {
-        Some(Copies::new(self.backup.as_ref()?.dir.clone(), &format!("{}-node{}-", self.kitchen, self.node), ".backup"))
+        Some(self.backup.as_ref()?.locate(self.kitchen.as_str(), self.node))
     }
 }

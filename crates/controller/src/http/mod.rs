@@ -27,6 +27,7 @@ use tokio::sync::watch;
 
 use crate::config::Config;
 use crate::leader;
+use crate::upkeep::Upkeep;
 
 pub use brigade_web::{Limits, serve, serve_with};
 pub use state::{Api, CONNECTIONS_MAX, ClusterInfo, MoreMetrics, Sources};
@@ -37,16 +38,16 @@ impl Api {
         Self::router_with_status(sources, Arc::default(), None)
     }
 
-    /// Like `router`, but records the backend's polls in `status`, which is the sender for `Sources::leader`. Without `config`, the
-    /// API admits no machines.
+    /// Like `router`, but records the backend's polls in `status`, which is the sender for `Sources::leader`. Without the parts of a
+    /// `whole` node, the API admits no machines, and sends no alerts.
     pub(crate) fn router_with_status(
         sources: Sources,
         status: Arc<watch::Sender<leader::Status>>,
-        config: Option<Arc<Config>>,
+        whole: Option<(Arc<Config>, Arc<Upkeep>)>,
     ) -> Router {
-        let api = Self::start(sources, status, config);
-        if api.0.config.is_some() {
-            tokio::spawn(routes::alerts::follow(api.clone()));
+        let api = Self::start(sources, status, whole.unzip());
+        if let Some(upkeep) = api.0.upkeep.clone() {
+            tokio::spawn(routes::alerting::follow(api.clone(), upkeep));
         }
         routes::build_router().layer(from_fn_with_state(api.clone(), middleware::edge::edge)).with_state(api)
     }

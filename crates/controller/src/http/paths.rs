@@ -14,3 +14,6 @@ pub const ADDRESS: &str = "/v1/cluster/address";
 
 /// The start of the routes that take an invitation's secret instead of a token.
 pub const ENROLMENT: &str = "/v1/enrolment/";
+
+/// The test of alerts. Like the alerts themselves, it needs no leader.
+pub const ALERT_TEST: &str = "/v1/alerts/test";

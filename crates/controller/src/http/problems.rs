@@ -115,7 +115,7 @@ problems! {
     /// A field is missing, has the wrong type or is out of range.
     Invalid = 422 "invalid" "Invalid request",
     /// The webhook's URL is invalid, can't be resolved, or points to an internal address.
-    WebhookTarget = 422 "webhook-target" "Webhook URL not allowed",
+    WebhookTarget = 422 "webhook-target" "Webhook URL not usable",
     /// The request body has an unknown field.
     UnknownField = 422 "unknown-field" "Unknown field",
     /// The order contains a recipe that is not on the menu.

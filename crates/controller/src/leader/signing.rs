@@ -54,9 +54,8 @@ impl Signing {
             (Some(_), Err(rejection)) => rejection.to_string(),
             (None, Err(_)) | (_, Ok(_)) => return false,
         };
-        self.log_warning(format!(
-            "Ignored a ctl/leader message: {why}. Either it is forged, or signing_key_file differs between the nodes"
-        ));
+        let cause = "That is normal during `brigade rotate-keys`. Otherwise, it is forged, or signing_key_file differs between the nodes";
+        self.log_warning(format!("Ignored a ctl/leader message: {why}. {cause}"));
         true
     }
 

@@ -7,6 +7,7 @@
 
 mod directory;
 mod file;
+mod inspect;
 mod paced;
 mod restore;
 mod verify;
@@ -25,6 +26,7 @@ use paced::Paced;
 
 pub use directory::{of_directory, of_directory_before};
 pub use file::CopyFile;
+pub use inspect::{read_restored_state, read_state};
 pub use restore::{Restored, restore};
 pub use verify::{read_index, verify, verify_checksums};
 

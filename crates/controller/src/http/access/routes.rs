@@ -82,7 +82,7 @@ pub const OPEN: [Rule; 9] = [
 ];
 
 /// Routes that need a token.
-pub const RULES: [Rule; 107] = [
+pub const RULES: [Rule; 109] = [
     ("GET", "/metrics", READ_KITCHEN),
     ("GET", "/v1/access", ALL),
     ("GET", "/v1/orders", READ_ORDERS),
@@ -169,6 +169,7 @@ pub const RULES: [Rule; 107] = [
     ("DELETE", "/v1/backend/connection", Who::Root),
     ("GET", "/v1/cluster", READ_KITCHEN),
     ("GET", "/v1/cluster/backups", READ_KITCHEN),
+    ("POST", "/v1/cluster/backups", Who::Root),
     ("GET", "/v1/cluster/targets", READ_KITCHEN),
     ("POST", "/v1/cluster/transfer", ADMIN_ONLY),
     ("POST", "/v1/cluster/join", Who::Root),
@@ -190,6 +191,7 @@ pub const RULES: [Rule; 107] = [
     ("GET", "/v1/webhooks/{id}/deliveries", ADMIN_ONLY),
     ("POST", "/v1/webhooks/{id}/redelivery", ADMIN_ONLY),
     ("POST", "/v1/alerts/test", ADMIN_ONLY),
+    ("GET", "/v1/alerts/receivers", ADMIN_ONLY),
 ];
 
 /// Returns the callers that may use a route. HEAD is treated as GET.

@@ -26,7 +26,7 @@ const NODES_MIN: usize = 3;
 )]
 pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
     let nodes = cluster::show(State(api.clone())).await.body.members.len();
-    let backups = upkeep::show_backups(State(api.clone())).await.body;
+    let backups = upkeep::describe_backups(&api);
     api.read_now(|kitchen, _| {
         let packed = kitchen.meta().packed;
         let mut steps = vec![
@@ -36,7 +36,7 @@ pub async fn show(State(api): State<Api>) -> Answer<Checklist> {
             ("people", has_staff(kitchen)),
             ("nodes", nodes >= NODES_MIN),
             ("backups", backups.scheduled && !backups.copy_overdue),
-            ("alerts", kitchen.webhooks().values().any(|row| row.webhook.shop.as_deref() == Some(ALERTS))),
+            ("alerts", has_working_receiver(kitchen)),
             ("pizza", packed > 0),
         ];
         if kitchen.recipes().any(|recipe| recipe.state_allergens().is_unconfirmed) {
@@ -51,4 +51,10 @@ fn has_staff(kitchen: &Kitchen) -> bool {
     let roles = kitchen.tokens().filter(|token| token.added_by != "enrolment").map(|token| token.new.role);
     let people: Vec<Role> = roles.filter(|role| matches!(role, Role::Viewer | Role::Operator | Role::Admin)).collect();
     people.len() > 1 || people.iter().any(|role| *role != Role::Admin)
+}
+
+/// Before rules version 10, the kitchen does not record whether a message has arrived.
+fn has_working_receiver(kitchen: &Kitchen) -> bool {
+    let mut rows = kitchen.webhooks().values().filter(|row| row.webhook.shop.as_deref() == Some(ALERTS));
+    rows.any(|row| (row.alerts.is_confirmed && !row.alerts.is_failing()) || !kitchen.rules().records_alerts())
 }

@@ -1,7 +1,8 @@
 //! The table of routes, and their handlers.
 
 mod address;
-pub(super) mod alerts;
+pub(super) mod alerting;
+mod alerts;
 mod allergies;
 mod audit;
 mod backend;
@@ -163,8 +164,9 @@ fn operator_routes() -> OpenApiRouter<Api> {
         .routes(routes!(webhooks::list_deliveries))
         .routes(routes!(webhooks::redeliver))
         .routes(routes!(alerts::test))
+        .routes(routes!(alerts::list_receivers))
         .routes(routes!(cluster::show))
-        .routes(routes!(upkeep::show_backups))
+        .routes(routes!(upkeep::show_backups, upkeep::request_backups))
         .routes(routes!(upkeep::list_targets))
         .routes(routes!(cluster::transfer))
         .routes(routes!(cluster::join))

@@ -19,6 +19,7 @@ use brigade_replica::RaftNode;
 use super::access;
 use crate::config::Config;
 use crate::leader::{self, backend_sync::ChangeLimits};
+use crate::upkeep::Upkeep;
 
 /// Kitchen name, site and software version, as reported by the API.
 #[derive(Clone, Debug)]
@@ -63,6 +64,8 @@ pub(super) struct Inner {
     pub sources: Sources,
     /// The node's configuration, if the API is part of a whole node.
     pub config: Option<Arc<Config>>,
+    /// The same for the node's backups and alerts.
+    pub upkeep: Option<Arc<Upkeep>>,
     /// Receives the time of the backend's last poll.
     pub status: Arc<watch::Sender<leader::Status>>,
     /// Tracks how long the conditions in the headline have lasted.
@@ -111,13 +114,14 @@ impl Api {
     pub(super) fn start(
         sources: Sources,
         status: Arc<watch::Sender<leader::Status>>,
-        config: Option<Arc<Config>>,
+        (config, upkeep): (Option<Arc<Config>>, Option<Arc<Upkeep>>),
     ) -> Self {
         let api = Self(Arc::new(Inner {
             client: peers::client(&sources.dialer),
             gate: access::Gate::new(sources.access.requests_per_s, sources.access.failures_per_min),
             sources,
             config,
+            upkeep,
             status,
             observer: parking_lot::Mutex::default(),
             elsewhere: parking_lot::Mutex::default(),

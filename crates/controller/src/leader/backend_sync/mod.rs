@@ -194,7 +194,7 @@ fn update_backend_status(
         Ok(_) if before.error.is_some() || before.heard_ms.is_none() => {
             info!(url = client.url(), "Connected to the backend");
         }
-        Err(error) if before.error.is_none() => {
+        Err(error) if before.error.as_deref() != Some(&*error.to_string()) => {
             warn!(url = client.url(), %error, "The exchange with the backend failed. The kitchen continues without it: {error}");
         }
         Ok(_) | Err(_) => {}

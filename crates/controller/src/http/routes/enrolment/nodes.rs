@@ -121,6 +121,9 @@ fn write_grant(api: &Api, member: &Member, secrets: NodeSecrets, round_trip_ms: 
     let (kitchen, is_witness) = (config.kitchen.as_str(), member.is_witness());
     let files =
         issue_files(dir, Recipient { kitchen, node: member.node, addresses: [peer, address], secrets, is_witness });
+    let mut files = files.map_err(|error| Problem::storage(format!("{error:#}")))?;
+    let settings = api.0.upkeep.as_ref().map(|upkeep| upkeep.list_kitchen_settings()).unwrap_or_default();
+    files.insert(crate::config::shared::FILE.to_owned(), serde_json::json!(settings).to_string());
     let others = api.node().peers().into_iter();
     let others = others.filter(|(id, at)| *id != member.node && at.peer != *peer && at.api != *address);
     let nodes =
@@ -139,6 +142,6 @@ fn write_grant(api: &Api, member: &Member, secrets: NodeSecrets, round_trip_ms: 
         bake_ms_max: config.bake_ms_max,
         timers_ms: [raft.heartbeat_ms, raft.election_min_ms, raft.election_max_ms],
         round_trip_ms,
-        files: files.map_err(|error| Problem::storage(format!("{error:#}")))?,
+        files,
     })
 }

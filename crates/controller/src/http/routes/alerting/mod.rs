@@ -1,0 +1,220 @@
+//! Keeps each receiver informed of the headline's colour and of the problems of upkeep, and sends the heartbeat.
+//!
+//! The leader sends these messages, and records each attempt in the log, so that the next leader continues. A node that has lost the
+//! majority sends its own alarm, and then owes the messages that follow it, until the receiver knows what the log says.
+
+mod colour;
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use brigade_kitchen::webhooks::{AlertLog, WebhookRow};
+use brigade_net::clock::boottime_ms;
+use brigade_net::files;
+use brigade_web::Message;
+use brigade_web::webhook::alerts::{ALERTS, Alert, Attempt, HEARTBEAT, Outbox, UPKEEP, convert_pause};
+use brigade_web::webhook::{Problems, dispatch};
+
+use crate::http::state::Api;
+use crate::http::state::observation::{cut_off, is_under_control, observe};
+use crate::upkeep::Upkeep;
+use crate::upkeep::alerts::{list_rows, may_record, record_attempt, to_receiver};
+
+use colour::{Colour, Watch};
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const HEARTBEAT_MS: u64 = 60_000;
+/// A file in the data directory that exists while this node owes a message, so that a restart does not leave a phone on red.
+const OWED: &str = "alert-owed";
+
+/// Runs until the API stops.
+pub(in crate::http) async fn follow(api: Api, upkeep: Arc<Upkeep>) {
+    let outbox = Outbox::default();
+    let sending = dispatch(outbox.clone(), upkeep.sender.clone());
+    let mut alerting = Alerting::new(api.clone(), upkeep, outbox);
+    let checking = async {
+        loop {
+            tokio::time::sleep(CHECK_INTERVAL).await;
+            alerting.check().await;
+        }
+    };
+    api.sources().stop.run_until_cancelled(async { tokio::join!(sending, checking) }).await;
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Role {
+    Leader,
+    Follower,
+    CutOff,
+}
+
+struct Alerting {
+    api: Api,
+    upkeep: Arc<Upkeep>,
+    outbox: Outbox,
+    watch: Watch,
+    problems: Problems,
+    heartbeat_at: u64,
+    /// The receivers to which this node owed a message when it stopped.
+    owed: BTreeSet<String>,
+    has_owed_file: bool,
+    /// True if an earlier leader may have reported a fault. Before rules version 10, the log does not say.
+    may_have_been_told: bool,
+}
+
+impl Alerting {
+    fn new(api: Api, upkeep: Arc<Upkeep>, outbox: Outbox) -> Self {
+        let has_owed_file = locate_owed_file(&api).exists();
+        let owed = list_rows(api.node()).into_iter().filter(|row| has_owed_file && !is_for_heartbeats(row));
+        Self {
+            owed: owed.map(|row| row.webhook.id).collect(),
+            api,
+            upkeep,
+            outbox,
+            watch: Watch::default(),
+            problems: Problems::default(),
+            heartbeat_at: 0,
+            has_owed_file,
+            may_have_been_told: false,
+        }
+    }
+
+    async fn check(&mut self) {
+        if list_rows(self.api.node()).is_empty() {
+            self.outbox.follow_receivers(&[], boottime_ms());
+            (self.watch, self.problems) = Default::default();
+            return;
+        }
+        let role = match cut_off(&self.api).await {
+            Some(_) => Role::CutOff,
+            None if self.api.node().is_leading() => Role::Leader,
+            None => Role::Follower,
+        };
+        self.settle_attempts(role).await;
+        let rows = list_rows(self.api.node());
+        let convert = |row| convert_pause(to_receiver(row), self.api.node().now(), boottime_ms());
+        self.outbox.follow_receivers(&rows.iter().map(convert).collect::<Vec<_>>(), boottime_ms());
+        let (heartbeats, alerts): (Vec<_>, Vec<_>) = rows.into_iter().partition(is_for_heartbeats);
+        self.report_colour(&alerts, role);
+        self.report_problems(&alerts, role);
+        self.send_heartbeats(&heartbeats, role).await;
+    }
+
+    /// Leaves the attempts to the log, or forgets those that this node need not follow up.
+    async fn settle_attempts(&mut self, role: Role) {
+        let node = self.api.node();
+        for attempt in self.outbox.list_attempts() {
+            let id = &attempt.receiver.0.id;
+            let stored = node.with_kitchen(|kitchen| kitchen.webhooks().find(id).map(|row| row.alerts.clone()));
+            let stored = stored.unwrap_or_default();
+            let is_heartbeat = attempt.notice.order == HEARTBEAT;
+            let is_settled = match role {
+                Role::Leader if !may_record(node) => false,
+                Role::Leader if is_heartbeat && !is_news(&attempt, &stored) => true,
+                Role::Leader => record_attempt(node, &attempt, is_heartbeat).await,
+                Role::Follower | Role::CutOff if attempt.notice.order != ALERTS => true,
+                Role::Follower => {
+                    attempt.result.is_delivered && stored.find_told(ALERTS) == Some(&attempt.notice.reference)
+                }
+                Role::CutOff => false,
+            };
+            self.owed.remove(id);
+            if is_settled {
+                self.outbox.forget_attempt(&attempt);
+            }
+        }
+    }
+
+    fn report_colour(&mut self, rows: &[WebhookRow], role: Role) {
+        let headline = super::headline::read(&self.api, observe(&self.api, role == Role::CutOff)).body;
+        let present = self.watch.observe(headline.level, &headline.text, boottime_ms());
+        let is_recorded = self.api.node().with_kitchen(|kitchen| kitchen.rules().records_alerts());
+        if let Some((colour, _)) = present.filter(|_| role == Role::Follower) {
+            self.may_have_been_told = colour != Colour::Green && !is_recorded;
+        }
+        let unrecorded = self.outbox.list_attempts().into_iter().filter(|attempt| attempt.notice.order == ALERTS);
+        let mut owed: BTreeSet<String> = unrecorded.map(|attempt| attempt.receiver.0.id).collect();
+        owed.extend(rows.iter().map(|row| row.webhook.id.clone()).filter(|id| self.owed.contains(id)));
+        for WebhookRow { webhook, alerts, .. } in rows {
+            let sends = |colour| {
+                role == Role::Leader || owed.contains(&webhook.id) || (role == Role::CutOff && colour == Colour::Red)
+            };
+            let Some((colour, text)) = present.filter(|(colour, _)| sends(*colour)) else {
+                self.outbox.withdraw(&webhook.id, ALERTS);
+                continue;
+            };
+            let mut stored = alerts.clone();
+            if self.owed.contains(&webhook.id) || (self.may_have_been_told && !is_recorded) {
+                stored.doubt_topic(ALERTS);
+            }
+            self.outbox.inform(&webhook.id, colour.announce(&self.api.sources().cluster.kitchen, text), &stored);
+        }
+        self.update_owed_file(!owed.is_empty() && is_recorded);
+    }
+
+    /// A failing disk must not hold up an alarm, so nothing waits for the file.
+    fn update_owed_file(&mut self, is_owed: bool) {
+        if std::mem::replace(&mut self.has_owed_file, is_owed) != is_owed {
+            let path = locate_owed_file(&self.api);
+            tokio::task::spawn_blocking(move || match is_owed {
+                true => files::replace(&path, "", files::PRIVATE),
+                false => std::fs::remove_file(path),
+            });
+        }
+    }
+
+    fn report_problems(&mut self, rows: &[WebhookRow], role: Role) {
+        let describe = |message: Message| (identify_problem(&message), message.to_english());
+        let present: Vec<_> = self.upkeep.list_problems().into_iter().map(describe).collect();
+        let lasting = self.problems.observe(&present, boottime_ms()).filter(|_| role == Role::Leader);
+        for WebhookRow { webhook, alerts, .. } in rows {
+            let Some(mut problems) = lasting.clone() else {
+                self.outbox.withdraw(&webhook.id, UPKEEP);
+                continue;
+            };
+            // A receiver would hear of its own failure only when that has ended.
+            let own = identify_problem(&Message::new("upkeep.receiver_fails").with("webhook", &webhook.id));
+            problems.retain(|(code, _)| *code != own);
+            self.outbox.inform(&webhook.id, Alert::of_upkeep(&self.api.sources().cluster.kitchen, &problems), alerts);
+        }
+    }
+
+    async fn send_heartbeats(&mut self, rows: &[WebhookRow], role: Role) {
+        let beats = !rows.is_empty() && role == Role::Leader && is_under_control(&self.api).await;
+        let is_due = beats && boottime_ms() >= self.heartbeat_at;
+        for WebhookRow { webhook, .. } in rows {
+            if is_due {
+                let alert =
+                    Alert::new("kitchen.heartbeat", &self.api.sources().cluster.kitchen, "The kitchen has a leader.");
+                self.outbox.queue(&webhook.id, alert.reporting(HEARTBEAT, ""));
+                self.heartbeat_at = boottime_ms() + HEARTBEAT_MS;
+            } else if !beats {
+                self.outbox.withdraw(&webhook.id, HEARTBEAT);
+            }
+        }
+    }
+}
+
+fn is_for_heartbeats(row: &WebhookRow) -> bool {
+    row.webhook.shop.as_deref() == Some(HEARTBEAT)
+}
+
+/// Only a change of the heartbeats' result is recorded, so that an idle kitchen writes nothing to its disks.
+fn is_news(Attempt { result, retry, .. }: &Attempt, stored: &AlertLog) -> bool {
+    match result.is_delivered {
+        true => !stored.is_confirmed || stored.failures > 0,
+        false => !stored.is_failing() || stored.failure != result.text || retry.is_gone || retry.after_ms > 0,
+    }
+}
+
+/// The days until a disk is full are not part of the code, because each day would then send a message.
+fn identify_problem(message: &Message) -> String {
+    let subject = ["node", "webhook"].into_iter().find_map(|name| message.values.get(name));
+    format!("{}/{}", message.key, subject.map_or("", String::as_str))
+}
+
+fn locate_owed_file(api: &Api) -> PathBuf {
+    api.node().options().data_dir.join(OWED)
+}

@@ -1,0 +1,79 @@
+//! Gives `brigade_net::backups` the data of a replica. Every node with `[backup]` in its configuration takes its own backups.
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use serde_json::json;
+use tokio::sync::watch;
+
+use brigade_kitchen::Kitchen;
+use brigade_net::backups::{Contents, Plan, Room, Source, Status};
+use brigade_replica::RaftNode;
+use brigade_replica::backup::{CopyFile, read_index, read_state, verify};
+
+use crate::config::backups::Options;
+
+/// Runs until this future is dropped. A new value in `request` causes a backup.
+pub(crate) async fn run(node: RaftNode, options: &Options, request: Arc<AtomicU64>, status: &watch::Sender<Status>) {
+    let copies = options.locate(&node.options().cluster, node.node_id());
+    let mut plan = Plan::new(copies, node.options().data_dir.clone(), options.every_h, options.keep);
+    plan.free_min_bytes = node.options().free_min_bytes;
+    plan.copy_command.clone_from(&options.copy_command);
+    plan.run(Replica { node, request }, status).await;
+}
+
+/// Returns the parts of a kitchen that are too laborious or too dangerous to lose for a day.
+pub(crate) fn describe_contents(kitchen: &Kitchen) -> Contents {
+    let enrolment = kitchen.enrolment();
+    let tokens: Vec<_> = kitchen.tokens().map(|token| &token.new).collect();
+    let webhooks: Vec<_> = kitchen.webhooks().values().map(|row| (&row.webhook, &row.endpoint.headers)).collect();
+    let pairings: Vec<_> = enrolment.pairings().collect();
+    Contents::new(kitchen.meta().packed)
+        .with_part("menu", &kitchen.menu_revision().to_string())
+        .with_part("access", &json!([tokens, webhooks, pairings, enrolment.backend()]).to_string())
+        .with_part("settings", &json!([kitchen.settings(), kitchen.hours(), enrolment.settings()]).to_string())
+}
+
+struct Replica {
+    node: RaftNode,
+    request: Arc<AtomicU64>,
+}
+
+impl Source for Replica {
+    /// A replica without a leader may be cut off, and a new one may not have received the kitchen yet.
+    fn describe_present(&self) -> io::Result<Option<Contents>> {
+        let is_set_up =
+            |k: &Kitchen| !k.meta().is_setting_up && (k.is_configured() || k.known_recipes().next().is_some());
+        Ok(self.node.leader().and_then(|_| self.node.with_kitchen(|k| is_set_up(k).then(|| describe_contents(k)))))
+    }
+
+    fn describe_backup(&self, path: &Path) -> io::Result<Contents> {
+        Ok(describe_contents(&read_state(path)?))
+    }
+
+    fn read_position(&self) -> u64 {
+        self.node.applied_index().max(self.node.with_kitchen(Kitchen::index))
+    }
+
+    fn read_backup_position(&self, path: &Path) -> io::Result<u64> {
+        read_index(path).or_else(|error| if error.kind() == io::ErrorKind::InvalidData { Ok(0) } else { Err(error) })
+    }
+
+    fn read_request(&self) -> u64 {
+        self.request.load(Relaxed)
+    }
+
+    fn estimate_bytes(&self) -> u64 {
+        0
+    }
+
+    fn write_backup(&self, path: &Path, room: &mut Room<'_>) -> io::Result<()> {
+        self.node.back_up(room.guard(CopyFile::create(path)?))?.into_inner().sync_all()
+    }
+
+    fn verify_backup(&self, path: &Path) -> io::Result<()> {
+        verify(path).map(drop).map_err(io::Error::other)
+    }
+}

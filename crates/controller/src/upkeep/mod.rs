@@ -1,0 +1,244 @@
+//! The safeguards that are needed on one day a year: backups, the settings for a new node, and the test of alerts.
+//!
+//! Each node asks the others for a report on the peer port, so that any of them can say what is wrong in the whole kitchen. The reports
+//! must never influence the cooking.
+
+pub(crate) mod alerts;
+pub(crate) mod backups;
+mod problems;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+
+use axum::http::request::Builder;
+use axum::routing::{get, post};
+use axum::{Json, Router};
+use futures::future::join_all;
+use parking_lot::Mutex;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use tokio::sync::watch;
+
+use brigade_kitchen::enrolment::{EnrolmentChange, NodeSettings};
+use brigade_kitchen::{Command, Kitchen, NodeId};
+use brigade_net::backups::{Backup, Status as BackupStatus};
+use brigade_net::clock::{boottime_ms, wall_ms};
+use brigade_net::tls::{Dialer, PeerHttp};
+use brigade_replica::{RaftNode, Sideline};
+use brigade_web::webhook::Sender;
+
+use crate::config::Config;
+use crate::leader::Status;
+
+const REPORT_PATH: &str = "/upkeep";
+const BACKUP_PATH: &str = "/upkeep/backup";
+const TEST_PATH: &str = "/upkeep/alert-test";
+/// Nodes of release 0.4.0 ask here for the time of the newest copy.
+const COPY_PATH: &str = "/backup-copy";
+
+const ASK_EVERY: Duration = Duration::from_secs(2);
+const ASK_TIMEOUT: Duration = Duration::from_secs(3);
+/// A node whose last report is older than this counts as silent.
+const SILENCE_MS: u64 = 12_000;
+
+pub(crate) struct Upkeep {
+    node: RaftNode,
+    config: Arc<Config>,
+    pub sender: Arc<Sender>,
+    dialer: Dialer,
+    http: PeerHttp,
+    status: Arc<watch::Sender<Status>>,
+    settings: NodeSettings,
+    backups: watch::Sender<BackupStatus>,
+    request: Arc<AtomicU64>,
+    /// The last report of each other node, with its time (CLOCK_BOOTTIME). The copy of a node that has gone still counts.
+    heard: Mutex<BTreeMap<NodeId, (Report, u64)>>,
+}
+
+/// A node's report to the others.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Report {
+    /// None if the node takes no backups.
+    pub backups: Option<BackupStatus>,
+    /// True if its newest backup is older than two intervals.
+    pub is_backup_overdue: bool,
+    pub settings: NodeSettings,
+    /// The result of the last exchange with the main backend, if the node is in charge and has tried one.
+    pub backend: Option<Result<(), String>>,
+}
+
+/// A member, as far as this node knows it.
+pub(crate) struct Member {
+    pub node: NodeId,
+    pub is_witness: bool,
+    pub is_responding: bool,
+    pub report: Report,
+}
+
+impl Upkeep {
+    /// `dialer` is for the peer port.
+    pub fn new(
+        node: RaftNode,
+        config: Arc<Config>,
+        sender: Arc<Sender>,
+        dialer: Dialer,
+        status: Arc<watch::Sender<Status>>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            settings: config.list_shared_settings(),
+            http: PeerHttp::new(&dialer),
+            node,
+            config,
+            sender,
+            dialer,
+            status,
+            backups: watch::Sender::default(),
+            request: Arc::default(),
+            heard: Mutex::default(),
+        })
+    }
+
+    /// Returns the routes on the peer port.
+    pub fn route(self: &Arc<Self>) -> Router {
+        let [reporting, copying, requesting, testing] = [(); 4].map(|()| self.clone());
+        Router::new()
+            .route(REPORT_PATH, get(async move || Json(reporting.write_report())))
+            .route(COPY_PATH, get(async move || Json(copying.backups.borrow().copy.as_ref().map(|copy| copy.wall))))
+            .route(
+                BACKUP_PATH,
+                post(async move |Json(number): Json<u64>| Json(requesting.request.fetch_max(number, Relaxed))),
+            )
+            .route(TEST_PATH, post(async move || Json(alerts::test_here(&testing.node, &testing.sender).await)))
+    }
+
+    /// Runs until this future is dropped.
+    pub async fn run(self: Arc<Self>) {
+        let backing_up = async {
+            if let Some(options) = &self.config.backup {
+                backups::run(self.node.clone(), options, self.request.clone(), &self.backups).await;
+            }
+        };
+        let asking = async {
+            while self.config.backup.is_some() || self.config.enrolment.is_some() {
+                self.collect_reports().await;
+                self.record_settings().await;
+                tokio::time::sleep(ASK_EVERY).await;
+            }
+        };
+        tokio::join!(backing_up, asking);
+    }
+
+    fn write_report(&self) -> Report {
+        let backups = self.config.backup.as_ref().map(|_| self.backups.borrow().clone());
+        let status = self.status.borrow();
+        let tried = status.backend.as_ref().filter(|_| status.in_charge);
+        Report {
+            is_backup_overdue: backups
+                .as_ref()
+                .and_then(|status| status.newest.as_ref())
+                .is_some_and(|newest| self.is_overdue(newest)),
+            backups,
+            settings: self.settings.clone(),
+            backend: tried.map(|backend| backend.error.clone().map_or(Ok(()), Err)),
+        }
+    }
+
+    pub fn is_overdue(&self, backup: &Backup) -> bool {
+        let age_ms = u128::from(wall_ms().saturating_sub(backup.wall));
+        self.config.backup.as_ref().is_some_and(|options| age_ms > 2 * options.every().as_millis())
+    }
+
+    async fn collect_reports(&self) {
+        let reports = self.ask_others::<Report>("GET", REPORT_PATH, String::new(), ASK_TIMEOUT, |_| true).await;
+        let now = boottime_ms();
+        self.heard.lock().extend(reports.into_iter().filter_map(|(node, report)| Some((node, (report?, now)))));
+        let newest = self.find_newest_copy().map(|copy| copy.wall);
+        self.status.send_if_modified(|status| std::mem::replace(&mut status.copied_wall, newest) != newest);
+    }
+
+    /// Sends a request to each other member that is wanted. The answer is None if the member gives none, or does not know the path.
+    async fn ask_others<T: DeserializeOwned>(
+        &self,
+        method: &str,
+        path: &str,
+        body: String,
+        limit: Duration,
+        is_wanted: impl Fn(NodeId) -> bool,
+    ) -> Vec<(NodeId, Option<T>)> {
+        let others = self.node.peers().into_iter().filter(|(id, _)| *id != self.node.node_id() && is_wanted(*id));
+        let requests: Vec<_> = others
+            .map(|(id, at)| {
+                let request = Builder::new().method(method).uri(self.dialer.url(&at.peer) + path);
+                let sending = self.http.send(request.header("content-type", "application/json"), body.clone().into());
+                let reading = async { sending.await.ok()?.error_for_status().ok()?.json().await.ok() };
+                async move { (id, tokio::time::timeout(limit, reading).await.ok().flatten()) }
+            })
+            .collect();
+        join_all(requests).await
+    }
+
+    /// The leader stores each node's settings, so that they outlive the node.
+    async fn record_settings(&self) {
+        if self.config.enrolment.is_none()
+            || !self.node.is_leading()
+            || !self.node.with_kitchen(|k| k.rules().shares_settings())
+        {
+            return;
+        }
+        for Member { node, report, .. } in self.list_members().into_iter().filter(|member| member.is_responding) {
+            let is_stored =
+                |k: &Kitchen| k.enrolment().settings().and_then(|all| all.nodes.get(&node)) == Some(&report.settings);
+            if !self.node.with_kitchen(is_stored) {
+                let change = EnrolmentChange::NoteSettings { node, settings: report.settings };
+                // A failure is repeated with the next reports.
+                let _ = self.node.propose(Command::ChangeEnrolment(change), None).await;
+            }
+        }
+    }
+
+    pub fn list_members(&self) -> Vec<Member> {
+        let describe = |node: NodeId| {
+            let heard = match node == self.node.node_id() {
+                true => Some((self.write_report(), boottime_ms())),
+                false => self.heard.lock().get(&node).cloned(),
+            };
+            let is_responding = heard.as_ref().is_some_and(|(_, at)| boottime_ms() <= at + SILENCE_MS);
+            Member { node, is_witness: self.is_witness(node), is_responding, report: heard.unwrap_or_default().0 }
+        };
+        self.node.peers().into_keys().map(describe).collect()
+    }
+
+    fn is_witness(&self, node: NodeId) -> bool {
+        let is_recorded = |k: &Kitchen| k.enrolment().members().any(|m| m.node == node && m.is_witness());
+        self.node.sideline_of(node) == Some(Sideline::Witness) || self.node.with_kitchen(is_recorded)
+    }
+
+    /// Returns the newest backup that any node has copied to another place. Times in the future are wrong, and are ignored.
+    pub fn find_newest_copy(&self) -> Option<Backup> {
+        let mut copies: Vec<Backup> = self.backups.borrow().copy.iter().cloned().collect();
+        copies.extend(self.heard.lock().values().filter_map(|(report, _)| report.backups.as_ref()?.copy.clone()));
+        copies.into_iter().filter(|copy| copy.wall <= wall_ms()).max_by_key(|copy| copy.wall)
+    }
+
+    /// Returns the settings for a new node. Before rules version 10, only the running nodes know them.
+    pub fn list_kitchen_settings(&self) -> NodeSettings {
+        let mut settings: NodeSettings =
+            self.list_members().into_iter().flat_map(|member| member.report.settings).collect();
+        settings.extend(
+            self.node.with_kitchen(|k| k.enrolment().settings().map(|all| all.kitchen.clone())).unwrap_or_default(),
+        );
+        settings
+    }
+
+    /// Asks every node for a backup, and returns the request's number.
+    pub async fn request_backups(&self) -> u64 {
+        let handled = self.list_members().into_iter().filter_map(|member| Some(member.report.backups?.request)).max();
+        let number = wall_ms().max(handled.unwrap_or(0).max(self.request.load(Relaxed)) + 1);
+        self.request.fetch_max(number, Relaxed);
+        self.ask_others::<u64>("POST", BACKUP_PATH, number.to_string(), ASK_TIMEOUT, |_| true).await;
+        number
+    }
+}
