@@ -125,7 +125,8 @@ impl Backend {
             bulletins: Default::default(),
             stop: stop.clone(),
         });
-        let housekeeping = Arc::new(Housekeeping { core: core.clone(), signals: signals.clone() });
+        let housekeeping =
+            Arc::new(Housekeeping { core: core.clone(), signals: signals.clone(), backups: Default::default() });
         let serverless = Arc::new(Serverless {
             core: core.clone(),
             kitchens: kitchens.clone(),

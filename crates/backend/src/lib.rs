@@ -19,6 +19,7 @@
 mod access;
 mod alerts;
 pub mod api;
+pub mod backups;
 mod clock_doubt;
 pub mod configuration;
 mod core;
@@ -33,6 +34,7 @@ mod instance;
 mod invitations;
 mod keeper;
 mod kitchens;
+pub mod machine;
 mod options;
 mod orders;
 mod recovery;

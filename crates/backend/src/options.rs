@@ -138,7 +138,7 @@ impl Default for BackupOptions {
 impl BackupOptions {
     /// Returns the scheduled backups and their copies.
     pub fn find_copies(&self) -> Option<brigade_net::backup_copies::Copies> {
-        Some(brigade_net::backup_copies::Copies::new(self.dir.clone()?, "backend-", "Z.db"))
+        Some(brigade_net::backup_copies::Copies::new(self.dir.clone()?, "backend-", ".db"))
     }
 }
 

@@ -65,7 +65,7 @@ problems! {
     /// The JSON does not have the expected structure, or a value is out of range.
     Invalid = 422 "invalid" "Invalid request",
     /// The webhook's URL is invalid, can't be resolved, or points to an internal address.
-    WebhookTarget = 422 "webhook-target" "Webhook URL not allowed",
+    WebhookTarget = 422 "webhook-target" "Webhook URL not usable",
     /// The JSON contains an unknown field.
     UnknownField = 422 "unknown-field" "Unknown field",
     /// The request names a kitchen that is not registered.

@@ -8,7 +8,7 @@ use axum::{Extension, Json as JsonBody};
 use brigade_net::clock::wall_ms;
 use brigade_protocol::Id as IdText;
 use brigade_types::webhook::{Secret, Webhook};
-use brigade_web::webhook::alerts::{Alert, HEARTBEAT, describe_failures};
+use brigade_web::webhook::alerts::{Alert, HEARTBEAT, describe_failures, list_failures};
 use brigade_web::webhook::api::{
     DeliveryQuery, RedeliveryBody, WebhookBody, WebhookDeliveries, WebhookDelivery, WebhookView, Webhooks,
 };
@@ -123,7 +123,11 @@ pub async fn test_alerts(State(backend): State<Backend>, Operator(_): Operator) 
         let detail = "no webhook receives alerts: add one with `brigade ctl webhooks put ID URL --alerts`";
         return Err(Problem::new(Kind::UnknownWebhook, detail));
     }
-    let failed = Alert::test("head office").send(&backend.webhook_sender, receivers.clone()).await;
+    let attempts = Alert::test("head office").try_once(&backend.webhook_sender, receivers.clone()).await;
+    let failed = list_failures(&attempts);
+    for attempt in attempts {
+        backend.store().write(move |c| Box::pin(store::record_alert(c, attempt, false))).await?;
+    }
     describe_failures(&failed).map_or(Ok(()), |why| Err(Problem::new(Kind::WebhookTarget, why)))?;
     let items =
         receivers.iter().map(|(webhook, endpoint)| WebhookView::of(webhook, [0; 3], None).with_endpoint(endpoint));

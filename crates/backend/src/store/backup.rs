@@ -8,6 +8,7 @@ use sqlx::{AnyConnection, AssertSqlSafe, Connection, Executor};
 
 use brigade_net::clock::wall_ms;
 
+use super::backup_contents::{DROP_MACHINE, add_sealed_machine};
 use super::file::{copy_database, find_path};
 use super::{Error, PRAGMAS, begin_recovery, migrations, text};
 use crate::Options;
@@ -31,13 +32,43 @@ pub enum BackupError {
     Store(#[from] Error),
 }
 
-/// Writes a consistent copy of the database to `file`, and replaces any file that is there.
+/// Writes a consistent copy of the database to `file`, and replaces any file that is there. The copy includes the machine's keys and
+/// settings, if the backend has a recovery key.
 pub async fn back_up(options: &Options, file: &Path) -> Result<(), BackupError> {
     let database = locate(options, file)?;
     if !database.exists() {
         return Err(BackupError::Missing(database));
     }
-    copy_database(&to_url(&database, "rw"), file).await.map_err(writing(file))
+    let sealed = crate::machine::seal_machine(options).map_err(|error| writing(file)(error.into()))?;
+    let Some(sealed) = sealed else {
+        return copy_database(&to_url(&database, "rw"), file).await.map_err(writing(file));
+    };
+    let unsealed = file.with_added_extension("unsealed");
+    let write = async {
+        copy_database(&to_url(&database, "rw"), &unsealed).await?;
+        add_sealed_machine(&to_url(&unsealed, "rw"), &sealed).await?;
+        Ok(brigade_net::files::rename(&unsealed, file)?)
+    };
+    write.await.inspect_err(|_| drop(fs::remove_file(&unsealed))).map_err(writing(file))
+}
+
+pub(crate) fn locate_database(options: &Options) -> Result<PathBuf, BackupError> {
+    locate(options, Path::new(""))
+}
+
+/// Checks every page of a backup, without changing it.
+pub(crate) async fn verify_backup(file: &Path) -> Result<(), Error> {
+    let mut connection = AnyConnection::connect(&to_url(file, "ro")).await?;
+    check_pages(&mut connection).await?;
+    Ok(connection.close().await?)
+}
+
+async fn check_pages(connection: &mut AnyConnection) -> Result<(), Error> {
+    let verdict = text(&connection.fetch_one("PRAGMA quick_check").await?, "quick_check")?;
+    if verdict != "ok" {
+        return Err(Error::Content(verdict));
+    }
+    Ok(connection.execute("SELECT id FROM kitchens LIMIT 1").await.map(drop)?)
 }
 
 /// Replaces the database's contents with those of a backup. Returns the file in which the previous contents are kept, if there were any.
@@ -73,7 +104,7 @@ fn locate(options: &Options, other: &Path) -> Result<PathBuf, BackupError> {
     }
 }
 
-fn to_url(path: &Path, mode: &str) -> String {
+pub(super) fn to_url(path: &Path, mode: &str) -> String {
     // These characters have a meaning in a URL.
     let path = path.to_string_lossy().replace('%', "%25").replace('?', "%3F").replace('#', "%23");
     format!("sqlite:{path}?mode={mode}")
@@ -86,17 +117,15 @@ fn writing(path: &Path) -> impl Fn(sqlx::Error) -> BackupError {
 /// Copies a backup, checks the copy, and brings its schema up to date.
 async fn stage(file: &Path, staged: &Path) -> Result<(), Error> {
     copy_database(&to_url(file, "ro"), staged).await?;
-    Ok(open_sound(staged).await?.close().await?)
+    let mut connection = open_sound(staged).await?;
+    connection.execute(DROP_MACHINE).await?;
+    Ok(connection.close().await?)
 }
 
 /// Opens and migrates a file, unless it is damaged or not a backend's database.
 async fn open_sound(path: &Path) -> Result<AnyConnection, Error> {
     let mut connection = AnyConnection::connect(&to_url(path, "rw")).await?;
-    let verdict = text(&connection.fetch_one("PRAGMA quick_check").await?, "quick_check")?;
-    if verdict != "ok" {
-        return Err(Error::Content(verdict));
-    }
-    connection.execute("SELECT id FROM kitchens LIMIT 1").await?;
+    check_pages(&mut connection).await?;
     connection.execute(PRAGMAS).await?;
     migrations::migrate(&mut connection).await?;
     Ok(connection)

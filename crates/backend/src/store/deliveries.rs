@@ -39,7 +39,7 @@ pub async fn redeliver(
     entry: AuditEntry,
 ) -> Result<bool, Error> {
     let sql = "UPDATE deliveries SET state = 'pending', failures = 0, due_wall = 0, queued_wall = $3 \
-               WHERE webhook = $1 AND (seq = $2 OR ($2 < 0 AND state <> 'delivered'))";
+               WHERE webhook = $1 AND (seq = $2 OR ($2 < 0 AND state <> 'delivered')) AND shop <> '#alerts'";
     let locked = lock_webhook(connection, &id).await?;
     let query = sqlx::query(sql).bind(&id).bind(number.map_or(-1, int)).bind(int(wall_ms()));
     let done = query.execute(&mut *connection).await?;

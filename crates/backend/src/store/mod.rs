@@ -3,9 +3,11 @@
 //! Every write is a job that runs inside a transaction (`Store::write`). Two mechanisms keep multiple backend instances consistent:
 //! compare-and-set on revision numbers, and a lock on the kitchen's row. This module makes no decisions about orders.
 
+mod alerts;
 mod audit;
 mod backlog;
 mod backup;
+mod backup_contents;
 mod bulletins;
 mod changes;
 mod claims;
@@ -73,6 +75,9 @@ pub use orders::{
 pub use tokens::{Holder, Role, TokenRow, add_token, record_use, remove_token, remove_tokens, take_token, token_in};
 pub use webhooks::{put_webhook, remove_webhook};
 
+pub(crate) use alerts::record_alert;
+pub(crate) use backup::{locate_database, verify_backup};
+pub(crate) use backup_contents::{describe_file, read_sealed_machine};
 pub(crate) use bulletins::{add_bulletin, prune_bulletins};
 pub(crate) use changes::{Anchor, CHANGES_MAX, Notification, RECOVERY, UNHEARD, note_kitchen};
 pub(crate) use configurations::{
