@@ -3,6 +3,7 @@
 mod database;
 pub(super) mod identity;
 pub(super) mod invitation;
+pub(super) mod recovery;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -106,7 +107,11 @@ enum Command {
     /// Write a consistent copy of the SQLite database, even while it runs
     Backup {
         /// File to write
-        file: PathBuf,
+        #[arg(required_unless_present = "copy")]
+        file: Option<PathBuf>,
+        /// Make the running backend back up and copy now, and wait
+        #[arg(long, conflicts_with = "file")]
+        copy: bool,
     },
     /// Replace the SQLite database with a backup, even while it runs
     ///
@@ -114,6 +119,11 @@ enum Command {
     Restore {
         /// Backup to restore
         file: PathBuf,
+        /// Restore into a scratch directory instead, and say what came back
+        #[arg(long)]
+        rehearse: bool,
+        #[command(flatten)]
+        key: recovery::KeyArgs,
         #[command(flatten)]
         confirm: Confirm,
     },
@@ -161,8 +171,10 @@ pub async fn run(args: Args) -> ExitCode {
         Some(Command::Tokens) => list_tokens(options).await,
         Some(Command::Revoke { id, confirm }) => revoke_token(options, id, &confirm).await,
         Some(Command::Register { kitchen, token_file }) => register(options, kitchen, token_file.as_deref()).await,
-        Some(Command::Backup { file }) => database::back_up(&options, &file).await,
-        Some(Command::Restore { file, confirm }) => database::restore(&options, &file, &confirm).await,
+        Some(Command::Backup { file: Some(file), .. }) => database::back_up(&options, &file).await,
+        Some(Command::Backup { file: None, .. }) => recovery::back_up_and_copy(&options).await,
+        Some(Command::Restore { file, rehearse: true, key, .. }) => recovery::rehearse(&file, &key).await,
+        Some(Command::Restore { file, confirm, .. }) => database::restore(&options, &file, &confirm).await,
     };
     super::exit_code(result)
 }
@@ -184,8 +196,10 @@ impl Args {
         }
         options.listen = self.listen.unwrap_or(options.listen);
         options.database = self.database.clone().unwrap_or(options.database);
-        // A backup never creates a database.
-        if opens_database && !matches!(self.command, Some(Command::Backup { .. })) {
+        // A backup or a rehearsal never creates a database.
+        if opens_database
+            && !matches!(self.command, Some(Command::Backup { .. } | Command::Restore { rehearse: true, .. }))
+        {
             database::refuse_second_database(&options, self.config.as_deref().or(installed.as_deref()))?;
         }
         match options.faults().first() {
@@ -231,9 +245,6 @@ async fn serve_until_stopped(options: Options) -> Result<()> {
     let authority = invitation::route_authority(&options)?;
     let (moving, ending) = (identity::run_until_moved(options.clone(), configured), stop.clone());
     let moved = tokio::spawn(async move { ending.run_until_cancelled(moving).await.inspect(|_| ending.cancel()) });
-    tokio::spawn(futures::future::OptionFuture::from(
-        options.backup.find_copies().map(|copies| copies.run(options.backup.copy_command.clone())),
-    ));
     let backend = Backend::open(options, stop.clone()).await?;
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     let connections_max = files.saturating_sub(FILES_RESERVED).max(files / 2).min(CONNECTIONS_MAX) as usize;

@@ -23,6 +23,7 @@ pub mod health;
 pub mod human;
 pub mod local;
 mod mishap;
+mod scratch;
 mod setup;
 pub mod simulate;
 mod tools;
@@ -53,6 +54,8 @@ enum Command {
     Reconnect(setup::reconnect::Args),
     /// Replace the kitchen's CAs and keys while it cooks
     RotateKeys(setup::rotate::Args),
+    /// Print what is needed to recover from a fire
+    RecoverySheet(setup::sheet::Args),
     /// Stop this node, and set its files aside
     Reset(setup::reset::Args),
     /// Run the controller of one of a kitchen's nodes
@@ -111,6 +114,7 @@ pub fn main() -> ExitCode {
             Command::Doctor(args) => doctor::run(args).await,
             Command::Reconnect(args) => exit_code(setup::reconnect::run(&args)),
             Command::RotateKeys(args) => exit_code(setup::rotate::run(args).await),
+            Command::RecoverySheet(args) => exit_code(setup::sheet::run(args).await),
             Command::Reset(args) => exit_code(setup::reset::run(&args)),
             Command::Controller(args) => controller::run(args).await,
             Command::Backend(args) => backend::run(args).await,

@@ -15,7 +15,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 148] = [
+const COMMANDS: [&str; 149] = [
     "",
     "controller",
     "backend",
@@ -145,6 +145,7 @@ const COMMANDS: [&str; 148] = [
     "join",
     "reconnect",
     "rotate-keys",
+    "recovery-sheet",
     "reset",
     "doctor",
     "backend init",

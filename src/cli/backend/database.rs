@@ -35,14 +35,27 @@ pub fn refuse_second_database(options: &Options, config: Option<&Path>) -> Resul
 
 pub async fn back_up(options: &Options, file: &Path) -> Result<()> {
     store::back_up(options, file).await?;
+    let has_keys = crate::backend::backups::inspect(file).await?.sealed_machine.is_some();
     println!("Backed up the database to {}", file.display());
+    if has_keys {
+        println!("It includes the keys and the settings, which the recovery key opens: see `brigade recovery-sheet`.");
+    }
     Ok(())
 }
 
 pub async fn restore(options: &Options, file: &Path, confirm: &Confirm) -> Result<()> {
     confirm.ask(&format!("replace the database with {}", file.display()))?;
     let kept = store::restore(options, file).await?;
-    println!("Restored {}. The kitchens bring back later orders when they next make contact.", file.display());
+    match super::recovery::is_of_other_machine(options, file).await {
+        true => println!(
+            "Restored only the database of {0}. Its kitchens and shops trust another CA, so they can't connect. To replace the lost \
+             machine, move this backend's files away, and run `brigade backend init --restore {0}`.",
+            file.display()
+        ),
+        false => {
+            println!("Restored {}. The kitchens bring back later orders when they next make contact.", file.display())
+        }
+    }
     if let Some(kept) = kept {
         println!("The previous database is in {}", kept.display());
     }

@@ -7,6 +7,7 @@ use brigade_net::address::{RECONNECT_ADVICE, find_current, is_movable, parse_mov
 use brigade_net::discovery::Group;
 
 use crate::backend::Options;
+use crate::backend::machine::find_keys;
 use crate::tls::authority::Authority;
 use crate::tls::renewal::{CHECK_INTERVAL, FailureLog, Needs};
 use crate::tls::{CA, CA_KEY};
@@ -15,11 +16,6 @@ use crate::tls::{CA, CA_KEY};
 #[derive(Debug, thiserror::Error)]
 #[error("this machine has a new address: start the backend again")]
 pub struct Moved;
-
-/// Returns the directory with the key of the backend's own CA.
-fn find_keys(options: &Options) -> Option<&Path> {
-    options.tls_authority.as_deref().filter(|dir| dir.join(CA_KEY).exists())
-}
 
 /// Returns the backend's address if it follows its machine: it has its own CA, and kitchens reach it at the address where it listens.
 pub fn find_movable_address(options: &Options) -> Option<IpAddr> {

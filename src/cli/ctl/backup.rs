@@ -33,6 +33,9 @@ pub struct Backup {
     /// Use this if an entry crashes every node. Without this option, the backup fails and names that entry.
     #[arg(long, value_name = "INDEX", requires = "data_dir")]
     before_entry: Option<u64>,
+    /// Make the nodes back up and copy now, and wait; requires a root token.
+    #[arg(long, conflicts_with_all = ["out", "data_dir"])]
+    copy: bool,
 }
 
 #[derive(Clone, Debug, Args)]
@@ -48,8 +51,11 @@ pub struct Restore {
     /// Configuration file (TOML) of the node with the lowest ID.
     ///
     /// The node's data directory must be empty. The other nodes must also start with empty data directories.
-    #[arg(long, value_name = "FILE")]
-    config: PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "rehearse")]
+    config: Option<PathBuf>,
+    /// Restore into a scratch directory instead, and say what came back.
+    #[arg(long, conflicts_with_all = ["config", "incarnation"])]
+    rehearse: bool,
     /// Incarnation number of the restored kitchen. [default: the next number]
     ///
     /// Use a higher number if devices still obey another controller.
@@ -62,6 +68,9 @@ const NEWER_RELEASE: &str = "the kitchen runs a newer release. The backup is com
 
 /// Writes a backup to a temporary file, and renames it into place once it is verified.
 pub async fn back_up(session: &Session, what: Backup, out: Out<'_>) -> Result<(), Failure> {
+    if what.copy {
+        return super::backup_checks::back_up_and_copy(session, out).await;
+    }
     let part = what.out.clone().unwrap_or_else(|| PathBuf::from("kitchen.backup")).with_added_extension("part");
     let file = |why| Failure::File { path: part.clone(), why };
     // Remove the partial file left by an earlier attempt.
@@ -101,7 +110,8 @@ const MENU_NOTE: &str = "The menu is that of the backup. Add any allergen that w
 
 /// Restores a backup into an empty data directory.
 pub fn restore(session: &Session, what: &Restore, out: Out<'_>) -> Result<(), Failure> {
-    let config = Config::load(&what.config).map_err(|error| Failure::Node(error.to_string()))?;
+    let Some(config) = &what.config else { return super::backup_checks::rehearse(session, &what.file, out) };
+    let config = Config::load(config).map_err(|error| Failure::Node(error.to_string()))?;
     let restored = backup::restore(&what.file, &config.raft_options(), what.incarnation)?;
     let others: Vec<u64> = config.nodes.iter().map(|n| n.id).filter(|id| *id != config.node).collect();
     let tokens: Vec<Value> = restored.tokens.iter().map(describe_token).collect();

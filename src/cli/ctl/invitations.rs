@@ -71,7 +71,10 @@ pub(super) async fn invite(session: &Session, invite: Invite, out: Out<'_>) -> R
             NewInvitationBody { name, role, root, ..limits.describe(InvitationKind::Person) }
         }
     };
-    let answer = add_invitation(session, &body).await?;
+    let mut answer = add_invitation(session, &body).await?;
+    if let Some(code) = answer["code"].as_str().and_then(crate::cli::setup::inherited::vouch_for_copy_command) {
+        answer["code"] = code.into();
+    }
     session.print(out, &answer, |InvitedView { code, invitation, .. }| {
         let (place, line) = match body.kind {
             InvitationKind::Node => ("Run this on the new machine", format!("brigade join {}", text(code))),

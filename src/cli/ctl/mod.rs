@@ -10,6 +10,7 @@ mod allergies;
 mod audit;
 mod backend;
 mod backup;
+mod backup_checks;
 mod bundle;
 mod certs;
 mod client;

@@ -52,7 +52,7 @@ pub enum Webhooks {
         #[command(flatten)]
         confirm: Confirm,
     },
-    /// Send a test message to each webhook for alerts.
+    /// Send a test alert from every node to every receiver.
     Test,
     /// Show the delivery log, newest first.
     Deliveries(Deliveries),
@@ -88,6 +88,7 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
         }
         Webhooks::Put { id, url, shop, alerts, heartbeat, rotate_secret, headers_file } => {
             let shop = shop.or(alerts.then_some(ALERTS).or(heartbeat.then_some(HEARTBEAT)).map(str::to_owned));
+            let shop = if shop.is_some() { shop } else { find_alert_kind(session, &id).await? };
             let headers =
                 headers_file.map(|path| read_headers(&path).map_err(|why| Failure::File { path, why })).transpose()?;
             let body = json!(WebhookBody { url, shop, rotate_secret, headers });
@@ -117,6 +118,13 @@ pub(super) async fn run(session: &Session, action: Webhooks, out: Out<'_>) -> Re
             session.print(out, &answer, |_: &Value| format!("Queued. See `brigade ctl webhooks deliveries {id}`\n"))
         }
     }
+}
+
+/// Returns the `shop` of an existing webhook for alerts or heartbeats. A corrected URL must not turn it into one for orders.
+async fn find_alert_kind(session: &Session, id: &str) -> Result<Option<String>, Failure> {
+    let all: WebhookList = super::parse(&session.client.get("/v1/webhooks").await?)?;
+    let shop = all.items.into_iter().find(|webhook| webhook.id == id).and_then(|webhook| webhook.shop);
+    Ok(shop.filter(|shop| [ALERTS, HEARTBEAT].contains(&shop.as_str())))
 }
 
 /// The headers come from a file, because other users can see a command's arguments.
@@ -159,7 +167,9 @@ fn format_stored(webhook: &WebhookView) -> String {
 
 fn format_deliveries(log: &WebhookDeliveries) -> String {
     let row = |d: &WebhookDelivery| {
-        let (order, status) = (text(&d.message.data.id), text(&d.message.data.status));
+        // An alert has a topic in place of an order.
+        let order = text(Some(&d.message.data.id).filter(|id| !id.starts_with('#')));
+        let status = text(&d.message.data.status);
         [text(d.number), order, status, text(&d.state), text(d.attempts), span(d.due_in_ms), text(&d.result)]
     };
     table(["NUMBER", "ORDER", "STATUS", "STATE", "ATTEMPTS", "DUE IN", "LAST RESULT"], log.items.iter().map(row))

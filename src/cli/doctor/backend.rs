@@ -26,7 +26,11 @@ pub async fn check_backend(home: &Home) -> Vec<Finding> {
     if home.is_system {
         findings.extend(unit::check_unit(home.server.service(), options.backup.dir.as_deref().as_slice()));
     }
-    findings.extend(backups::check_backups(options.backup.find_copies(), options.backup.every_h, None));
+    findings.extend(backups::check_backend_backups(&options).await);
+    findings.push(Finding::unchecked(
+        "alerts",
+        "they were not tried: run `brigade ctl webhooks test` with this backend's --api",
+    ));
     findings.push(check_port(&options).await);
     findings
 }
@@ -53,7 +57,7 @@ async fn check_port(options: &Options) -> Finding {
             Finding::fault("backend", format!("it answers at {at}, but is not ready"), "check its log and its database")
         }
         Probe::Untrusted(why) if ca.is_none() => {
-            Finding::ok("backend", format!("a server listens at {at}, and was not verified: {why}"))
+            Finding::unchecked("backend", format!("a server listens at {at}, and was not verified: {why}"))
         }
         Probe::Untrusted(why) => Finding::fault(
             "certificates",

@@ -6,6 +6,7 @@ use futures::future::join_all;
 
 use brigade_adapter::pairing::{PAIRINGS, Pairing};
 use brigade_adapter::service::list_units;
+use brigade_api::kitchen::enrolment::{DevicesGrant, PairingView};
 use brigade_net::address::{parse_movable, replace_host};
 use brigade_net::discovery::Group;
 
@@ -42,7 +43,12 @@ async fn check_pairing(Pairing { grant, ca }: &Pairing, state_dir: &Path) -> Fin
     let results =
         join_all(urls.iter().map(async |url| (url, shake_hands(&find_address(url, 8883), &dialer).await))).await;
     if let Some((url, _)) = results.iter().find(|(_, result)| result.is_ok()) {
-        return Finding::ok("devices", format!("{names} can reach kitchen {kitchen} at {url}"));
+        let text = format!("{names} can reach kitchen {kitchen} at {url}");
+        return match ask_pairing(grant, url, &dialer).await {
+            Some(true) => Finding::ok("devices", text),
+            Some(false) => Finding::fault("devices", format!("kitchen {kitchen} has removed {names}"), pair_again),
+            None => Finding::unchecked("devices", format!("{text}, but the kitchen did not confirm the pairing")),
+        };
     }
     match results
         .iter()
@@ -58,4 +64,17 @@ async fn check_pairing(Pairing { grant, ca }: &Pairing, state_dir: &Path) -> Fin
             Finding::fault("devices", format!("{names} can reach no node of kitchen {kitchen}"), fix)
         }
     }
+}
+
+/// Asks the API on the broker's machine, at its usual port, whether any of these devices may still log in.
+async fn ask_pairing(grant: &DevicesGrant, broker: &str, dialer: &Dialer) -> Option<bool> {
+    let http = dialer.http().timeout(std::time::Duration::from_secs(3)).build().ok()?;
+    let host = reqwest::Url::parse(broker).ok()?.host_str()?.to_owned();
+    let mut is_paired = false;
+    for (device, password) in &grant.passwords {
+        let request = http.get(format!("https://{host}:7400/v1/devices/{device}/pairing")).bearer_auth(password);
+        let response = request.header("brigade-keys", grant.controller_keys.join(",")).send().await.ok()?;
+        is_paired |= response.error_for_status().ok()?.json::<PairingView>().await.ok()?.paired;
+    }
+    Some(is_paired)
 }

@@ -17,7 +17,9 @@ pub fn check_keys(dir: &Path) -> Vec<Finding> {
         [(CA, CA_KEY, NODE), (PEERS_CA, PEERS_CA_KEY, PEER)].into_iter().filter(|(_, key, _)| dir.join(key).exists());
     let mut findings: Vec<Finding> = authorities.filter_map(|files| check_authority(dir, files)).collect();
     findings.extend(check_dates(dir));
+    findings.extend(super::constraints::check_constraints(dir));
     let authority = brigade_net::input::read_text(dir.join(CA)).ok();
+    let authority = authority.filter(|pem| crate::tls::Dialer::trusting_pem(pem).is_ok());
     findings.extend(
         authority.map(|pem| Finding::ok("certificates", format!("CA fingerprint {}", format_fingerprint(&pem)))),
     );

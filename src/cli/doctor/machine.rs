@@ -82,7 +82,7 @@ fn check_disk(config: &Config) -> Vec<Finding> {
     let space = statvfs(dir).ok().map(|disk| match (disk.f_bavail * disk.f_frsize) >> 20 {
         mb if mb < config.storage.free_min_mb => Finding::fault(
             "disk",
-            format!("only {mb} MB are free, so orders are refused"),
+            format!("only {mb} MB are free, so this node refuses orders while it leads"),
             "delete old backups or logs",
         ),
         mb => Finding::ok("disk", format!("{mb} MB are free")),
@@ -121,6 +121,6 @@ pub fn check_clock() -> Finding {
     match asked.as_ref().map(|output| output.stdout.trim_ascii()) {
         Ok(b"yes") => Finding::ok("clock", "synchronized with NTP"),
         Ok(b"no") => Finding::warning("clock", "not synchronized with NTP", "timedatectl set-ntp true"),
-        Ok(_) | Err(_) => Finding::ok("clock", "NTP was not checked, because timedatectl did not answer"),
+        Ok(_) | Err(_) => Finding::unchecked("clock", "NTP was not checked, because timedatectl did not answer"),
     }
 }

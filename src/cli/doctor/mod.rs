@@ -2,13 +2,17 @@
 //! It changes nothing.
 
 mod addresses;
+mod alerts;
 mod backend;
 mod backups;
+pub(super) mod constraints;
 mod devices;
+mod headline;
 mod keys;
 mod machine;
 pub(super) mod namesakes;
 mod network;
+mod settings;
 mod unit;
 mod user;
 
@@ -36,7 +40,10 @@ pub struct Args {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Level {
+    /// The thing itself was tried, and worked.
     Ok,
+    /// It could not be tried.
+    Unchecked,
     /// The kitchen works, but is at risk.
     Warning,
     Fault,
@@ -55,6 +62,10 @@ impl Finding {
         Self { level: Level::Ok, topic, text: text.into(), fix: String::new() }
     }
 
+    fn unchecked(topic: &'static str, text: impl Into<String>) -> Self {
+        Self { level: Level::Unchecked, ..Self::ok(topic, text) }
+    }
+
     fn warning(topic: &'static str, text: impl Into<String>, fix: impl Into<String>) -> Self {
         Self { level: Level::Warning, topic, text: text.into(), fix: fix.into() }
     }
@@ -66,11 +77,12 @@ impl Finding {
     fn print(&self) {
         let level = match self.level {
             Level::Ok => "ok",
+            Level::Unchecked => "?",
             Level::Warning => "WARN",
             Level::Fault => "FAIL",
         };
         println!("{level:5} {:13} {}", self.topic, escape_controls(&self.text));
-        if self.level != Level::Ok {
+        if !self.fix.is_empty() {
             println!("{:19} Fix: {}", "", escape_controls(&self.fix));
         }
     }
@@ -111,9 +123,12 @@ async fn check_node(path: &Path, user: Option<String>) -> Vec<Finding> {
         findings.extend(unit::check_unit(Server::Node.service(), &written.flatten().collect::<Vec<_>>()));
     }
     if let Some(config) = config {
-        let every_h = config.backup.as_ref().map_or(0, |backup| backup.every_h);
-        findings.extend(backups::check_backups(config.find_copies(), every_h, network::ask_copy_age_ms(&config).await));
-        findings.extend(network::check_network(&config).await);
+        let upkeep = backups::ask_upkeep(&config).await;
+        findings.extend(backups::check_node_backups(&config, upkeep.as_ref()));
+        findings.extend(upkeep.iter().flat_map(|upkeep| settings::compare_settings(&config, &upkeep.nodes)));
+        findings.extend(alerts::check_alerts(&config).await);
+        findings.extend(headline::check_headline(&config).await);
+        findings.extend(network::check_network(&config, upkeep.as_ref()).await);
     }
     findings
 }

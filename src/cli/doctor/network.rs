@@ -34,6 +34,8 @@ type Other = (u64, String, String);
 struct Survey {
     others: Vec<Other>,
     brokers: Vec<String>,
+    /// The brokers to which the node in charge has logged in. None if no node is in charge.
+    connected: Option<Vec<String>>,
     backends: Vec<String>,
 }
 
@@ -55,12 +57,7 @@ pub async fn probe_server(at: SocketAddr, dialer: &Dialer) -> Probe {
     }
 }
 
-pub async fn ask_copy_age_ms(config: &Config) -> Option<u64> {
-    let node = LocalNode::of(config)?;
-    node.get::<BackupsView>(&format!("{}/v1/cluster/backups", node.urls[0])).await.ok()?.copy_age_ms
-}
-
-pub async fn check_network(config: &Config) -> Vec<Finding> {
+pub async fn check_network(config: &Config, upkeep: Option<&BackupsView>) -> Vec<Finding> {
     if crate::raft::is_removed(&config.data_dir) {
         let fix = "run `brigade reset`, and `brigade join` with a code from `brigade ctl invite node`";
         return vec![Finding::fault("node", "it has been removed from the kitchen", fix)];
@@ -77,8 +74,11 @@ pub async fn check_network(config: &Config) -> Vec<Finding> {
     let others = survey.others.iter().map(|other| check_peer(config, other, &peers, &dialer));
     findings.extend(join_all(others).await.into_iter().flatten());
     if !config.nodes.iter().any(|node| node.id == config.node && node.witness) {
-        findings.extend(join_all(survey.brokers.iter().map(|url| check_broker(config, url, &dialer))).await);
-        findings.extend(join_all(survey.backends.iter().map(|url| check_backend(config, url))).await);
+        findings.extend(
+            join_all(survey.brokers.iter().map(|url| check_broker(config, url, &dialer, survey.connected.as_deref())))
+                .await,
+        );
+        findings.extend(join_all(survey.backends.iter().map(|url| check_backend(config, url, upkeep))).await);
     }
     let members: Vec<&str> = survey.others.iter().map(|(.., api)| api.as_str()).collect();
     findings.extend(check_namesakes(config, &members).await);
@@ -89,6 +89,7 @@ async fn survey_kitchen(config: &Config) -> Survey {
     let mut survey = Survey {
         others: config.nodes.iter().map(|node| (node.id, node.peer.clone(), node.api.clone())).collect(),
         brokers: config.brokers.clone(),
+        connected: None,
         backends: config.backend.iter().flat_map(|backend| backend.urls.clone()).collect(),
     };
     if let Some(node) = LocalNode::of(config)
@@ -101,6 +102,7 @@ async fn survey_kitchen(config: &Config) -> Survey {
             && let Ok(led) = node.get::<ClusterView>(&format!("https://{leader}/v1/cluster")).await
             && led.tenure.in_charge
         {
+            survey.connected = Some(led.tenure.brokers.iter().filter(|b| b.connected).map(|b| b.url.clone()).collect());
             survey.brokers = led.tenure.brokers.into_iter().map(|broker| broker.url).collect();
         }
         let connection =
@@ -212,10 +214,18 @@ pub fn find_address(url: &str, default_port: u16) -> String {
     address.unwrap_or_default()
 }
 
-async fn check_broker(config: &Config, url: &str, dialer: &Dialer) -> Finding {
+async fn check_broker(config: &Config, url: &str, dialer: &Dialer, connected: Option<&[String]>) -> Finding {
     let (port, dialer) = if url.starts_with("mqtts://") { (8883, dialer.clone()) } else { (1883, Dialer::plain()) };
     match shake_hands(&find_address(url, port), &dialer).await {
-        Ok(()) => Finding::ok("brokers", format!("{url} answers")),
+        Ok(()) => match connected.map(|urls| urls.iter().any(|other| other == url)) {
+            Some(true) => Finding::ok("brokers", format!("{url} answers, and the node in charge is logged in")),
+            Some(false) => Finding::fault(
+                "brokers",
+                format!("{url} answers, but the node in charge is not logged in"),
+                "see that node's log",
+            ),
+            None => Finding::unchecked("brokers", format!("{url} answers, but no login was tried")),
+        },
         Err(error) => {
             let fix = "start the broker or its node, open its port in the firewall, and check its certificate";
             let fix = advise_on_unreachable(config, url, fix);
@@ -224,10 +234,20 @@ async fn check_broker(config: &Config, url: &str, dialer: &Dialer) -> Finding {
     }
 }
 
-/// The running node reports whether the backend accepts the kitchen, so this only checks that this machine can reach it.
-async fn check_backend(config: &Config, url: &str) -> Finding {
+/// Only the node in charge may make an exchange, so its last one counts. This machine must also be able to reach the backend.
+async fn check_backend(config: &Config, url: &str, upkeep: Option<&BackupsView>) -> Finding {
+    let nodes = || upkeep.iter().flat_map(|upkeep| &upkeep.nodes).filter(|node| node.responds);
     match measure_round_trip_ms(&find_address(url, 443)).await {
-        Ok(ms) => Finding::ok("backend", format!("{url} answers in {ms} ms")),
+        Ok(ms) => match nodes().find_map(|node| node.backend_failure.as_ref()) {
+            Some(why) => {
+                let fix = "if the backend's machine is new, see docs/operate/backend-recovery.md. Otherwise, see the backend's log";
+                Finding::fault("backend", format!("{url} answers, but the exchange with it fails: {why}"), fix)
+            }
+            None if nodes().any(|node| node.reaches_backend) => {
+                Finding::ok("backend", format!("{url} answers in {ms} ms, and takes the kitchen's exchanges"))
+            }
+            None => Finding::unchecked("backend", format!("{url} answers in {ms} ms, but no exchange is known")),
+        },
         Err(error) => {
             let fix = "start the backend, and let this machine reach it. Local orders are not affected";
             let fix = advise_on_unreachable(config, url, fix);

@@ -7,14 +7,16 @@ use anyhow::{Context, Result};
 
 use brigade_net::discovery::Group;
 
-use super::Placement;
 use super::home::{Home, Server};
 use super::launch::launch;
 use super::local_node::retry;
 use super::machine::{Host, check_ports, check_same_address};
 use super::node_files::{quote, write_configuration};
-use super::progress::Progress;
+use super::progress::{Progress, describe_occupied};
+use super::{Placement, backend_restore};
 use crate::backend::Options;
+use crate::backend::machine::RecoveryKey;
+use crate::cli::backend::recovery::KeyArgs;
 use crate::cli::backend::{identity, invitation, serve};
 use crate::cli::{backend_file, exit_code};
 use crate::files;
@@ -22,6 +24,7 @@ use crate::tls::authority::Authority;
 use crate::tls::{CA, CA_KEY, Dialer, NODE, NODE_KEY};
 use crate::web::access::token;
 
+const PORT: u16 = 8443;
 const PATIENCE: Duration = Duration::from_secs(60);
 const LIFE_MS: u64 = 24 * 3_600_000;
 
@@ -33,14 +36,20 @@ const LIFE_MS: u64 = 24 * 3_600_000;
 )]
 pub struct Args {
     /// Port for kitchens, shops and the web page
-    #[arg(long, default_value_t = 8443)]
+    #[arg(long, default_value_t = PORT)]
     port: u16,
+    /// Replace a lost backend, with the database, keys and settings in this backup
+    #[arg(long, value_name = "FILE")]
+    restore: Option<std::path::PathBuf>,
+    #[command(flatten)]
+    key: KeyArgs,
     #[command(flatten)]
     placement: Placement,
 }
 
 pub async fn run(args: Args) -> ExitCode {
-    let prepared = args.prepare().and_then(|progress| Ok((backend_file::read(Some(&progress.home.config))?, progress)));
+    let prepared =
+        args.prepare().await.and_then(|progress| Ok((backend_file::read(Some(&progress.home.config))?, progress)));
     let (options, mut progress) = match prepared {
         Ok(prepared) => prepared,
         Err(error) => return exit_code(Err(error)),
@@ -49,20 +58,30 @@ pub async fn run(args: Args) -> ExitCode {
     let finish = async {
         let options = identity::follow_machine(options.clone());
         wait_until_ready(&options, &home).await?;
-        if !progress.record.is_complete {
-            print_invitation(&options, &home).await?;
+        match &args.restore {
+            _ if progress.record.is_complete => {}
+            Some(_) => backend_restore::print_result(&options),
+            None => print_invitation(&options, &home).await?,
         }
         progress.complete()
     };
-    launch(&home, args.placement.foreground, serve(options.clone(), Some(&home.config)), finish).await
+    launch(&home, args.placement.foreground, args.restore.is_some(), serve(options.clone(), Some(&home.config)), finish)
+        .await
 }
 
 impl Args {
-    fn prepare(&self) -> Result<Progress> {
+    async fn prepare(&self) -> Result<Progress> {
         let progress = Progress::begin(Home::choose(Server::Backend, self.placement.dir.as_deref())?, "backend", "")?;
         let prepared = match progress.home.is_configured() {
+            true if progress.record.is_complete && self.restore.is_some() => Err(describe_occupied(&progress.home)),
             true => check_same_address(&progress.home, self.placement.address.as_deref()),
-            false => self.write_files(&progress),
+            false => match &self.restore {
+                Some(file) => {
+                    let place = (self.placement.address.as_deref(), Some(self.port).filter(|port| *port != PORT));
+                    backend_restore::write_files(&progress, file, &self.key, place).await
+                }
+                None => self.write_files(&progress),
+            },
         };
         match prepared {
             Ok(()) => Ok(progress),
@@ -80,12 +99,13 @@ impl Args {
         let port = host.reserve(self.port, "--port")?;
         progress.start_over()?;
         files::create_private_directory(&home.data())?;
-        let names = [&*host.name, "localhost", "127.0.0.1", &Group::of_backend().host_name()].map(str::to_owned);
         let title = format!("Brigade backend at {}", host.name);
-        let authority = Authority::create_constrained(&keys.join(CA), &keys.join(CA_KEY), &title, &names[..1])?;
-        authority.issue("backend", &names, &keys.join(NODE), &keys.join(NODE_KEY))?;
-        // These characters have a meaning in a database URL.
-        let database = home.data().join("brigade.db").to_string_lossy().replace('%', "%25").replace('?', "%3F");
+        let hosts = std::slice::from_ref(&host.name);
+        issue_certificate(
+            &Authority::create_constrained(&keys.join(CA), &keys.join(CA_KEY), &title, hosts)?,
+            &host,
+            &keys,
+        )?;
         let text = format!(
             "# The main backend. See docs/reference/backend-configuration.md for all keys.\n\
              listen = \"{}\"\nurls = [\"https://{}\"]\ndatabase = {}\noperator_token = \"{}\"\n\n\
@@ -94,7 +114,7 @@ impl Args {
              guests_keep_days = 90\norders_keep_days = 730\n\n[backup]\ndir = {}\n",
             port.listen,
             port.address,
-            quote(format!("sqlite://{}", database.replace('#', "%23"))),
+            quote(locate_database(home)),
             token::draw(),
             quote(keys.join(NODE)),
             quote(keys.join(NODE_KEY)),
@@ -103,6 +123,17 @@ impl Args {
         );
         write_configuration(home, &text, files::PRIVATE)
     }
+}
+
+pub(super) fn issue_certificate(authority: &Authority, host: &Host, keys: &std::path::Path) -> Result<()> {
+    let names = [&*host.name, "localhost", "127.0.0.1", &Group::of_backend().host_name()].map(str::to_owned);
+    Ok(authority.issue("backend", &names, &keys.join(NODE), &keys.join(NODE_KEY))?)
+}
+
+pub(super) fn locate_database(home: &Home) -> String {
+    // These characters have a meaning in a database URL.
+    let path = home.data().join("brigade.db").to_string_lossy().replace('%', "%25").replace('?', "%3F");
+    format!("sqlite://{}", path.replace('#', "%23"))
 }
 
 async fn wait_until_ready(options: &Options, home: &Home) -> Result<()> {
@@ -121,9 +152,12 @@ async fn print_invitation(options: &Options, home: &Home) -> Result<()> {
         "\nThe backend is running, with {}.\n\n\
          Within 24 hours, run this on a node of one kitchen:\n\n    brigade ctl backend connect {code}\n\n\
          For each further kitchen, run `brigade backend invite`. Sign in with this link, and keep it secret:\n\n    {url}/#token={token}\n\n\
-         Browsers and shops must trust {}",
+         Browsers and shops must trust {}\n\n\
+         Keep this recovery key in another building. Without it, no backup can replace this machine:\n\n    {}\n\n\
+         `brigade recovery-sheet` prints it again.",
         home.config.display(),
-        home.keys().join(CA).display()
+        home.keys().join(CA).display(),
+        RecoveryKey::reveal(&home.keys())?
     );
     Ok(())
 }

@@ -14,13 +14,14 @@ use brigade_controller::enrolment::timers::{SYNC_MS_MAX, choose_timers, measure_
 use brigade_net::address::parse_movable;
 use brigade_net::discovery::Group;
 
-use super::Placement;
 use super::home::{Home, Server};
+use super::inherited::{Consent, Inherited};
 use super::launch::launch;
 use super::local_node::{LocalNode, read_response, retry};
 use super::machine::{Host, check_same_address};
 use super::node_files::{PortArgs, Ports, compose_configuration, write_configuration, write_keys};
 use super::progress::{Progress, describe_occupied};
+use super::{Domains, Placement};
 use crate::cli::doctor::namesakes::warn_of_namesakes;
 use crate::cli::{controller, exit_code};
 use crate::config::{Config, SiteConfig};
@@ -47,6 +48,10 @@ pub struct Args {
     #[arg(long, value_name = "FILE", conflicts_with = "sample_menu")]
     restore: Option<PathBuf>,
     #[command(flatten)]
+    consent: Consent,
+    #[command(flatten)]
+    domains: Domains,
+    #[command(flatten)]
     placement: Placement,
     #[command(flatten)]
     ports: PortArgs,
@@ -69,7 +74,7 @@ pub async fn run(args: Args) -> ExitCode {
         }
         Ok(())
     };
-    launch(&home, args.placement.foreground, controller::serve(&home.config), finish).await
+    launch(&home, args.placement.foreground, args.restore.is_some(), controller::serve(&home.config), finish).await
 }
 
 impl Args {
@@ -102,13 +107,24 @@ impl Args {
         let mut grant = self.found_kitchen(progress, &ports)?;
         write_keys(home, &grant)?;
         files::replace(&home.keys().join(keys::FOUNDER), "", files::PRIVATE)?;
+        let mut inherited = Inherited::default();
         if let Some(file) = &self.restore {
-            let (_, config) = compose_configuration(home, &grant, &ports, false)?;
+            let (_, config) = compose_configuration(home, &grant, &ports, &inherited, false)?;
             let restored = backup::restore(file, &config.raft_options(), None)?;
+            let mut settings =
+                backup::read_state(file)?.enrolment().settings().map(|all| all.kitchen.clone()).unwrap_or_default();
+            settings.retain(|key, _| key != "site.time_zone" || self.time_zone.is_none());
+            inherited = Inherited::adopt(&settings, home, &self.consent, None)?;
+            inherited.complete_grant(&mut grant);
+            inherited.print(home);
             grant.incarnation = restored.incarnation;
             println!("Restored {}. Its tokens are valid again: check them with `brigade ctl tokens`", file.display());
         }
-        write_configuration(home, &compose_configuration(home, &grant, &ports, self.sample_menu)?.0, files::PUBLIC)
+        write_configuration(
+            home,
+            &compose_configuration(home, &grant, &ports, &inherited, self.sample_menu)?.0,
+            files::PUBLIC,
+        )
     }
 
     /// Creates the kitchen's keys, and grants this node what a later one gets from the leader.
@@ -118,7 +134,7 @@ impl Args {
         ensure!(sync_ms <= SYNC_MS_MAX, "this disk needs {sync_ms} ms for a sync: use one within {SYNC_MS_MAX} ms");
         let timers = choose_timers(0, sync_ms);
         println!("A disk sync takes {sync_ms} ms, so a silent leader is replaced after {} ms.", timers.election_max_ms);
-        keys::create_common_for(&dir, kitchen, &[keys::find_host(&ports.api.address)])?;
+        keys::create_common_for(&dir, kitchen, &self.domains.add_to(vec![keys::find_host(&ports.api.address)]))?;
         let (addresses, secrets) =
             ([&*ports.peer.address, &ports.api.address], NodeSecrets::derive(&progress.record.key));
         Ok(NodeGrant {

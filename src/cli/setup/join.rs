@@ -12,13 +12,15 @@ use brigade_web::invitation::{self, Code};
 
 use super::Placement;
 use super::home::{Home, Server};
+use super::inherited::{Consent, Inherited, take_voucher};
 use super::launch::launch;
 use super::local_node::{LocalNode, retry};
 use super::machine::{Host, check_same_address};
 use super::node_files::{PortArgs, compose_configuration, write_configuration, write_keys};
 use super::progress::Progress;
+use crate::cli::doctor::constraints::warn_of_constraints;
 use crate::cli::{controller, exit_code};
-use crate::config::Config;
+use crate::config::{Config, shared};
 use crate::files;
 
 /// How long to wait for a kitchen that has no leader.
@@ -37,6 +39,8 @@ pub struct Args {
     #[arg(long, value_name = "ID")]
     replace: Option<u64>,
     #[command(flatten)]
+    consent: Consent,
+    #[command(flatten)]
     placement: Placement,
     #[command(flatten)]
     ports: PortArgs,
@@ -52,19 +56,20 @@ pub async fn run(args: Args) -> ExitCode {
         wait_until_joined(&Config::read(&home.config)?, progress.record.replaces).await?;
         progress.complete()
     };
-    launch(&home, args.placement.foreground, controller::serve(&home.config), finish).await
+    launch(&home, args.placement.foreground, false, controller::serve(&home.config), finish).await
 }
 
 impl Args {
     async fn prepare(&self) -> Result<Progress> {
-        let code = Code::parse_as(&self.token, invitation::Kind::Node)?;
+        let mut code = Code::parse_as(&self.token, invitation::Kind::Node)?;
+        let voucher = take_voucher(&mut code);
         let home = Home::choose(Server::Node, self.placement.dir.as_deref())?;
         let owner = format!("CA {}", crate::secret::digest(&format!("{:?}", code.fingerprint)));
         let mut progress = Progress::begin(home, &owner, &code.secret.to_string())?;
         if progress.home.is_configured() {
             return check_same_address(&progress.home, self.placement.address.as_deref()).map(|()| progress);
         }
-        match self.write_files(&code, &mut progress).await {
+        match self.write_files(&code, voucher.as_deref(), &mut progress).await {
             Ok(()) => Ok(progress),
             // Keep the record, so that a repeated command counts as the same request.
             Err(error) if progress.record.has_asked => Err(error),
@@ -75,7 +80,7 @@ impl Args {
         }
     }
 
-    async fn write_files(&self, code: &Code, progress: &mut Progress) -> Result<()> {
+    async fn write_files(&self, code: &Code, voucher: Option<&str>, progress: &mut Progress) -> Result<()> {
         let server = code.find_server().await?;
         let host = Host::find(self.placement.address.as_deref(), server.url().split_once("://").map(|(_, at)| at))?;
         let ports = self.ports.reserve(&progress.home, &host, self.witness)?;
@@ -88,12 +93,18 @@ impl Args {
             sync_ms: measure_sync_ms(&progress.home.keys()).context("can't measure the disk")?,
             replace: self.replace,
         };
-        let grant = progress.ask(server.send::<NodeGrant>("/v1/enrolment/node", &request, LEADER_PATIENCE)).await?;
+        let mut grant = progress.ask(server.send::<NodeGrant>("/v1/enrolment/node", &request, LEADER_PATIENCE)).await?;
         progress.record.replaces = grant.replaces;
         progress.save()?;
         print_grant(&grant, request.sync_ms);
         write_keys(&progress.home, &grant)?;
-        let (text, _) = compose_configuration(&progress.home, &grant, &ports, false)?;
+        let settings =
+            grant.files.get(shared::FILE).and_then(|json| serde_json::from_str(json).ok()).unwrap_or_default();
+        let mut inherited = Inherited::adopt(&settings, &progress.home, &self.consent, voucher)?;
+        inherited.complete_grant(&mut grant);
+        let (text, _) = compose_configuration(&progress.home, &grant, &ports, &inherited, false)?;
+        inherited.print(&progress.home);
+        warn_of_constraints(&progress.home.keys());
         write_configuration(&progress.home, &text, files::PUBLIC)
     }
 }

@@ -12,6 +12,7 @@ use crate::cli::{exit_code, format_error};
 pub async fn launch(
     home: &Home,
     is_foreground: bool,
+    has_restored: bool,
     serve: impl Future<Output = ExitCode>,
     finish: impl Future<Output = Result<()>>,
 ) -> ExitCode {
@@ -22,7 +23,10 @@ pub async fn launch(
     tokio::select! {
         code = &mut serve => return code,
         finished = finish => match finished {
-            Ok(()) => println!("\nRunning in the foreground until Ctrl-C. To start again, repeat this command."),
+            Ok(()) => {
+                let without = if has_restored { " without the options for the restore" } else { "" };
+                println!("\nRunning in the foreground until Ctrl-C. To start again, repeat this command{without}.");
+            }
             Err(error) => eprintln!("brigade: {}", format_error(&error)),
         }
     }

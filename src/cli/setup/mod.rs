@@ -4,7 +4,9 @@
 //! no server has run, so a repeated command starts over. Once it exists, a repeated command only starts the server, and waits for it.
 
 pub mod backend;
+mod backend_restore;
 pub mod home;
+pub mod inherited;
 pub mod init;
 pub mod join;
 mod launch;
@@ -15,6 +17,8 @@ mod progress;
 pub mod reconnect;
 pub mod reset;
 pub mod rotate;
+mod rotate_access;
+pub mod sheet;
 
 use std::path::PathBuf;
 
@@ -32,4 +36,24 @@ struct Placement {
     /// Run in the foreground, even if the systemd service is installed
     #[arg(long)]
     foreground: bool,
+}
+
+/// Further names for which browsers trust a new CA.
+#[derive(clap::Args)]
+struct Domains {
+    /// Let the CA certify all names in this domain of yours; repeatable
+    #[arg(long, value_name = "DOMAIN", value_parser = parse_domain)]
+    ca_domain: Vec<String>,
+}
+
+impl Domains {
+    fn add_to(&self, hosts: Vec<String>) -> Vec<String> {
+        [hosts, self.ca_domain.clone()].concat()
+    }
+}
+
+fn parse_domain(text: &str) -> Result<String, &'static str> {
+    let is_label = |label: &str| !label.is_empty() && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+    let is_domain = text.contains('.') && text.split('.').all(is_label);
+    is_domain.then(|| text.to_ascii_lowercase()).ok_or("use a domain such as kitchen.example")
 }

@@ -9,6 +9,7 @@ use brigade_api::kitchen::enrolment::{GrantedPeer, NodeGrant};
 use brigade_controller::enrolment::keys;
 
 use super::home::Home;
+use super::inherited::Inherited;
 use super::machine::{Host, Port, check_ports};
 use crate::config::Config;
 use crate::files;
@@ -56,13 +57,15 @@ pub fn compose_configuration(
     home: &Home,
     grant: &NodeGrant,
     ports: &Ports,
+    inherited: &Inherited,
     has_menu: bool,
 ) -> Result<(String, Config)> {
     let mut text =
         format!("# Node {} of this kitchen. See docs/reference/configuration.md for all keys.\n", grant.node);
     write_node(&mut text, home, grant, ports)?;
+    inherited.write_lines(&mut text, "")?;
     write_broker(&mut text, home, grant, ports)?;
-    write_sections(&mut text, home, grant, has_menu)?;
+    write_sections(&mut text, home, grant, inherited, has_menu)?;
     let config = Config::parse(&home.config, &text)?;
     config.check()?;
     Ok((text, config))
@@ -121,7 +124,13 @@ fn write_broker(text: &mut String, home: &Home, grant: &NodeGrant, ports: &Ports
     writeln!(text, "signing_key_file = {}", key(keys::SIGNING_KEY))
 }
 
-fn write_sections(text: &mut String, home: &Home, grant: &NodeGrant, has_menu: bool) -> std::fmt::Result {
+fn write_sections(
+    text: &mut String,
+    home: &Home,
+    grant: &NodeGrant,
+    inherited: &Inherited,
+    has_menu: bool,
+) -> std::fmt::Result {
     let (dir, secret) = (quote(home.keys()), quote(home.keys().join(keys::CLUSTER_SECRET)));
     writeln!(text, "\n[tls]\ndir = {dir}\ncluster_secret_file = {secret}\n\n[enrolment]\ndir = {dir}")?;
     writeln!(
@@ -133,16 +142,20 @@ fn write_sections(text: &mut String, home: &Home, grant: &NodeGrant, has_menu: b
     if let Some(title) = &grant.title {
         writeln!(text, "title = {}", quote(title))?;
     }
+    inherited.write_lines(text, "site")?;
     writeln!(
         text,
-        "\n# One backup a day. Add a copy_command, as docs/operate/backups.md describes.\n[backup]\ndir = {}",
+        "\n# A copy_command takes the backups to another place: see docs/operate/backups.md.\n[backup]\ndir = {}",
         quote(home.dir.join("backups"))
     )?;
+    inherited.write_lines(text, "backup")?;
     let [heartbeat_ms, election_min_ms, election_max_ms] = grant.timers_ms;
     writeln!(text, "\n# Chosen from measurements. All nodes adopt longer timers if a slower one joins.\n[raft]")?;
     writeln!(
         text,
         "heartbeat_ms = {heartbeat_ms}\nelection_min_ms = {election_min_ms}\nelection_max_ms = {election_max_ms}"
     )?;
+    inherited.write_lines(text, "raft")?;
+    inherited.write_sections(text)?;
     if has_menu { Ok(()) } else { writeln!(text, "\n[menu]\nstart_empty = true") }
 }

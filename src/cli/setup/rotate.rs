@@ -15,8 +15,10 @@ use brigade_api::kitchen::cluster::{ClusterView, MemberView, ReadyView};
 use brigade_controller::enrolment::keys::{self, CLUSTER_SECRET, SIGNING_KEY};
 use brigade_controller::enrolment::rotation::{PATH, Phase, Report, Request, Step};
 
+use super::Domains;
 use super::home::{Home, Server};
 use super::local_node::{LocalNode, retry};
+use super::rotate_access::{print_exposed_secrets, revoke_invitations};
 use crate::cli::ctl::Confirm;
 use crate::config::Config;
 use crate::files;
@@ -43,6 +45,8 @@ pub struct Args {
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
     #[command(flatten)]
+    domains: Domains,
+    #[command(flatten)]
     confirm: Confirm,
 }
 
@@ -62,20 +66,24 @@ pub async fn run(args: Args) -> Result<()> {
         home.context("run this command as root on a node that `init` or `join` has set up, and not on a witness")?;
     let lock = std::fs::File::open(home.keys())?;
     ensure!(lock.try_lock().is_ok(), "this command is already running on this machine");
-    args.confirm.ask("restart each node three times, and make every screen install a new CA")?;
-    let rotation = Rotation::begin(&home).await?;
+    args.confirm
+        .ask("revoke all invitations, restart each node three times, and make every screen install a new CA")?;
+    let rotation = Rotation::begin(&home, &args.domains).await?;
+    revoke_invitations(&rotation.api).await?;
     rotation.advance_nodes(Phase::Accept).await?;
     let offline = rotation.update_devices(&args.confirm).await?;
     rotation.advance_nodes(Phase::Use).await?;
     rotation.advance_nodes(Phase::Retire).await?;
+    // Until now, the old keys could add an invitation.
+    revoke_invitations(&rotation.api).await?;
     std::fs::remove_dir_all(&rotation.new_keys)?;
     let behind = rotation.wait_for_devices(|keys| keys == rotation.public_key, &offline).await?;
     print_result(&std::fs::read_to_string(home.keys().join(CA))?, &offline, &behind.into_keys().collect::<Vec<_>>());
-    Ok(())
+    print_exposed_secrets(&rotation.api).await
 }
 
 impl Rotation {
-    async fn begin(home: &Home) -> Result<Self> {
+    async fn begin(home: &Home, domains: &Domains) -> Result<Self> {
         let config = Config::read(&home.config)?;
         let api = LocalNode::of(&config).context("the configuration has no [enrolment] section")?;
         let cluster =
@@ -88,7 +96,7 @@ impl Rotation {
         let mut rotation =
             Self { config, api, members, public_key: read_public_key(&new_keys).unwrap_or_default(), new_keys };
         if !rotation.can_resume(&rotation.read_reports().await?) {
-            create_keys(&rotation.new_keys, rotation.config.kitchen.as_str(), &rotation.members)?;
+            create_keys(&rotation.new_keys, rotation.config.kitchen.as_str(), &rotation.members, domains)?;
             rotation.public_key = read_public_key(&rotation.new_keys)?;
         }
         Ok(rotation)
@@ -232,13 +240,13 @@ impl Rotation {
 }
 
 /// No node learns the keys before all files are complete, so an interrupted call only leaves files that the next one replaces.
-fn create_keys(dir: &Path, kitchen: &str, members: &[MemberView]) -> Result<()> {
+fn create_keys(dir: &Path, kitchen: &str, members: &[MemberView], domains: &Domains) -> Result<()> {
     if dir.exists() {
         std::fs::remove_dir_all(dir)?;
     }
     files::create_private_directory(dir)?;
     let hosts: Vec<String> = members.iter().filter_map(|member| member.api.as_deref()).map(keys::find_host).collect();
-    keys::create_common_for(dir, kitchen, &hosts)?;
+    keys::create_common_for(dir, kitchen, &domains.add_to(hosts))?;
     Ok(files::replace(&dir.join(MEMBERS), list_ids(members), files::PRIVATE)?)
 }
 
@@ -259,7 +267,9 @@ fn describe_phase(phase: Phase) -> &'static str {
 }
 
 fn print_result(authority: &str, offline: &[String], behind: &[String]) {
-    println!("\nThe kitchen has new keys, and refuses the old ones. Earlier codes no longer work.\n");
+    println!(
+        "\nThe kitchen has new keys, and refuses the old ones. All earlier codes and sign-in links are revoked.\n"
+    );
     for device in offline {
         println!(
             "Device {device} was offline, and is locked out. Run `brigade ctl devices remove {device}`, and pair it with a new code."
@@ -272,8 +282,7 @@ fn print_result(authority: &str, offline: &[String], behind: &[String]) {
     }
     println!(
         "On every screen, and for every shop and Prometheus, remove the old CA, and install /ca.pem from any node. Sign-ins stay valid.\n\
-         The new CA's SHA-256 fingerprint is\n{}\n\n\
-         A stolen node also knew the backend's token and the webhooks' secrets. SECURITY.md says how to replace them.",
+         The new CA's SHA-256 fingerprint is\n{}",
         format_fingerprint(authority)
     );
 }
