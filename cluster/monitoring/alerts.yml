@@ -114,6 +114,16 @@ groups:
         annotations:
           summary: "Kitchen {{ $labels.kitchen }}: fewer than a majority of the replicas are responding (responding: {{ $value }})"
           action: "Start another replica. If its disk is lost, see docs/operate/replicas.md"
+      - alert: BrigadeKitchenMissing
+        # Prometheus forgets the nodes when it restarts, and a dead kitchen can't list them again. No other rule would then fire.
+        expr: >
+          absent(up{job="brigade"})
+            or group by (kitchen) (last_over_time(up{job="brigade"}[1d])) unless on (kitchen) up{job="brigade"}
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: 'Prometheus knows no node of {{ or $labels.kitchen "any kitchen" }}'
+          action: "Check that the kitchen runs, and that Prometheus can resolve its name. See docs/operate/monitoring.md"
       - alert: BrigadeReplicaLags
         expr: max by (kitchen, node) (brigade_raft_lag_entries) > 2000
         for: 1m

@@ -104,6 +104,34 @@ tests:
               summary: "Kitchen k1: fewer than a majority of the replicas are responding (responding: 1)"
               action: "Start another replica. If its disk is lost, see docs/operate/replicas.md"
 
+  - name: BrigadeKitchenMissing fires for a kitchen whose targets are gone, and for none at all
+    interval: 5s
+    input_series:
+      - series: 'up{job="brigade", kitchen="k1", instance="a"}'
+        values: "1x6 stale"
+      - series: 'up{job="brigade", kitchen="k2", instance="b"}'
+        values: "1x48 stale"
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: BrigadeKitchenMissing
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: BrigadeKitchenMissing
+        exp_alerts:
+          - &first_missing
+            exp_labels: { severity: page, kitchen: k1 }
+            exp_annotations:
+              summary: "Prometheus knows no node of k1"
+              action: &find_kitchen "Check that the kitchen runs, and that Prometheus can resolve its name. See docs/operate/monitoring.md"
+      - eval_time: 7m
+        alertname: BrigadeKitchenMissing
+        exp_alerts:
+          - *first_missing
+          - exp_labels: { severity: page, kitchen: k2 }
+            exp_annotations: { summary: "Prometheus knows no node of k2", action: *find_kitchen }
+          - exp_labels: { severity: page, job: brigade }
+            exp_annotations: { summary: "Prometheus knows no node of any kitchen", action: *find_kitchen }
+
   - name: BrigadeBrokerLost considers only the connections of the node in charge
     interval: 5s
     input_series:

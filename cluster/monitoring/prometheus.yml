@@ -17,8 +17,8 @@ scrape_configs:
     # `brigade ctl tokens add --name prometheus --role viewer` creates the token. Store it in a file that only Prometheus can read.
     authorization: &token { type: Bearer, credentials_file: /etc/prometheus/brigade-token }
     tls_config: &kitchen { ca_file: /etc/prometheus/brigade-ca.pem }
-    # Each node lists all current nodes, with the label `kitchen`. Any node answers to the kitchen's name. If this machine can't
-    # resolve it, write one node's address, and change it when that node is replaced.
+    # Each node lists all current nodes, with the label `kitchen`. Any node answers to the kitchen's name. Prometheus's own builds
+    # can't resolve a .local name. With those, write one node's address, and change it when that node is replaced.
     http_sd_configs:
       - { url: "https://main-street.local:7400/v1/cluster/targets", authorization: *token, tls_config: *kitchen }
 
