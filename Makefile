@@ -26,7 +26,7 @@ ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
 	release-build image deb compose-test kubernetes-test package-test install-test \
 	examples example-opcua example-ros example-mujoco demo-mujoco film-mujoco mujoco-deps film
@@ -164,6 +164,17 @@ long-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=
 
 long-month: deb ## Live through a month on machines with systemd: an upgrade, reboots, wrong clocks, a new router, a theft and a fire; needs root
 	scripts/test-month $(ARTIFACTS) $(MONTH_RELEASE)
+
+long-procedures: deps ## Replace a node, the keys, the router and the backend, restart and restore, in random orders: ROUNDS=5 FROM=1; needs root
+	$(BUILD_TESTED)
+	for seed in $$(seq $(or $(FROM),1) 1000000 | head -n $(or $(ROUNDS),5)); do \
+		echo "seed $$seed"; \
+		SEED=$$seed $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brigade procedures all_procedures_keep_alarms_and_backups || exit; \
+	done
+
+long-backups: deps ## Take daily backups for 60 simulated days, on a disk of the documented size; needs root
+	$(BUILD_TESTED)
+	$(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brigade disk sixty_days_of_backups_refuse_no_order
 
 long-conform: deps ## Test the conformance kit with 87 devices that each break one rule
 	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --ignored --nocapture --test-threads 1

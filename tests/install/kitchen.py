@@ -63,13 +63,13 @@ def send(url, ca, token=None, body=None, method=None):
         return None, None
 
 
-def call(box, path, token=None, body=None):
+def call(box, path, token=None, body=None, method=None):
     """Sends a request to a box until it gives a definite answer. By default, uses the box's own token."""
     keys = box.state / "keys"
     token = (keys / "token").read_text().strip() if token is None else token
 
     def attempt():
-        status, answer = send(f"https://{box.address}:7400{path}", keys / "ca.pem", token, body)
+        status, answer = send(f"https://{box.address}:7400{path}", keys / "ca.pem", token, body, method)
         return status and status < 500 and (status, answer)
 
     return wait_for(f"an answer to {path}", attempt)
@@ -87,7 +87,7 @@ def restart(machine):
     """Repeats the command with which the machine's server or device was started."""
     starts = [p for p in machine.processes if re.search(r"\$ brigade (init|join|robot|backend init)", p.command)]
     machine.stop()
-    return machine.start(starts[-1].command.split("$ ", 1)[1])
+    return machine.start(starts[-1].command.split("$ ", 1)[1].split(" --restore ")[0])
 
 
 def install_mechanics(machine):

@@ -150,6 +150,7 @@ class Network:
 
     def __init__(self, folder, program):
         self.folder, self.programs, self.machines, self.processes = Path(folder), Path(program).parent, {}, []
+        self.disks = []
         for words in [f"link add {SWITCH} type bridge", f"address add 10.0.0.1/24 dev {SWITCH}"]:
             configure(words)
         # A bridge would otherwise take its address from a port, and change it when that port is removed.
@@ -162,6 +163,17 @@ class Network:
 
     def __getitem__(self, name):
         return self.machines.get(name) or self.add(name)
+
+    def mount_disk(self, path, size_mb=1024):
+        """Returns the path, at which there is now a disk of its own."""
+        path.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size_mb}m,mode=700", "none", path], check=True)
+        self.disks.append(path)
+        return path
+
+    def unmount_disk(self, path):
+        self.disks.remove(path)
+        subprocess.run(["umount", "--lazy", path], check=True)
 
     def print_logs(self):
         for process in self.processes:

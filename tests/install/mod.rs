@@ -77,7 +77,13 @@ tests! {
         rotation_locks_out_stolen_box_while_kitchen_cooks;
     owner:
         phone_rings_for_red_and_silence_and_again_when_they_end,
+        alarm_outlives_its_sender_and_follows_a_corrected_address,
         backup_leaves_the_building_and_recovery_works_as_printed;
+    procedures:
+        first_three_procedures_keep_alarms_and_backups,
+        other_three_procedures_keep_alarms_and_backups;
+    doctor:
+        each_ok_changes_when_its_subject_breaks;
     upkeep:
         certificates_renew_themselves,
         doctor_names_each_fault_and_its_fix,

@@ -56,8 +56,9 @@ def read_section(page, heading):
 class Month:
     def __init__(self, network):
         self.network, self.subnet, self.phone, self.orders, self.printed = network, "10.0.0", Phone(), 0, ""
-        (network.folder / "shared/elsewhere").mkdir(parents=True)
-        (network.folder / "shared/elsewhere").chmod(0o777)
+        (network.mount_disk(network.folder / "shared") / "elsewhere").mkdir()
+        for path in ("shared", "shared/elsewhere"):
+            (network.folder / path).chmod(0o777)
         self.last_release = pack_last_release(network.folder)
 
     def add(self, name, package):
@@ -81,7 +82,7 @@ class Month:
             kind = "node" if "TOKEN" in command else "device" if " robot " in command else "backend"
             command = re.sub("TOKEN|CODE", lambda _, kind=kind: find_code(kind, self.printed), command)
             self.printed += self.type_command(
-                self.network.machines[names.get(name, name)], command.replace("PLACE", PLACE)
+                self.network.machines[names.get(name, name)], command.replace("NAME:BUCKET", PLACE)
             )
         return len(lines)
 
@@ -141,8 +142,8 @@ def prepare_for_trouble(month, boxes):
     check_finding(boxes[0].start("brigade doctor").wait_for_output("brokers").output, "no copy in another place")
     page, heading = "operate/backups.md", "Copy the backups to another place"
     month.type_section(page, heading)
-    boxes[0].run("install -d -o brigade -g brigade -m 0700 /mnt/usb/brigade")
-    month.configure(boxes[0], "/var/lib/brigade/backups", "/mnt/usb/brigade")
+    boxes[0].run("install -d -o brigade -g brigade -m 0700 /var/backups/brigade")
+    month.configure(boxes[0], "/var/lib/brigade/backups", "/var/backups/brigade")
     month.configure(
         boxes[0], "[backup]", "[backup]\n" + re.search(r"copy_command = .*", read_section(page, heading))[0]
     )
@@ -213,8 +214,8 @@ def restore_after_fire(month, devices):
     box, *_ = boxes = [month.add(name, PACKAGE) for name in ("new1", "new2", "new3")]
     with month.event("fire", box):
         month.type_section("operate/backups.md", "Copy the backups to another place", box1="new1")
-        rclone = "rclone --config /etc/brigade/rclone.conf"
-        name = next(name for name in box.run(f"{rclone} lsf safe:").split() if time.strftime("-%Y%m") in name)
+        rclone = "rclone --config /var/lib/brigade/rclone.conf"
+        name = max(name for name in box.run(f"{rclone} lsf safe:").split() if time.strftime("-%Y%m") in name)
         assert not any(
             b"main-street" in path.read_bytes() for path in (month.network.folder / "shared/elsewhere").iterdir()
         )

@@ -14,18 +14,21 @@ ALLOW = '\n[webhooks]\nallow = ["10.0.0.0/8", "192.168.0.0/16"]\n'
 
 
 class Phone:
-    """Receives webhooks. Requests for /hang are never answered."""
+    """Receives webhooks. Requests for /hang are never answered, and those for a path in `refused` get 500."""
 
     def __init__(self):
         self.messages = messages = []
+        self.refused = refused = {}
 
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self):
                 body = json.loads(self.rfile.read(int(self.headers["content-length"])))
                 if self.path == "/hang":
                     threading.Event().wait()
-                messages.append((self.path, body["type"], body["data"]["text"]))
-                self.send_response(204)
+                message = (self.path, body["type"], body["data"]["text"])
+                status = 500 if self.path in refused else 204
+                refused.get(self.path, messages).append(message)
+                self.send_response(status)
                 self.end_headers()
 
             def log_message(self, *_):
@@ -56,7 +59,8 @@ def phone_rings_for_red_and_silence_and_again_when_they_end(network):
     assert "no webhook receives alerts" in box.fail("brigade ctl webhooks test")
     read(box, "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
     read(box, "webhooks put pulse http://10.0.0.1:8099/pulse --heartbeat")
-    assert "phone has taken" in box.run("brigade ctl webhooks test") and phone.wait_for("/kitchen", "kitchen.test")
+    wait_for("a test from every node", lambda: box.start("brigade ctl webhooks test").prints("phone has taken"))
+    phone.wait_for("/kitchen", "kitchen.test")
     read(box, "webhooks put stuck http://10.0.0.1:8099/hang --alerts")
     assert "webhook stuck failed" in box.fail("brigade ctl webhooks test")
     token = re.search(r"#token=(\S+)", office.processes[0].output)[1]
@@ -82,6 +86,31 @@ def phone_rings_for_red_and_silence_and_again_when_they_end(network):
     assert not any(kind.startswith("order.") for _, kind, _ in phone.messages)
 
 
+def alarm_outlives_its_sender_and_follows_a_corrected_address(network):
+    first, phone = network["box1"], Phone()
+    first.serve("brigade init main-street --sample-menu")
+    extend_configuration(first, first.state / "node.toml", "", ALLOW)
+    boxes = [first, network["box2"], network["box3"]]
+    for box in boxes[1:]:
+        assert "webhooks.allow" in box.serve(f"brigade join {kitchen.invite(first, 'node')}").output
+    kitchen.pair_devices(network, first)
+    phone.refused["/kitchen"] = refused = []
+    read(first, "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
+
+    network["oven"].stop()
+    wait_for("a refused alarm", lambda: any(kind == "kitchen.alarm" for _, kind, _ in refused))
+    wait_for("the page to show it", lambda: "phone" in str(call(first, "/v1/cluster/backups")[1]["problems"]))
+    assert "500" in str(read(first, "webhooks deliveries phone"))
+    sender = kitchen.find_leader(boxes)
+    sender.stop()
+    del phone.refused["/kitchen"]
+    phone.wait_for("/kitchen", "kitchen.alarm")
+
+    survivor = next(box for box in boxes if box is not sender)
+    read(survivor, "webhooks put phone http://10.0.0.1:8099/corrected --alerts")
+    phone.wait_for("/corrected", "kitchen.alarm")
+
+
 def read_recovery_commands(heading):
     """Returns the commands in one section of the recovery page, each with the name of its machine."""
     section = (kitchen.DOCS / "operate/recovery.md").read_text().split(f"## {heading}\n")[1].split("\n## ")[0]
@@ -95,15 +124,14 @@ def backup_leaves_the_building_and_recovery_works_as_printed(network):
         box1.start("brigade doctor").wait_for_output("brokers").output, "no copy in another place", "copy_command"
     )
     assert call(box1, "/v1/cluster/backups")[1]["copy_overdue"]
-    elsewhere = network.folder / "elsewhere"
-    elsewhere.mkdir()
+    elsewhere = network.mount_disk(network.folder / "elsewhere")
     extend_configuration(box2, box2.state / "node.toml", "[backup]", "[backup]\ncopy_command = 'sleep inf'")
     extend_configuration(
         box3, box3.state / "node.toml", "[backup]", f"[backup]\ncopy_command = 'cp \"$BACKUP_FILE\" {elsewhere}'"
     )
     wait_for("the copy to be known", lambda: not call(box1, "/v1/cluster/backups")[1]["copy_overdue"])
     assert box1.start("brigade doctor").prints("the newest copy in another place is 0 h old")
-    box1.run(f"brigade ctl verify {next(elsewhere.iterdir())}")
+    box1.run(f"brigade ctl verify {min(elsewhere.iterdir(), key=lambda path: path.stat().st_mtime)}")
     kitchen.cook(box2, "with-hanging-copy")
 
     assert "stop the node first" in box1.fail("brigade reset")

@@ -20,6 +20,8 @@ def main(program, module, function):
         finally:
             for machine in network.machines.values():
                 machine.stop()
+            for disk in list(network.disks):
+                network.unmount_disk(disk)
 
 
 if __name__ == "__main__":

@@ -142,6 +142,8 @@ def list_first_steps(network, box, page):
     def add_alerts():
         extend_configuration(box, box.state / "node.toml", "", ALLOW)
         kitchen.read(box, "webhooks put phone http://10.0.0.1:8099/kitchen --alerts")
+        Phone()
+        kitchen.read(box, "webhooks test")
 
     def add_screen():
         screen = open_page(page.context.browser.new_context(), [])
@@ -150,7 +152,8 @@ def list_first_steps(network, box, page):
         screen.close()
         show(page, "whole")
 
-    copying = f"[backup]\ncopy_command = 'cp \"$BACKUP_FILE\" {network.folder}'"
+    elsewhere = network.mount_disk(network.folder / "elsewhere")
+    copying = f"[backup]\ncopy_command = 'cp \"$BACKUP_FILE\" {elsewhere}'"
     return {
         "menu": add_menu,
         "devices": lambda: kitchen.pair_devices(network, box),

@@ -5,6 +5,7 @@ import socket
 import ssl
 
 import kitchen
+from devices import KEY
 from kitchen import call, invite, read
 from machines import wait_for
 from upkeep import check_finding
@@ -33,6 +34,7 @@ def rotation_locks_out_stolen_box_while_kitchen_cooks(network):
     idle.start(f"brigade robot --join {invite(box1, 'device')} --name spare --kind before-oven --exec true")
     wait_for("the spare robot", lambda: kitchen.ask(box1, "devices show spare"))
     token, old = read(box1, "tokens add --name wall --role viewer")["token"], read_shared(stolen)
+    link = invite(stolen, "person Thief --root")
     loot = shutil.copytree(stolen.state / "keys", network.folder / "loot")
     idle.stop()
     stolen.destroy()
@@ -49,6 +51,8 @@ def rotation_locks_out_stolen_box_while_kitchen_cooks(network):
         kitchen.cook(box2, f"order-{orders}")
     assert rotation.wait() == 0 and "Device spare was offline" in rotation.output, rotation.output
     assert "still trusts" not in rotation.output, rotation.output
+    assert "wall (viewer)" in rotation.output, rotation.output
+    assert call(box2, "/v1/enrolment/person", link.rsplit("=", 1)[1], {"key": KEY})[0] >= 400
 
     new = read_shared(box1)
     assert new == read_shared(box2) and not any(old[name].strip() in new[name] for name in SHARED)
