@@ -23,7 +23,7 @@ def find_keys(machine):
 
 
 def damage_backups(machine):
-    for path in machine.home.rglob("*.backup"):
+    for path in [*machine.home.rglob("*.backup"), *machine.home.rglob("backups/*.db")]:
         with path.open("r+b") as file:
             file.truncate(path.stat().st_size // 2)
 
