@@ -11,7 +11,9 @@ def cut_off_box_names_another_and_passes_orders_on(network):
     kitchen.wait_until_redundant(boxes[0])
     leader = find_leader(boxes)
     box, other = (box for box in boxes if box is not leader)
-    configure(f"route add blackhole {leader.address}", box.prefix)
+    # The brokers stay in reach, because a leader that lost the devices on this box would hand over.
+    for side in ("sport", "dport"):
+        configure(f"rule add to {leader.address} ipproto tcp {side} 7300-7400 blackhole", box.prefix)
     said = []
     wait_for("the box to notice", lambda: said.append(read_headline(box)) or "is cut off" in said[-1])
     assert other.address in said[-1] and not any("Nobody controls" in text for text in said), said
