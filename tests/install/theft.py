@@ -34,7 +34,7 @@ def rotation_locks_out_stolen_box_while_kitchen_cooks(network):
     idle.start(f"brigade robot --join {invite(box1, 'device')} --name spare --kind before-oven --exec true")
     wait_for("the spare robot", lambda: kitchen.ask(box1, "devices show spare"))
     token, old = read(box1, "tokens add --name wall --role viewer")["token"], read_shared(stolen)
-    link = invite(stolen, "person Thief --root")
+    link = invite(stolen, "person Thief --role admin --root")
     loot = shutil.copytree(stolen.state / "keys", network.folder / "loot")
     idle.stop()
     stolen.destroy()
