@@ -97,9 +97,13 @@ def install_mechanics(machine):
 
 def pair_devices(network, box):
     code = invite(box, "device --uses 3")
+    adapters = []
     for name, options in DEVICES.items():
         install_mechanics(network[name])
-        network[name].start(f"brigade robot --join {code} {options}").wait_for_output("Paired")
+        adapters.append(network[name].start(f"brigade robot --join {code} {options}").wait_for_output("Paired"))
+    # A new kitchen may first listen for rivals, and sends no lease meanwhile.
+    for adapter in adapters:
+        adapter.wait_for_output("is connected to kitchen")
     shorten_recipe(box)
 
 

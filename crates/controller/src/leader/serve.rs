@@ -316,6 +316,7 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
     let mut refreshed_at = 0;
     let mut unheard = Suspicion::default();
     let mut observer = Observer::default();
+    let mut turn_began = shared.since_ms;
     loop {
         tokio::time::sleep(TICK).await;
         if shared.node.sideline().is_some() {
@@ -354,7 +355,12 @@ pub(super) async fn monitor(shared: Arc<Shared>) -> EndOfTenure {
         }
         let successor = choose_successor(&shared.node.kitchen(), &eligible);
         *shared.successor.lock() = successor;
-        if unheard.observe(successor.is_some() && is_unheard(&shared, hearing.mono), hearing.mono) >= UNHEARD_MS {
+        // A new cluster sends no lease while it listens for rivals.
+        if !shared.links.presence.is_claiming() {
+            turn_began = hearing.mono;
+        }
+        let is_in_vain = successor.is_some() && is_unheard(&shared, turn_began, hearing.mono);
+        if unheard.observe(is_in_vain, hearing.mono) >= UNHEARD_MS {
             return EndOfTenure::Unheard;
         }
         let end = detector.judge(&shared.node.kitchen(), &shared.memory(), &hearing, &eligible);
@@ -374,11 +380,11 @@ fn check_instructions(shared: &Shared) {
 }
 
 /// Returns true if this node sends leases or instructions in vain, for example because a broker's access list discards them.
-fn is_unheard(shared: &Shared, now: Millis) -> bool {
+fn is_unheard(shared: &Shared, turn_began: Millis, now: Millis) -> bool {
     let is_unanswered = shared.status.borrow().control == Control::Unanswered && shared.quorum.holds();
     let since = shared.status.borrow().standstill_since;
     let receipts = shared.recorder.lock_receipts();
-    let is_answering = receipts.answered_at >= shared.since_ms + TURN_MS && now < receipts.answered_at + HEARTBEAT_MS;
+    let is_answering = receipts.answered_at >= turn_began + TURN_MS && now < receipts.answered_at + HEARTBEAT_MS;
     is_unanswered && is_answering && since.is_some_and(|at| now < at + UNHEARD_MS_MAX)
 }
 
