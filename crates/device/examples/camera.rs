@@ -34,6 +34,8 @@ impl Device for Camera {
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let argument = |n| std::env::args().nth(n).ok_or("usage: camera mqtt://HOST:PORT PIN_FILE");
     let options = runtime::Options::new("k1".parse()?, "camera1".parse()?, vec![argument(1)?]);
-    runtime::Runtime::new(Camera(argument(2)?.into(), vec![]), options).run(brigade_net::shutdown::on_signals()?).await;
+    runtime::Runtime::new(Camera(argument(2)?.into(), vec![]), options)
+        .run(brigade_device::shutdown::on_signals()?)
+        .await;
     Ok(())
 }

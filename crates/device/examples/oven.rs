@@ -51,6 +51,6 @@ impl Device for Oven {
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let broker = env::args().nth(1).ok_or("usage: oven mqtt://HOST:PORT")?;
     let options = Options::new("k1".parse()?, "oven1".parse()?, vec![broker]);
-    Runtime::new(Oven::default(), options).run(brigade_net::shutdown::on_signals()?).await;
+    Runtime::new(Oven::default(), options).run(brigade_device::shutdown::on_signals()?).await;
     Ok(fs::write("heater", "0")?)
 }

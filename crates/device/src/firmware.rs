@@ -62,6 +62,17 @@ pub trait Device: Send {
         let _ = now;
     }
 
+    /// Returns true if `poll_selftest` reports the outcome of each self-test. Otherwise, a self-test counts as passed once it has begun.
+    fn reports_selftest(&self) -> bool {
+        false
+    }
+
+    /// Returns whether the self-test has passed, once it has ended. The kitchen waits for 10 s by default.
+    fn poll_selftest(&mut self, now: Millis) -> Option<bool> {
+        let _ = now;
+        None
+    }
+
     /// Returns all events since the last call.
     fn poll(&mut self, now: Millis) -> Vec<DeviceEvent>;
 

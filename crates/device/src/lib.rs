@@ -1,9 +1,21 @@
-//! The device side of the device protocol, for robots, ovens and cameras.
+//! The device side of Brigade's device protocol, for robots, ovens and cameras.
 //!
-//! `Session` makes the decisions, without a clock, randomness or I/O. `runtime` connects a session to MQTT. Firmware authors implement
-//! `Device`. This crate does not depend on orders, recipes or the kitchen's state machine.
+//! Implement [`Device`] for your machine. This complete camera pairs with a kitchen that `brigade init` has made. It uses TLS, obeys only
+//! signed instructions, and follows the kitchen's new keys and addresses:
 //!
-//! See `examples/camera.rs` and `examples/oven.rs` for complete firmware examples.
+#![doc = concat!("```no_run\n", include_str!("../examples/paired.rs"), "```")]
+//!
+//! Pairing needs an HTTP client, so it is in the crate `brigade-adapter`. The manual's page "Write a device in Rust" has the lines for
+//! `Cargo.toml`.
+//!
+//! | Item | Use it to |
+//! |---|---|
+//! | [`Device`] | describe and move your machine |
+//! | [`runtime::Runtime`] | run a device over MQTT, with settings of your own |
+//! | [`Session`] and [`Verifier`] | use another MQTT library; they have no clock, randomness or I/O |
+//! | [`protocol`] | read and build messages |
+//!
+//! This crate does not depend on orders, recipes or the kitchen's state machine.
 
 mod brokers;
 mod directory;
@@ -13,6 +25,8 @@ pub mod session;
 mod succession;
 mod verifier;
 
+pub use brigade_net::shutdown;
+pub use brigade_net::tls::Dialer;
 pub use brigade_protocol as protocol;
 pub use directory::Directory;
 pub use firmware::{Device, DeviceEvent, End, Status};

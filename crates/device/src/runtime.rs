@@ -301,6 +301,11 @@ impl<D: Device> Runtime<D> {
         let status = self.device.status(now);
         let outputs = self.session.observe(now, status, events);
         self.apply(now, outputs);
+        self.session.set_testing(self.device.reports_selftest());
+        if let Some(has_passed) = self.device.poll_selftest(now) {
+            let outputs = self.session.end_selftest(now, has_passed);
+            self.apply(now, outputs);
+        }
         let outputs = self.session.tick(now);
         self.apply(now, outputs);
         self.device.on_step(now, &self.session);

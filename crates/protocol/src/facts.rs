@@ -52,6 +52,31 @@ fn orphan_ms_default() -> Millis {
 }
 
 impl Facts {
+    /// Returns the facts of a device with one lane, no actions, and the default times.
+    pub fn new(kind: DeviceKind, firmware_version: &str) -> Self {
+        Self {
+            kind,
+            model: None,
+            fw: firmware_version.to_owned(),
+            proto: 1,
+            zone: None,
+            lanes: vec![0],
+            actions: Vec::new(),
+            hb_ms: hb_ms_default(),
+            orphan_ms: orphan_ms_default(),
+            stages: Vec::new(),
+            conveyor: None,
+            layout: Layout::default(),
+            controller_keys: Vec::new(),
+        }
+    }
+
+    /// Adds an action, with its typical duration and its time limit.
+    pub fn with_action(mut self, action: Action, cancel: CancelClass, typ_ms: Millis, max_ms: Millis) -> Self {
+        self.actions.push(ActionFacts { name: action.into(), idem: false, cancel, typ_ms, max_ms });
+        self
+    }
+
     /// Returns the facts about this action, if the device supports it.
     pub fn action(&self, action: Action) -> Option<&ActionFacts> {
         self.actions.iter().find(|a| a.name.known() == Some(action))

@@ -13,8 +13,8 @@ from collections.abc import Callable, Iterator
 from typing import TextIO
 
 from .devices import Camera, Device, Oven, Robot
-from .homing import send_home
 from .job import Failed, Job, Message, Stopped
+from .optional import run_optional
 from .pipes import send_report
 from .watchdog import Watchdog
 
@@ -112,8 +112,10 @@ class Server:
             case Robot(), "stop":
                 self.watchdog.stop_robot()
             case Robot() as robot, "home":
-                refuse_false(send_home(robot, job))
+                refuse_false(run_optional(robot, job))
                 return {"done": True, "clear": True}
+            case _, "selftest":
+                refuse_false(run_optional(self.device, job))
             case Oven() as oven, "heat_off":
                 bakes = [bake for bake in self.jobs if bake.action == "bake" and bake.lane == job.lane]
                 refuse_false(self.end_jobs(bakes, lambda: oven.heat_off(job.lane)))

@@ -1,6 +1,6 @@
 //! Capabilities of each kind of simulated device, with typical durations.
 
-use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, Lane, Millis, ORPHAN_MS};
+use brigade_protocol::{Action, ActionFacts, CancelClass, DeviceKind, Facts, Lane, Millis};
 
 /// Returns the facts for a kind of device. `speed_pct` is the simulation speed: 100 is real time, and 200 halves the typical durations.
 pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Millis) -> Facts {
@@ -38,22 +38,7 @@ pub fn facts_of(kind: DeviceKind, lanes: Vec<Lane>, speed_pct: u32, hb_ms: Milli
         DeviceKind::Oven => vec![action(Action::Bake, Never, 210_000)],
         DeviceKind::Camera => vec![action(Action::Inspect, Always, 1_000)],
     };
-    let (model, fw) = (Some("simulated".to_owned()), env!("CARGO_PKG_VERSION").to_owned());
-    Facts {
-        kind,
-        model,
-        fw,
-        proto: 1,
-        zone: None,
-        lanes,
-        actions,
-        hb_ms,
-        orphan_ms: ORPHAN_MS,
-        stages: Vec::new(),
-        conveyor: None,
-        layout: Default::default(),
-        controller_keys: Vec::new(),
-    }
+    Facts { model: Some("simulated".to_owned()), lanes, actions, hb_ms, ..Facts::new(kind, env!("CARGO_PKG_VERSION")) }
 }
 
 /// Gives a simulated robot the action `home`, which takes as long as its quickest transfer. Other devices stay as they are.

@@ -43,7 +43,8 @@ impl Session {
         }
     }
 
-    /// Executes the operation and returns its result. Returns None for `state.get` and `facts.get`, which only publish messages.
+    /// Executes the operation and returns its result. Returns None for `state.get` and `facts.get`, which only publish messages, and for a
+    /// self-test that has not ended.
     fn execute_op(&mut self, now: Millis, cmd: &Cmd) -> Option<CommandResult> {
         match &cmd.op {
             Op::TaskStart(task) => Some(self.accept(now, cmd, task)),
@@ -56,7 +57,7 @@ impl Session {
                 None
             }
             Op::ConfigSet(setting) => Some(self.configure(setting)),
-            Op::Selftest => Some(self.selftest()),
+            Op::Selftest => self.begin_selftest(cmd.id),
             Op::Ack(attempt) => Some(self.acknowledge(now, attempt)),
             Op::HeatOff(lane) => Some(self.heat_off(now, *lane)),
             Op::LaneClear(lane) => Some(self.clear_lane(cmd, *lane)),
@@ -127,7 +128,7 @@ impl Session {
         }
         let is_delayed = matches!(task.after, Some(After::Delay { .. }));
         let is_lane_busy = self.tasks.is_busy(task.lane) && !is_delayed;
-        if !self.status.accepts || is_lane_busy || self.tasks.is_full(task.lane) {
+        if !self.status.accepts || self.selftest.is_some() || is_lane_busy || self.tasks.is_full(task.lane) {
             return Some(CommandResult::RejectedBusy);
         }
         self.refusal_for_content(task, action?, is_delayed)
@@ -213,14 +214,6 @@ impl Session {
         self.facts.orphan_ms = setting.orphan_ms.unwrap_or(self.facts.orphan_ms);
         self.pulse.set_interval(self.facts.hb_ms);
         self.send(self.facts.clone());
-        CommandResult::Done
-    }
-
-    fn selftest(&mut self) -> CommandResult {
-        if self.tasks.is_active() {
-            return CommandResult::RejectedBusy;
-        }
-        self.out.push(Output::Selftest);
         CommandResult::Done
     }
 

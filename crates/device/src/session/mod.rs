@@ -14,6 +14,7 @@ mod output;
 mod overdue;
 mod pulse;
 mod receipts;
+mod selftest;
 mod shown;
 mod task;
 mod tasks;
@@ -58,6 +59,9 @@ pub struct Session {
     memory: Memory,
     holding: Holding,
     overdue: Overdue,
+    /// The instruction whose self-test is running.
+    selftest: Option<protocol::InstructionId>,
+    reports_selftest: bool,
     has_watchdog: bool,
     pauses_on_hold: bool,
     malformed: u64,
@@ -91,6 +95,8 @@ impl Session {
             memory: Memory::default(),
             holding: Holding::default(),
             overdue,
+            selftest: None,
+            reports_selftest: false,
             has_watchdog: true,
             pauses_on_hold: true,
             malformed: 0,
