@@ -9,6 +9,8 @@ pub mod backups;
 pub mod clock;
 #[cfg(feature = "server")]
 pub mod discovery;
+#[cfg(feature = "server")]
+pub mod doctor;
 pub mod exit;
 pub mod files;
 pub mod input;

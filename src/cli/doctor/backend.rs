@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::network::{Probe, probe_server};
-use super::{Finding, backups, keys, unit};
+use super::{Finding, backups, check_unit, keys};
 use crate::backend::Options;
 use crate::cli::backend::identity::{check_address, follow_machine};
 use crate::cli::backend_file;
@@ -24,7 +24,7 @@ pub async fn check_backend(home: &Home) -> Vec<Finding> {
     let mut findings = vec![Finding::ok("configuration", format!("{} is valid", home.config.display()))];
     findings.extend(options.tls_authority.as_deref().map(keys::check_keys).unwrap_or_default());
     if home.is_system {
-        findings.extend(unit::check_unit(home.server.service(), options.backup.dir.as_deref().as_slice()));
+        findings.extend(check_unit(home.server.service(), options.backup.dir.as_deref().as_slice()));
     }
     findings.extend(backups::check_backend_backups(&options).await);
     findings.push(Finding::unchecked(

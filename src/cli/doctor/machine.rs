@@ -1,7 +1,6 @@
 //! Checks a node's configuration, files, disk and clock.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use rustix::fs::{Access, access, statvfs};
 
@@ -10,7 +9,6 @@ use brigade_controller::enrolment::timers::{choose_timers, measure_sync_ms};
 use super::Finding;
 use crate::config::Config;
 use crate::files;
-use crate::tls::validity::is_clock_plausible;
 use crate::tls::{CA_KEY, NODE_KEY, PEER_KEY, PEERS_CA_KEY};
 
 pub fn check_machine(path: &Path) -> Vec<Finding> {
@@ -110,17 +108,4 @@ pub fn judge_speed(
         needed.heartbeat_ms, needed.election_min_ms, needed.election_max_ms
     );
     Finding::warning(topic, format!("{text}, which can cause needless elections"), fix)
-}
-
-pub fn check_clock() -> Finding {
-    if !is_clock_plausible() {
-        let text = format!("it shows {}, so records get wrong times", jiff::Timestamp::now().strftime("%Y-%m-%d"));
-        return Finding::fault("clock", text, "timedatectl set-ntp true, and replace the clock's battery");
-    }
-    let asked = Command::new("timedatectl").args(["show", "--property=NTPSynchronized", "--value"]).output();
-    match asked.as_ref().map(|output| output.stdout.trim_ascii()) {
-        Ok(b"yes") => Finding::ok("clock", "synchronized with NTP"),
-        Ok(b"no") => Finding::warning("clock", "not synchronized with NTP", "timedatectl set-ntp true"),
-        Ok(_) | Err(_) => Finding::unchecked("clock", "NTP was not checked, because timedatectl did not answer"),
-    }
 }

@@ -6,24 +6,23 @@ mod alerts;
 mod backend;
 mod backups;
 pub(super) mod constraints;
-mod devices;
 mod headline;
 mod keys;
 mod machine;
 pub(super) mod namesakes;
 mod network;
 mod settings;
-mod unit;
 mod user;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use brigade_adapter::doctor::check_devices;
 use brigade_adapter::service::list_state_dirs;
+use brigade_net::doctor::{Finding, check_clock, check_unit, report_findings};
 
 use super::setup::home::{Home, Server};
 use crate::config::Config;
-use crate::kitchen::text::escape_controls;
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -38,56 +37,6 @@ pub struct Args {
     user: Option<String>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Level {
-    /// The thing itself was tried, and worked.
-    Ok,
-    /// It could not be tried.
-    Unchecked,
-    /// The kitchen works, but is at risk.
-    Warning,
-    Fault,
-}
-
-/// The result of one check.
-struct Finding {
-    level: Level,
-    topic: &'static str,
-    text: String,
-    fix: String,
-}
-
-impl Finding {
-    fn ok(topic: &'static str, text: impl Into<String>) -> Self {
-        Self { level: Level::Ok, topic, text: text.into(), fix: String::new() }
-    }
-
-    fn unchecked(topic: &'static str, text: impl Into<String>) -> Self {
-        Self { level: Level::Unchecked, ..Self::ok(topic, text) }
-    }
-
-    fn warning(topic: &'static str, text: impl Into<String>, fix: impl Into<String>) -> Self {
-        Self { level: Level::Warning, topic, text: text.into(), fix: fix.into() }
-    }
-
-    fn fault(topic: &'static str, text: impl Into<String>, fix: impl Into<String>) -> Self {
-        Self { level: Level::Fault, ..Self::warning(topic, text, fix) }
-    }
-
-    fn print(&self) {
-        let level = match self.level {
-            Level::Ok => "ok",
-            Level::Unchecked => "?",
-            Level::Warning => "WARN",
-            Level::Fault => "FAIL",
-        };
-        println!("{level:5} {:13} {}", self.topic, escape_controls(&self.text));
-        if !self.fix.is_empty() {
-            println!("{:19} Fix: {}", "", escape_controls(&self.fix));
-        }
-    }
-}
-
 /// Prints the findings. The exit code is 1 if any of them is a fault.
 pub async fn run(args: Args) -> ExitCode {
     let find = |server| Home::find(server, args.dir.as_deref()).filter(|_| args.config.is_none());
@@ -99,7 +48,7 @@ pub async fn run(args: Args) -> ExitCode {
         );
         return ExitCode::from(2);
     }
-    let mut findings = vec![machine::check_clock()];
+    let mut findings = vec![check_clock()];
     if let Some(path) = node {
         findings.extend(check_node(&path, args.user).await);
     }
@@ -107,10 +56,9 @@ pub async fn run(args: Args) -> ExitCode {
         findings.extend(backend::check_backend(&home).await);
     }
     if !state_dirs.is_empty() {
-        findings.extend(devices::check_devices(&state_dirs).await);
+        findings.extend(check_devices(&state_dirs).await);
     }
-    findings.iter().for_each(Finding::print);
-    if findings.iter().any(|finding| finding.level == Level::Fault) { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+    report_findings(&findings)
 }
 
 async fn check_node(path: &Path, user: Option<String>) -> Vec<Finding> {
@@ -120,7 +68,7 @@ async fn check_node(path: &Path, user: Option<String>) -> Vec<Finding> {
         let written = config
             .iter()
             .flat_map(|config| [Some(&*config.data_dir), config.backup.as_ref().map(|backup| &*backup.dir)]);
-        findings.extend(unit::check_unit(Server::Node.service(), &written.flatten().collect::<Vec<_>>()));
+        findings.extend(check_unit(Server::Node.service(), &written.flatten().collect::<Vec<_>>()));
     }
     if let Some(config) = config {
         let upkeep = backups::ask_upkeep(&config).await;

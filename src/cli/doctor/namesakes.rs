@@ -7,9 +7,9 @@ use futures::future::join_all;
 use brigade_net::discovery::Group;
 
 use super::Finding;
-use super::network::shake_hands;
 use crate::config::Config;
 use crate::tls::{self, CA, Dialer};
+use brigade_net::doctor::shake_hands;
 
 /// Prints a warning if the network has another kitchen with the name of this new one.
 pub async fn warn_of_namesakes(config: &Config) {

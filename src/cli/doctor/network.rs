@@ -6,14 +6,12 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use jiff::fmt::rfc2822::DateTimeParser;
-use tokio::net::TcpStream;
-use tokio::time::timeout;
 
 use brigade_api::kitchen::cluster::{ClusterView, ReadyView};
 use brigade_api::kitchen::enrolment::ConnectionView;
 use brigade_api::kitchen::upkeep::BackupsView;
-use brigade_controller::enrolment::keys::find_host;
 use brigade_controller::enrolment::timers::measure_round_trip_ms;
+use brigade_net::doctor::{find_address, shake_hands};
 
 use super::Finding;
 use super::addresses::{advise_on_unreachable, check_own_network};
@@ -199,19 +197,6 @@ async fn measure_skew_s(dialer: &Dialer, api: &str) -> Option<i64> {
     let response = get_readiness(dialer, api).await?;
     let theirs = DateTimeParser::new().parse_timestamp(response.headers().get("date")?.as_bytes()).ok()?;
     Some((theirs.as_second() - jiff::Timestamp::now().as_second()).abs())
-}
-
-/// Connects and verifies the server, but does not log in: a broker would then disconnect the running node.
-pub async fn shake_hands(address: &str, dialer: &Dialer) -> std::io::Result<()> {
-    let connect = async { dialer.secure_stream(TcpStream::connect(address).await?, &find_host(address)).await };
-    timeout(TIMEOUT, connect).await?.map(drop)
-}
-
-pub fn find_address(url: &str, default_port: u16) -> String {
-    let parsed = reqwest::Url::parse(url).ok();
-    let address = parsed
-        .and_then(|url| Some(format!("{}:{}", url.host_str()?, url.port_or_known_default().unwrap_or(default_port))));
-    address.unwrap_or_default()
 }
 
 async fn check_broker(config: &Config, url: &str, dialer: &Dialer, connected: Option<&[String]>) -> Finding {

@@ -65,14 +65,9 @@ impl Authority {
 
     fn create(certificate: &Path, key: &Path, name: &str, constraints: Option<NameConstraints>) -> Result<Self, Error> {
         let pair = KeyPair::generate().map_err(make)?;
-        let mut params = CertificateParams::default();
+        let mut params = describe_authority();
         params.distinguished_name.push(DnType::CommonName, name);
-        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-        params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        // Windows trusts an imported CA for every purpose that it does not exclude, such as signing programs.
-        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.name_constraints = constraints;
-        Validity { from: params.not_before, until: params.not_after } = Validity::unlimited();
         let text = params.self_signed(&pair).map_err(make)?.pem();
         write_secret(key, &pair.serialize_pem())?;
         write(certificate, &text)?;
@@ -175,7 +170,18 @@ impl Authority {
     }
 }
 
-fn make(why: rcgen::Error) -> Error {
+/// Returns the settings that all of Brigade's CAs share.
+pub(super) fn describe_authority() -> CertificateParams {
+    let mut params = CertificateParams::default();
+    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    // Windows trusts an imported CA for every purpose that it does not exclude, such as signing programs.
+    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+    Validity { from: params.not_before, until: params.not_after } = Validity::unlimited();
+    params
+}
+
+pub(super) fn make(why: rcgen::Error) -> Error {
     Error::Make(why.to_string())
 }
 

@@ -24,6 +24,6 @@ pub fn list_foreign(text: &str) -> String {
     split_bundle(text).filter(|pem| read(pem).is_some_and(|ca| !is_own_authority(ca.subject.as_bytes()))).collect()
 }
 
-fn split_bundle(text: &str) -> impl Iterator<Item = String> {
+pub(super) fn split_bundle(text: &str) -> impl Iterator<Item = String> {
     text.split_inclusive(END).filter(|part| part.ends_with(END)).map(|part| format!("{}\n", part.trim()))
 }

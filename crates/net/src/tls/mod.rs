@@ -21,6 +21,8 @@ mod cluster_secret;
 pub mod constraints;
 #[cfg(all(test, feature = "server"))]
 mod date_tests;
+#[cfg(feature = "server")]
+pub mod device_authority;
 mod dialer;
 #[cfg(feature = "server")]
 mod identity;
