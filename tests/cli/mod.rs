@@ -15,7 +15,7 @@ use process::{Ended, Kitchen, Node, Process, brigade, free_address, run, wait_fo
 use serde_json::Value;
 
 /// Every command and subcommand.
-const COMMANDS: [&str; 149] = [
+const COMMANDS: [&str; 150] = [
     "",
     "controller",
     "backend",
@@ -154,6 +154,7 @@ const COMMANDS: [&str; 149] = [
     "ctl invite",
     "ctl invite node",
     "ctl invite device",
+    "ctl invite firmware",
     "ctl invite person",
     "ctl invitations",
     "ctl invitations list",

@@ -124,7 +124,7 @@ async fn all_routes_require_token_except_health_checks_web_pages_and_guest_links
     open.retain(|path| !is_page(path) && path != "/openapi.json");
     assert_eq!(
         open.into_iter().collect::<Vec<_>>(),
-        ["/ca.pem", "/guest/{id}", "/livez", "/readyz", "/v1/devices/{id}/pairing"]
+        ["/ca.pem", "/device-ca.pem", "/guest/{id}", "/livez", "/readyz", "/v1/devices/{id}/pairing"]
     );
     for (method, path) in
         [("GET", "/v1/nothing"), ("POST", "/v1/orders/"), ("PATCH", "/v1/orders"), ("OPTIONS", "/v1/tokens")]

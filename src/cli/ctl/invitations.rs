@@ -1,5 +1,6 @@
 //! `brigade ctl invite` and `brigade ctl invitations`. A code is printed only once, when its invitation is added.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
@@ -25,6 +26,14 @@ pub enum Invite {
     Node(Limits),
     /// Print the code that pairs a robot, an oven, a camera or a cell.
     Device(Limits),
+    /// Write the file with which your own firmware pairs itself.
+    Firmware {
+        /// File for the code, the nodes' addresses and the CA.
+        #[arg(long, value_name = "FILE", default_value = "kitchen.json")]
+        out: PathBuf,
+        #[command(flatten)]
+        limits: Limits,
+    },
     /// Print a link that signs in a person or a screen until it is revoked.
     Person {
         /// Name for the audit log, such as "Anna Rossi" or "Wall screen".
@@ -66,6 +75,10 @@ pub(super) async fn invite(session: &Session, invite: Invite, out: Out<'_>) -> R
     let body = match invite {
         Invite::Node(limits) => limits.describe(InvitationKind::Node),
         Invite::Device(limits) => limits.describe(InvitationKind::Device),
+        Invite::Firmware { out: path, limits } => {
+            let answer = add_invitation(session, &limits.describe(InvitationKind::Device)).await?;
+            return super::firmware_file::write(session, &answer, &path, out).await;
+        }
         Invite::Person { name, role, root, limits } => {
             let (name, role) = (Some(name), Some(role.word().to_owned()));
             NewInvitationBody { name, role, root, ..limits.describe(InvitationKind::Person) }
@@ -79,8 +92,8 @@ pub(super) async fn invite(session: &Session, invite: Invite, out: Out<'_>) -> R
         let (place, line) = match body.kind {
             InvitationKind::Node => ("Run this on the new machine", format!("brigade join {}", text(code))),
             InvitationKind::Device => (
-                "Run this on the device's computer, with its own options",
-                format!("brigade robot --join {}", text(code)),
+                "Run this on the device's computer, with its own kind and program",
+                format!("brigade robot --join {} --kind before-oven --exec ./move.sh", text(code)),
             ),
             InvitationKind::Person => ("Open this link in the browser that is to stay signed in", text(code)),
         };

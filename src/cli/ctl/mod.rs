@@ -22,6 +22,7 @@ mod enrol;
 mod events;
 mod explain;
 mod failure;
+mod firmware_file;
 mod food_safety;
 mod format;
 mod holds;

@@ -185,6 +185,9 @@ pub struct PairingView {
     /// The certificates of the CAs that the device must trust from now on (PEM). Only a paired device gets them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<String>,
+    /// The same CAs for firmware, as in `/device-ca.pem`. Present only if `Brigade-Keys` differs from `controller_keys`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device_ca: Option<String>,
     /// The public keys whose instructions the device must obey from now on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub controller_keys: Vec<String>,
@@ -192,7 +195,7 @@ pub struct PairingView {
 
 impl PairingView {
     pub fn new(paired: bool) -> Self {
-        Self { paired, ca: None, controller_keys: Vec::new() }
+        Self { paired, ca: None, device_ca: None, controller_keys: Vec::new() }
     }
 
     /// Adds the kitchen's current CAs and public keys.

@@ -8,6 +8,7 @@ use axum::http::request::Parts;
 use brigade_kitchen::TokenId;
 use brigade_web::access::{Credential, Denial};
 use brigade_web::bearer;
+use brigade_web::invitation::Code;
 
 use super::token;
 use crate::http::problems::Problem;
@@ -18,7 +19,9 @@ pub struct Invited(pub TokenId);
 
 impl Api {
     pub(in crate::http) fn find_invitation(&self, headers: &HeaderMap) -> Option<Invited> {
-        let hash = token::hash(bearer(headers)?);
+        let given = bearer(headers)?;
+        let hash =
+            given.parse().map_or_else(|_| token::hash(given), |code: Code| token::hash(&code.secret.to_string()));
         self.node().with_kitchen(|kitchen| {
             let matching = kitchen.enrolment().invitations().filter(|known| token::is_same(&known.new.hash, &hash));
             matching.last().map(|known| Invited(known.new.id.clone()))

@@ -66,13 +66,14 @@ const ADMIN_ONLY: Who = Who::Roles(&[]);
 pub type Rule = (&'static str, &'static str, Who);
 
 /// Routes that need no token. The web page and its files need none either (`assets::is_file`).
-pub const OPEN: [Rule; 9] = [
+pub const OPEN: [Rule; 10] = [
     ("GET", "/livez", Who::Anyone),
     ("GET", "/readyz", Who::Anyone),
     ("GET", "/openapi.json", Who::Anyone),
     // The handler checks the key in the guest link.
     ("GET", "/guest/{id}", Who::Anyone),
     ("GET", "/ca.pem", Who::Anyone),
+    ("GET", "/device-ca.pem", Who::Anyone),
     // The handler checks the device's password.
     ("GET", "/v1/devices/{id}/pairing", Who::Anyone),
     // These need an invitation's secret.

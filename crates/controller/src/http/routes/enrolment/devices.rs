@@ -29,7 +29,7 @@ const KEYS_LENGTH_MAX: usize = 1_024;
 
 /// `POST /v1/enrolment/devices`: pairs the devices of one machine, and returns their broker passwords.
 ///
-/// Send the secret in the code as the bearer token. `brigade robot --join` does this.
+/// Send the whole code as the bearer token, or only the secret in it. `brigade robot --join` does this.
 #[utoipa::path(
     post,
     path = "/v1/enrolment/devices",
@@ -112,9 +112,14 @@ pub async fn show_pairing(
 fn tell_keys(api: &Api, device: DeviceId, headers: &HeaderMap) -> PairingView {
     let stored = headers.get("brigade-keys").and_then(|keys| keys.to_str().ok()).unwrap_or_default();
     let stored: String = stored.chars().take(KEYS_LENGTH_MAX).collect();
-    api.0.status.send_if_modified(|status| status.device_keys.insert(device, stored.clone()) != Some(stored));
-    let keys = api.find_keys().ok().and_then(|(config, _)| list_controller_keys(config).ok());
-    keys.map_or(PairingView::new(true), |keys| PairingView::new(true).with_keys(api.read_authority(), keys))
+    api.0.status.send_if_modified(|status| status.device_keys.insert(device, stored.clone()).as_ref() != Some(&stored));
+    let Some(keys) = api.find_keys().ok().and_then(|(config, _)| list_controller_keys(config).ok()) else {
+        return PairingView::new(true);
+    };
+    let device_ca = (keys.join(",") != stored).then(|| api.read_device_authority()).flatten();
+    let mut view = PairingView::new(true).with_keys(api.read_authority(), keys);
+    view.device_ca = device_ca;
+    view
 }
 
 /// `DELETE /v1/devices/{id}/pairing`: ends a paired device's access to all embedded brokers, and retires it.

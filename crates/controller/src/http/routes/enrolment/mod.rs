@@ -16,7 +16,8 @@ use utoipa_axum::routes;
 
 use brigade_kitchen::enrolment::{EnrolmentChange, Newcomer};
 use brigade_kitchen::{AuditContext, Command, TokenHash};
-use brigade_net::tls::CA;
+use brigade_net::tls::device_authority::remove_constraints;
+use brigade_net::tls::{CA, CA_KEY};
 
 use crate::config::Config;
 use crate::enrolment::keys::derive_secret;
@@ -27,6 +28,7 @@ use crate::http::state::Api;
 pub(super) fn routes() -> OpenApiRouter<Api> {
     OpenApiRouter::new()
         .routes(routes!(show_authority))
+        .routes(routes!(show_device_authority))
         .routes(routes!(invitations::list, invitations::add))
         .routes(routes!(invitations::revoke))
         .routes(routes!(nodes::admit))
@@ -53,7 +55,28 @@ async fn show_authority(State(api): State<Api>) -> Result<Response, Problem> {
     Ok(([(header::CONTENT_TYPE, "application/x-x509-ca-cert")], pem).into_response())
 }
 
+/// `GET /device-ca.pem`: returns the kitchen's CA without its name constraints, for firmware.
+///
+/// Mbed TLS can't load `/ca.pem`. Never install this copy in a browser.
+#[utoipa::path(
+    get,
+    path = "/device-ca.pem",
+    operation_id = "show_device_authority",
+    tag = "access",
+    security(()),
+    responses((status = 200, body = String, content_type = "text/plain")),
+    extensions(("x-problems" = json!([Kind::NoCertificate]))),
+)]
+async fn show_device_authority(State(api): State<Api>) -> Result<String, Problem> {
+    api.read_device_authority().ok_or_else(|| Problem::new(Kind::NoCertificate, "this kitchen does not use TLS"))
+}
+
 impl Api {
+    fn read_device_authority(&self) -> Option<String> {
+        let key = brigade_net::input::read_text(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA_KEY));
+        remove_constraints(&self.read_authority()?, &key.unwrap_or_default()).ok()
+    }
+
     fn read_authority(&self) -> Option<String> {
         brigade_net::input::read_text(self.0.config.as_ref()?.tls.as_ref()?.dir.join(CA)).ok()
     }
