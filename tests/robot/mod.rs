@@ -14,6 +14,8 @@ mod menu;
 mod output;
 mod retreats;
 mod rig;
+mod selftests;
+mod trials;
 
 use brigade_testkit::process;
 use brigade_testkit::session_controller;

@@ -2,32 +2,30 @@
 //!
 //! Everything runs in one Tokio task, so a session never sees a partly recorded handover.
 
-use std::fs::{File, TryLockError};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use super::declarations::Declarations;
 use super::device::Adapter;
-use super::driver::Driver;
+use super::driver::{Driver, Variables};
 use super::facts::build_facts;
 use super::lanes::Source;
+use super::lock::lock_device;
 use super::panel::Panel;
-use super::retreat::Retreat;
+use super::upgrade::Upgrade;
 use super::worker::Worker;
 use super::world::World;
-use super::{Cell, Error, Machine};
+use super::{Cell, Error, Machine, readiness, trial};
 use brigade_device::runtime::{Options, Runtime};
 use brigade_device_sim::line::DeviceLine;
 use brigade_net::tls::Dialer;
-use brigade_protocol::{DeviceId, DeviceKind};
+use brigade_protocol::DeviceKind;
 
-/// Timeout for acquiring a device's lock. After an adapter is killed, the programs that it started can keep holding the lock: they have 2 s
-/// to exit, and the stop command can take another 10 s. The timeout must be longer than the sum of the two.
-const LOCK_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Time allowed for a session to report that its last task has ended.
 const LAST_REPORT: Duration = Duration::from_millis(100);
@@ -41,13 +39,23 @@ struct Member<'a> {
 
 /// Runs all devices until `shutdown` is cancelled, and then stops their machines.
 pub async fn run_cell(cell: &Cell, state_dir: &Path, shutdown: &CancellationToken) -> Result<(), Error> {
-    run_with_retreats(cell, &vec![Retreat::default(); cell.machines.len()], state_dir, shutdown).await
+    let setup = Setup { declarations: vec![Declarations::default(); cell.machines.len()], ..Setup::default() };
+    run_with_setup(cell, &setup, state_dir, shutdown).await
 }
 
-/// Like `run_cell`. `retreats` has one entry for each device.
-pub(super) async fn run_with_retreats(
+/// The settings for which a `Cell` has no field.
+#[derive(Default)]
+pub(super) struct Setup {
+    /// One entry for each device.
+    pub declarations: Vec<Declarations>,
+    pub variables: Variables,
+    /// If set, the cell shuts down during a pause once its program has been replaced.
+    pub upgrade: Option<Upgrade>,
+}
+
+pub(super) async fn run_with_setup(
     cell: &Cell,
-    retreats: &[Retreat],
+    setup: &Setup,
     state_dir: &Path,
     shutdown: &CancellationToken,
 ) -> Result<(), Error> {
@@ -55,36 +63,34 @@ pub(super) async fn run_with_retreats(
     let dialer = Dialer::for_urls(cell.line.brokers.iter().map(String::as_str), cell.line.ca.as_deref());
     let dialer = dialer.map_err(|error| Error::Config(format!("ca: {error}")))?;
     let mut members = Vec::new();
-    for ((device, machine), retreat) in cell.devices().zip(retreats) {
+    for ((device, machine), declared) in cell.devices().zip(&setup.declarations) {
         let dir = state_dir.join(cell.line.kitchen.as_str()).join(device.id.as_str());
         let Some(lock) = shutdown.run_until_cancelled(lock_device(&device.id, &dir)).await.transpose()? else {
             return Ok(());
         };
-        let facts = retreat.declare(&device.id, build_facts(&cell.line, device, machine)?)?;
-        let panel = Arc::new(Panel::new(device.id.clone(), facts, *retreat, dir));
-        members.push(Member { device, machine, driver: Driver::new(machine, lock, panel.clone())?, panel });
+        trial::record_machine(machine, &dir);
+        let facts = declared.declare(&device.id, build_facts(&cell.line, device, machine)?)?;
+        let panel = Arc::new(Panel::new(device.id.clone(), facts, *declared, dir));
+        members.push(Member {
+            device,
+            machine,
+            driver: Driver::new(machine, lock, panel.clone(), &setup.variables)?,
+            panel,
+        });
     }
     let devices = members.iter().map(|member| member.run_device(cell, member.list_ovens(&members), &dialer, shutdown));
-    join_all(devices).await.into_iter().collect()
-}
-
-/// Waits until the device is no longer controlled by another adapter, or by a program that an earlier adapter started.
-async fn lock_device(id: &DeviceId, dir: &Path) -> Result<File, Error> {
-    let describe = |source| Error::State { path: dir.to_owned(), source };
-    brigade_net::files::create_private_directory(dir).map_err(describe)?;
-    let lock = File::create(dir.join("lock")).map_err(describe)?;
-    let (deadline, mut is_logged) = (Instant::now() + LOCK_TIMEOUT, false);
-    while Instant::now() < deadline {
-        match lock.try_lock() {
-            Ok(()) => return Ok(lock),
-            Err(TryLockError::Error(error)) => return Err(describe(error)),
-            Err(TryLockError::WouldBlock) => sleep(POLL_INTERVAL).await,
+    let upgrade = async {
+        if let Some(upgrade) = &setup.upgrade {
+            upgrade
+                .shut_down_in_pause(&members.iter().map(|member| &*member.panel).collect::<Vec<_>>(), shutdown)
+                .await;
         }
-        if !std::mem::replace(&mut is_logged, true) {
-            tracing::info!("Device {id} is waiting for its previous adapter to exit");
-        }
+        std::future::pending().await
+    };
+    tokio::select! {
+        results = join_all(devices) => results.into_iter().collect(),
+        never = upgrade => never,
     }
-    Err(Error::Busy(id.clone()))
 }
 
 impl Member<'_> {
@@ -118,6 +124,7 @@ impl Member<'_> {
         tokio::join!(
             work,
             changeovers,
+            stopped.run_until_cancelled(readiness::follow(panel, self.machine, || self.lacks_reading())),
             driver.watch_machine(&stopped),
             stopped.run_until_cancelled(link.follow_world()),
             session
@@ -140,14 +147,19 @@ impl Member<'_> {
         }
     }
 
+    fn lacks_reading(&self) -> bool {
+        let needs_sensor = self.device.kind == DeviceKind::Oven && self.machine.filled_by.is_empty();
+        needs_sensor && self.panel.lanes.lock().source == Source::Memory
+    }
+
     /// Waits for an oven's first sensor reading, because its session must know at power-up which slots are occupied (rule R9.7).
     async fn wait_for_sensor(&self) {
-        if self.device.kind == DeviceKind::Oven && self.machine.filled_by.is_empty() {
+        if self.lacks_reading() {
             let id = &self.device.id;
             tracing::info!(
                 "Device {id} is waiting for its machine to report `occupied` before connecting. If the oven has no sensor, set `filled_by`"
             );
-            while self.panel.lanes.lock().source == Source::Memory {
+            while self.lacks_reading() {
                 sleep(POLL_INTERVAL).await;
             }
         }

@@ -8,12 +8,14 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::{Args as _, FromArgMatches, ValueEnum};
 use serde_json::json;
 
-use crate::cell::run_with_retreats;
+use crate::cell::{Setup, run_with_setup};
+use crate::declarations::Declarations;
+use crate::driver::Variables;
 use crate::pairing::{self, Pairing, RemovalWatch};
 use crate::removal::Removed;
-use crate::retreat::Retreat;
 use crate::service::{self, Start};
-use crate::{Cell, Machine, discover_kitchen, send_last_stop};
+use crate::upgrade::Upgrade;
+use crate::{Cell, Machine, discover_kitchen, send_last_stop, trial};
 use brigade_net::exit::{exit_code, format_error};
 use brigade_net::shutdown;
 use brigade_protocol::{DeviceId, DeviceKind, Id, Lane};
@@ -34,7 +36,7 @@ pub struct Args {
     name: Option<DeviceId>,
     /// Pair with a kitchen, using the code from `brigade ctl invite device`
     ///
-    /// Run by root on a machine with systemd, this installs a service that starts at each boot. Otherwise, start again with --start, or
+    /// Run by root on a machine with systemd, this installs a service that starts at each boot, and waits until the device is ready. Otherwise, start again with --start, or
     /// repeat the command: the code selects the stored keys, even after it has expired.
     #[arg(long, value_name = "CODE", conflicts_with_all = ["broker", "kitchen", "simulated"])]
     join: Option<String>,
@@ -42,7 +44,7 @@ pub struct Args {
     #[arg(long, requires = "join")]
     foreground: bool,
     /// Start a paired device with the options that it was paired with
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["kind", "name", "join", "file", "form", "stop", "home", "stop_retreats", "status", "lanes", "broker", "kitchen", "simulated"])]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["kind", "name", "join", "file", "form", "stop", "home", "stop_retreats", "selftest", "status", "lanes", "broker", "kitchen", "simulated"])]
     start: Option<DeviceId>,
     /// Tell the paired devices a node's new address, where multicast is blocked
     #[arg(long, value_name = "ADDRESS", value_delimiter = ',', conflicts_with_all = ["kind", "join", "file", "start"])]
@@ -70,6 +72,11 @@ pub struct Args {
     /// Declare that every successful `stop` leaves the arm outside all places
     #[arg(long)]
     stop_retreats: bool,
+    /// Declare that the program implements `selftest`
+    ///
+    /// The machine must then pass it within 8 s before it returns to work after a restart or a quarantine.
+    #[arg(long)]
+    selftest: bool,
     /// Command that prints the sensor status, such as {"occupied": [0]}
     #[arg(long, value_name = "COMMAND")]
     status: Option<String>,
@@ -91,6 +98,11 @@ pub struct Args {
     /// Stop an HTTP-controlled machine after its adapter has been killed
     #[arg(long, hide = true)]
     last_stop: bool,
+    #[command(flatten)]
+    trial: trial::Args,
+    /// The variables that were stored at pairing.
+    #[arg(skip)]
+    variables: Variables,
 }
 
 #[derive(Clone, Copy, ValueEnum)]
@@ -127,7 +139,10 @@ pub async fn run(args: Args) -> ExitCode {
         return exit_code(args.store_hints());
     }
     match args.recall_options().and_then(|args| Ok((args.build_cell()?, args))) {
-        Ok(((cell, retreats), args)) => match args.connect_cell(cell, &retreats).await {
+        Ok(((cell, declarations), args)) if args.trial.is_requested() => {
+            exit_code(args.try_machine(&cell, declarations).await)
+        }
+        Ok(((cell, declarations), args)) => match args.connect_cell(cell, declarations).await {
             Err(error) if args.start.is_some() && error.is::<Removed>() => {
                 eprintln!("brigade: {error}");
                 ExitCode::from(REMOVED)
@@ -142,7 +157,14 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 impl Args {
-    async fn connect_cell(&self, mut cell: Cell, retreats: &[Retreat]) -> Result<()> {
+    async fn try_machine(&self, cell: &Cell, declarations: Vec<Declarations>) -> Result<()> {
+        telemetry::start(&telemetry::Options::default());
+        let setup = Setup { declarations, variables: self.variables.clone(), upgrade: None };
+        let is_named = self.name.is_some() || self.file.is_some() || self.start.is_some();
+        trial::run(&self.trial, cell, &setup, is_named, &self.find_state_dir()?).await
+    }
+
+    async fn connect_cell(&self, mut cell: Cell, declarations: Vec<Declarations>) -> Result<()> {
         telemetry::start(&telemetry::Options::default());
         let (stop, is_service) = (shutdown::on_signals()?, self.wants_service(&cell));
         let state_dir = if is_service { service::SYSTEM_STATE.into() } else { self.find_state_dir()? };
@@ -157,7 +179,12 @@ impl Args {
                 saved.with_context(|| format!("can't store the options in {}", state_dir.display()))?;
             }
             if is_service {
-                return service::install(name);
+                let locate =
+                    |id: &DeviceId| (id.to_string(), state_dir.join(cell.line.kitchen.as_str()).join(id.as_str()));
+                let devices: Vec<_> = cell.line.devices.iter().map(|device| locate(&device.id)).collect();
+                let installed = stop.run_until_cancelled(service::install(name, &devices)).await;
+                return installed
+                    .context("interrupted, but the service keeps running: check it with `brigade doctor`")?;
             }
         } else if self.kitchen.is_none() && self.file.is_none() {
             let Some(found) = stop.run_until_cancelled(discover_kitchen(&cell.line.brokers)).await else {
@@ -166,19 +193,23 @@ impl Args {
             cell.line.kitchen = found?.unwrap_or(cell.line.kitchen);
         }
         cell.is_simulated = self.simulated || (is_open(&cell) && cell.line.kitchen.as_str() == DEMO);
-        RemovalWatch::guard(watch, &stop, async { Ok(run_with_retreats(&cell, retreats, &state_dir, &stop).await?) })
-            .await
+        let upgrade = self.start.as_ref().and_then(|_| Upgrade::of_this_process().ok());
+        let setup = Setup { declarations, variables: self.variables.clone(), upgrade };
+        RemovalWatch::guard(watch, &stop, async { Ok(run_with_setup(&cell, &setup, &state_dir, &stop).await?) })
+            .await?;
+        setup.upgrade.iter().try_for_each(Upgrade::restart_if_due).context("can't start the new program")
     }
 
     /// With `--start`, returns the stored options, and changes to their directory.
     fn recall_options(self) -> Result<Self> {
         let Some(name) = &self.start else { return Ok(self) };
-        let (Start { words, dir }, state_dir) = Start::load(name.as_str(), self.state_dir.as_deref())?;
+        let (Start { words, dir, variables }, state_dir) = Start::load(name.as_str(), self.state_dir.as_deref())?;
         std::env::set_current_dir(&dir)
             .with_context(|| format!("can't enter {}, where {name} was paired", dir.display()))?;
         let matches =
             Self::augment_args(clap::Command::new("robot").no_binary_name(true)).try_get_matches_from(words)?;
-        Ok(Self { start: self.start, state_dir: Some(state_dir), ..Self::from_arg_matches(&matches)? })
+        let stored = Self::from_arg_matches(&matches)?;
+        Ok(Self { start: self.start, state_dir: Some(state_dir), trial: self.trial, variables, ..stored })
     }
 
     /// A machine that was paired in the foreground stays there, because a script may start it at each boot.
@@ -201,12 +232,14 @@ impl Args {
         Ok(self.join.as_deref().map(|code| Code::parse_as(code, invitation::Kind::Device)).transpose()?)
     }
 
-    fn build_cell(&self) -> Result<(Cell, Vec<Retreat>)> {
+    fn build_cell(&self) -> Result<(Cell, Vec<Declarations>)> {
         self.parse_code()?;
-        let (mut cell, mut retreats) = match &self.file {
-            Some(path) if self.join.is_some() => Cell::read_with_defaults(path, describe_demo())?,
+        let (mut cell, mut declarations) = match &self.file {
+            Some(path) if self.join.is_some() || self.trial.is_requested() => {
+                Cell::read_with_defaults(path, describe_demo())?
+            }
             Some(path) => Cell::read_with_defaults(path, toml::Table::new())?,
-            None => (self.describe_device()?, vec![Retreat::default()]),
+            None => (self.describe_device()?, vec![Declarations::default()]),
         };
         let has_kind = |kind: Kind| cell.line.devices.iter().all(|device| device.kind == kind.describe().0);
         ensure!(self.kind.is_none_or(has_kind), "--kind differs from the kind in the file: omit --kind");
@@ -217,19 +250,20 @@ impl Args {
         }
         self.set_commands(&mut cell.machines)?;
         cell.check()?;
-        self.set_retreats(&cell, &mut retreats)?;
-        Ok((cell, retreats))
+        self.set_declarations(&cell, &mut declarations)?;
+        Ok((cell, declarations))
     }
 
-    fn set_retreats(&self, cell: &Cell, retreats: &mut [Retreat]) -> Result<()> {
+    fn set_declarations(&self, cell: &Cell, declarations: &mut [Declarations]) -> Result<()> {
         ensure!(
-            retreats.len() == 1 || !(self.home || self.stop_retreats),
-            "--home and --stop-retreats apply to one device: set home or stop_retreats in the file instead"
+            declarations.len() == 1 || !(self.home || self.stop_retreats || self.selftest),
+            "--home, --stop-retreats and --selftest apply to one device: set home, stop_retreats or selftest in the file instead"
         );
-        for (device, retreat) in cell.line.devices.iter().zip(retreats) {
-            retreat.home |= self.home;
-            retreat.stop_retreats |= self.stop_retreats;
-            retreat.declare(&device.id, cell.line.describe_device(device))?;
+        for (device, declared) in cell.line.devices.iter().zip(declarations) {
+            declared.home |= self.home;
+            declared.selftest |= self.selftest;
+            declared.stop_retreats |= self.stop_retreats;
+            declared.declare(&device.id, cell.line.describe_device(device))?;
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use toml::de::{DeTable, DeValue};
 use toml::{Spanned, Table};
 
 use super::Error;
-use super::retreat::{self, Retreat};
+use super::declarations::{self, Declarations};
 use brigade_device_sim::line::{self, DeviceLine, Line};
 use brigade_protocol::{Action, DeviceId, DeviceKind, Millis};
 
@@ -45,41 +45,41 @@ const MACHINE_KEYS: [&str; 9] =
 
 impl Cell {
     pub fn read_file(path: &Path) -> Result<Self, Error> {
-        Self::read_with_defaults(path, Table::new()).and_then(refuse_retreats)
+        Self::read_with_defaults(path, Table::new()).and_then(refuse_declarations)
     }
 
-    /// Like `read_file`, but takes the top-level keys that the file lacks from `defaults`. Also returns each device's retreat.
-    pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<(Self, Vec<Retreat>), Error> {
+    /// Like `read_file`, but takes the top-level keys that the file lacks from `defaults`. Also returns each device's declarations.
+    pub(super) fn read_with_defaults(path: &Path, defaults: Table) -> Result<(Self, Vec<Declarations>), Error> {
         let unreadable = |error: std::io::Error| line::Error::Read { path: path.to_owned(), why: error.to_string() };
-        let (mut cell, retreats) =
+        let (mut cell, declarations) =
             Self::parse_with_defaults(&brigade_net::input::read_text(path).map_err(unreadable)?, defaults)?;
         if let Some(dir) = path.parent().filter(|dir| !dir.as_os_str().is_empty()) {
             cell.line.ca = cell.line.ca.map(|ca| dir.join(ca));
             cell.machines.iter_mut().for_each(|machine| machine.dir = Some(dir.to_owned()));
         }
-        Ok((cell, retreats))
+        Ok((cell, declarations))
     }
 
     pub fn parse(text: &str) -> Result<Self, Error> {
-        Self::parse_with_defaults(text, Table::new()).and_then(refuse_retreats)
+        Self::parse_with_defaults(text, Table::new()).and_then(refuse_declarations)
     }
 
-    fn parse_with_defaults(text: &str, defaults: Table) -> Result<(Self, Vec<Retreat>), Error> {
+    fn parse_with_defaults(text: &str, defaults: Table) -> Result<(Self, Vec<Declarations>), Error> {
         let (defaults, describe) = (defaults.to_string(), |error| line::Error::of_toml(text, error));
         let mut table = DeTable::parse(text).map_err(describe)?;
         for (key, value) in DeTable::parse(&defaults).expect("it was written as TOML").into_inner() {
             table.get_mut().entry(key).or_insert(value);
         }
-        let (retreats, machines) = match table.get_mut().get_mut("device").map(Spanned::get_mut) {
+        let (declarations, machines) = match table.get_mut().get_mut("device").map(Spanned::get_mut) {
             Some(DeValue::Array(devices)) => devices
                 .iter_mut()
-                .map(|device| Ok((Retreat::extract(device)?, extract_machine(device)?)))
+                .map(|device| Ok((Declarations::extract(device)?, extract_machine(device)?)))
                 .collect::<Result<_, _>>()
                 .map_err(describe)?,
             _ => Default::default(),
         };
         let line = Line::from_table(text, table).map_err(list_machine_keys)?;
-        Ok((Self { line, machines, is_simulated: false }, retreats))
+        Ok((Self { line, machines, is_simulated: false }, declarations))
     }
 
     pub(super) fn devices(&self) -> impl Iterator<Item = (&DeviceLine, &Machine)> {
@@ -137,11 +137,13 @@ impl Cell {
 }
 
 /// A `Cell` has no field for these declarations, and they must not get lost.
-fn refuse_retreats((cell, retreats): (Cell, Vec<Retreat>)) -> Result<Cell, Error> {
-    if retreats.iter().all(|retreat| *retreat == Retreat::default()) {
+fn refuse_declarations((cell, declarations): (Cell, Vec<Declarations>)) -> Result<Cell, Error> {
+    if declarations.iter().all(|declared| *declared == Declarations::default()) {
         return Ok(cell);
     }
-    Err(Error::Config("home and stop_retreats need `brigade robot`, or `command::run` in a Rust program".to_owned()))
+    Err(Error::Config(
+        "home, stop_retreats and selftest need `brigade robot`, or `command::run` in a Rust program".to_owned(),
+    ))
 }
 
 fn is_http(url: &str) -> bool {
@@ -158,7 +160,8 @@ fn extract_machine(device: &mut Spanned<DeValue<'_>>) -> Result<Machine, toml::d
 
 fn list_machine_keys(mut error: line::Error) -> line::Error {
     if let line::Error::UnknownKey { why, .. } = &mut error {
-        *why = format!("{why}. Other valid device keys: {}, {}", MACHINE_KEYS.join(", "), retreat::KEYS.join(", "));
+        *why =
+            format!("{why}. Other valid device keys: {}, {}", MACHINE_KEYS.join(", "), declarations::KEYS.join(", "));
     }
     error
 }

@@ -73,6 +73,7 @@ impl Adapter {
         let since = session.answered_at().unwrap_or(*self.first_step_at.get_or_insert(now));
         let is_silent = now.saturating_sub(since) > SILENT_BEATS_MAX * session.heartbeat_ms();
         let contact = if is_silent { Some(false) } else { session.answered_at().map(|_| true) };
+        self.panel.contact.lock().is_answered = contact == Some(true);
         let (id, kitchen) = (&self.panel.id, &self.kitchen);
         match contact.filter(|contact| self.logged_contact.replace(*contact) != Some(*contact)) {
             Some(true) => info!("Device {id} is connected to kitchen {kitchen}"),
@@ -163,6 +164,20 @@ impl Device for Adapter {
         self.panel.program.send_replace(Some(program.clone()));
     }
 
+    fn reports_selftest(&self) -> bool {
+        self.panel.has_selftest
+    }
+
+    fn selftest(&mut self, _now: Millis) {
+        if self.panel.has_selftest && !self.send_work(self.panel.facts.lanes[0], Work::Selftest) {
+            *self.panel.selftest_outcome.lock() = Some(false);
+        }
+    }
+
+    fn poll_selftest(&mut self, _now: Millis) -> Option<bool> {
+        self.panel.selftest_outcome.lock().take()
+    }
+
     fn on_lane_cleared(&mut self, _now: Millis, lane: Lane) {
         let mut lanes = self.panel.lanes.lock();
         if lanes.source == Source::Memory {
@@ -179,5 +194,6 @@ impl Device for Adapter {
     fn on_step(&mut self, now: Millis, session: &Session) {
         self.log_contact(now, session);
         self.log_blocked_lanes();
+        self.panel.contact.lock().has_tasks = !session.state().tasks.is_empty();
     }
 }

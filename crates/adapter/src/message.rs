@@ -9,6 +9,9 @@ use brigade_protocol::{DeviceId, Id, Lane, Millis, Mode, Photo, ProgramId, TaskS
 
 /// Time limit for requests other than actions.
 pub(super) const CONTROL_MS: Millis = 10_000;
+/// Time limit for a self-test. The kitchen waits for 10 s by default, including the messages.
+pub(super) const SELFTEST_MS: Millis = 8_000;
+const SELFTEST: &str = "selftest";
 /// Limit that keeps the device's `state` message within its maximum size.
 const DETAIL_CHARS_MAX: usize = 160;
 
@@ -58,8 +61,15 @@ impl Request {
         request
     }
 
+    pub(super) fn for_selftest(id: &DeviceId, lane: Lane) -> Self {
+        let mut request = Self::for_control(id, SELFTEST, lane);
+        request.params.insert("max_ms".to_owned(), json!(SELFTEST_MS));
+        request
+    }
+
+    /// Returns true if the request may set the machine in motion.
     pub(super) fn is_action(&self) -> bool {
-        self.params.contains_key("pizza")
+        self.params.contains_key("pizza") || self.verb == SELFTEST
     }
 
     /// Returns the time limit of an action.
@@ -99,7 +109,7 @@ fn list_fields(object: &impl Serialize) -> Map<String, Value> {
 }
 
 /// A message from a machine. `reading` creates it from the machine's output, and lists the names of its fields.
-#[derive(Debug, Default, PartialEq, Deserialize)]
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Message {
     pub(super) job: Option<String>,
     pub(super) done: Option<bool>,

@@ -7,13 +7,17 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use tokio_util::sync::CancellationToken;
 
 pub use crate::removal::RemovalWatch;
 use brigade_api::kitchen::enrolment::{DevicesGrant, DevicesRequest};
+use brigade_device::Device;
+use brigade_device::runtime::{Options, Runtime};
 use brigade_device_sim::line::Line;
+use brigade_net::tls::Dialer;
 use brigade_net::{files, secret};
 use brigade_protocol::{DeviceId, HEARTBEAT_MS};
-use brigade_web::invitation::Code;
+use brigade_web::invitation::{Code, Kind};
 
 /// How long to wait for a kitchen that has no leader.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -100,6 +104,31 @@ impl Pairing {
         line.devices.iter_mut().for_each(|device| device.key = grant.passwords.remove(device.id.as_str()));
         Ok(watch)
     }
+}
+
+/// Pairs a device with the code from `brigade ctl invite device`, and runs it until `stop` is cancelled or the kitchen removes it. The
+/// pairing is stored in `state_dir`, so later calls succeed even after the code has expired.
+pub async fn run_paired(
+    device: impl Device,
+    id: DeviceId,
+    code: &str,
+    state_dir: &Path,
+    stop: &CancellationToken,
+) -> Result<()> {
+    let code = Code::parse_as(code, Kind::Device)?;
+    let pairing = Pairing::establish(&code, std::slice::from_ref(&id), state_dir).await?;
+    let Pairing { grant, ca } = &pairing;
+    let options = Options {
+        password: grant.passwords.get(id.as_str()).cloned(),
+        controller_keys: grant.controller_keys.iter().map(|key| key.parse()).collect::<Result<_, _>>()?,
+        dialer: Dialer::for_urls(grant.brokers.iter().map(String::as_str), Some(ca))?,
+        ..Options::new(grant.kitchen.parse()?, id, grant.brokers.clone())
+    };
+    let work = async {
+        Runtime::new(device, options).run(stop.clone()).await;
+        Ok(())
+    };
+    RemovalWatch::guard(Some(RemovalWatch::new(&code, &pairing)?), stop, work).await
 }
 
 /// Returns the secret that identifies this machine. The first call creates it.

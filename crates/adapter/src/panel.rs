@@ -6,9 +6,10 @@ use std::path::PathBuf;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use super::declarations::Declarations;
 use super::lanes::{Lanes, Source};
 use super::message::{Failure, Message};
-use super::retreat::{Position, Retreat};
+use super::retreat::Position;
 use brigade_device::{DeviceEvent, Status};
 use brigade_protocol::{ARM_CLEAR, Condition, DeviceId, Facts, Fault, Hold, Lane, Level, Mode};
 
@@ -33,7 +34,20 @@ pub(super) struct Panel {
     /// True once the machine has sent any message.
     pub(super) has_spoken: watch::Sender<bool>,
     pub(super) position: Position,
+    pub(super) has_selftest: bool,
+    /// Whether the last self-test has passed, until the session has been told.
+    pub(super) selftest_outcome: Mutex<Option<bool>>,
+    pub(super) contact: Mutex<Contact>,
     state: Mutex<State>,
+}
+
+/// The session's last view of the kitchen.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Contact {
+    /// True while leases arrive.
+    pub(super) is_answered: bool,
+    /// True while the device has a task, or a result that the kitchen has not acknowledged.
+    pub(super) has_tasks: bool,
 }
 
 #[derive(Default)]
@@ -55,7 +69,7 @@ pub(super) enum Problem {
 }
 
 impl Panel {
-    pub(super) fn new(id: DeviceId, facts: Facts, retreat: Retreat, dir: PathBuf) -> Self {
+    pub(super) fn new(id: DeviceId, facts: Facts, declared: Declarations, dir: PathBuf) -> Self {
         let lanes = Mutex::new(Lanes::read_files(&dir, &facts.lanes));
         let (preparing, stopping, program, events, is_held, needs_stop, has_spoken, state) = Default::default();
         let panel = Self {
@@ -70,7 +84,10 @@ impl Panel {
             is_held,
             needs_stop,
             has_spoken,
-            position: Position::new(retreat),
+            position: Position::new(declared),
+            has_selftest: declared.selftest,
+            selftest_outcome: Mutex::default(),
+            contact: Mutex::default(),
             state,
         };
         panel.require_stop();
@@ -152,6 +169,11 @@ impl Panel {
         if self.state.lock().problems.insert(problem, fault.clone()) != Some(fault) {
             tracing::error!("Device {} will not accept work until {remedy}: {failure}", self.id);
         }
+    }
+
+    /// Returns the first reason why the device can't work.
+    pub(super) fn find_fault(&self) -> Option<Fault> {
+        self.state.lock().problems.values().next().cloned()
     }
 
     pub(super) fn has_problem(&self, problem: Problem) -> bool {

@@ -5,65 +5,15 @@
 
 use std::time::Duration;
 
-use serde::Deserialize;
 use tokio::sync::watch;
-use toml::Spanned;
-use toml::de::{DeTable, DeValue};
 
-use super::Error;
-use super::facts::{LONGEST_MS, TYPICAL_MS, default_max_ms};
-use super::message::{Answer, CONTROL_MS, Failure, Message};
-use brigade_protocol::{Action, DeviceId, Facts, Millis, Mode};
+use super::declarations::Declarations;
+use super::message::{Answer, Failure, Message};
+use brigade_protocol::Mode;
 
-/// The keys of a `[[device]]` table that this module reads, besides `typ_ms.home` and `max_ms.home`.
-pub(super) const KEYS: [&str; 2] = ["home", "stop_retreats"];
 /// Time that a machine gets for its first reading after a stop. Without this wait, staff would be asked about a robot that is clear, and a
 /// robot would be sent home before its protective stop is known.
 const READING_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// The support that a robot's owner has declared.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(default)]
-pub(super) struct Retreat {
-    pub home: bool,
-    pub stop_retreats: bool,
-    /// The times of `home`.
-    typ_ms: Option<Millis>,
-    max_ms: Option<Millis>,
-}
-
-impl Retreat {
-    /// Takes the declarations out of a `[[device]]` table.
-    pub fn extract(device: &mut Spanned<DeValue<'_>>) -> Result<Self, toml::de::Error> {
-        let mut own = DeTable::new();
-        if let DeValue::Table(table) = device.get_mut() {
-            own.extend(KEYS.into_iter().filter_map(|key| table.remove_entry(key)));
-            for (key, times) in table.iter_mut().filter(|(key, _)| matches!(&**key.get_ref(), "typ_ms" | "max_ms")) {
-                if let DeValue::Table(times) = times.get_mut() {
-                    own.extend(times.remove("home").map(|ms| (key.clone(), ms)));
-                }
-            }
-        }
-        Self::deserialize(toml::Deserializer::from(Spanned::new(device.span(), own)))
-    }
-
-    /// Adds `home` to a robot's facts if it is declared.
-    pub fn declare(self, id: &DeviceId, facts: Facts) -> Result<Facts, Error> {
-        let reject = |why: &str| Err(Error::Config(format!("device {id}: {why}")));
-        let typ_ms = self.typ_ms.unwrap_or(TYPICAL_MS);
-        let max_ms = self.max_ms.unwrap_or(default_max_ms(Action::Unload));
-        let longest_ms = LONGEST_MS - CONTROL_MS;
-        if self != Self::default() && !facts.kind.is_robot() {
-            reject("only robots have home and stop_retreats")
-        } else if !self.home && self.typ_ms.or(self.max_ms).is_some() {
-            reject("it has a time for home, but not that action: set home = true")
-        } else if !(typ_ms.max(1)..=longest_ms).contains(&max_ms) {
-            reject(&format!("set max_ms for home to a value from {typ_ms} to {longest_ms}"))
-        } else {
-            Ok(if self.home { facts.with_home(typ_ms, max_ms + CONTROL_MS) } else { facts })
-        }
-    }
-}
 
 /// Fails a `home` whose response does not say that the arm is out of the way.
 pub(super) fn require_clear(response: Message) -> Answer {
@@ -91,8 +41,8 @@ struct Reading {
 }
 
 impl Position {
-    pub fn new(retreat: Retreat) -> Self {
-        Self { stop_retreats: retreat.stop_retreats, has_home: retreat.home, reading: watch::Sender::default() }
+    pub fn new(declared: Declarations) -> Self {
+        Self { stop_retreats: declared.stop_retreats, has_home: declared.home, reading: watch::Sender::default() }
     }
 
     pub fn is_clear(&self) -> bool {

@@ -5,18 +5,29 @@ use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
 
 use brigade_net::discovery::HINTS_FILE;
 use brigade_net::files;
 
+use crate::driver::Variables;
 use crate::pairing::{PAIRINGS, find_state_dir};
+use crate::readiness::Readiness;
 
 /// The state directory of the services.
 pub(crate) const SYSTEM_STATE: &str = "/var/lib/brigade-robot";
 const STARTS: &str = "@starts";
+/// The variables that decide which programs and libraries a command finds, as in a Python virtual environment.
+const KEPT_VARIABLES: [&str; 4] = ["PATH", "VIRTUAL_ENV", "PYTHONPATH", "LD_LIBRARY_PATH"];
+/// Time that a new service gets to become ready.
+const READY_TIMEOUT: Duration = Duration::from_secs(30);
+/// A device must stay ready, or keep failing, for this long. A failed program is restarted every second.
+const STEADY: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How a machine was started when it was paired.
 #[derive(Serialize, Deserialize)]
@@ -25,6 +36,8 @@ pub(crate) struct Start {
     pub words: Vec<String>,
     /// The directory to which their paths are relative.
     pub dir: PathBuf,
+    #[serde(default)]
+    pub variables: Variables,
 }
 
 impl Start {
@@ -34,7 +47,9 @@ impl Start {
             .map(|word| word.into_string().map_err(|_| io::Error::other("an option is not UTF-8")));
         let mut words: Vec<String> = words.collect::<io::Result<_>>()?;
         words.drain(..usize::from(words.first().is_some_and(|word| word == "robot")));
-        Ok(Self { words, dir: std::env::current_dir()? })
+        let variables =
+            KEPT_VARIABLES.into_iter().filter_map(|name| Some((name.to_owned(), std::env::var(name).ok()?)));
+        Ok(Self { words, dir: std::env::current_dir()?, variables: variables.collect() })
     }
 
     pub fn save(&self, name: &str, state_dir: &Path) -> io::Result<()> {
@@ -45,8 +60,8 @@ impl Start {
     /// Returns the start with this name, and the state directory that has it.
     pub fn load(name: &str, state_dir: Option<&Path>) -> Result<(Self, PathBuf)> {
         let found = list_state_dirs(state_dir).into_iter().find(|dir| locate_start(name, dir).exists());
-        let dir =
-            found.with_context(|| format!("no device {name} has been paired on this machine: use --join CODE"))?;
+        let cure = if is_hidden() { "run this command as root" } else { "use --join CODE" };
+        let dir = found.with_context(|| format!("no device {name} has been paired on this machine: {cure}"))?;
         let path = locate_start(name, &dir);
         let start = std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?));
         Ok((start.with_context(|| format!("can't read {}: pair again", path.display()))?, std::path::absolute(dir)?))
@@ -62,6 +77,12 @@ pub fn list_state_dirs(given: Option<&Path>) -> Vec<PathBuf> {
     let usual = || [PathBuf::from(SYSTEM_STATE)].into_iter().chain(find_state_dir()).collect();
     let dirs: Vec<PathBuf> = given.map_or_else(usual, |dir| vec![dir.to_owned()]);
     dirs.into_iter().filter(|dir| dir.join(PAIRINGS).is_dir()).collect()
+}
+
+/// Returns true if this machine has the services' state directory, but this user can't read it.
+pub(crate) fn is_hidden() -> bool {
+    let is_denied = |dir: PathBuf| dir.read_dir().is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied);
+    is_denied(Path::new(SYSTEM_STATE).join(PAIRINGS))
 }
 
 /// Returns the systemd units of this machine's devices.
@@ -84,19 +105,69 @@ pub(crate) fn is_available() -> bool {
     is_installed && is_by_hand && rustix::process::geteuid().is_root() && Path::new("/run/systemd/system").exists()
 }
 
-/// Installs the service, enables it, and starts it again if it runs.
-pub(crate) fn install(name: &str) -> Result<()> {
+/// Installs the service, enables it, and starts it again if it runs. Succeeds once all devices are ready. `devices` are their names and
+/// their state directories.
+pub(crate) async fn install(name: &str, devices: &[(String, PathBuf)]) -> Result<()> {
     let (unit, program) = (name_unit(name), std::env::current_exe()?);
     let path = Path::new("/etc/systemd/system").join(&unit);
     let text = include_str!("../../../cluster/brigade-robot@.service")
         .replace("/usr/bin/brigade-robot", &program.to_string_lossy());
     files::replace(&path, text, files::PUBLIC).with_context(|| format!("can't write {}", path.display()))?;
-    for words in [&["daemon-reload"][..], &["enable", "--quiet", &unit], &["restart", &unit]] {
-        let status = Command::new("systemctl").args(words).status().context("can't run systemctl")?;
-        ensure!(status.success(), "`systemctl {}` failed", words.join(" "));
+    run_systemctl(&["daemon-reload"])?;
+    run_systemctl(&["enable", "--quiet", &unit])?;
+    run_systemctl(&["stop", &unit])?;
+    devices.iter().for_each(|(_, dir)| Readiness::forget(dir));
+    run_systemctl(&["start", &unit])?;
+    if let Err(error) = wait_until_ready(devices).await {
+        eprintln!("The last lines of the log:\n\n{}", read_log(&unit));
+        bail!(
+            "{error}. The service {unit} keeps trying. It has this shell's directory and PATH, but not its other variables. To \
+             change its options, repeat this command"
+        );
     }
+    let names: Vec<&str> = devices.iter().map(|(name, _)| name.as_str()).collect();
+    println!("Ready for work: {}", names.join(", "));
     println!("Started the service {unit}, which also starts at each boot. Its log: journalctl --unit {unit}");
     Ok(())
+}
+
+fn run_systemctl(words: &[&str]) -> Result<()> {
+    let status = Command::new("systemctl").args(words).status().context("can't run systemctl")?;
+    ensure!(status.success(), "`systemctl {}` failed", words.join(" "));
+    Ok(())
+}
+
+async fn wait_until_ready(devices: &[(String, PathBuf)]) -> Result<()> {
+    let deadline = Instant::now() + READY_TIMEOUT;
+    let mut unready_at = Instant::now();
+    let mut working_at = Instant::now();
+    loop {
+        sleep(POLL_INTERVAL).await;
+        let obstacles = devices.iter().filter_map(|(name, dir)| match Readiness::read(dir) {
+            Some(Readiness::Ready) => None,
+            Some(Readiness::Failing(why)) => Some((true, name, why)),
+            Some(Readiness::Waiting(why)) => Some((false, name, why)),
+            None => Some((false, name, "its adapter is not running".to_owned())),
+        });
+        let Some((is_failing, name, why)) = obstacles.max() else {
+            if unready_at.elapsed() >= STEADY {
+                return Ok(());
+            }
+            working_at = Instant::now();
+            continue;
+        };
+        unready_at = Instant::now();
+        if !is_failing {
+            working_at = unready_at;
+        }
+        ensure!(working_at.elapsed() < STEADY && unready_at < deadline, "{name} is paired, but not ready: {why}");
+    }
+}
+
+fn read_log(unit: &str) -> String {
+    let log = Command::new("journalctl").args(["--output=cat", "--lines=15", &format!("--unit={unit}")]).output();
+    let log = log.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
+    log.lines().map(|line| format!("    {line}\n")).collect()
 }
 
 fn name_unit(name: &str) -> String {

@@ -10,7 +10,7 @@ use tracing::{info, warn};
 
 use super::driver::{Driver, Listener};
 use super::handover::Handover;
-use super::message::{Answer, Failure, Message, Request};
+use super::message::{Answer, Failure, Message, Request, SELFTEST_MS};
 use super::panel::{Panel, Problem};
 use super::reading::warn_once;
 use super::world::World;
@@ -41,6 +41,7 @@ pub(super) struct Worker<'a> {
 pub(super) enum Work {
     Task { task: Box<TaskStart>, started_at: Instant, cancel: CancellationToken },
     HeatOff,
+    Selftest,
 }
 
 impl Worker<'_> {
@@ -52,6 +53,10 @@ impl Worker<'_> {
                 Some(work) = queue.recv() => match work {
                     Work::Task { task, started_at, cancel } => self.run_task(*task, started_at, &cancel).await?,
                     Work::HeatOff => self.secure_machine().await?,
+                    Work::Selftest => {
+                        let answer = self.run_selftest().await?;
+                        *self.panel.selftest_outcome.lock() = Some(answer.is_ok());
+                    }
                 },
                 () = self.shutdown.cancelled() => break,
                 () = async { drop(needs_stop.wait_for(|needs_stop| *needs_stop).await) } => self.secure_machine().await?,
@@ -61,7 +66,41 @@ impl Worker<'_> {
         if self.panel.is_robot() || is_occupied { self.secure_machine().await } else { Ok(()) }
     }
 
-    async fn run_task(&self, task: TaskStart, started_at: Instant, cancel: &CancellationToken) -> Result<(), Error> {
+    /// Like a task, a self-test that fails is reported only after the robot has stopped.
+    pub(super) async fn run_selftest(&self) -> Result<Answer, Error> {
+        let id = &self.panel.id;
+        info!("Device {id} is starting its self-test");
+        self.panel.position.note_motion();
+        let panel = self.panel.clone();
+        let listener: Listener = Arc::new(move |message| panel.apply_status(message));
+        let request = Request::for_selftest(id, self.lane);
+        let mut holds = self.panel.is_held.subscribe();
+        let answer = tokio::select! {
+            biased;
+            () = self.shutdown.cancelled() => Err(Failure::new(CANCELLED, "stopped on request")),
+            () = async { drop(holds.wait_for(|is_held| *is_held).await) } => Err(Failure::new(CANCELLED, "the device is on hold")),
+            () = sleep(Duration::from_millis(SELFTEST_MS)) => Err(Failure::new(WATCHDOG, format!("no answer within {SELFTEST_MS} ms"))),
+            answer = self.driver.send_request(&request, &listener) => answer,
+        };
+        match &answer {
+            Ok(_) => info!("Device {id} has passed its self-test"),
+            Err(failure) => {
+                warn!("Device {id} has failed its self-test: {failure}");
+                self.driver.abandon_action().await;
+                if self.panel.is_robot() {
+                    self.secure_machine().await?;
+                }
+            }
+        }
+        Ok(answer)
+    }
+
+    pub(super) async fn run_task(
+        &self,
+        task: TaskStart,
+        started_at: Instant,
+        cancel: &CancellationToken,
+    ) -> Result<(), Error> {
         let handover = Arc::new(Handover::new(task, self.panel.clone(), self.ovens, self.world.clone()));
         let answer = tokio::select! {
             biased;
@@ -87,7 +126,7 @@ impl Worker<'_> {
         // Time spent waiting for an earlier `heat_off` does not count as baking.
         let started_at = Instant::now();
         let request = Request::for_task(&self.panel.id, &handover.task);
-        info!("Device {} is starting {}", self.panel.id, handover.task.attempt.id);
+        info!("Device {} is starting {}", self.panel.id, describe_task(&handover.task));
         handover.reserve_destination().await.map_err(|error| Failure::new("STATE_DIR", error.to_string()))?;
         if *self.panel.needs_stop.borrow() {
             return Err(Failure::unreachable("the program has failed"));
@@ -116,7 +155,7 @@ impl Worker<'_> {
     }
 
     fn finish_task(&self, handover: &Handover, message: &Message) -> End {
-        info!("Device {} finished {}", self.panel.id, handover.task.attempt.id);
+        info!("Device {} finished {}", self.panel.id, describe_task(&handover.task));
         handover.record_move();
         belt::record_arrival(self.panel, self.lane);
         if handover.action == Action::Inspect && message.verdict.is_none() {
@@ -140,7 +179,7 @@ impl Worker<'_> {
     }
 
     async fn abort_task(&self, handover: &Handover, failure: Failure) -> Result<(), Error> {
-        warn!("Device {} did not finish {}: {failure}", self.panel.id, handover.task.attempt.id);
+        warn!("Device {} did not finish {}: {failure}", self.panel.id, describe_task(&handover.task));
         if handover.action == Action::Bake {
             return self.abort_bake(handover, failure).await;
         }
@@ -170,7 +209,7 @@ impl Worker<'_> {
     }
 
     /// Stops a robot, or switches off the heat in an oven slot. Retries until it succeeds or the adapter shuts down.
-    async fn secure_machine(&self) -> Result<(), Error> {
+    pub(super) async fn secure_machine(&self) -> Result<(), Error> {
         let (verb, problem) = match self.panel.facts.kind {
             DeviceKind::BeforeOven | DeviceKind::AfterOven | DeviceKind::Both => ("stop", Problem::Stop),
             DeviceKind::Oven => ("heat_off", Problem::HeatOff(self.lane)),
@@ -179,6 +218,7 @@ impl Worker<'_> {
         if self.panel.is_robot() {
             self.panel.stopping.notify_waiters();
         }
+        let began = Instant::now();
         let response = loop {
             match self.driver.send_control(verb, self.lane).await {
                 Ok(response) => break response,
@@ -189,11 +229,28 @@ impl Worker<'_> {
             }
             sleep(RETRY_INTERVAL).await;
         };
+        let (id, ms) = (&self.panel.id, began.elapsed().as_millis());
+        match self.panel.is_robot() {
+            true => info!("Device {id} has confirmed `stop` after {ms} ms"),
+            false => info!("Device {id} has confirmed `heat_off` for slot {} after {ms} ms", self.lane),
+        }
         self.panel.position.note_stop(&response);
         self.panel.clear_problem(problem);
         self.panel.needs_stop.send_replace(false);
         Ok(())
     }
+}
+
+/// Returns a task's ID, attempt and place, for the log.
+fn describe_task(TaskStart { attempt, act, params, lane, .. }: &TaskStart) -> String {
+    let name = params.oven.as_ref().map(ToString::to_string).or_else(|| params.shelf.as_ref().map(ToString::to_string));
+    let place = match (name.zip(params.slot), &params.station) {
+        (Some((name, slot)), _) => format!(", at {name} slot {slot}"),
+        (None, Some(station)) => format!(", at {station}"),
+        (None, None) if act.known() == Some(Action::Bake) => format!(", in slot {lane}"),
+        (None, None) => String::new(),
+    };
+    format!("{}, attempt {}{place}", attempt.id, attempt.att)
 }
 
 fn describe_end(Failure { code, detail, .. }: Failure) -> End {

@@ -14,6 +14,7 @@ use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
 use self::http::Http;
@@ -22,6 +23,7 @@ use brigade_protocol::{Lane, Verdict};
 
 pub use self::sentinel::send_last_stop;
 use self::shell::Shell;
+pub(super) use self::shell::Variables;
 use self::watchdog::Watchdog;
 use crate::message::{Answer, CONTROL_MS, Failure, Message, Request};
 use crate::panel::Panel;
@@ -33,7 +35,11 @@ pub(super) struct Driver {
     stop_command: Option<String>,
     status_command: Option<String>,
     panel: Arc<Panel>,
+    transcript: Option<Transcript>,
 }
+
+/// Receives each request, and each message about it, as an arrow and a JSON object.
+pub(super) type Transcript = fn(&str, Value);
 
 enum Form {
     Exec(String),
@@ -47,21 +53,25 @@ enum Form {
 pub(super) type Listener = Arc<dyn Fn(&Message) -> Result<(), Failure> + Send + Sync>;
 
 impl Driver {
-    pub(super) fn new(machine: &Machine, lock: File, panel: Arc<Panel>) -> Result<Self, Error> {
+    pub(super) fn new(machine: &Machine, lock: File, panel: Arc<Panel>, variables: &Variables) -> Result<Self, Error> {
         let form = match (&machine.exec, &machine.lines, &machine.http) {
             (Some(command), _, _) => Form::Exec(command.clone()),
             (_, Some(command), _) => Form::Lines(Lines::new(command.clone())),
             (_, _, Some(url)) => Form::Http(Http::new(url, panel.id.clone())?),
             (None, None, None) => Form::Timer,
         };
-        let shell = Shell::new(machine.dir.clone(), lock).map_err(Error::Shell)?;
+        let shell = Shell::new(machine.dir.clone(), lock, variables.clone()).map_err(Error::Shell)?;
         let default_stop = machine.exec.as_deref().filter(|_| panel.is_robot()).map(|exec| append_verb(exec, "stop"));
         let stop_command = machine.stop.clone().or(default_stop);
         if panel.is_robot() {
             sentinel::arm_stop_on_exit(&shell, &panel, stop_command.as_deref(), machine.http.as_deref())
                 .map_err(Error::Shell)?;
         }
-        Ok(Self { form, shell, stop_command, status_command: machine.status.clone(), panel })
+        Ok(Self { form, shell, stop_command, status_command: machine.status.clone(), panel, transcript: None })
+    }
+
+    pub(super) fn with_transcript(self, transcript: Transcript) -> Self {
+        Self { transcript: Some(transcript), ..self }
     }
 
     /// Polls the status and keeps the `--lines` program running, until `stop` is cancelled.
@@ -75,6 +85,17 @@ impl Driver {
     }
 
     pub(super) async fn send_request(&self, request: &Request, listener: &Listener) -> Answer {
+        let Some(transcript) = self.transcript else { return self.route_request(request, listener).await };
+        transcript("→", json!(request));
+        let listener = listener.clone();
+        let transcribed: Listener = Arc::new(move |message| {
+            transcript("←", json!(message));
+            listener(message)
+        });
+        self.route_request(request, &transcribed).await
+    }
+
+    async fn route_request(&self, request: &Request, listener: &Listener) -> Answer {
         let listener =
             &if request.verb == "inspect" { listener.clone() } else { refuse_failing_verdict(listener.clone()) };
         if let Some(command) = self.stop_command.as_ref().filter(|_| request.verb == "stop") {

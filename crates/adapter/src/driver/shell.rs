@@ -4,6 +4,7 @@
 //! the adapter and all guards have exited, another shell, called the sentinel, runs the stop command. The guards and the sentinel hold the
 //! device's lock, so the next adapter waits for them to exit.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, PipeReader, PipeWriter, Write};
 use std::os::unix::process::ExitStatusExt;
@@ -38,8 +39,12 @@ read -r _ && exit
 /bin/sh -c "$1" >/dev/null 2>&1
 kill -KILL 0"#;
 
+/// Environment variables that all of a machine's programs get.
+pub(crate) type Variables = BTreeMap<String, String>;
+
 pub(super) struct Shell {
     dir: PathBuf,
+    variables: Variables,
     lock: File,
     sentinel_input: (PipeReader, PipeWriter),
 }
@@ -54,8 +59,8 @@ pub(super) struct Program {
 }
 
 impl Shell {
-    pub(super) fn new(dir: Option<PathBuf>, lock: File) -> io::Result<Self> {
-        Ok(Self { dir: dir.unwrap_or_else(|| ".".into()), lock, sentinel_input: io::pipe()? })
+    pub(super) fn new(dir: Option<PathBuf>, lock: File, variables: Variables) -> io::Result<Self> {
+        Ok(Self { dir: dir.unwrap_or_else(|| ".".into()), variables, lock, sentinel_input: io::pipe()? })
     }
 
     pub(super) fn start_sentinel(&self, stop: &str, variables: Vec<(String, String)>) -> io::Result<()> {
@@ -95,7 +100,7 @@ impl Shell {
 
     fn build_command(&self, script: &str) -> Command {
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", script]).current_dir(&self.dir).process_group(0);
+        command.args(["-c", script]).envs(&self.variables).current_dir(&self.dir).process_group(0);
         command
     }
 }
