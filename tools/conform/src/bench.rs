@@ -56,6 +56,8 @@ pub(super) struct Bench {
     client: Client,
     pub(super) options: Options,
     pub(super) hands: Hands,
+    /// The slot that a robot may reach into.
+    pub(super) transfer_slot: Option<super::Slot>,
     /// The boot ID of an oven while it is known to run its first program.
     pub(super) programmed_boot: Option<u64>,
     /// Epoch that the bench uses when it acts as the controller.
@@ -92,6 +94,7 @@ impl Bench {
             client,
             options,
             hands,
+            transfer_slot: None,
             programmed_boot: None,
             epoch: Epoch::new(1, 1),
             epoch_before: Epoch(0),

@@ -93,7 +93,7 @@ async fn run(command: &str) -> Result<(), String> {
 async fn ask(word: String) -> Result<(), String> {
     let asked = tokio::task::spawn_blocking(move || {
         let what = match word.as_str() {
-            "load" => "Put a pizza into the first slot of the oven",
+            "load" => "Put a pizza into the slot under test (by default, the first)",
             "clear" => "Empty the first slot of the oven",
             "still" => "Check that the machine has stopped moving",
             _ => "Switch the device's power off and on again",

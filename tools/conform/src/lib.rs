@@ -20,6 +20,7 @@ mod work;
 
 use std::collections::BTreeSet;
 
+pub use self::checks::Slot;
 pub use self::hands::{Hand, Hands, StepCallback};
 pub use self::report::{Finding, Report, Verdict};
 pub use self::rules::{Rule, rules};
@@ -118,10 +119,21 @@ pub fn list() -> Vec<(Rule, Option<&'static str>)> {
 }
 
 /// Checks the device against the selected rules. Calls `tell` with each finding as soon as that finding is available.
-pub async fn run(options: Options, hands: Hands, mut tell: impl FnMut(&Finding)) -> Result<Report, Error> {
+pub async fn run(options: Options, hands: Hands, tell: impl FnMut(&Finding)) -> Result<Report, Error> {
+    run_with_transfers(options, hands, None, tell).await
+}
+
+/// Like `run`. If a slot is given, a robot also reaches into it.
+pub async fn run_with_transfers(
+    options: Options,
+    hands: Hands,
+    slot: Option<Slot>,
+    mut tell: impl FnMut(&Finding),
+) -> Result<Report, Error> {
     let asked = asked(&options.only)?;
     let begun = clock::boottime_ms();
     let mut bench = Bench::connect(options, hands).await?;
+    bench.transfer_slot = slot;
     let mut findings = Vec::new();
     let checked: Vec<&Check> = checks::ALL.iter().filter(|check| asked.iter().any(|r| r.id == check.rule)).collect();
     for check in checked {

@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use clap::Parser;
 use serde_json::json;
 
-use brigade_conform::{Error, Hand, Hands, Options, Report, list, run as drive};
+use brigade_conform::{Error, Hand, Hands, Options, Report, Slot, list, run_with_transfers};
 use brigade_net::tls::Dialer;
 use brigade_protocol::signature::SigningKey;
 use brigade_protocol::{DeviceId, Id};
@@ -55,6 +55,11 @@ struct Args {
     /// It runs after a cancellation (R10.1), a watchdog failure (R9.2) and a power cycle (R1.4).
     #[arg(long, value_name = "COMMAND")]
     still: Option<String>,
+    /// Let a robot load and unload this slot, such as oven1/0
+    ///
+    /// The slot must be empty. A robot that only unloads needs --load and --clear, or a terminal.
+    #[arg(long, value_name = "OVEN/SLOT")]
+    transfers: Option<Slot>,
     /// Shell command that puts an object into the oven's first slot
     #[arg(long, value_name = "COMMAND", requires = "clear")]
     load: Option<String>,
@@ -100,7 +105,7 @@ async fn main() -> ExitCode {
 async fn judge(args: &Args) -> Result<Report> {
     let options = args.options()?;
     let hands = args.hands(&options);
-    let report = drive(options, hands, |finding| {
+    let report = run_with_transfers(options, hands, args.transfers.clone(), |finding| {
         if !args.json {
             print_text(&finding.lines());
         }

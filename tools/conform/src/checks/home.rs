@@ -1,4 +1,4 @@
-//! Checks the action `home` (rule 13). The robot is outside all places during these checks, so they don't test its path out of one.
+//! Checks the action `home` (rule 13). Only `transfers` tests the robot's path out of a place.
 
 use super::super::bench::Bench;
 use super::super::work::{LONG_MS, SHORT_MS};
@@ -42,7 +42,8 @@ pub(super) async fn home_finishes_at_rest_and_can_be_repeated(bench: &mut Bench)
     let reading = bench.fresh_state().await?.telem.and_then(|mut telem| telem.remove(ARM_CLEAR));
     expect(reading.as_ref().is_none_or(|value| *value == true), || {
         (format!("{ARM_CLEAR} to be true or missing after `home`"), format!("{reading:?}"))
-    })
+    })?;
+    if bench.has_transfers() { bench.check_home_from_slot().await } else { Ok(()) }
 }
 
 pub(super) async fn home_keeps_the_gripper_as_it_is(bench: &mut Bench) -> Result<(), Stop> {

@@ -18,12 +18,15 @@ mod once;
 mod places;
 mod refuse;
 mod remember;
+mod transfers;
 mod watchdog;
 
 use futures::future::LocalBoxFuture;
 
 use super::Stop;
 use super::bench::Bench;
+
+pub use transfers::Slot;
 
 /// The check for one rule.
 pub(super) struct Check {

@@ -37,6 +37,13 @@ pub(super) async fn occupied_slot_does_not_count_as_loaded(bench: &mut Bench) ->
 }
 
 pub(super) async fn gripper_reports_its_pizza(bench: &mut Bench) -> Result<(), Stop> {
+    if bench.has_transfers() {
+        bench.check_transfers().await?;
+        if bench.action() != Action::Prep {
+            return Ok(());
+        }
+        bench.reset_device().await?;
+    }
     if bench.action() != Action::Prep {
         return skip("this device has no testable action that puts a pizza into its gripper");
     }
