@@ -40,7 +40,9 @@ def is_stopped(dashboard: TextIO, checks_safety: bool = True) -> bool:
 
 def stop_arm() -> None:
     dashboard = connect_dashboard()
-    ask(dashboard, "stop", "Stopped")
+    # In Local mode, the server refuses even `stop`. That is harmless if no program runs.
+    if not ask(dashboard, "stop", "").startswith("Stopped") and not is_stopped(dashboard, checks_safety=False):
+        sys.exit("stop: the arm has refused; switch it to Remote Control")
     while not is_stopped(dashboard, checks_safety=False):
         pass
 

@@ -31,6 +31,8 @@ class Dashboard(socketserver.StreamRequestHandler):
                 self.is_starting = True
                 motor.start(self.program)
                 return "Starting program"
+            case ["stop"] if self.server.is_local:
+                return "Command is not allowed due to safety reasons, please switch robot to Remote Control mode"
             case ["stop"]:
                 motor.brake()
                 return "Stopped"
@@ -61,12 +63,19 @@ class UniversalRobots(ArmTests, HomingTests, Case):
 
     def start_peer(self):
         server = socketserver.ThreadingTCPServer((HOST, 0), Dashboard)
-        server.motor = self.motor
+        server.motor, server.is_local, self.server = self.motor, False, server
         self.port = self.serve(server)
         state = socketserver.ThreadingTCPServer((HOST, 0), RealTime)
         state.is_at_home = self.is_at_home
         variables = f"UR_HOME=0,-90,90,-90,-90,0 UR_STATE_PORT={self.serve(state)}"
         return "--exec", f"env {variables} python3 examples/universal-robots/arm.py {HOST} {self.port}"
+
+    def test_refused_stop_counts_only_while_no_program_runs(self):
+        self.server.is_local = True
+        stop = ["python3", "examples/universal-robots/arm.py", HOST, str(self.port), "stop"]
+        self.assertEqual(self.start(*stop).wait(TIMEOUT), 0)
+        self.motor.start("taught.urp", steps=10**9)
+        self.assertEqual(self.start(*stop).wait(TIMEOUT), 1)
 
     @unittest.skipUnless(platform.machine() == "x86_64", "ur_rtde is only installed on x86-64")
     def test_server_satisfies_independent_client(self):
