@@ -20,16 +20,18 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 # Builds the program as `make test-heavy` does, so that a suite that follows it compiles nothing again.
 BUILD_TESTED := $(CARGO) build --quiet --profile test --config .cargo/optimised.toml
 MUJOCO_PROGRAM := $(or $(PROGRAM),$(TARGET)/debug/brigade)
+PACKAGED := --package brigade --package brigade-adapter --package brigade-conform
 ARTIFACTS := $(TARGET)/release-artifacts
 SERVERS_REQUIRED := BRIGADE_NEEDS_MOSQUITTO=1 BRIGADE_NEEDS_POSTGRES=1
 ISOLATED := unshare --net --pid --fork --kill-child --mount-proc
+INSTALL_TEST := $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brigade
 FORMAT_HELP := '/^\#\# / { printf "\n%s\n", substr($$0, 4) } /^[a-z-]+:.*\#\# / { printf "  %-16s %s\n", $$1, $$2 }'
 
 .PHONY: help help-all demo test test-all test-heavy verify fix build docs release deps \
-	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
+	release-check test-views long-compatibility long-semver long-ci long-simulate long-layouts long-failures long-failovers long-cuts long-week long-restores long-chaos long-fleet long-rabbitmq long-fuzz long-pooler long-recording long-upgrade long-day long-later long-month long-robots long-arm64 long-procedures long-backups long-power long-conform long-adapter long-mutants long-api long-page long-camera long-monitoring \
 	bench bench-schedule bench-system bench-faults bench-witness bench-archive bench-report bench-page \
-	release-build image deb compose-test kubernetes-test package-test install-test \
-	examples example-opcua example-ros example-mujoco demo-mujoco film-mujoco mujoco-deps film
+	release-build image deb deb-arm64 compose-test kubernetes-test package-test install-test \
+	examples example-opcua example-ros example-micropython example-mujoco demo-mujoco film-mujoco mujoco-deps film
 
 ## Everyday commands
 demo: build ## Run a kitchen on this machine until Ctrl-C: DEMO="--kitchens 2"
@@ -165,16 +167,30 @@ long-power: deps ## Simulate power cuts in kitchens under load: ROUNDS=100 SEED=
 long-month: deb ## Live through a month on machines with systemd: an upgrade, reboots, wrong clocks, a new router, a theft and a fire; needs root
 	scripts/test-month $(ARTIFACTS) $(MONTH_RELEASE)
 
+long-robots: deps ## Pair, commission, reboot, upgrade and purge robots with the packages, on machines with systemd; needs root
+	$(BUILD_TESTED) --workspace --bins --examples
+	RUST_CAMERA=$(abspath $(TARGET))/debug/examples/paired $(INSTALL_TEST) firmware rust_example_pairs_and_inspects
+	scripts/deb $(TARGET)/robots $(TARGET)/debug
+	python3 -B tests/install/boxes.py $(TARGET)/month/base
+	ROBOT_PACKAGES=$(abspath $(TARGET))/robots BOX_BASE=$(abspath $(TARGET))/month/base \
+		$(INSTALL_TEST) integrator robots_go_from_bare_machine_to_purge
+
+long-arm64: deps ## Let an arm64 robot cook, and an arm64 node take over from x86 nodes, in an emulator; needs root
+	@scripts/install-deps arm64 test
+	$(BUILD_TESTED)
+	$(MAKE) deb-arm64 PROFILE=debug
+	ARM64_PACKAGES=$(abspath $(TARGET))/arm64/packages $(INSTALL_TEST) arm64 emulated_robot_cooks_and_emulated_node_takes_over
+
 long-procedures: deps ## Replace a node, the keys, the router and the backend, restart and restore, in random orders: ROUNDS=5 FROM=1; needs root
 	$(BUILD_TESTED)
 	for seed in $$(seq $(or $(FROM),1) 1000000 | head -n $(or $(ROUNDS),5)); do \
 		echo "seed $$seed"; \
-		SEED=$$seed $(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brigade procedures all_procedures_keep_alarms_and_backups || exit; \
+		SEED=$$seed $(INSTALL_TEST) procedures all_procedures_keep_alarms_and_backups || exit; \
 	done
 
 long-backups: deps ## Take daily backups for 60 simulated days, on a disk of the documented size; needs root
 	$(BUILD_TESTED)
-	$(ISOLATED) python3 -B tests/install/run.py $(TARGET)/debug/brigade disk sixty_days_of_backups_refuse_no_order
+	$(INSTALL_TEST) disk sixty_days_of_backups_refuse_no_order
 
 long-conform: deps ## Test the conformance kit with 87 devices that each break one rule
 	BRIGADE_NEEDS_MOSQUITTO=1 $(TEST) --test conform -- --ignored --nocapture --test-threads 1
@@ -212,6 +228,12 @@ example-opcua: deps ## Test the OPC UA example
 example-ros: deps ## Test the ROS 2 example
 	$(BUILD_TESTED)
 	scripts/test-examples $(TARGET)/debug/brigade ros2
+
+example-micropython: deps ## Test the oven in MicroPython; needs root, and micromamba or conda
+	$(BUILD_TESTED) --workspace --bins
+	MICROPYTHON=$$(scripts/find-micropython) && export MICROPYTHON CONFORM=$(abspath $(TARGET))/debug/brigade-conform && \
+		$(INSTALL_TEST) firmware oven_passes_the_conformance_kit && \
+		$(INSTALL_TEST) firmware oven_bakes_through_a_killed_leader_and_follows_a_rotation
 
 example-mujoco: mujoco-deps ## Test the MuJoCo example; to skip the build, give PROGRAM=path/to/brigade
 	$(if $(PROGRAM),,$(BUILD_TESTED))
@@ -260,13 +282,16 @@ bench-page: release-build ## Measure the pages' first paint, update delay and fr
 
 ## Packages
 release-build: deps ## Build the optimised programs
-	$(CARGO) build --release --locked --package brigade --package brigade-adapter --package brigade-conform --package brigade-check-history
+	$(CARGO) build --release --locked $(PACKAGED) --package brigade-check-history
 
 image: release-build ## Build the container image brigade:latest
 	scripts/image brigade:latest
 
-deb: release-build ## Build the Debian packages
+deb: release-build ## Build the Debian packages for this machine
 	scripts/deb $(ARTIFACTS)
+
+deb-arm64: deps ## Build the Debian packages for arm64 on another kind of machine; PROFILE=debug is quicker
+	programs=$$(scripts/build-arm64 $(or $(PROFILE),release) $(PACKAGED)) && scripts/deb $(TARGET)/arm64/packages "$$programs"
 
 compose-test: release-build ## Run docker-compose.yml and kill its containers; needs root
 	python3 tests/compose/run.py $(TARGET)/release/brigade $(TARGET)/compose $(PROFILES)

@@ -14,21 +14,21 @@ sys.path.append(str(Path(__file__).parents[1] / "compose"))
 from engine import install  # noqa: E402
 from images import mirror  # noqa: E402
 
-PACKAGES = "systemd,systemd-sysv,dbus,adduser,libstdc++6,ca-certificates,rclone"
+PACKAGES = "systemd,systemd-sysv,dbus,adduser,libstdc++6,ca-certificates,rclone,python3-venv"
 SHIFT = {"LD_PRELOAD": "/usr/local/lib/clockshift.so", "CLOCKSHIFT_FILE": "/usr/local/lib/clock"}
 
 
 def build_base(root):
     """Call this outside the test's namespaces, because it downloads packages."""
     install("systemd-nspawn")
-    if not (root / "complete").exists():
+    if not (root / "complete").exists() or (root / "complete").read_text() != PACKAGES:
         install("debootstrap")
         shutil.rmtree(root, ignore_errors=True)
         root.parent.mkdir(parents=True, exist_ok=True)
         words = ["debootstrap", "--variant=minbase", f"--include={PACKAGES}", "bookworm", root, mirror()]
         subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
         subprocess.run(["chroot", root, "apt-get", "clean"], check=True)
-        (root / "complete").touch()
+        (root / "complete").write_text(PACKAGES)
 
 
 def list_hierarchies():

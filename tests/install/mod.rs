@@ -50,6 +50,8 @@ tests! {
         removed_device_loses_access_to_every_broker,
         stolen_device_code_cannot_replace_a_device_or_add_a_node,
         stolen_sign_in_link_works_once_and_only_with_its_role;
+    firmware:
+        firmware_pairs_with_whole_code_and_a_ca_without_constraints;
     contact:
         cut_off_box_names_another_and_passes_orders_on,
         replaced_box_is_told_so_and_stops,

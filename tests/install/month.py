@@ -89,8 +89,8 @@ class Month:
     def type_command(self, box, command):
         if " robot " not in command:
             return box.run(command)
-        if not (box.root / "usr/bin/brigade").exists():
-            return box.serve(command.replace("brigade robot", "brigade-robot")).output
+        if (box.root / "usr/bin/brigade-robot").exists():
+            return box.serve(command).output
         # Release 0.3.0 installs no service, so its owners have written their own.
         (box.root / "etc/systemd/system/brigade-arm.service").write_text(UNIT_BY_HAND.format(f"/usr/bin/{command}"))
         return box.run("systemctl enable --now brigade-arm")
@@ -227,7 +227,6 @@ def restore_after_fire(month, devices):
         devices[0].run("systemctl disable --now brigade-arm")
         code = invite(box, "device --uses 3")
         for machine in devices:
-            program = "brigade robot" if shutil.which("brigade", path=machine.root / "usr/bin") else "brigade-robot"
-            machine.serve(f"{program} --join {code} {DEVICES[machine.name]}")
+            machine.serve(f"brigade robot --join {code} {DEVICES[machine.name]}")
     assert read(box, "orders show order-1")["status"] in ("READY", "COLLECTED")
     month.check_doctors([*boxes, devices[0]])
