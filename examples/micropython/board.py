@@ -37,7 +37,7 @@ class Board:
             self.heater = Pin(HEATER_PIN, Pin.OUT, value=0)
         self.heater.value(0)
         self.is_heating = False
-        self.uptime_ms = 0
+        self.uptime_ms: int = 0
         self.ticks: int = time.ticks_ms()  # type: ignore[attr-defined]
 
     def is_occupied(self) -> bool:
@@ -51,6 +51,7 @@ class Board:
     def read_uptime_ms(self) -> int:
         """Adds up differences, because the counter of ticks wraps around after some days."""
         ticks: int = time.ticks_ms()  # type: ignore[attr-defined]
-        self.uptime_ms += time.ticks_diff(ticks, self.ticks)  # type: ignore[attr-defined]
+        passed_ms: int = time.ticks_diff(ticks, self.ticks)  # type: ignore[attr-defined]
+        self.uptime_ms += passed_ms
         self.ticks = ticks
         return self.uptime_ms

@@ -15,6 +15,8 @@ TICK_S = 0.02
 # A TLS handshake can take seconds on a microcontroller.
 CONNECT_S = 10
 SEND_S = 3
+# Each instruction causes a state of up to 4 kB, so a burst of them could exhaust the memory.
+UNSENT_MAX = 4
 
 
 async def control_oven(board: Board, session: Session) -> None:
@@ -28,6 +30,8 @@ async def control_oven(board: Board, session: Session) -> None:
 async def receive(client: Client, board: Board, session: Session) -> None:
     try:
         while True:
+            while len(session.messages) >= UNSENT_MAX:
+                await asyncio.sleep(TICK_S)
             topic, payload, is_retained = await client.read_message()
             leaf = topic.split("/", 3)[3].replace(DEVICE + "/", "", 1)
             session.receive(board.read_uptime_ms(), leaf, payload, is_retained)

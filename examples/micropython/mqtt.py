@@ -23,7 +23,9 @@ def encode_text(text: str) -> bytes:
     return struct.pack("!H", len(data)) + data
 
 
-async def open_stream(url: str, context: "ssl.SSLContext | None") -> "tuple[asyncio.StreamReader, asyncio.StreamWriter]":
+async def open_stream(
+    url: str, context: "ssl.SSLContext | None"
+) -> "tuple[asyncio.StreamReader, asyncio.StreamWriter]":
     """With a context, the server's certificate must be valid for the URL's host."""
     host, port = url.split("/")[2].rsplit(":", 1)
     host = host.strip("[]")

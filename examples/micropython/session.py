@@ -116,6 +116,9 @@ class Session:
         self.held_by["lease"] = lease["held"]
         if not lease["held"] and sent_at > self.zone_held_at:
             self.held_by["all/cmd"] = False
+        # R4.2: a lease that has expired on its way must not start the time that R8.2 grants.
+        if now >= sent_at + lease["l_ms"]:
+            return
         for bake in self.oven.bakes:
             is_listed = any(instruction in lease["open"] for instruction in bake.instructions)
             bake.leased_until = sent_at + lease["l_ms"] if is_listed else None
