@@ -65,6 +65,12 @@ def oven_bakes_through_a_killed_leader_and_follows_a_rotation(network):
     misled.stop()
     stranger.stop()
 
+    for box in boxes:
+        config = box.state / "node.toml"
+        config.write_text("allow_unsigned_devices = true\n" + config.read_text())
+        box.stop()
+        kitchen.restart(box)
+        kitchen.wait_until_redundant(box)
     firmware = start_oven(oven, invite_firmware(boxes[0])).wait_for_output("Connected to mqtts://")
     code = kitchen.invite(boxes[0], "device --uses 2")
     for name, kind in (("arm1", "before-oven"), ("arm2", "after-oven")):

@@ -21,7 +21,8 @@ pub(super) async fn write(session: &Session, answer: &Value, path: &Path, out: O
     store_settings(answer, path).await.map_err(|error| Failure::Node(format!("{error:#}")))?;
     session.print(out, answer, |InvitedView { invitation, .. }| {
         format!(
-            "Wrote {}. Copy it to the device, and start the firmware before {}.\n",
+            "Wrote {}. Copy it to the device, and start the firmware before {}.\n\
+             If it does not verify signatures, the nodes need allow_unsigned_devices = true to admit it.\n",
             path.display(),
             time(&invitation.ends_at)
         )
