@@ -38,7 +38,7 @@ def allow_for_emulation(box):
 
 
 def read_state(box):
-    """Returns the node's own copy of the orders, the pizzas' histories and the recipes, without the times that count from now."""
+    """Returns the node's own copy of the orders, pizzas and recipes, without the times that count from now."""
 
     def drop_ages(fields):
         return {name: value for name, value in fields.items() if not re.search("(since|_in|_ago)_ms$", name)}

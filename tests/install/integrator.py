@@ -1,4 +1,4 @@
-"""An integrator's way with the Debian packages under real systemd, from a bare machine to its purge. `make long-robots` runs it."""
+"""The Debian packages under real systemd, from a bare machine to its purge. `make long-robots` runs it."""
 
 import os
 import re
@@ -66,11 +66,12 @@ def reach_first_motion(arm):
 
 def commission(arm, box):
     settings = arm.run("brigade robot --kind before-oven --name arm1 --exec ./move.sh --commission --ms 600 --yes")
-    (arm.home / "cell.toml").write_text(settings[settings.index("[[device]]") :].split("\n20")[0])
+    (arm.home / "cell.toml").write_text(settings[settings.index("[[device]]") :])
     for name in ("pizza", "motions"):
         (arm.network.folder / "shared" / name).unlink(missing_ok=True)
     arm.serve(f"brigade robot --join {invite(box, 'device')} --file cell.toml")
-    assert "is working for kitchen" in arm.fail("brigade robot --kind before-oven --exec /root/move.sh --try load --yes")
+    refusal = arm.fail("brigade robot --kind before-oven --exec /root/move.sh --try load --yes")
+    assert "is working for kitchen" in refusal
 
 
 def pair_python_robot(arm, box):
@@ -81,7 +82,8 @@ def pair_python_robot(arm, box):
     output = arm.fail(command)
     assert "not ready" in output and "ModuleNotFoundError" in output and "Traceback" in output, output
     assert "ModuleNotFoundError" in arm.fail("brigade doctor")
-    shutil.copytree(kitchen.DOCS.parent / "clients/python/src/brigade", next(arm.home.glob("venv/lib/*/site*")) / "brigade")
+    packages = next(arm.home.glob("venv/lib/*/site*"))
+    shutil.copytree(kitchen.DOCS.parent / "clients/python/src/brigade", packages / "brigade")
     arm.serve(f'sh -c ". venv/bin/activate; {command}"')
     assert "after-oven is ready" in arm.run("brigade doctor")
 
@@ -125,7 +127,8 @@ def robots_go_from_bare_machine_to_purge(network):
     (python.home / "stopped").unlink()
     assert "Stopped brigade-robot@after-oven" in python.run("dpkg --purge brigade-robot")
     assert (python.home / "stopped").exists() and not list_adapters(python)
-    assert not [*python.root.glob("etc/systemd/**/brigade-robot*"), *python.root.glob("usr/bin/brigade*"), *python.root.glob("var/lib/brigade*")]
+    for pattern in ("etc/systemd/**/brigade-robot*", "usr/bin/brigade*", "var/lib/brigade*"):
+        assert not list(python.root.glob(pattern))
 
     box.run("dpkg --purge brigade-robot")
     assert list_adapters(box) == ["/usr/bin/brigade"]

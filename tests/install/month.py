@@ -5,7 +5,6 @@ Commands in the manual are typed as they are printed. After each event, the kitc
 
 import os
 import re
-import shutil
 import subprocess
 import time
 from contextlib import contextmanager

@@ -49,7 +49,7 @@ pub(super) async fn run_steps(
     args: &Args,
     consent: &Consent<'_>,
     (machine, declared): (&Machine, Declarations),
-) -> Result<()> {
+) -> Result<String> {
     let mut times = Times::new();
     let mut skipped = Vec::new();
     for (position, step) in steps.iter().enumerate() {
@@ -69,9 +69,7 @@ pub(super) async fn run_steps(
         println!("\nEmpty the gripper and the slots before the robot works for a kitchen.");
     }
     skipped.iter().for_each(|step| println!("Not tried: {step}"));
-    println!("\nSave this as cell.toml, and pair with `brigade robot --join CODE --file cell.toml`:\n");
-    print!("{}", format_settings(bench, machine, declared, &times));
-    Ok(())
+    Ok(format_settings(bench, machine, declared, &times))
 }
 
 async fn run_step(bench: &Bench<'_>, step: &Step, args: &Args, consent: &Consent<'_>, times: &mut Times) -> Result<()> {

@@ -123,11 +123,19 @@ pub(crate) async fn run(args: &Args, cell: &Cell, setup: &Setup, is_named: bool,
     ensure!(consent.ask("Start? [y/N]").await? == Choice::Yes, "nothing was moved");
 
     let bench = Bench::open(cell, index, setup, facts, state_dir, &stop).await?;
+    let mut settings = None;
     let work = async {
         match &single {
             Some(step) => bench.run_step(step, args, None).await.map(drop),
-            None => guide::run_steps(&bench, &steps, args, &consent, (machine, declared)).await,
+            None => guide::run_steps(&bench, &steps, args, &consent, (machine, declared))
+                .await
+                .map(|text| settings = Some(text)),
         }
     };
-    bench.operate(work).await
+    bench.operate(work).await?;
+    // This follows the last `stop`, so that no line of the log gets copied with it.
+    if let Some(settings) = settings {
+        print!("\nSave this as cell.toml, and pair with `brigade robot --join CODE --file cell.toml`:\n\n{settings}");
+    }
+    Ok(())
 }
