@@ -127,6 +127,7 @@ fn shows_rule(rule: &str, step: &Step<'_>) -> bool {
             .any(|value| String::from_utf8_lossy(value).contains("PAST_HOLDING_LIMIT")),
         "JOURNAL" => applied.archive.iter().any(|row| Series::Notes.read_wall(&row.key).is_some()),
         "STOPPED_ROBOTS" => after.attempts().any(|attempt| attempt.id.task.is_home()),
+        "RESCUES" => after.pizzas().any(|pizza| pizza.was_seen_baked),
         "STANDSTILLS" => matches!(entry.command, Command::NoteStandstill { .. }) && !applied.archive.is_empty(),
         "ALLERGIES" => step.asks(|question| matches!(question, Question::AllergyConflict { .. })),
         "RECORDED_ALERTS" => after.webhooks().values().any(|row| row.alerts.is_confirmed),

@@ -139,6 +139,8 @@ impl Rules {
     pub const RECORDED_ALERTS: Self = Self(10);
     /// The kitchen keeps the settings that all its nodes need (`enrolment::settings`).
     pub const SHARED_SETTINGS: Self = Self(10);
+    /// Staff say what became of a pizza that they took out of an oven (`work::rescues`), and a device's words about a failure are kept.
+    pub const RESCUES: Self = Self(10);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(10);
 }
@@ -350,6 +352,10 @@ predicates! {
     records_standstills: Self::STANDSTILLS,
     /// Orders have allergies, and an added allergen reaches the orders that are ready.
     knows_allergies: Self::ALLERGIES,
+    /// A pizza that staff take out of an oven can be packed by hand.
+    asks_about_rescues: Self::RESCUES,
+    /// A device's explanation of its last failure is kept until it completes a task.
+    keeps_complaints: Self::RESCUES,
     /// A new leader knows what each receiver of alerts has been told.
     records_alerts: Self::RECORDED_ALERTS,
     /// A new or restored node gets the settings of the earlier ones.

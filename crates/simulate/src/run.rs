@@ -369,6 +369,7 @@ impl<'a> Simulation<'a> {
                 Decision::LaneClear
             }
             Question::JudgePizza { .. } => Decision::Good,
+            Question::PizzaTakenOut { .. } => Decision::Bad,
             Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,
             _ => Decision::Resolved,
         };

@@ -2,7 +2,7 @@
 
 use brigade_kitchen::incident::{Question, Subject};
 use brigade_kitchen::menu::{Declaration, RemovedAllergen};
-use brigade_kitchen::{Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
+use brigade_kitchen::{DeviceId, Kitchen, Millis, Misfit, OrderId, PizzaId, Place, Stranded, Uncontrolled};
 use brigade_web::Message;
 
 use super::allergies;
@@ -16,7 +16,10 @@ pub fn describe_question(question: &Question, kitchen: &Kitchen) -> Message {
 
 /// Like `describe_question`, for a kitchen time after the last entry.
 pub(crate) fn describe_question_at(question: &Question, kitchen: &Kitchen, now: Millis) -> Message {
-    let message = describe_subject(question, kitchen);
+    let mut message = describe_subject(question, kitchen);
+    if let Some(robot) = find_robot(question).and_then(|id| kitchen.device(id)).filter(|it| !it.complaint.is_empty()) {
+        message = message.with("speaker", &robot.id).with("words", &robot.complaint);
+    }
     if let Question::HoldingLimit { pizzas, .. } = question
         && let Some(age_ms) = kitchen.measure_holding_age(pizzas)
     {
@@ -25,6 +28,15 @@ pub(crate) fn describe_question_at(question: &Question, kitchen: &Kitchen, now: 
     match question.find_station() {
         Some(station) => apply_clearance(message, &kitchen.find_clearance(station), station),
         None => message,
+    }
+}
+
+/// Returns the device whose failure may have caused the question.
+fn find_robot(question: &Question) -> Option<&DeviceId> {
+    match question {
+        Question::ClearLane { place } => Some(&place.device),
+        Question::SlotDisputed { robot, .. } | Question::RobotInTheWay { robot, .. } => Some(robot),
+        _ => None,
     }
 }
 
@@ -40,6 +52,7 @@ fn describe_subject(question: &Question, kitchen: &Kitchen) -> Message {
         Question::RemoveFromOven { pizza, place } => {
             about("question.remove_from_oven", pizza).with("place", name(place))
         }
+        Question::PizzaTakenOut { pizza, place } => about("question.pizza_taken_out", pizza).with("place", name(place)),
         Question::ClearLane { place } => Message::new("question.clear_lane").with("place", name(place)),
         Question::SlotDisputed { robot, place, .. } => {
             Message::new("question.slot_disputed").with("device", robot).with("place", name(place))
@@ -140,9 +153,14 @@ fn recall_subject(question: &Question, kitchen: &Kitchen) -> Option<Subject> {
 /// Returns the dish name and the order number, such as `Funghi (7)`. If the order has several pizzas, adds the position that is on the
 /// pizza's label: `Funghi (7, № 2)`. Falls back to the pizza's ID if nothing is known about it.
 fn name_pizza(id: PizzaId, question: &Question, kitchen: &Kitchen) -> String {
+    name_pizza_or(id, kitchen, || recall_subject(question, kitchen))
+}
+
+/// `recall` supplies the facts if the pizza's order is closed.
+pub(super) fn name_pizza_or(id: PizzaId, kitchen: &Kitchen, recall: impl Fn() -> Option<Subject>) -> String {
     let order = kitchen.orders().find(|order| order.number == id.order);
     let name = || {
-        let subject = order.map(|order| Subject::of(order, Some(id))).or_else(|| recall_subject(question, kitchen))?;
+        let subject = order.map(|order| Subject::of(order, Some(id))).or_else(&recall)?;
         let number = find_number(&subject).or_else(|| order.map(name_order))?;
         let position = subject.position.map(|position| format!(", № {position}")).unwrap_or_default();
         Some(format!("{} ({number}{position})", name_recipe(&subject.recipe?, kitchen)))
@@ -151,7 +169,7 @@ fn name_pizza(id: PizzaId, question: &Question, kitchen: &Kitchen) -> String {
 }
 
 /// Formats a place. The lane is omitted if the device has only one.
-fn name_place(place: &Place, kitchen: &Kitchen) -> String {
+pub(super) fn name_place(place: &Place, kitchen: &Kitchen) -> String {
     let has_one_lane = kitchen.devices().any(|device| device.id == place.device && device.lanes.len() == 1);
     if has_one_lane { place.device.to_string() } else { place.to_string() }
 }

@@ -10,7 +10,7 @@ use crate::report::{AttemptId, Content, Job};
 use crate::schedule::access::{self, Side};
 use crate::{Action, Condition, Device, DeviceKind, Kitchen, Life, Mode, orders, people, schedule, work};
 
-/// Remakes a pizza if its device no longer reports holding it.
+/// Remakes a pizza if its device no longer reports holding it, unless staff have saved it.
 pub(crate) fn remake_missing_pizzas(kitchen: &mut Kitchen) {
     use PizzaState as S;
     for id in kitchen.pizzas.ids_in(&[S::Prepped, S::Loading, S::Baked, S::Unloaded]) {
@@ -20,7 +20,11 @@ pub(crate) fn remake_missing_pizzas(kitchen: &mut Kitchen) {
             device.life == Life::Live && device.fence == kitchen.epoch() && !super::is_unsettled(kitchen, place);
         let missing = |l: &LaneState| l.busy.is_empty() && l.content != Some(Content::Pizza(id));
         if speaks && device.lanes.get(&place.lane).is_some_and(missing) {
-            orders::discard(kitchen, id, DiscardReason::Lost, true);
+            if !work::ask_about_rescue(kitchen, id) {
+                orders::discard(kitchen, id, DiscardReason::Lost, true);
+            }
+        } else if speaks && kitchen.devices.holds(place, id) {
+            work::note_baked_inside(kitchen, id);
         }
     }
 }

@@ -263,6 +263,9 @@ pub struct Device {
     /// Kitchen time since which an oven has been too cold for every recipe. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub preheating_since: Option<Millis>,
+    /// The device's own words about its last failed task, until it completes a step of a pizza. Since rules version 10.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub complaint: String,
     /// None while the device is clean, or needs no cleaning. Since rules version 8.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cleaning: Option<super::cleaning::Cleaning>,
@@ -311,6 +314,7 @@ impl Device {
             hoppers: BTreeMap::new(),
             chamber_c: None,
             preheating_since: None,
+            complaint: String::new(),
             cleaning: None,
             rows_free_at: BTreeMap::new(),
             awaits_resume: false,

@@ -5,6 +5,7 @@ pub mod belt;
 pub mod ceiling;
 pub mod cleaning;
 mod clearing;
+mod complaints;
 pub mod control;
 pub mod device;
 mod directives;
@@ -29,6 +30,7 @@ pub(crate) use belt::{begin_ride, report_fallen_pizzas, restart_spacing, update_
 pub(crate) use ceiling::{check_bake, find_misfit, find_missing_path, may_bake};
 pub(crate) use cleaning::{confirm_cleaning, measure_until_cleaning, note_use, review_cleaning};
 pub(crate) use clearing::{clear_lanes, remake_missing_pizzas, self_test_passed, test_returned_devices};
+pub(crate) use complaints::note_complaint;
 pub(crate) use control::{
     foreign_incarnations, forget_uncontrolled, give_up_devices, merge_old_control_incidents, note_deaf_device,
     update_control_incident,

@@ -191,6 +191,10 @@ fn find_pizzas(kitchen: &mut Kitchen, id: &DeviceId) {
 /// resumes when the oven reports the bake.
 pub(crate) fn resume_found_pizza(kitchen: &mut Kitchen, id: PizzaId, place: Place) {
     use crate::vocabulary::Action;
+    // The oven's report of an empty slot was wrong, so the pizza's time in the heat is unknown.
+    if crate::work::is_taken_out(kitchen, id) {
+        return orders::discard(kitchen, id, crate::DiscardReason::Lost, true);
+    }
     let Some(device) = kitchen.devices.get(&place.device) else { return };
     let (bakes, unloads, preps) =
         (device.facts.can(Action::Bake), device.facts.can(Action::Unload), device.facts.can(Action::Prep));

@@ -130,6 +130,7 @@ impl Question {
             | Self::JudgePizza { pizza, .. }
             | Self::RemoveFromCounter { pizza }
             | Self::SlotDisputed { pizza, .. }
+            | Self::PizzaTakenOut { pizza, .. }
             | Self::RemoveFromOven { pizza, .. } => (None, Some(*pizza)),
             Self::ClearLane { .. }
             | Self::TwinDevices { .. }

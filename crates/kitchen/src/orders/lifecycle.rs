@@ -121,6 +121,7 @@ fn count_packed(kitchen: &mut Kitchen) {
 /// confirmed to have ended. The new pizza can be started in the meantime.
 pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason, remake: bool) {
     let Some(mut pizza) = take_pizza(kitchen, id) else { return };
+    let is_with_staff = work::is_with_staff(kitchen, &pizza);
     journal::note_waste(kitchen, &pizza, reason);
     // A conveyor's exit is outside the heated area, so a pizza that is not picked up falls off instead of burning.
     let is_on_belt = pizza.oven.as_ref().is_some_and(|slot| kitchen.devices.conveyor(&slot.device).is_some());
@@ -157,7 +158,7 @@ pub(crate) fn discard(kitchen: &mut Kitchen, id: PizzaId, reason: DiscardReason,
         kitchen.scratch.allergies.request_review(order);
     }
     kitchen.event(Event::PizzaDiscarded { pizza: id, order, reason, remade_as });
-    if pizza.custody == Custody::Counter && reason != DiscardReason::Cancelled {
+    if is_with_staff || (pizza.custody == Custody::Counter && reason != DiscardReason::Cancelled) {
         people::raise_incident(kitchen, Question::RemoveFromCounter { pizza: id }, None);
     }
 }

@@ -336,6 +336,9 @@ pub struct Pizza {
     /// Kitchen time when the oven reported the slot empty. Since rules version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_oven_at: Option<Millis>,
+    /// True once the oven has reported holding the pizza after a successful bake. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub was_seen_baked: bool,
     /// Deadline for the robot and the oven to agree on the pizza's location, in kitchen time.
     pub transfer_by: Option<Millis>,
     /// Pending inspection, if any.
@@ -381,6 +384,7 @@ impl Pizza {
             bake_end: None,
             burn_at: None,
             left_oven_at: None,
+            was_seen_baked: false,
             transfer_by: None,
             gate: None,
             judgements: Vec::new(),

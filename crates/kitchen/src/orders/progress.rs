@@ -89,6 +89,16 @@ impl Pizzas {
         });
     }
 
+    pub(crate) fn note_seen_baked(&mut self, id: PizzaId) {
+        self.change(id, |pizza| pizza.was_seen_baked = true);
+    }
+
+    /// Frees the oven slot of a pizza that staff had taken out by `at`. They answer `incident` about it.
+    pub(crate) fn mark_taken_out(&mut self, id: PizzaId, incident: u64, at: Millis) {
+        self.mark_missing(id, incident);
+        self.change(id, |pizza| (pizza.oven, pizza.exit, pizza.left_oven_at) = (None, None, Some(at)));
+    }
+
     pub(crate) fn mark_found(&mut self, id: PizzaId, gripper: Place) {
         self.change(id, |pizza| pizza.incident = None);
         self.move_to_gripper(id, gripper);

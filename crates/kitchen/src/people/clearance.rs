@@ -39,6 +39,7 @@ impl Question {
             | Self::Refill(_)
             | Self::AllergenRemoved(_)
             | Self::AllergenAdded(_)
+            | Self::PizzaTakenOut { .. }
             | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }
             | Self::ColdOven { .. }

@@ -23,7 +23,7 @@ impl Question {
         match self {
             Self::WhereIsPizza { .. } => &[PIZZA_GONE, ON_DEVICE],
             Self::ClearLane { .. } | Self::SlotDisputed { .. } | Self::RemoveFromOven { .. } => &[LANE_CLEAR],
-            Self::JudgePizza { .. } => &[GOOD, BAD],
+            Self::JudgePizza { .. } | Self::PizzaTakenOut { .. } => &[GOOD, BAD],
             Self::ItemFails { .. } | Self::OrderOverdue { .. } => &[RETRY, GIVE_UP],
             Self::NoOven(_) => &[RESOLVED, GIVE_UP],
             Self::HoldingLimit { .. } => &[HAND_OUT, REMAKE, WRITE_OFF],

@@ -98,6 +98,8 @@ pub enum Question {
     AllergyConflict { order: OrderId, conflicts: BTreeSet<Conflict> },
     /// Orders that have not been handed out have gained an allergen. Since rules version 10.
     AllergenAdded(crate::orders::allergies::AddedAllergens),
+    /// A pizza with a good bake has left an oven that no robot could unload. Since rules version 10.
+    PizzaTakenOut { pizza: PizzaId, place: Place },
 }
 
 /// The facts by which staff know an order or a pizza. An incident keeps them, because it can outlast the order.
@@ -182,6 +184,9 @@ impl Question {
             Self::AllergyConflict { order, conflicts } => format!(
                 "The guest of order {order} has an allergy, but {}. Ask them, then choose `remake`, `write_off` or `hand_out`",
                 describe_conflicts(conflicts)
+            ),
+            Self::PizzaTakenOut { pizza, place } => format!(
+                "Pizza {pizza} was taken out of {place} in time. Choose `good` if you have packed it, or `bad` if it is thrown away"
             ),
             Self::AllergenAdded(added) => added.describe(),
             Self::Refill(refill) => refill.describe(),

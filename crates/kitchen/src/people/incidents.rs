@@ -86,9 +86,10 @@ pub(crate) fn close_cleared_lanes(kitchen: &mut Kitchen, id: &DeviceId) {
 
 pub(crate) fn close_incidents_about(kitchen: &mut Kitchen, id: PizzaId, ending: &Ending) {
     let about = |q: &Question| match q {
-        Question::WhereIsPizza { pizza } | Question::JudgePizza { pizza, .. } | Question::ItemFails { pizza, .. } => {
-            *pizza == id
-        }
+        Question::WhereIsPizza { pizza }
+        | Question::JudgePizza { pizza, .. }
+        | Question::ItemFails { pizza, .. }
+        | Question::PizzaTakenOut { pizza, .. } => *pizza == id,
         Question::ClearLane { .. }
         | Question::TwinDevices { .. }
         | Question::ObeysAnotherController { .. }
@@ -211,6 +212,10 @@ fn follow_decision(kitchen: &mut Kitchen, question: &Question, decision: &Decisi
         (Question::JudgePizza { pizza, job }, Decision::Bad) => {
             work::record_verdict(kitchen, *pizza, *job, Some(Verdict::Fail), None)
         }
+        (Question::PizzaTakenOut { pizza, .. }, Decision::Good) => work::pack_by_hand(kitchen, *pizza),
+        (Question::PizzaTakenOut { pizza, .. }, Decision::Bad) => {
+            orders::discard(kitchen, *pizza, DiscardReason::JudgedBad, true)
+        }
         (Question::ItemFails { pizza, .. }, Decision::Retry) => orders::retry_item(kitchen, *pizza),
         (Question::ItemFails { order, .. }, Decision::GiveUp) => {
             orders::fail_order(kitchen, order, OrderReason::ItemFails)
@@ -258,11 +263,13 @@ fn person_cleared(kitchen: &mut Kitchen, place: &Place) {
     devices::expect_reading(kitchen, place, None);
 }
 
-/// Closes an incident that has timed out. If it is a `WhereIsPizza` incident, the pizza is remade.
+/// Closes an incident that has timed out. If it asks about a missing pizza, the pizza is remade.
 pub(crate) fn close_unanswered(kitchen: &mut Kitchen, id: u64) {
     let Some(question) = kitchen.incidents.get(&id).map(|i| i.question.clone()) else { return };
     close_incident(kitchen, id, Ending::TimedOut);
-    if let Question::WhereIsPizza { pizza } = question {
-        orders::discard(kitchen, pizza, DiscardReason::Lost, true);
+    match question {
+        Question::WhereIsPizza { pizza } => orders::discard(kitchen, pizza, DiscardReason::Lost, true),
+        Question::PizzaTakenOut { pizza, .. } => work::give_up_rescue(kitchen, pizza),
+        _ => {}
     }
 }

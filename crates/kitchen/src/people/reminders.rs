@@ -45,6 +45,7 @@ impl Question {
             | Self::HoldingLimit { .. }
             | Self::AllergenRemoved(_)
             | Self::AllergenAdded(_)
+            | Self::PizzaTakenOut { .. }
             | Self::AllergyConflict { .. }
             | Self::MenuRestored { .. }
             | Self::Refill(_) => false,

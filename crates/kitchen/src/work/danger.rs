@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    Action, AttemptState, Device, DeviceId, Job, Kitchen, Millis, Pizza, PizzaState, Place, devices, schedule,
+    Action, AttemptState, Device, DeviceId, Job, Kitchen, Millis, Pizza, PizzaId, PizzaState, Place, devices, schedule,
 };
 
 /// An oven with pizzas that no robot can take out.
@@ -13,18 +13,26 @@ pub struct UnattendedOven {
     pub oven: DeviceId,
     /// Kitchen time at which the next pizza burns, or falls off the belt. None if all of them are already spoiled.
     pub spoils_at: Option<Millis>,
+    /// That pizza and its slot.
+    pub next: Option<(PizzaId, Place)>,
 }
 
 pub(crate) fn list_unattended_ovens(kitchen: &Kitchen, now: Millis) -> Vec<UnattendedOven> {
     let spoiled = kitchen.removals.keys().filter(|slot| kitchen.removals.is_asked(slot));
-    let mut ovens: BTreeMap<&DeviceId, Option<Millis>> = spoiled.map(|slot| (&slot.device, None)).collect();
+    let mut ovens: BTreeMap<&DeviceId, Option<(Millis, PizzaId, &Place)>> =
+        spoiled.map(|slot| (&slot.device, None)).collect();
     for pizza in kitchen.pizzas.list_active().filter(|pizza| is_in_oven(pizza)) {
         if let Some(slot) = pizza.oven.as_ref().filter(|slot| !is_attended(kitchen, pizza, slot, now)) {
             let first = ovens.entry(&slot.device).or_default();
-            *first = first.iter().copied().chain(find_spoil_time(kitchen, pizza)).min();
+            *first = first.iter().copied().chain(find_spoil_time(kitchen, pizza).map(|at| (at, pizza.id, slot))).min();
         }
     }
-    ovens.into_iter().map(|(oven, spoils_at)| UnattendedOven { oven: oven.clone(), spoils_at }).collect()
+    let describe = |(oven, first): (&DeviceId, Option<(Millis, PizzaId, &Place)>)| UnattendedOven {
+        oven: oven.clone(),
+        spoils_at: first.map(|(at, ..)| at),
+        next: first.map(|(_, pizza, slot)| (pizza, slot.clone())),
+    };
+    ovens.into_iter().map(describe).collect()
 }
 
 fn is_in_oven(pizza: &Pizza) -> bool {
@@ -37,7 +45,7 @@ fn find_spoil_time(kitchen: &Kitchen, pizza: &Pizza) -> Option<Millis> {
     pizza.burn_at.or_else(|| kitchen.devices.ride_of(pizza).map(|ride| ride.falls_at)).or_else(by_recipe)
 }
 
-fn is_attended(kitchen: &Kitchen, pizza: &Pizza, slot: &Place, now: Millis) -> bool {
+pub(super) fn is_attended(kitchen: &Kitchen, pizza: &Pizza, slot: &Place, now: Millis) -> bool {
     // After a takeover, a task may have ended long ago without the kitchen knowing.
     let hangs = |robot: &Device| devices::is_overrunning(kitchen, robot, now) && !kitchen.has_yet_to_report(&robot.id);
     let unload = kitchen.attempts.latest(pizza.id, Job::Unload);

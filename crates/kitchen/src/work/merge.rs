@@ -28,6 +28,7 @@ fn merge_task(kitchen: &mut Kitchen, id: &DeviceId, task: &TaskReport) {
     }
     burning::note_times(kitchen, task);
     journal::note_words(kitchen, task);
+    crate::devices::note_complaint(kitchen, id, task);
     let Some(attempt) = kitchen.attempts.get(&task.attempt) else { return };
     let (state, started) = (attempt.state, attempt.started_at.is_some());
     let fenced = !kitchen.pizzas.contains(&task.attempt.task.pizza) && task.attempt.task.job != Job::Discard;

@@ -21,6 +21,7 @@ pub mod outbox;
 mod outcome;
 mod picks;
 mod removals;
+mod rescues;
 mod shelves;
 mod steps;
 mod stranded_food;
@@ -43,6 +44,9 @@ pub(crate) use opening::{Start, build_start, instruct, open_attempt, watchdog_ms
 pub(crate) use outcome::{end_attempt, record_overtaken, request_cancel};
 pub(crate) use picks::begin_pick;
 pub(crate) use removals::{Removals, review_removals};
+pub(crate) use rescues::{
+    ask_about_rescue, give_up_rescue, is_taken_out, is_with_staff, note_baked_inside, pack_by_hand,
+};
 pub(crate) use shelves::{
     ask_about_shelf_of, free_shelf_slots, is_on_shelf, is_shelf_slot_blocked, is_shelf_slot_free, list_shelf_slots,
     shelved,

@@ -37,6 +37,7 @@ impl Line {
                 Decision::LaneClear
             }
             Question::JudgePizza { .. } => Decision::Good,
+            Question::PizzaTakenOut { .. } => Decision::Bad,
             Question::ItemFails { .. } | Question::OrderOverdue { .. } => Decision::Retry,
             Question::NoOven(_) => Decision::GiveUp,
             Question::HoldingLimit { .. } | Question::AllergyConflict { .. } => Decision::HandOut,

@@ -48,6 +48,7 @@ mod planning;
 mod properties;
 mod remakes;
 mod replicas;
+mod rescues;
 mod restored;
 mod retention;
 mod rules;

@@ -57,6 +57,7 @@ fn name_question(question: &Question) -> &'static str {
     match question {
         Question::WhereIsPizza { .. } | Question::SlotDisputed { .. } => "where",
         Question::JudgePizza { .. } => "judge",
+        Question::PizzaTakenOut { .. } => "taken_out",
         Question::ItemFails { .. } => "item_fails",
         Question::OrderOverdue { .. } => "overdue",
         Question::HoldingLimit { .. } => "holding_limit",

@@ -210,6 +210,7 @@ impl Simulation {
                 self.world.withdraw_arm(&robot.clone().into());
                 Decision::Resolved
             }
+            Question::PizzaTakenOut { .. } => Decision::Bad,
             Question::Refill(_) => {
                 self.seen.count("refill requests answered");
                 Decision::Resolved

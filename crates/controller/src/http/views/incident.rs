@@ -77,7 +77,9 @@ impl IncidentView {
             Question::ClearLane { place } => {
                 (self.device, self.lane) = (Some(place.device.to_string()), Some(place.lane));
             }
-            Question::SlotDisputed { pizza, place, .. } | Question::RemoveFromOven { pizza, place } => {
+            Question::SlotDisputed { pizza, place, .. }
+            | Question::RemoveFromOven { pizza, place }
+            | Question::PizzaTakenOut { pizza, place } => {
                 self.pizza = Some(pizza.to_string());
                 (self.device, self.lane) = (Some(place.device.to_string()), Some(place.lane));
             }
@@ -144,6 +146,7 @@ fn kind(question: &Question) -> &'static str {
         Question::MenuRestored { .. } => "menu_restored",
         Question::AllergyConflict { .. } => "allergy_conflict",
         Question::AllergenAdded(_) => "allergen_added",
+        Question::PizzaTakenOut { .. } => "pizza_taken_out",
     }
 }
 

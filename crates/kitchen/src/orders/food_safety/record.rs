@@ -119,6 +119,7 @@ pub(crate) fn is_about(incident: &Incident, id: PizzaId) -> bool {
         | Question::ItemFails { pizza, .. }
         | Question::RemoveFromCounter { pizza }
         | Question::SlotDisputed { pizza, .. }
+        | Question::PizzaTakenOut { pizza, .. }
         | Question::RemoveFromOven { pizza, .. } => *pizza == id,
         Question::HoldingLimit { pizzas, .. } => pizzas.contains(&id),
         Question::ClearLane { .. }
@@ -273,6 +274,7 @@ fn incident(incident: &Incident) -> String {
         Question::MenuRestored { .. } => "menu-restored",
         Question::AllergyConflict { .. } => "allergy-conflict",
         Question::AllergenAdded(_) => "allergen-added",
+        Question::PizzaTakenOut { .. } => "taken-out-by-hand",
     };
     let Some(answer) = &incident.answer else { return format!("{} {question}: open", incident.id) };
     let by = if answer.actor.is_empty() { String::new() } else { format!(" by {}", answer.actor) };
