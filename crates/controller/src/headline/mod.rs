@@ -266,11 +266,7 @@ impl Facts {
         let alarm = || self.find_alarm().map(|messages| (Level::Alarm, messages));
         let warning = || self.find_warning().map(|messages| (Level::Warning, messages));
         let found = interruption.or_else(alarm).or_else(warning);
-        let (level, mut messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
-        // An alarm can last for a whole day, and must not hide this.
-        if level == Level::Alarm && !self.is_uncontrolled() {
-            messages.extend(self.describe_missing_spare());
-        }
+        let (level, messages) = found.unwrap_or_else(|| (Level::Ok, vec![self.describe_ok()]));
         let text = messages.iter().map(Message::to_english).collect::<Vec<_>>().join(" ");
         Headline { level, text, messages, next_order_at: None, ovens_in_use: self.ovens_in_use }
     }
@@ -311,15 +307,24 @@ impl Facts {
         let question = || self.question.iter().chain(&self.reminder).cloned();
         let time_left = self.unattended.iter().filter_map(Unattended::describe_time_left);
         let rescue = self.unattended.iter().filter(|_| self.replica.are_ovens_unattended);
-        let danger = time_left.chain(rescue.flat_map(Unattended::ask_for_rescue));
+        let rescue: Vec<Message> = rescue.flat_map(Unattended::ask_for_rescue).collect();
+        let needs_rescue = !rescue.is_empty();
+        // The action that saves food comes first. Other questions can wait until it is done, and have their own cards.
+        let danger = rescue.into_iter().chain(time_left);
         if let Some(holds) = &self.holds {
+            if needs_rescue {
+                return Some(danger.chain([describe_holds(holds)]).collect());
+            }
             let ovens = Some(&self.ovens_in_use).filter(|ovens| !ovens.is_empty());
             let risk = ovens.map(|ovens| Message::new("headline.ovens_bake").with("ovens", join(ovens)));
             let question = question().filter(|_| holds.is_empty() || self.is_question_manual);
             return Some([describe_holds(holds)].into_iter().chain(question).chain(risk).chain(danger).collect());
         }
-        let food = self.unattended.iter().map(Unattended::describe).chain(danger);
-        let causes: Vec<Message> = food.chain(self.describe_stall().filter(|_| !self.is_new)).collect();
+        let food = self.unattended.iter().flat_map(Unattended::describe);
+        if needs_rescue {
+            return Some(danger.chain(food).collect());
+        }
+        let causes: Vec<Message> = food.chain(danger).chain(self.describe_stall().filter(|_| !self.is_new)).collect();
         (!causes.is_empty() || self.is_question_overdue).then(|| causes.into_iter().chain(question()).collect())
     }
 

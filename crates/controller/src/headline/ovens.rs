@@ -3,7 +3,7 @@
 use brigade_kitchen::{Action, Clearance, Kitchen, Millis};
 use brigade_web::Message;
 
-use super::question::join;
+use super::question::{join, name_pizza_or, name_place};
 use super::reach::apply_clearance;
 
 /// The time left is rounded down to this step, because screen readers read every change of the headline aloud.
@@ -19,12 +19,16 @@ pub(super) struct Unattended {
     pub clearance: Clearance,
     /// False if ending a hold would be enough for the robots to unload.
     pub needs_hands: bool,
+    /// A robot that should unload these ovens, and its own words about its failure.
+    pub complaint: Option<(String, String)>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Loss {
     pub left_ms: Millis,
     pub is_on_belt: bool,
+    pub pizza: String,
+    pub place: String,
 }
 
 impl Unattended {
@@ -32,7 +36,10 @@ impl Unattended {
         let ovens = kitchen.list_unattended_ovens(now);
         let losses = ovens.iter().filter_map(|found| {
             let is_on_belt = kitchen.device(&found.oven)?.facts.conveyor.is_some();
-            Some(Loss { left_ms: found.spoils_at?.saturating_sub(now), is_on_belt })
+            let (pizza, slot) = found.next.as_ref()?;
+            let place = if is_on_belt { found.oven.to_string() } else { name_place(slot, kitchen) };
+            let pizza = name_pizza_or(*pizza, kitchen, || None);
+            Some(Loss { left_ms: found.spoils_at?.saturating_sub(now), is_on_belt, pizza, place })
         });
         let has_unloader = kitchen.devices().any(|robot| {
             robot.facts.can(Action::Unload)
@@ -40,11 +47,16 @@ impl Unattended {
                 && !kitchen.has_stopped_robot(&robot.id)
                 && robot.lanes.values().any(|lane| lane.blocked.is_none())
         });
+        let complaint = kitchen
+            .devices()
+            .filter(|robot| !robot.complaint.is_empty())
+            .find(|robot| ovens.iter().any(|found| robot.facts.can_at(Action::Unload, &found.oven)));
         let clearances = ovens.iter().map(|found| kitchen.find_clearance(&found.oven));
         Some(Self {
             // The robots' own buttons also do the job of a hold, but not the reverse.
             clearance: clearances.max_by_key(|it| (*it == Clearance::NeedsStop, it.clone()))?,
             next: losses.min(),
+            complaint: complaint.map(|robot| (robot.id.to_string(), robot.complaint.clone())),
             ovens: ovens.iter().map(|found| found.oven.to_string()).collect(),
             needs_hands: !has_unloader
                 || ovens.iter().any(|found| kitchen.has_stopped_robot(&found.oven))
@@ -52,16 +64,23 @@ impl Unattended {
         })
     }
 
-    pub fn describe(&self) -> Message {
-        Message::new("headline.unattended").with("ovens", join(&self.ovens))
+    /// Returns the cause, in the robot's words too if it gave any.
+    pub fn describe(&self) -> impl Iterator<Item = Message> {
+        let quote = |(robot, words): &(String, String)| {
+            Message::new("headline.said").with("speaker", robot).with("words", words)
+        };
+        [Message::new("headline.unattended").with("ovens", join(&self.ovens))]
+            .into_iter()
+            .chain(self.complaint.as_ref().map(quote))
     }
 
     pub fn describe_time_left(&self) -> Option<Message> {
-        let Loss { left_ms, is_on_belt } = self.next?;
+        let Loss { left_ms, is_on_belt, pizza, place } = self.next.clone()?;
         let left_s = left_ms / 1_000;
         let left_s = if left_s < STEP_S { left_s } else { left_s - left_s % STEP_S };
         let key = if is_on_belt { "headline.falls_in" } else { "headline.burns_in" };
-        Some(Message::new(key).with("left", format!("{}:{:02}", left_s / 60, left_s % 60)))
+        let left = format!("{}:{:02}", left_s / 60, left_s % 60);
+        Some(Message::new(key).with("variant", "named").with("left", left).with("pizza", pizza).with("place", place))
     }
 
     /// Returns the instruction to save the pizzas by hand, if any can be saved.

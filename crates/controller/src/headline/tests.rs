@@ -14,8 +14,15 @@ fn dinner() -> Facts {
 }
 
 fn leave_unattended(clearance: Clearance) -> Option<Unattended> {
-    let next = Some(Loss { left_ms: 47_000, is_on_belt: false });
-    Some(Unattended { ovens: dinner().ovens_in_use, next, clearance, needs_hands: true })
+    let next =
+        Some(Loss { left_ms: 47_000, is_on_belt: false, pizza: "Funghi (7)".to_owned(), place: "oven1/0".to_owned() });
+    Some(Unattended {
+        ovens: dinner().ovens_in_use,
+        next,
+        clearance,
+        needs_hands: true,
+        complaint: Some(("robot3".to_owned(), "peel stuck".to_owned())),
+    })
 }
 
 #[track_caller]
@@ -136,21 +143,23 @@ fn headline_with_many_ovens_is_shortened_for_tablet() {
 
 #[test]
 fn food_that_no_robot_can_take_out_comes_first_with_ovens_and_time_left() {
-    let danger = "No robot can take the pizzas out of oven1, oven3. The next one burns in 0:40.";
-    let mut facts = Facts { unattended: leave_unattended(Clearance::NeedsHold), ..dinner() };
-    assert_headline(&facts, Level::Alarm, danger);
+    let cause = "No robot can take the pizzas out of oven1, oven3. robot3 says: “peel stuck”.";
+    let danger = "Funghi (7) in oven1/0 burns in 0:40.";
+    let mut facts = Facts { unattended: leave_unattended(Clearance::NeedsHold), lacks_spare: true, ..dinner() };
+    assert_headline(&facts, Level::Alarm, &format!("{cause} {danger}"));
     facts.replica.are_ovens_unattended = true;
+    (facts.stalled, facts.question) = (vec![Action::Finish], Some(Message::new("question.clear_lane")));
     for (clearance, instruction) in [
         (Clearance::NeedsHold, "Hold the robots, then take the pizzas out by hand."),
         (
             Clearance::AwaitsRobots(vec!["robot3".parse().unwrap()]),
             "Keep clear of oven1, oven3: robot3 may still be moving there.",
         ),
-        (Clearance::Given, "Take them out by hand: no robot is sent there."),
+        (Clearance::Given, "Take the pizzas out by hand: no robot is sent there."),
         (Clearance::NeedsStop, "Stop the robots with their own buttons. Take the pizzas out of oven1, oven3 by hand."),
     ] {
         facts.unattended = leave_unattended(clearance);
-        assert_headline(&facts, Level::Alarm, &format!("{danger} {instruction}"));
+        assert_headline(&facts, Level::Alarm, &format!("{instruction} {danger} {cause}"));
     }
 }
 
