@@ -12,6 +12,8 @@ use crate::protocol::{Action, DeviceId, Lane};
 pub(crate) enum Mishap {
     /// The robot jams during its next unload, and can't tell what is in its gripper.
     Jam(DeviceId),
+    /// The same during its next load.
+    JamLoad(DeviceId),
     /// Calls off a jam that has not happened yet.
     Spare(DeviceId),
     /// A person empties a lane.
@@ -24,6 +26,7 @@ impl Mishap {
     pub fn apply(&self, running: &LineHandle) {
         match self {
             Self::Jam(id) => running.find_faults(id).iter().for_each(|it| it.jam_next(Action::Unload, Grip::Unknown)),
+            Self::JamLoad(id) => running.find_faults(id).iter().for_each(|it| it.jam_next(Action::Load, Grip::Unknown)),
             Self::Spare(id) => running.find_faults(id).iter().for_each(|it| it.end_mishaps()),
             Self::Withdraw(id) => running.world().withdraw_arm(&id.clone().into()),
             Self::Clear(id, lane) => drop(running.clear(id, *lane)),

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
 use super::kitchen::Kitchen;
+use super::robots::{self, RobotFault};
 use super::say;
 use crate::cli::local::Site;
 use crate::web::{self, Limits};
@@ -25,6 +26,8 @@ web::problems! {
     NotRecovered = 409 "not-recovered" "Still recovering",
     /// The kitchen has no simulated robot.
     NoRobot = 422 "no-robot" "No simulated robot",
+    /// The demo has no such node or robot, or does not offer this fault.
+    NotOffered = 404 "not-offered" "Not offered",
     /// The demo can't control its processes, or can't read its files.
     DemoFailed = 500 "demo-failed" "Demo failed",
 }
@@ -49,6 +52,7 @@ pub fn serve(
         .route("/demo", get(show_counts))
         .route("/demo/kill-leader", post(kill_leader))
         .route("/demo/break-robot", post(break_robot))
+        .merge(super::stage::build_routes())
         .layer(from_fn_with_state(Arc::new(allowed), check_origin))
         .with_state(kitchen);
     Ok(web::serve(tokio::net::TcpListener::from_std(socket)?, router, Limits::default(), stop))
@@ -86,23 +90,28 @@ async fn show_counts(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>,
 
 async fn kill_leader(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>, Problem> {
     let leader = kitchen.kill_leader(true).await.map_err(report_failure)?;
-    let detail = "a replica is not ready yet: try again in a few seconds";
+    let detail = "a node is not ready yet: try again in a few seconds";
     let leader = leader.ok_or_else(|| Problem::new(Kind::NotRecovered, detail))?;
     say(&format!("Killed node {leader}, the leader"));
     Ok(Json(json!({ "replica": leader })))
 }
 
 async fn break_robot(State(kitchen): State<Arc<Kitchen>>) -> Result<Json<Value>, Problem> {
-    let mut robots = kitchen.robots.lock().await;
-    if let Some(robot) = robots.find_broken() {
-        return Err(Problem::new(Kind::NotRecovered, format!("{robot} is not back yet: try again in a few seconds")));
+    let refuse =
+        |robot| Problem::new(Kind::NotRecovered, format!("{robot} is not back yet: try again in a few seconds"));
+    let robot = {
+        let mut robots = kitchen.robots.lock();
+        if let Some(robot) = robots.find_broken() {
+            return Err(refuse(robot.clone()));
+        }
+        robots.take_turn().ok_or_else(|| Problem::new(Kind::NoRobot, "add a robot to the line file"))?
+    };
+    if !robots::strike(&kitchen, &robot, RobotFault::Unplug, None).await.map_err(report_failure)? {
+        return Err(refuse(robot));
     }
-    let robot = robots.break_next(&kitchen).await.map_err(report_failure)?;
-    let robot = robot.ok_or_else(|| Problem::new(Kind::NoRobot, "add a robot to the line file"))?;
-    say(&format!("Cut power to {robot}"));
     Ok(Json(json!({ "device": robot })))
 }
 
-fn report_failure(error: anyhow::Error) -> Problem {
+pub(super) fn report_failure(error: anyhow::Error) -> Problem {
     Problem::new(Kind::DemoFailed, format!("{error:#}: restart the demo"))
 }

@@ -1,4 +1,4 @@
-//! Measures and announces each failover after the demo has killed a leader. The devices' record supplies the time.
+//! Feeds the devices' record to the score, and announces each failover.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
@@ -6,15 +6,16 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde::Serialize;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::kitchen::Kitchen;
+use super::nodes::NodeFault;
 use super::say;
 use crate::cli::local::Record;
 
-const POLL: Duration = Duration::from_millis(200);
+const POLL: Duration = Duration::from_millis(100);
 
-/// The latest failover.
+/// The latest failover after a kill.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Failover {
     /// Number of the kill that caused it, from 1.
@@ -24,34 +25,45 @@ pub struct Failover {
     pub ms: u64,
 }
 
-/// Never returns. A failover that the next kill overtakes is not announced.
-pub async fn announce_failovers(kitchen: &Kitchen, record: &Path) {
-    let (mut announced, mut offset) = (0, 0);
+/// Never returns.
+pub async fn follow_record(kitchen: &Kitchen, path: &Path) {
+    let mut offset = 0;
     loop {
         sleep(POLL).await;
-        let length = record.metadata().map_or(0, |file| file.len());
-        let kills = kitchen.kills.lock().await.clone();
-        if kills.len() == announced {
-            offset = length;
-        } else if let Some(ms) = read_from(record, offset).ok().and_then(|it| measure_takeover(&it, *kills.last()?))
-            && let Some(replica) = kitchen.client.leader().await
-        {
-            announced = kills.len();
-            *kitchen.failover.lock() = Some(Failover { kill: announced, replica, ms });
-            say(&format!("Node {replica} took over in {:.2} s", ms as f64 / 1_000.0));
+        // A strike holds this lock until the score knows of it, so that the score sees the fault before its effects.
+        let kills = kitchen.kills.lock().await;
+        if let Ok((record, length)) = read_lines(path, offset) {
+            offset += length;
+            let mut score = kitchen.score.lock();
+            record.facts().iter().for_each(|fact| score.observe(fact));
         }
+        let kill = kills.len();
+        drop(kills);
+        announce_failover(kitchen, kill).await;
     }
 }
 
-/// The next instruction would be a poor measure, because a kitchen may have none to give for seconds.
-fn measure_takeover(record: &Record, killed_at: u64) -> Option<u64> {
-    let fenced = record.facts().iter().filter(|fact| fact.event == "fenced");
-    fenced.filter_map(|fact| fact.t_ms.checked_sub(killed_at)).min()
+/// A failover that the next one overtakes is not announced.
+async fn announce_failover(kitchen: &Kitchen, kill: usize) {
+    let Some(seen) = kitchen.score.lock().takeovers.front().filter(|it| it.successor.is_none()).cloned() else {
+        return;
+    };
+    let Some(ms) = seen.first_fenced_ms else { return };
+    let Ok(Some(replica)) = timeout(10 * POLL, kitchen.client.leader()).await else { return };
+    let mut score = kitchen.score.lock();
+    let Some(takeover) = score.takeovers.front_mut().filter(|it| **it == seen) else { return };
+    takeover.successor = Some(replica);
+    if takeover.fault == NodeFault::Kill {
+        *kitchen.failover.lock() = Some(Failover { kill, replica, ms });
+    }
+    say(&format!("Node {replica} took over in {:.2} s", ms as f64 / 1_000.0));
 }
 
-fn read_from(path: &Path, offset: u64) -> io::Result<Record> {
+/// Returns the complete lines from `offset` on, and their length in bytes.
+fn read_lines(path: &Path, offset: u64) -> io::Result<(Record, u64)> {
     let (mut file, mut bytes) = (File::open(path)?, Vec::new());
     file.seek(SeekFrom::Start(offset))?;
     file.read_to_end(&mut bytes)?;
-    Ok(Record::of(&String::from_utf8_lossy(&bytes)))
+    bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1));
+    Ok((Record::of(&String::from_utf8_lossy(&bytes)), bytes.len() as u64))
 }

@@ -1,5 +1,6 @@
 //! A running demo kitchen, shared by the demo and its control API. It kills replicas and robots on request, and later restarts them.
 
+use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -11,9 +12,12 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::failovers::{Failover, announce_failovers};
+use super::failovers::{Failover, follow_record};
 use super::losses::Losses;
+use super::nodes::{self, NodeFault, Outage};
+use super::relay::Relays;
 use super::robots::Robots;
+use super::score::Score;
 use super::tally::Tally;
 use super::{Args, control, guests, say};
 use crate::cli::local::{Client, Processes, Record, Site};
@@ -41,7 +45,14 @@ pub struct Kitchen {
     pub failover: parking_lot::Mutex<Option<Failover>>,
     /// The kitchen's child processes. Acquire this lock after any others, and hold it only briefly.
     pub processes: Mutex<Processes>,
-    pub robots: Mutex<Robots>,
+    pub(super) robots: parking_lot::Mutex<Robots>,
+    /// The nodes that a visitor has struck.
+    pub(super) outages: parking_lot::Mutex<BTreeMap<u64, Outage>>,
+    pub(super) relays: Relays,
+    pub(super) score: parking_lot::Mutex<Score>,
+    /// The latest count for which the kitchen listed its orders.
+    pub(super) counted: parking_lot::Mutex<Option<Tally>>,
+    pub(super) nodes: Vec<u64>,
     /// The simulated robots that take pizzas out of ovens.
     pub unloaders: Vec<DeviceId>,
     live: Mutex<Live>,
@@ -64,7 +75,12 @@ struct Live {
 
 impl Kitchen {
     /// Takes ownership of a running kitchen's processes, and serves its control API until `close` is called or `stop` is cancelled.
-    pub fn supervise(args: &Args, site: &Site, processes: Processes, stop: &CancellationToken) -> Result<Arc<Self>> {
+    pub(super) fn supervise(
+        args: &Args,
+        site: &Site,
+        (processes, relays): (Processes, Relays),
+        stop: &CancellationToken,
+    ) -> Result<Arc<Self>> {
         let kitchen = Arc::new(Self {
             client: site.client(),
             speed: args.speed,
@@ -73,7 +89,12 @@ impl Kitchen {
             kills: Mutex::default(),
             failover: Default::default(),
             processes: Mutex::new(processes),
-            robots: Mutex::new(Robots::of(&site.devices()?)),
+            robots: Robots::of(&site.devices()?).into(),
+            outages: Default::default(),
+            relays,
+            score: Default::default(),
+            counted: Default::default(),
+            nodes: site.nodes().collect(),
             unloaders: site.devices()?.into_iter().filter(|it| it.can(Action::Unload)).map(|it| it.id).collect(),
             live: Mutex::default(),
             record: site.record(),
@@ -83,9 +104,11 @@ impl Kitchen {
         });
         kitchen.spawn(control::serve(kitchen.clone(), site, kitchen.stop.clone())?);
         kitchen.spawn(kitchen.clone().keep_replicas_running());
-        kitchen.spawn(kitchen.clone().keep_robots_running());
+        if !args.exit {
+            kitchen.spawn(kitchen.clone().keep_counting());
+        }
         let own = kitchen.clone();
-        kitchen.spawn(async move { announce_failovers(&own, &own.record).await });
+        kitchen.spawn(async move { follow_record(&own, &own.record).await });
         if args.is_endless() {
             let own = kitchen.clone();
             kitchen.spawn(async move { guests::collect_orders(&own).await });
@@ -93,28 +116,42 @@ impl Kitchen {
         Ok(kitchen)
     }
 
-    fn spawn(&self, task: impl Future<Output: Send> + Send + 'static) {
+    pub(super) fn spawn(&self, task: impl Future<Output: Send> + Send + 'static) {
         self.tasks.spawn(self.stop.clone().run_until_cancelled_owned(async { drop(task.await) }));
     }
 
     async fn keep_replicas_running(self: Arc<Self>) {
         let mut reported = String::new();
         loop {
-            if let Err(error) = self.restart_replicas(&mut *self.processes.lock().await)
+            let ended = nodes::end_due_outages(&self).await;
+            if let Err(error) = ended.and(self.restart_replicas(&mut *self.processes.lock().await))
                 && error.to_string() != reported
             {
                 reported = error.to_string();
-                say(&format!("Failed to restart a replica: {error:#}"));
+                say(&format!("Failed to restart a node: {error:#}"));
             }
             sleep(TICK).await;
         }
     }
 
-    async fn keep_robots_running(self: Arc<Self>) {
+    /// Ctrl-C stops the nodes too, so the last count must be at hand by then.
+    async fn keep_counting(self: Arc<Self>) {
         loop {
-            self.robots.lock().await.recover(&self).await;
-            sleep(TICK).await;
+            let _ = self.count_live().await;
+            sleep(LIST_TIMEOUT).await;
         }
+    }
+
+    /// Returns the score as a sentence.
+    pub(super) async fn describe_score(&self) -> String {
+        let (kills, score) = (self.kills.lock().await.len(), self.score.lock());
+        let lost = self.counted.lock().as_ref().map_or("not counted".to_owned(), |tally| tally.lost.to_string());
+        let pause = score.longest_pause_ms.max(score.measure_standstill(boottime_ms()));
+        let pause = pause.map_or("none".to_owned(), |ms| format!("{:.2} s", ms as f64 / 1_000.0));
+        format!(
+            "Leaders killed: {kills}. Pizzas made: {}. Orders lost: {lost}. Longest pause: {pause}",
+            score.count_made()
+        )
     }
 
     fn restart_replicas(&self, processes: &mut Processes) -> Result<()> {
@@ -138,8 +175,13 @@ impl Kitchen {
             return Ok(None);
         }
         let Some(leader) = self.client.leader().await else { return Ok(None) };
-        let is_killed = self.processes.lock().await.kill(leader)?;
-        kills.extend(is_killed.then(boottime_ms));
+        let mut processes = self.processes.lock().await;
+        let at_ms = boottime_ms();
+        let is_killed = self.outages.lock().is_empty() && processes.kill(leader)?;
+        if is_killed {
+            kills.push(at_ms);
+            self.score.lock().note_struck_leader(leader, NodeFault::Kill, at_ms);
+        }
         Ok(is_killed.then_some(leader))
     }
 
@@ -160,6 +202,7 @@ impl Kitchen {
             Some(orders) => {
                 *tally = Tally::count(&orders, record, &accepted);
                 self.losses.lock().report(&tally.lost_orders, &orders, record);
+                *self.counted.lock() = Some(tally.clone());
             }
             None => tally.burnt = record.burnt(),
         }

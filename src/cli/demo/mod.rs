@@ -12,10 +12,14 @@ mod jams;
 mod kills;
 mod kitchen;
 mod losses;
+mod nodes;
 mod pool;
+mod relay;
 mod replay;
 mod report;
 mod robots;
+mod score;
+mod stage;
 mod tally;
 mod waiting;
 
@@ -214,11 +218,9 @@ pub async fn run(args: Args) -> ExitCode {
 }
 
 async fn run_demo(args: &Args, replay: Option<Replay>, stop: &CancellationToken) -> Result<Report> {
-    let mut site = Site::prepare_files(&args.plan())?;
-    say(
-        "Brigade controls kitchens of pizza robots, and keeps cooking when a computer, a robot or a network link fails",
-    );
-    say(&format!("Running a kitchen with three replicas and a line of devices at {}x speed", args.speed));
+    let mut site = Site::prepare(&args.plan(), !args.exit)?;
+    say("Brigade controls kitchens of pizza robots, and keeps cooking when a node, a robot or a network link fails");
+    say(&format!("Running a kitchen with three nodes and a line of devices at {}x speed", args.speed));
     invitation::warn_about_ports(args, &site);
     let result = run_kitchen(args, &mut site, replay, stop).await;
     if let Err(error) = &result
@@ -234,7 +236,7 @@ async fn run_demo(args: &Args, replay: Option<Replay>, stop: &CancellationToken)
 }
 
 async fn run_kitchen(args: &Args, site: &mut Site, replay: Option<Replay>, stop: &CancellationToken) -> Result<Report> {
-    say("Waiting for the replicas to elect a leader, and for the devices to connect");
+    say("Waiting for the nodes to elect a leader, and for the devices to connect");
     let (kitchen, line) = open_kitchen(args, site, stop).await?;
     let result = cook_orders(args, site, &kitchen, line, replay, stop).await;
     if let Ok(report) = &result
@@ -248,6 +250,9 @@ async fn run_kitchen(args: &Args, site: &mut Site, replay: Option<Replay>, stop:
         }
         stop.cancelled().await;
     }
+    if !args.exit {
+        say(&format!("\n{}", kitchen.describe_score().await));
+    }
     kitchen.close().await;
     if kitchen.has_counted_loss() {
         say(&format!("An order was counted as lost, so all data is kept in {}", site.keep().display()));
@@ -257,13 +262,14 @@ async fn run_kitchen(args: &Args, site: &mut Site, replay: Option<Replay>, stop:
 
 /// Starts a kitchen's processes, and waits until its devices are up. Returns the kitchen and the line's capacity.
 async fn open_kitchen(args: &Args, site: &Site, stop: &CancellationToken) -> Result<(Arc<Kitchen>, Line)> {
+    let relays = relay::Relays::start(site).await?;
     let mut processes = Processes::start(site)?;
     let line = wait_until_open(&site.client(), site, &mut processes, stop).await;
     if line.is_err() {
         processes.stop().await;
     }
     let line = line?;
-    Ok((Kitchen::supervise(args, site, processes, stop)?, line))
+    Ok((Kitchen::supervise(args, site, (processes, relays), stop)?, line))
 }
 
 async fn cook_orders(
@@ -282,7 +288,7 @@ async fn cook_orders(
         None => place_orders(args, kitchen).await?,
     };
     waiting::wait_for_orders(args, kitchen, placed.len(), replay.as_mut(), stop).await?;
-    let orders = kitchen.client.list_orders("all").await.context("can't list the orders on any replica")?;
+    let orders = kitchen.client.list_orders("all").await.context("can't list the orders on any node")?;
     let (record, kills) = (Record::read(&site.record())?, kitchen.kills.lock().await);
     let floor = args.line.as_deref().map(super::floor::read_floor).transpose()?;
     let bound_ms = report::compute_bound_ms(&placed, line, floor, args.speed);

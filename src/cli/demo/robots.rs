@@ -1,38 +1,38 @@
-//! Cuts power to one simulated robot at a time, and repairs the robot later. The kitchen is not notified, so it must detect the failure on
-//! its own.
+//! Jams or unplugs a simulated robot, and repairs it later. The kitchen is not notified, so it must detect the failure on its own.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
-use tokio::time::Instant;
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
 
 use super::kitchen::Kitchen;
 use super::say;
 use crate::cli::device::Fault;
+use crate::cli::local::cook::Cook;
+use crate::cli::mishap::Mishap;
 use crate::device::line::DeviceLine;
-use crate::protocol::{DeviceId, DeviceKind};
+use crate::protocol::{Action, DeviceId, DeviceKind};
 
-/// How long a robot's power stays off.
+/// How long a robot stays broken.
 const REPAIR_DELAY: Duration = Duration::from_secs(15);
+const POLL: Duration = Duration::from_millis(200);
 
-pub struct Robots {
-    /// Robots that can be broken, in the order in which they will be picked.
-    turns: VecDeque<DeviceId>,
-    state: State,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum RobotFault {
+    /// The robot jams during its next transfer.
+    Jam,
+    Unplug,
 }
 
-enum State {
-    Working,
-    /// The robot has no power.
-    Broken {
-        robot: DeviceId,
-        repair_at: Instant,
-    },
-    /// Power has been restored, but the kitchen is not using the robot yet.
-    Starting {
-        robot: DeviceId,
-    },
+pub(super) struct Robots {
+    /// Robots that can be broken, in the order in which they will be picked.
+    turns: VecDeque<DeviceId>,
+    /// The robots that load or unload, with their fault until they have recovered from it.
+    pub faults: BTreeMap<DeviceId, Option<RobotFault>>,
 }
 
 impl Robots {
@@ -42,43 +42,63 @@ impl Robots {
         let list =
             |kind| devices.iter().rev().filter(|d| d.kind == kind).map(|d| d.id.clone()).collect::<VecDeque<_>>();
         let mut kinds = [DeviceKind::BeforeOven, DeviceKind::Both, DeviceKind::AfterOven].into_iter().map(list);
-        Self { turns: kinds.find(|robots| !robots.is_empty()).unwrap_or_default(), state: State::Working }
+        let turns: VecDeque<DeviceId> = kinds.find(|robots| !robots.is_empty()).unwrap_or_default();
+        let arms = devices.iter().filter(|it| it.can(Action::Load) || it.can(Action::Unload)).map(|it| &it.id);
+        Self { faults: arms.chain(&turns).map(|id| (id.clone(), None)).collect(), turns }
     }
 
-    /// Returns the robot that has not recovered yet, if any.
+    /// Returns a robot that has not recovered yet, if any.
     pub fn find_broken(&self) -> Option<&DeviceId> {
-        match &self.state {
-            State::Working => None,
-            State::Broken { robot, .. } | State::Starting { robot } => Some(robot),
-        }
+        self.faults.iter().find_map(|(robot, fault)| fault.map(|_| robot))
     }
 
-    /// Breaks the next robot, and returns its ID. Returns None if the line has no simulated robot.
-    pub async fn break_next(&mut self, kitchen: &Kitchen) -> Result<Option<DeviceId>> {
-        let Some(robot) = self.turns.front().cloned() else { return Ok(None) };
-        kitchen.processes.lock().await.send_fault(&Fault::Break(robot.clone()))?;
-        self.turns.rotate_left(1);
-        self.state = State::Broken { robot: robot.clone(), repair_at: Instant::now() + REPAIR_DELAY };
-        Ok(Some(robot))
+    /// Returns None if the line has no simulated robot.
+    pub fn take_turn(&mut self) -> Option<DeviceId> {
+        let robot = self.turns.pop_front()?;
+        self.turns.push_back(robot.clone());
+        Some(robot)
     }
+}
 
-    /// Performs the next recovery step, if one is due. A failed step is retried on the next call.
-    pub async fn recover(&mut self, kitchen: &Kitchen) {
-        match &self.state {
-            State::Working => {}
-            State::Broken { robot, repair_at } => {
-                let repair = Fault::Repair(robot.clone());
-                if Instant::now() >= *repair_at && kitchen.processes.lock().await.send_fault(&repair).is_ok() {
-                    say(&format!("Repaired {robot}"));
-                    self.state = State::Starting { robot: robot.clone() };
-                }
-            }
-            State::Starting { robot } => {
-                if return_to_work(kitchen, robot).await {
-                    self.state = State::Working;
-                }
-            }
+/// Returns false if the robot has not recovered from an earlier fault. With a `cook`, the questions that follow are answered too.
+pub(super) async fn strike(
+    kitchen: &Arc<Kitchen>,
+    robot: &DeviceId,
+    fault: RobotFault,
+    cook: Option<Cook>,
+) -> Result<bool> {
+    let mut processes = kitchen.processes.lock().await;
+    if kitchen.robots.lock().faults.get(robot) != Some(&None) {
+        return Ok(false);
+    }
+    match fault {
+        RobotFault::Unplug => processes.send_fault(&Fault::Break(robot.clone()))?,
+        RobotFault::Jam if kitchen.unloaders.contains(robot) => processes.tell_devices(&Mishap::Jam(robot.clone()))?,
+        RobotFault::Jam => processes.tell_devices(&Mishap::JamLoad(robot.clone()))?,
+    }
+    say(&format!("{} {robot}", if fault == RobotFault::Jam { "Jammed" } else { "Cut power to" }));
+    kitchen.robots.lock().faults.insert(robot.clone(), Some(fault));
+    kitchen.spawn(repair(kitchen.clone(), robot.clone(), fault, cook));
+    Ok(true)
+}
+
+async fn repair(kitchen: Arc<Kitchen>, robot: DeviceId, fault: RobotFault, mut cook: Option<Cook>) -> Result<()> {
+    sleep(REPAIR_DELAY).await;
+    match fault {
+        RobotFault::Unplug => kitchen.processes.lock().await.send_fault(&Fault::Repair(robot.clone()))?,
+        RobotFault::Jam => kitchen.processes.lock().await.tell_devices(&Mishap::Spare(robot.clone()))?,
+    }
+    say(&format!("Repaired {robot}"));
+    loop {
+        let is_attended = match &mut cook {
+            Some(cook) => cook.work(&kitchen.client, &kitchen.processes).await?,
+            None => true,
+        };
+        if return_to_work(&kitchen, &robot).await && is_attended {
+            kitchen.robots.lock().faults.insert(robot, None);
+            return Ok(());
         }
+        sleep(POLL).await;
     }
 }
 

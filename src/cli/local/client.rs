@@ -1,7 +1,8 @@
 //! Client that places orders with a local kitchen and reads their status. Requests are retried across all replicas, which is safe because
 //! the client chooses the order IDs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
@@ -30,6 +31,8 @@ pub struct Placed {
 pub struct Client {
     http: reqwest::Client,
     apis: Vec<String>,
+    /// Positions in `apis` of the nodes that would keep a request waiting.
+    avoided: Arc<parking_lot::Mutex<BTreeSet<usize>>>,
 }
 
 impl Client {
@@ -41,14 +44,25 @@ impl Client {
             headers.insert(AUTHORIZATION, value);
         }
         let http = Dialer::plain().http().timeout(Duration::from_secs(5)).default_headers(headers).build();
-        Self { http: http.unwrap_or_default(), apis }
+        Self { http: http.unwrap_or_default(), apis, avoided: Arc::default() }
+    }
+
+    /// Stops or resumes sending requests to a node that is frozen or cut off.
+    pub(crate) fn avoid(&self, node: u64, is_avoided: bool) {
+        let (mut avoided, position) = (self.avoided.lock(), node as usize - 1);
+        let _ = if is_avoided { avoided.insert(position) } else { avoided.remove(&position) };
+    }
+
+    fn list_usable(&self) -> Vec<String> {
+        let avoided = self.avoided.lock();
+        self.apis.iter().enumerate().filter(|(at, _)| !avoided.contains(at)).map(|(_, api)| api.clone()).collect()
     }
 
     /// Adds a token with the given name and role, and returns the token. Fails if token authentication is disabled or the kitchen has no
     /// leader.
     pub async fn add_token(&self, name: &str, role: &str) -> Result<String> {
         let body = json!({ "name": name, "role": role });
-        for api in &self.apis {
+        for api in &self.list_usable() {
             let request = self.http.post(format!("{api}/v1/tokens")).header("idempotency-key", name).json(&body);
             let Ok(answer) = request.send().await else { continue };
             let added: Value = answer.json().await.unwrap_or_default();
@@ -56,7 +70,7 @@ impl Client {
                 return Ok(token.to_owned());
             }
         }
-        bail!("can't add a token for {name} on any replica")
+        bail!("can't add a token for {name} on any node")
     }
 
     /// Returns the line's capacity if at least `devices` devices are present and all of them are up. Otherwise returns None. Does not check
@@ -79,7 +93,7 @@ impl Client {
     pub async fn place_orders(&self, orders: u32, pizzas: u32, speed: u64) -> Result<Vec<Placed>> {
         let menu = self.menu().await?;
         for path in menu.iter().map(|id| format!("/v1/recipes/{id}")) {
-            let recipe = self.get(&path).await.context("can't get the menu from any replica")?;
+            let recipe = self.get(&path).await.context("can't get the menu from any node")?;
             self.put(&path, &wishes::add_options(recipe)).await?;
         }
         let mut placed = Vec::new();
@@ -113,8 +127,8 @@ impl Client {
 
     /// Returns the recipes that at least one oven can bake.
     async fn menu(&self) -> Result<Vec<String>> {
-        let recipes = self.get("/v1/recipes").await.context("can't get the menu from any replica")?;
-        let devices = self.get("/v1/devices").await.context("can't list the devices on any replica")?;
+        let recipes = self.get("/v1/recipes").await.context("can't get the menu from any node")?;
+        let devices = self.get("/v1/devices").await.context("can't list the devices on any node")?;
         let ids = recipes["items"]
             .as_array()
             .into_iter()
@@ -131,7 +145,7 @@ impl Client {
     pub async fn leader_api(&self, site: &super::Site) -> Result<Self> {
         let leader = self.leader().await.context("the kitchen has no leader")?;
         let api = site.api(leader).context("the leader is not a node of this site")?;
-        Ok(Self { http: self.http.clone(), apis: vec![api] })
+        Ok(Self { http: self.http.clone(), apis: vec![api], avoided: Arc::default() })
     }
 
     /// Cancels an order.
@@ -144,7 +158,7 @@ impl Client {
 
     /// Asks the leader to transfer leadership to another replica.
     pub async fn transfer(&self) -> Result<()> {
-        self.post("/v1/cluster/transfer", &json!({})).await.then_some(()).context("no replica transferred leadership")
+        self.post("/v1/cluster/transfer", &json!({})).await.then_some(()).context("no node transferred leadership")
     }
 
     /// Resolves every open `item_fails` incident by choosing `retry`, as a cook would. This incident is raised when an item keeps failing.
@@ -166,9 +180,9 @@ impl Client {
     /// Retries a PUT request until a replica accepts it. A new kitchen may reject the request until its rules version has been raised.
     pub async fn put(&self, path: &str, body: &Value) -> Result<()> {
         let limit = Instant::now() + TIMEOUT;
-        let mut last = "no replica responded".to_owned();
+        let mut last = "no node responded".to_owned();
         while Instant::now() < limit {
-            for api in &self.apis {
+            for api in &self.list_usable() {
                 match self.http.put(format!("{api}{path}")).json(body).send().await {
                     Ok(answer) if answer.status().is_success() => return Ok(()),
                     Ok(answer) if answer.status().is_client_error() => {
@@ -194,7 +208,7 @@ impl Client {
     /// Sends an operator's command to a device: adopt, drain, hold, resume, maintenance, release or retire.
     pub async fn direct(&self, device: &str, word: &str) -> Result<()> {
         let is_taken = self.post(&format!("/v1/devices/{device}/{word}"), &json!({})).await;
-        is_taken.then_some(()).with_context(|| format!("no replica accepted the {word} command for {device}"))
+        is_taken.then_some(()).with_context(|| format!("no node accepted the {word} command for {device}"))
     }
 
     /// Returns the IDs of all orders that the kitchen has ever accepted, keyed by order number. Returns None if no replica responds.
@@ -218,7 +232,7 @@ impl Client {
 
     /// Returns an order's status in this kitchen, or None if the kitchen has no such order.
     pub async fn status_of(&self, id: &str) -> Option<String> {
-        for api in &self.apis {
+        for api in &self.list_usable() {
             let Ok(answer) = self.http.get(format!("{api}/v1/orders/{id}")).send().await else { continue };
             let order: Value = answer.json().await.ok()?;
             return order["status"].as_str().map(ToOwned::to_owned);
@@ -256,7 +270,7 @@ impl Client {
 
     /// Sends a request to each replica until one accepts it. Returns false if no replica does.
     pub async fn post(&self, path: &str, body: &Value) -> bool {
-        for api in &self.apis {
+        for api in &self.list_usable() {
             let asked = self.http.post(format!("{api}{path}")).json(body).send().await;
             if asked.is_ok_and(|answer| answer.status().is_success()) {
                 return true;
@@ -269,7 +283,7 @@ impl Client {
     pub async fn get(&self, path: &str) -> Option<Value> {
         let limit = Instant::now() + Duration::from_secs(5);
         loop {
-            for api in &self.apis {
+            for api in &self.list_usable() {
                 let answer = self.http.get(format!("{api}{path}")).send().await;
                 if let Ok(answer) = answer
                     && answer.status() == StatusCode::OK

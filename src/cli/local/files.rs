@@ -72,11 +72,18 @@ pub struct Site {
     settings: Settings,
     /// Admin token. None if the API does not require tokens.
     token: Option<String>,
+    /// True if the caller relays the traffic between the nodes.
+    is_relayed: bool,
 }
 
 impl Site {
     /// Writes the configuration files for three nodes, and the admin token if the API requires tokens.
     pub fn prepare_files(plan: &Plan) -> Result<Self> {
+        Self::prepare(plan, false)
+    }
+
+    /// If `is_relayed` is true, the nodes reach each other only through the addresses of `list_relays`.
+    pub(crate) fn prepare(plan: &Plan, is_relayed: bool) -> Result<Self> {
         // Validate the line file up front. Otherwise, an unreadable file would make only the device process fail, and the controllers would
         // be left running.
         let floor = plan.line.as_deref().map(read_floor).transpose()?;
@@ -106,8 +113,21 @@ impl Site {
         let name = if plan.name.is_empty() { KITCHEN.to_owned() } else { plan.name.clone() };
         let (line, backend, token) = (plan.line.clone(), plan.backend.clone(), plan.closed.then(access::draw));
         let (speed, settings) = (plan.speed, plan.settings.clone());
-        let mut site =
-            Self { dir, temporary, ports, demo_url, nodes, brokers, line, speed, name, backend, settings, token };
+        let mut site = Self {
+            dir,
+            temporary,
+            ports,
+            demo_url,
+            nodes,
+            brokers,
+            line,
+            speed,
+            name,
+            backend,
+            settings,
+            token,
+            is_relayed,
+        };
         if let Some(token) = &site.token {
             let path = site.admin_token();
             files::replace(&path, token, files::PRIVATE).with_context(|| format!("can't write {}", path.display()))?;
@@ -133,7 +153,7 @@ impl Site {
             nodes: self.nodes.clone(),
             data_dir: self.dir.join(format!("node{node}")),
             brokers: self.brokers.clone(),
-            listen_peer: None,
+            listen_peer: self.is_relayed.then(|| self.ports.relayed[node as usize - 1]),
             listen_api: None,
             embedded_broker,
             embedded_broker_access: None,
@@ -174,6 +194,12 @@ impl Site {
         args.extend(line);
         args.push("--faults-from-stdin".to_owned());
         args
+    }
+
+    /// Returns each node's ID, the address that the others dial, and the address on which it listens.
+    pub(crate) fn list_relays(&self) -> Vec<(u64, SocketAddr, SocketAddr)> {
+        let relay = |node: u64| (node, self.ports.peers[node as usize - 1], self.ports.relayed[node as usize - 1]);
+        self.nodes().filter(|_| self.is_relayed).map(relay).collect()
     }
 
     pub fn name(&self) -> &str {

@@ -67,7 +67,7 @@ pub async fn wait_until_open(
 
 /// Explains why a kitchen is not open yet. `known` is the kitchen's device list, or None if the kitchen did not respond.
 fn describe_missing(known: Option<Value>, devices: &[DeviceLine]) -> String {
-    let Some(known) = known else { return "the replicas to elect a leader".to_owned() };
+    let Some(known) = known else { return "the nodes to elect a leader".to_owned() };
     let is_up = |id: &&str| known["items"].as_array().into_iter().flatten().any(|d| d["id"] == *id && d["up"] == true);
     let missing: Vec<&str> = devices.iter().map(|device| device.id.as_str()).filter(|id| !is_up(id)).collect();
     match missing.is_empty() {

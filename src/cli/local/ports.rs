@@ -20,6 +20,8 @@ struct Fixed {
 /// Reserved addresses for three replicas. Dropping the value releases them.
 pub(super) struct Ports {
     pub peers: [SocketAddr; 3],
+    /// Addresses on which the nodes listen if relays take `peers`.
+    pub relayed: [SocketAddr; 3],
     pub apis: [SocketAddr; 3],
     pub brokers: [SocketAddr; 3],
     /// Socket for the demo's control API. When the socket is bound to its fixed port, it also acts as a lock: a second demo that can't bind
@@ -35,13 +37,13 @@ impl Ports {
     }
 
     fn reserve_preferring(fixed: Option<&Fixed>) -> io::Result<Self> {
-        let claim = Claim::of(10)?;
+        let claim = Claim::of(13)?;
         let three = |first: usize| [0, 1, 2].map(|n| claim.addresses()[first + n]);
         let (apis, brokers, control) = match fixed.and_then(|fixed| Some((fixed, fixed.reserve()?))) {
             Some((fixed, control)) => (fixed.apis.map(on_loopback), fixed.brokers.map(on_loopback), control),
             None => (three(3), three(6), TcpListener::bind(claim.addresses()[9])?),
         };
-        Ok(Self { peers: three(0), apis, brokers, control, _claim: claim })
+        Ok(Self { peers: three(0), relayed: three(10), apis, brokers, control, _claim: claim })
     }
 
     pub fn are_fixed(&self) -> bool {

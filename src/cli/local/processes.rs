@@ -88,6 +88,18 @@ impl Processes {
         Ok(true)
     }
 
+    /// Kills a controller whatever the others do, and keeps it down until `restart` is called or `at_most` has passed.
+    pub(crate) fn kill_for(&mut self, node: u64, at_most: Duration) -> Result<()> {
+        self.send_signal(node, Signal::KILL)?;
+        self.controllers.insert(node, Controller::Dead { since: Instant::now() + at_most });
+        Ok(())
+    }
+
+    pub(crate) fn send_signal(&self, node: u64, signal: Signal) -> Result<()> {
+        let pid = self.pid(node).and_then(|id| Pid::from_raw(id as i32));
+        Ok(kill_process(pid.with_context(|| format!("node {node} is not running"))?, signal)?)
+    }
+
     /// Kills all controllers at the same time (SIGKILL).
     pub fn kill_all(&mut self) -> Result<()> {
         for (node, controller) in &mut self.controllers {
@@ -159,7 +171,8 @@ impl Processes {
 pub(super) async fn terminate(children: &mut [&mut Child]) {
     for child in children.iter() {
         if let Some(pid) = child.id().and_then(|id| Pid::from_raw(id as i32)) {
-            let _ = kill_process(pid, Signal::TERM);
+            // A frozen process handles no signal until it continues.
+            let _ = (kill_process(pid, Signal::TERM), kill_process(pid, Signal::CONT));
         }
     }
     for child in children {

@@ -28,7 +28,7 @@ pub(crate) const CLUSTER_HEADER: &str = "x-brigade-cluster";
 /// The intended recipient of the request. Needed because an address may have been reassigned to another node.
 pub(crate) const TO_HEADER: &str = "x-brigade-to";
 /// The sender of a request.
-pub(crate) const FROM_HEADER: &str = "x-brigade-from";
+pub const FROM_HEADER: &str = "x-brigade-from";
 /// The disk ID of the sender, in requests and responses.
 pub(crate) const DISK_HEADER: &str = "x-brigade-disk";
 /// The version number of the sender's identity file, in requests and responses.
