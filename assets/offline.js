@@ -9,7 +9,8 @@ let downUntil = 0;
 
 /** @param {Request} request */
 async function load(request) {
-  const cache = await caches.open("brigade"), stored = await cache.match(request, { ignoreSearch: true, ignoreVary: true });
+  const cache = await caches.open("brigade"),
+    stored = await cache.match(request, { ignoreSearch: true, ignoreVary: true });
   if (stored && Date.now() < downUntil) return stored;
   try {
     const fresh = await fetch(request.url, { cache: "no-cache", signal: stored && AbortSignal.timeout(TIMEOUT_MS) });
@@ -23,7 +24,9 @@ async function load(request) {
 
 self.addEventListener("fetch", event => {
   const fetching = /** @type {Event & { request: Request, respondWith(response: Promise<Response>): void }} */ (event);
-  const url = new URL(fetching.request.url), isPage = url.pathname === new URL("./", location.href).pathname;
-  const isFile = url.origin === location.origin && !url.pathname.includes("/v1/") && /\.(js|css|json|svg)$/.test(url.pathname);
+  const url = new URL(fetching.request.url),
+    isPage = url.pathname === new URL("./", location.href).pathname;
+  const isFile =
+    url.origin === location.origin && !url.pathname.includes("/v1/") && /\.(js|css|json|svg)$/.test(url.pathname);
   if (isFile || (isPage && url.origin === location.origin)) fetching.respondWith(load(fetching.request));
 });

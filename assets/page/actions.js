@@ -6,7 +6,7 @@ import { listItems } from "./items.js";
 import { ask, askAny } from "./link.js";
 import { describeStatement, labelStatement } from "./statement.js";
 import { left, nameDish, store } from "./store.js";
-import { capital, t, translate } from "./text.js";
+import { capital, t, texts, translate } from "./text.js";
 import { clock, describeChoice, formatTime, listAllergens, nameOrder } from "./words.js";
 
 /** Returns a choice for the dialog. Its texts are `action.NAME` and `action.NAME.note`. */
@@ -149,5 +149,5 @@ export function decide(incident, decision) {
 
 export const transfer = node => confirm(t("cluster.replica", { node }), [choice("transfer", "/v1/cluster/transfer", { body: { to: node } })]);
 
-/** Another arm is sent in after this answer, so its button says what the person confirms. */
-export const nameDecision = (incident, decision) => (incident.kind === "robot_in_the_way" ? t("decision.robot_out") : translate(incident.kind === "allergy_conflict" ? "allergy.decision" : "decision", decision));
+/** Some questions have their own words for a decision, so that the button says what the person confirms. */
+export const nameDecision = (incident, decision) => (texts[`decision.${incident.kind}.${decision}`] ?? translate(incident.kind === "allergy_conflict" ? "allergy.decision" : "decision", decision));

@@ -5,7 +5,8 @@
 import { drawPicker, toggleTag } from "./allergy.js";
 import { h } from "./dom.js";
 import { openModal } from "./modal.js";
-import { describeProblem, t } from "./text.js";
+import { explainFailure } from "./failure.js";
+import { t } from "./text.js";
 import { nameOrder } from "./words.js";
 
 const SEPARATOR = " · ";
@@ -36,20 +37,47 @@ export class Addendum {
   /** @param {Partial<Addendum>} change */
   #update(change) {
     const { order, added, note, isBusy, fault, modal } = Object.assign(this, change);
-    modal.draw(h("form", { inert: isBusy, onsubmit: (/** @type {SubmitEvent} */ event) => { event.preventDefault(); this.#save(); } },
-      h("p", {}, t("allergy.avoids")), drawPicker(added, order.allergy?.avoid ?? [], tag => this.#update({ added: toggleTag(added, tag) })),
-      h("p.soft", {}, t("allergy.stays")), Boolean(order.note) && h("p", {}, t("ticket.order_note", order)),
-      h("label.field", { key: "note" }, t("allergy.add_note"),
-        h("input", { name: "note", maxlength: 3000, autocomplete: "off", oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => this.#update({ note: target.value.trim() }) })),
-      order.status !== "ACCEPTED" && h("p.warn", { key: "labels" }, t("allergy.reprint")),
-      fault && h("p.bad", { key: "fault", role: "alert" }, fault),
-      h("div.row", { key: "buttons" }, h("button.main", { type: "submit", disabled: isBusy || (added.length === 0 && !note) }, t("counter.save")),
-        h("button", { type: "button", onclick: modal.close }, t("dialog.cancel")))));
+    modal.draw(
+      h(
+        "form",
+        {
+          inert: isBusy,
+          onsubmit: (/** @type {SubmitEvent} */ event) => {
+            event.preventDefault();
+            this.#save();
+          },
+        },
+        h("p", {}, t("allergy.avoids")),
+        drawPicker(added, order.allergy?.avoid ?? [], tag => this.#update({ added: toggleTag(added, tag) })),
+        h("p.soft", {}, t("allergy.stays")),
+        Boolean(order.note) && h("p", {}, t("ticket.order_note", order)),
+        h(
+          "label.field",
+          { key: "note" },
+          t("allergy.add_note"),
+          h("input", {
+            name: "note",
+            maxlength: 3000,
+            autocomplete: "off",
+            oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) =>
+              this.#update({ note: target.value.trim() }),
+          }),
+        ),
+        order.status !== "ACCEPTED" && h("p.warn", { key: "labels" }, t("allergy.reprint")),
+        fault && h("p.bad", { key: "fault", role: "alert" }, fault),
+        h(
+          "div.row",
+          { key: "buttons" },
+          h("button.main", { type: "submit", disabled: isBusy || (added.length === 0 && !note) }, t("counter.save")),
+          h("button", { type: "button", onclick: modal.close }, t("dialog.cancel")),
+        ),
+      ),
+    );
   }
 
   async #save() {
     this.#update({ isBusy: true, fault: "" });
-    const fault = await this.#send().catch(({ status, problem }) => (problem && status < 500 ? describeProblem(problem) : t("dialog.no_response")));
+    const fault = await this.#send().catch(explainFailure);
     if (fault) this.#update({ isBusy: false, fault });
     else this.modal.close();
   }
@@ -60,7 +88,10 @@ export class Addendum {
     // Someone else may have written a note since the dialog opened.
     const { json: now } = await this.ask(path);
     if (now.status === "COLLECTED") return t("allergy.handed_out");
-    const body = { ...(this.added.length > 0 && { avoid_allergens: this.added }), ...(this.note && { note: appendNote(now.note ?? "", this.note) }) };
+    const body = {
+      ...(this.added.length > 0 && { avoid_allergens: this.added }),
+      ...(this.note && { note: appendNote(now.note ?? "", this.note) }),
+    };
     let { json: order } = await this.ask(path, { method: "PATCH", body, limitMs: 15_000 });
     const deadline = performance.now() + ANSWER_MS;
     while (isPending(order) && performance.now() < deadline) {
@@ -84,4 +115,5 @@ const isPending = order => Boolean(order.requested_items || order.requested_alle
  * @param {string} old
  * @param {string} added
  */
-const appendNote = (old, added) => ((SEPARATOR + old).endsWith(SEPARATOR + added) ? old : [old, added].filter(Boolean).join(SEPARATOR));
+const appendNote = (old, added) =>
+  (SEPARATOR + old).endsWith(SEPARATOR + added) ? old : [old, added].filter(Boolean).join(SEPARATOR);

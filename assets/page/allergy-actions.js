@@ -15,8 +15,13 @@ import { listAllergens, nameOrder } from "./words.js";
  * @param {Order} order
  * @param {boolean} [isNarrow]
  */
-export const drawAddendumButton = (order, isNarrow = false) => may(`/v1/orders/${order.id}`, "PATCH")
-  && h("button.quiet.add-allergy", { key: "allergy", onclick: () => new Addendum(order, ask) }, t(isNarrow ? "allergy.button" : "allergy.add"));
+export const drawAddendumButton = (order, isNarrow = false) =>
+  may(`/v1/orders/${order.id}`, "PATCH") &&
+  h(
+    "button.quiet.add-allergy",
+    { key: "allergy", onclick: () => new Addendum(order, ask) },
+    t(isNarrow ? "allergy.button" : "allergy.add"),
+  );
 
 /**
  * Asks to confirm a decision about an order's conflicts. If they change meanwhile, the kitchen replaces the incident, and refuses the decision.
@@ -26,11 +31,28 @@ export const drawAddendumButton = (order, isNarrow = false) => may(`/v1/orders/$
 export async function decideConflict(incident, decision) {
   const label = translate("allergy.decision", decision);
   /** @type {Order | undefined} */
-  const order = await ask(`/v1/orders/${incident.order}`).then(({ json }) => json, error => confirm(label, [], [describeFailure(error)]));
+  const order = await ask(`/v1/orders/${incident.order}`).then(
+    ({ json }) => json,
+    error => confirm(label, [], [describeFailure(error)]),
+  );
   if (!order) return;
   const danger = decision === "hand_out";
-  const explain = (/** @type {{ type?: string }} */ { type }) => decision === "remake" && type?.endsWith(":order-state") && t("allergy.no_remake");
+  const explain = (/** @type {{ type?: string }} */ { type }) =>
+    decision === "remake" && type?.endsWith(":order-state") && t("allergy.no_remake");
   // An override gets no suggested reason, so that two taps are not enough for it.
-  const only = { label, note: t(`allergy.decision.${decision}.note`), danger, signed: true, reason: !danger && label, path: `/v1/incidents/${incident.id}/decision`, body: { decision }, explain };
-  confirm(`${nameOrder(order)} · ${t("ticket.allergy", { allergens: listAllergens(order.allergy?.avoid) })}`, [only], describeConflicts(order));
+  const only = {
+    label,
+    note: t(`allergy.decision.${decision}.note`),
+    danger,
+    signed: true,
+    reason: !danger && label,
+    path: `/v1/incidents/${incident.id}/decision`,
+    body: { decision },
+    explain,
+  };
+  confirm(
+    `${nameOrder(order)} · ${t("ticket.allergy", { allergens: listAllergens(order.allergy?.avoid) })}`,
+    [only],
+    describeConflicts(order),
+  );
 }

@@ -20,16 +20,34 @@ import { listAllergens } from "./words.js";
  * @param {string[]} fixed
  * @param {(tag: string) => void} toggle
  */
-export const drawPicker = (chosen, fixed, toggle) => h("div.allergy-picker", { key: "picker", role: "group", "aria-label": t("allergy.avoids") },
-  ALLERGENS.map(tag => h("button", { key: tag, type: "button", value: tag, disabled: fixed.includes(tag), "aria-pressed": String([...chosen, ...fixed].includes(tag)), onclick: () => toggle(tag) },
-    capital(translate("allergen", tag)))),
-  [...chosen, ...fixed].filter(tag => tag === "nuts" || tag === "peanuts").length === 1 && h("p.warn", { key: "nuts" }, t("allergy.nuts_and_peanuts")));
+export const drawPicker = (chosen, fixed, toggle) =>
+  h(
+    "div.allergy-picker",
+    { key: "picker", role: "group", "aria-label": t("allergy.avoids") },
+    ALLERGENS.map(tag =>
+      h(
+        "button",
+        {
+          key: tag,
+          type: "button",
+          value: tag,
+          disabled: fixed.includes(tag),
+          "aria-pressed": String([...chosen, ...fixed].includes(tag)),
+          onclick: () => toggle(tag),
+        },
+        capital(translate("allergen", tag)),
+      ),
+    ),
+    [...chosen, ...fixed].filter(tag => tag === "nuts" || tag === "peanuts").length === 1 &&
+      h("p.warn", { key: "nuts" }, t("allergy.nuts_and_peanuts")),
+  );
 
 /**
  * @param {string[]} tags
  * @param {string} tag
  */
-export const toggleTag = (tags, tag) => (tags.includes(tag) ? tags.filter(other => other !== tag) : [...tags, tag].sort());
+export const toggleTag = (tags, tag) =>
+  tags.includes(tag) ? tags.filter(other => other !== tag) : [...tags, tag].sort();
 
 /**
  * Returns a text such as "contains milk; may contain nuts". A cause from a newer release counts as unknown.
@@ -37,8 +55,16 @@ export const toggleTag = (tags, tag) => (tags.includes(tag) ? tags.filter(other 
  */
 export function describeCauses(conflicts) {
   const known = ["contains", "may_contain"];
-  const list = (/** @type {string} */ wanted) => listAllergens(conflicts.filter(({ cause }) => (known.includes(cause) ? cause : "unknown") === wanted).map(({ allergen }) => allergen));
-  return [...known, "unknown"].filter(list).map(cause => t(`allergy.${cause}`, { allergens: list(cause) })).join("; ");
+  const list = (/** @type {string} */ wanted) =>
+    listAllergens(
+      conflicts
+        .filter(({ cause }) => (known.includes(cause) ? cause : "unknown") === wanted)
+        .map(({ allergen }) => allergen),
+    );
+  return [...known, "unknown"]
+    .filter(list)
+    .map(cause => t(`allergy.${cause}`, { allergens: list(cause) }))
+    .join("; ");
 }
 
 /** @param {Order} order */
@@ -58,22 +84,30 @@ export function describeConflicts(order, conflicts = order.allergy?.conflicts ??
  * Returns an order's allergy in the form that `ticket.js` draws.
  * @param {Order} order
  */
-export const describeAllergy = order => ({ avoid_allergens: order.allergy?.avoid, conflicts: describeConflicts(order), acceptances: describeAcceptances(order) });
+export const describeAllergy = order => ({
+  avoid_allergens: order.allergy?.avoid,
+  conflicts: describeConflicts(order),
+  acceptances: describeAcceptances(order),
+});
 
 /**
  * Returns a sentence for each decision to serve a dish despite the allergy.
  * @param {Order} order
  * @returns {string[]}
  */
-const describeAcceptances = order => (order.allergy?.accepted ?? []).flatMap(({ conflicts, actor }) =>
-  describeConflicts(order, conflicts).map(conflict => t("allergy.accepted", { conflict, actor })));
+const describeAcceptances = order =>
+  (order.allergy?.accepted ?? []).flatMap(({ conflicts, actor }) =>
+    describeConflicts(order, conflicts).map(conflict => t("allergy.accepted", { conflict, actor })),
+  );
 
 /**
  * @param {Order} order
  * @param {Conflict} conflict
  */
 function nameItem({ items, lines }, { recipe, options = [] }) {
-  const same = items.map((item, n) => ({ options: [], ...(typeof item === "string" ? { recipe: item } : item), line: lines?.[n] })).filter(item => item.recipe === recipe);
+  const same = items
+    .map((item, n) => ({ options: [], ...(typeof item === "string" ? { recipe: item } : item), line: lines?.[n] }))
+    .filter(item => item.recipe === recipe);
   const titles = new Map(same.flatMap(item => item.options.map(({ id }, n) => [id, item.line?.options[n]])));
   return [same[0]?.line?.title || recipe, ...options.map(id => titles.get(id) || id)].join(" + ");
 }

@@ -2,6 +2,7 @@
 
 import { may } from "./access.js";
 import { h, patch } from "./dom.js";
+import { explainFailure } from "./failure.js";
 import { ask } from "./link.js";
 import { store } from "./store.js";
 import { describeProblem, t } from "./text.js";
@@ -34,7 +35,7 @@ export async function illustrate(loading) {
 }
 
 /** Returns the message for a failed request. All actions can safely be sent again: the second request is rejected or changes nothing. */
-export const describeFailure = error => (error.problem ? describeProblem(error.problem) : t("dialog.no_response"));
+export const describeFailure = error => (error.problem ? describeProblem(error.problem) : explainFailure(error));
 
 function draw() {
   const { title, facts, choices, close, chosen, busy, fault, owners } = asked, label = chosen?.label ?? t("dialog.confirm");

@@ -21,7 +21,13 @@ export const field = (label, ...content) => h("label.field", {}, h("span", {}, l
  * @param {(value: string) => void} set
  * @param {object} [more] Further attributes.
  */
-export const textInput = (value, set, more = {}) => h("input", { value, autocomplete: "off", oninput: (/** @type {Edit} */ { target }) => set(target.value.trim()), ...more });
+export const textInput = (value, set, more = {}) =>
+  h("input", {
+    value,
+    autocomplete: "off",
+    oninput: (/** @type {Edit} */ { target }) => set(target.value.trim()),
+    ...more,
+  });
 
 /**
  * Returns an input for a whole number that is shown divided by `scale`. An empty input sets `undefined`.
@@ -30,10 +36,30 @@ export const textInput = (value, set, more = {}) => h("input", { value, autocomp
  * @param {{ scale?: number, digits?: number, unit?: string, usual?: number, [attribute: string]: unknown }} [options] `usual` is the value that applies while the input is empty.
  */
 export function numberInput(value, set, { scale = 1, digits, unit, usual, ...more } = {}) {
-  const show = (/** @type {number | null | undefined} */ number) => (typeof number !== "number" ? "" : digits === undefined ? String(Number((number / scale).toFixed(3))) : (number / scale).toFixed(digits));
-  const read = (/** @type {Edit} */ { target }) => set(target.value === "" ? undefined : Math.round(Number(target.value) * scale));
-  const step = digits === undefined ? scale === 1 ? 1 : "any" : (1 / scale).toFixed(digits);
-  return h("span.amount", {}, h("input", { type: "number", inputmode: "decimal", min: 0, step, value: show(value), placeholder: show(usual), oninput: read, ...more }), unit && h("span.soft", {}, unit));
+  const show = (/** @type {number | null | undefined} */ number) =>
+    typeof number !== "number"
+      ? ""
+      : digits === undefined
+        ? String(Number((number / scale).toFixed(3)))
+        : (number / scale).toFixed(digits);
+  const read = (/** @type {Edit} */ { target }) =>
+    set(target.value === "" ? undefined : Math.round(Number(target.value) * scale));
+  const step = digits === undefined ? (scale === 1 ? 1 : "any") : (1 / scale).toFixed(digits);
+  return h(
+    "span.amount",
+    {},
+    h("input", {
+      type: "number",
+      inputmode: "decimal",
+      min: 0,
+      step,
+      value: show(value),
+      placeholder: show(usual),
+      oninput: read,
+      ...more,
+    }),
+    unit && h("span.soft", {}, unit),
+  );
 }
 
 /**
@@ -42,7 +68,8 @@ export function numberInput(value, set, { scale = 1, digits, unit, usual, ...mor
  * @param {(ms: number | undefined) => void} set
  * @param {object} [more] See `numberInput`.
  */
-export const timeInput = (ms, unit, set, more = {}) => numberInput(ms, set, { scale: UNITS[unit], unit: t(`unit.${unit}`), ...more });
+export const timeInput = (ms, unit, set, more = {}) =>
+  numberInput(ms, set, { scale: UNITS[unit], unit: t(`unit.${unit}`), ...more });
 
 /**
  * @param {string} value
@@ -50,8 +77,12 @@ export const timeInput = (ms, unit, set, more = {}) => numberInput(ms, set, { sc
  * @param {(value: string) => void} set
  * @param {object} [more] Further attributes.
  */
-export const selectInput = (value, options, set, more = {}) => h("select", { onchange: (/** @type {Edit} */ { target }) => set(target.value), ...more },
-  options.map(([own, text]) => h("option", { key: own, value: own, selected: own === value }, text)));
+export const selectInput = (value, options, set, more = {}) =>
+  h(
+    "select",
+    { onchange: (/** @type {Edit} */ { target }) => set(target.value), ...more },
+    options.map(([own, text]) => h("option", { key: own, value: own, selected: own === value }, text)),
+  );
 
 /**
  * @param {string} label
@@ -59,7 +90,18 @@ export const selectInput = (value, options, set, more = {}) => h("select", { onc
  * @param {(checked: boolean) => void} set
  * @param {object} [more] Further attributes.
  */
-export const tick = (label, checked, set, more = {}) => h("label.tick", {}, h("input", { type: "checkbox", checked, onchange: (/** @type {Edit} */ { target }) => set(target.checked), ...more }), label);
+export const tick = (label, checked, set, more = {}) =>
+  h(
+    "label.tick",
+    {},
+    h("input", {
+      type: "checkbox",
+      checked,
+      onchange: (/** @type {Edit} */ { target }) => set(target.checked),
+      ...more,
+    }),
+    label,
+  );
 
 /**
  * Returns an input for a list such as `cheese 120, dough 1`. It reports an entry that it can't read, and then sets nothing.
@@ -69,9 +111,19 @@ export const tick = (label, checked, set, more = {}) => h("label.tick", {}, h("i
  */
 export function amountsInput(amounts, set, more = {}) {
   const read = (/** @type {Edit} */ { target }) => {
-    const entries = target.value.split(/[,;]/).filter(entry => entry.trim()).map(entry => /^\s*([\w.:-]{1,48})[\s=]+(\d+)\s*$/.exec(entry));
+    const entries = target.value
+      .split(/[,;]/)
+      .filter(entry => entry.trim())
+      .map(entry => /^\s*([\w.:-]{1,48})[\s=]+(\d+)\s*$/.exec(entry));
     target.setCustomValidity(entries.every(Boolean) ? "" : t("form.amounts"));
     if (entries.every(Boolean)) set(Object.fromEntries(entries.map(entry => [entry?.[1], Number(entry?.[2])])));
   };
-  return h("input", { value: Object.entries(amounts ?? {}).map(entry => entry.join(" ")).join(", "), autocomplete: "off", oninput: read, ...more });
+  return h("input", {
+    value: Object.entries(amounts ?? {})
+      .map(entry => entry.join(" "))
+      .join(", "),
+    autocomplete: "off",
+    oninput: read,
+    ...more,
+  });
 }

@@ -1,6 +1,7 @@
 // Loads a view's modules when the view is first shown.
 
 import { h } from "./dom.js";
+import { explainFailure } from "./failure.js";
 import { link } from "./link.js";
 import { moveTo } from "./session.js";
 import { listeners } from "./store.js";
@@ -19,7 +20,12 @@ export function lazy(load) {
   return (...all) => {
     if (!draw) {
       draw = () => [];
-      load().catch(() => offerOtherReplica).then(loaded => { draw = loaded; listeners.changed(); });
+      load()
+        .catch(error => (isNotFetched(error) ? offerOtherReplica : showFault(error)))
+        .then(loaded => {
+          draw = loaded;
+          listeners.changed();
+        });
     }
     return draw(...all);
   };
@@ -27,6 +33,20 @@ export function lazy(load) {
 
 /** The replica that served the page is down, and a browser loads modules only from there. */
 function offerOtherReplica() {
-  const move = () => (keptToken() || link.at === location.origin ? moveTo(link.at) : location.assign(`${link.at}/${location.hash}`));
+  const move = () =>
+    keptToken() || link.at === location.origin ? moveTo(link.at) : location.assign(`${link.at}/${location.hash}`);
   return [h("p.row.bad", { role: "alert" }, t("page.not_loaded"), h("button", { onclick: move }, t("page.reload")))];
+}
+
+/**
+ * Browsers have no error type for a module that did not arrive. A missing style sheet gives an event.
+ * @param {unknown} error
+ */
+const isNotFetched = error =>
+  error instanceof Event || /dynamically imported module|module script/i.test(String(error));
+
+/** @param {unknown} error */
+function showFault(error) {
+  const text = explainFailure(error);
+  return () => [h("p.bad", { role: "alert" }, text)];
 }

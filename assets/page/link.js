@@ -4,6 +4,7 @@
 // because its origin is the address of a member (crates/controller/src/http/middleware/origin.rs).
 
 import { access, enter } from "./access.js";
+import { throwNoResponse } from "./failure.js";
 import { isNamed } from "./named.js";
 import { moveTo, recallMembers, rememberMembers } from "./session.js";
 import { headers, keptToken, request } from "./token.js";
@@ -62,7 +63,7 @@ export async function ask(path, { at = link.at, ...options } = {}) {
   if (date && Math.abs(date - Date.now() - link.skew) > 1_500) link.skew = date - Date.now();
   if (options.body) link.onWrite();
   // Fails if the connection was cut in the middle of the response. Such a response must not be treated as empty.
-  const text = await answer.text();
+  const text = await answer.text().catch(throwNoResponse);
   return { json: text ? JSON.parse(text) : {}, index: Number(answer.headers.get("brigade-index")), node: Number(answer.headers.get("brigade-node")) };
 }
 

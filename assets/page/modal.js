@@ -12,5 +12,9 @@ export function openModal(id, title) {
   dialog.setAttribute("aria-label", title);
   document.body.append(dialog);
   dialog.showModal();
-  return { draw: (/** @type {unknown[]} */ ...content) => patch(dialog, [h("h2", {}, title), ...content]), close: () => dialog.close(), isOpen: () => dialog.open };
+  return {
+    draw: (/** @type {unknown[]} */ ...content) => patch(dialog, [h("h2", {}, title), ...content]),
+    close: () => dialog.close(),
+    isOpen: () => dialog.open,
+  };
 }

@@ -5,4 +5,7 @@
  * @param {string[]} members the origins of the nodes
  * @returns {boolean}
  */
-export const isNamed = members => location.hostname.endsWith(".local") && members.some(at => at.endsWith(`:${location.port}`)) && !members.includes(location.origin);
+export const isNamed = members =>
+  location.hostname.endsWith(".local") &&
+  members.some(at => at.endsWith(`:${location.port}`)) &&
+  !members.includes(location.origin);

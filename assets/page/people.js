@@ -11,7 +11,12 @@ import { formatHour, t } from "./text.js";
 
 const READ_MS = 2_000;
 /** The choices in the form, and what each requests. */
-const ROLES = { operator: { role: "operator" }, viewer: { role: "viewer" }, admin: { role: "admin" }, owner: { role: "admin", root: true } };
+const ROLES = {
+  operator: { role: "operator" },
+  viewer: { role: "viewer" },
+  admin: { role: "admin" },
+  owner: { role: "admin", root: true },
+};
 
 /** @type {TokenView[]} */
 let tokens = [];
@@ -21,7 +26,10 @@ function readTokens() {
   if (performance.now() - readAt < READ_MS || !may("/v1/tokens", "GET")) return;
   readAt = performance.now();
   // If the read fails, the list stays, and the headline reports the cause.
-  ask("/v1/tokens?consistency=stale").then(({ json }) => (tokens = json.items), () => {});
+  ask("/v1/tokens?consistency=stale").then(
+    ({ json }) => (tokens = json.items),
+    () => {},
+  );
 }
 
 /**
@@ -31,7 +39,10 @@ function readTokens() {
  * @param {(invited: InvitedView) => unknown[]} describe
  */
 async function invite(title, body, describe) {
-  const options = { body, more: { "idempotency-key": `page-${crypto.getRandomValues(new Uint32Array(1))[0].toString(16)}` } };
+  const options = {
+    body,
+    more: { "idempotency-key": `page-${crypto.getRandomValues(new Uint32Array(1))[0].toString(16)}` },
+  };
   const content = await ask("/v1/invitations", /** @type {any} */ (options)).then(
     ({ json }) => [...describe(json), h("p.soft", {}, t("people.once", { time: formatHour(json.invitation.ends_at) }))],
     error => [h("p.bad", { role: "alert" }, describeFailure(error))],
@@ -45,14 +56,20 @@ async function invite(title, body, describe) {
 /** @param {InvitedView} invited */
 function describeLink({ code, qr_size, qr_path }) {
   const box = `-4 -4 ${Number(qr_size) + 8} ${Number(qr_size) + 8}`;
-  const picture = h("svg.qr", { viewBox: box, "shape-rendering": "crispEdges", role: "img", "aria-label": t("people.qr") }, h("path", { d: qr_path }));
+  const picture = h(
+    "svg.qr",
+    { viewBox: box, "shape-rendering": "crispEdges", role: "img", "aria-label": t("people.qr") },
+    h("path", { d: qr_path }),
+  );
   return [h("p", {}, t("people.scan")), picture, h("code.copy", {}, code)];
 }
 
 /** @param {SubmitEvent} event */
 function addPerson(event) {
   event.preventDefault();
-  const form = /** @type {HTMLFormElement} */ (event.target), values = new FormData(form), name = String(values.get("name")).trim();
+  const form = /** @type {HTMLFormElement} */ (event.target),
+    values = new FormData(form),
+    name = String(values.get("name")).trim();
   const choice = ROLES[/** @type {keyof typeof ROLES} */ (values.get("role"))];
   // Behind a proxy, the replicas' own addresses can't be reached.
   const base = isMember() ? undefined : new URL("./", location.href).href;
@@ -60,10 +77,28 @@ function addPerson(event) {
   return invite(name, { kind: "person", name, ...choice, base }, describeLink);
 }
 
-const personForm = () => h("form.row", { onsubmit: addPerson },
-  h("label.field", {}, t("people.name"), h("input", { name: "name", required: true, maxlength: 48, pattern: "[^:]*[^:\\s][^:]*", autocomplete: "off" })),
-  h("label.field", {}, t("people.role"), h("select", { name: "role" }, Object.keys(ROLES).map(role => h("option", { value: role }, t(`people.role.${role}`))))),
-  h("button.main", { type: "submit" }, t("people.add")));
+const personForm = () =>
+  h(
+    "form.row",
+    { onsubmit: addPerson },
+    h(
+      "label.field",
+      {},
+      t("people.name"),
+      h("input", { name: "name", required: true, maxlength: 48, pattern: "[^:]*[^:\\s][^:]*", autocomplete: "off" }),
+    ),
+    h(
+      "label.field",
+      {},
+      t("people.role"),
+      h(
+        "select",
+        { name: "role" },
+        Object.keys(ROLES).map(role => h("option", { value: role }, t(`people.role.${role}`))),
+      ),
+    ),
+    h("button.main", { type: "submit" }, t("people.add")),
+  );
 
 /**
  * @param {"device" | "node"} kind
@@ -72,7 +107,11 @@ const personForm = () => h("form.row", { onsubmit: addPerson },
 function machineButton(kind, command) {
   /** @param {InvitedView} invited */
   const describe = ({ code }) => [h("p", {}, t(`people.${kind}_hint`)), h("code.copy", {}, `${command} ${code}`)];
-  return h("button", { key: kind, onclick: () => invite(t(`people.${kind}`), { kind }, describe) }, t(`people.${kind}`));
+  return h(
+    "button",
+    { key: kind, onclick: () => invite(t(`people.${kind}`), { kind }, describe) },
+    t(`people.${kind}`),
+  );
 }
 
 /**
@@ -81,20 +120,47 @@ function machineButton(kind, command) {
  * @param {string} path
  */
 function endButton(name, path) {
-  const choice = { label: t("people.end"), note: t("people.end_note", { name }), path, method: "DELETE", danger: true, after: () => (readAt = -Infinity) };
-  return h("button.quiet.end", { onclick: () => confirm(name, [choice]), "aria-label": `${t("people.end")}: ${name}` }, t("people.end"));
+  const choice = {
+    label: t("people.end"),
+    note: t("people.end_note", { name }),
+    path,
+    method: "DELETE",
+    danger: true,
+    after: () => (readAt = -Infinity),
+  };
+  return h(
+    "button.quiet.end",
+    { onclick: () => confirm(name, [choice]), "aria-label": `${t("people.end")}: ${name}` },
+    t("people.end"),
+  );
 }
 
 /** @param {TokenView} token */
-const tokenRow = ({ id, name, role, root }) => h("li.row", { key: id },
-  h("b", {}, name), h("span.soft", {}, t(`people.role.${root ? "owner" : role}`)), endButton(name, `/v1/tokens/${encodeURIComponent(id)}`));
+const tokenRow = ({ id, name, role, root }) =>
+  h(
+    "li.row",
+    { key: id },
+    h("b", {}, name),
+    h("span.soft", {}, t(`people.role.${root ? "owner" : role}`)),
+    endButton(name, `/v1/tokens/${encodeURIComponent(id)}`),
+  );
 
 /** @param {{ id: string }} device */
-const deviceRow = ({ id }) => h("li.row", { key: id }, h("b", {}, id), endButton(id, `/v1/devices/${encodeURIComponent(id)}/pairing`));
+const deviceRow = ({ id }) =>
+  h("li.row", { key: id }, h("b", {}, id), endButton(id, `/v1/devices/${encodeURIComponent(id)}/pairing`));
 
 const trust = () => [
-  h("p", {}, t("trust.why")), h("p", {}, h("a", { href: "./ca.pem", download: "brigade-ca.crt" }, t("trust.download"))), h("p", {}, t("trust.check")),
-  h("ul", {}, ["android", "apple", "windows", "linux"].map(system => h("li", {}, h("b", {}, `${t(`trust.${system}`)}: `), t(`trust.${system}_steps`))))];
+  h("p", {}, t("trust.why")),
+  h("p", {}, h("a", { href: "./ca.pem", download: "brigade-ca.crt" }, t("trust.download"))),
+  h("p", {}, t("trust.check")),
+  h(
+    "ul",
+    {},
+    ["android", "apple", "windows", "linux"].map(system =>
+      h("li", {}, h("b", {}, `${t(`trust.${system}`)}: `), t(`trust.${system}_steps`)),
+    ),
+  ),
+];
 
 /**
  * @param {string} title
@@ -106,13 +172,18 @@ export function people() {
   readTokens();
   /** @type {{ id: string, state: string }[]} */
   const devices = /** @type {any} */ (store).devices ?? [];
-  const mayInvite = may("/v1/invitations"), lacksRoot = h("p.soft", {}, t("people.needs_root"));
+  const mayInvite = may("/v1/invitations"),
+    lacksRoot = h("p.soft", {}, t("people.needs_root"));
   // The nodes' own tokens end when those nodes leave.
   const holders = tokens.filter(token => token.added_by !== "enrolment");
   return [
     panel("people.title", mayInvite ? personForm() : lacksRoot, h("ul", {}, holders.map(tokenRow))),
-    panel("people.machines", mayInvite && h("div.row", {}, machineButton("device", "brigade robot --join"), machineButton("node", "brigade join")),
-      h("ul", {}, devices.filter(device => device.state !== "RETIRED").map(deviceRow))),
+    panel(
+      "people.machines",
+      mayInvite &&
+        h("div.row", {}, machineButton("device", "brigade robot --join"), machineButton("node", "brigade join")),
+      h("ul", {}, devices.filter(device => device.state !== "RETIRED").map(deviceRow)),
+    ),
     location.protocol.startsWith("https") && panel("trust.title", trust()),
   ].filter(Boolean);
 }

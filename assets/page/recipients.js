@@ -17,8 +17,10 @@ import { formatTime, nameOrder } from "./words.js";
 const locate = recipe => `/v1/recipes/${recipe}/orders`;
 
 /** @param {string[]} recipes */
-export const drawRecipientsButton = recipes => recipes.length > 0 && may(locate(recipes[0]), "GET")
-  && h("button.recipients", { key: "recipients", onclick: () => showRecipients(recipes) }, t("recipients.show"));
+export const drawRecipientsButton = recipes =>
+  recipes.length > 0 &&
+  may(locate(recipes[0]), "GET") &&
+  h("button.recipients", { key: "recipients", onclick: () => showRecipients(recipes) }, t("recipients.show"));
 
 /**
  * Reads one dish at a time, because each request searches the archive.
@@ -28,14 +30,34 @@ async function showRecipients(recipes) {
   const modal = openModal("recipients", t("recipients.title"));
   /** @type {Map<string, unknown>} */
   const lists = new Map();
-  const draw = () => modal.draw(h("p.warn", {}, t("recipients.as_declared")),
-    h("div.scroll", { tabindex: 0 }, recipes.map(recipe => h("section", { key: recipe }, h("h3", {}, nameDish(recipe)), lists.get(recipe) ?? h("p.soft", {}, t("page.loading"))))),
-    h("div.row", {}, h("button", { onclick: modal.close }, t("dialog.close"))));
+  const draw = () =>
+    modal.draw(
+      h("p.warn", {}, t("recipients.as_declared")),
+      h(
+        "div.scroll",
+        { tabindex: 0 },
+        recipes.map(recipe =>
+          h(
+            "section",
+            { key: recipe },
+            h("h3", {}, nameDish(recipe)),
+            lists.get(recipe) ?? h("p.soft", {}, t("page.loading")),
+          ),
+        ),
+      ),
+      h("div.row", {}, h("button", { onclick: modal.close }, t("dialog.close"))),
+    );
   draw();
   for (const recipe of recipes) {
     if (!modal.isOpen()) return;
     const reading = ask(locate(recipe), /** @type {any} */ ({ limitMs: 20_000 }));
-    lists.set(recipe, await reading.then(({ json }) => drawOrders(recipe, json), error => h("p.bad", { role: "alert" }, t("recipients.failed"), " ", error.problem && describeFailure(error))));
+    lists.set(
+      recipe,
+      await reading.then(
+        ({ json }) => drawOrders(recipe, json),
+        error => h("p.bad", { role: "alert" }, t("recipients.failed"), " ", error.problem && describeFailure(error)),
+      ),
+    );
     draw();
   }
 }
@@ -45,15 +67,35 @@ async function showRecipients(recipes) {
  * @param {string} recipe
  * @param {{ items: Order[], complete: boolean }} found
  */
-const drawOrders = (recipe, { items, complete }) => [complete ? items.length === 0 && h("p", {}, t("recipients.none")) : h("p.bad", {}, t("recipients.incomplete")),
-  h("ul", {}, [...items].sort((a, b) => Number(Boolean(b.allergy)) - Number(Boolean(a.allergy))).map(order => drawOrder(recipe, order)))];
+const drawOrders = (recipe, { items, complete }) => [
+  complete ? items.length === 0 && h("p", {}, t("recipients.none")) : h("p.bad", {}, t("recipients.incomplete")),
+  h(
+    "ul",
+    {},
+    [...items]
+      .sort((a, b) => Number(Boolean(b.allergy)) - Number(Boolean(a.allergy)))
+      .map(order => drawOrder(recipe, order)),
+  ),
+];
 
 /**
  * @param {string} recipe
  * @param {Order} order
  */
 function drawOrder(recipe, order) {
-  const dishes = listItems(order).filter(item => item.recipe === recipe).map(toDish);
-  return h("li.card", { key: order.id }, drawTicket({ number: nameOrder(order), dishes, note: order.note, avoid_allergens: order.allergy?.avoid }),
-    h("small.soft", {}, [order.ended_at && t("orders.ready_at", { time: formatTime(order.ended_at) }), order.reference, order.id].filter(Boolean).join(" · ")));
+  const dishes = listItems(order)
+    .filter(item => item.recipe === recipe)
+    .map(toDish);
+  return h(
+    "li.card",
+    { key: order.id },
+    drawTicket({ number: nameOrder(order), dishes, note: order.note, avoid_allergens: order.allergy?.avoid }),
+    h(
+      "small.soft",
+      {},
+      [order.ended_at && t("orders.ready_at", { time: formatTime(order.ended_at) }), order.reference, order.id]
+        .filter(Boolean)
+        .join(" · "),
+    ),
+  );
 }

@@ -33,7 +33,9 @@ async function insist(path, bearer, body) {
   const headers = { authorization: `Bearer ${bearer}`, "content-type": "application/json" };
   for (let tries = 1; ; tries += 1) {
     const options = { headers, signal: AbortSignal.timeout(TIMEOUT_MS) };
-    const answer = await fetch(path, body ? { ...options, method: "POST", body: JSON.stringify(body) } : options).catch(() => null);
+    const answer = await fetch(path, body ? { ...options, method: "POST", body: JSON.stringify(body) } : options).catch(
+      () => null,
+    );
     const isTransient = !answer || answer.status >= 500 || (answer.status === 401 && tries < 3);
     if (!isTransient || tries === TRIES) return answer;
     await new Promise(resolve => setTimeout(resolve, RETRY_MS));
@@ -42,7 +44,9 @@ async function insist(path, bearer, body) {
 
 /** @param {string} code */
 async function redeem(code) {
-  const key = Array.from(crypto.getRandomValues(new Uint8Array(32)), byte => byte.toString(16).padStart(2, "0")).join("");
+  const key = Array.from(crypto.getRandomValues(new Uint8Array(32)), byte => byte.toString(16).padStart(2, "0")).join(
+    "",
+  );
   const answer = await insist("./v1/enrolment/person", code, { key });
   if (!answer?.ok) {
     session.fault = t(answer && answer.status < 500 ? "token.link_refused" : "token.link_failed");

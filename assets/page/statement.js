@@ -11,26 +11,44 @@ import { t, translate } from "./text.js";
  */
 
 /** The allergens of Regulation (EU) 1169/2011. */
-export const ALLERGENS = ["gluten", "milk", "eggs", "fish", "crustaceans", "molluscs", "nuts", "peanuts", "soy", "sesame", "celery", "mustard", "lupin", "sulphites"];
+export const ALLERGENS = [
+  "gluten",
+  "milk",
+  "eggs",
+  "fish",
+  "crustaceans",
+  "molluscs",
+  "nuts",
+  "peanuts",
+  "soy",
+  "sesame",
+  "celery",
+  "mustard",
+  "lupin",
+  "sulphites",
+];
 /** Stands for `allergens_unconfirmed` in a list that has passed through an earlier release. */
 export const ASK_STAFF = "ask-staff";
 
 /** @param {Statement} statement */
-export const isUnconfirmed = ({ allergens, allergens_unconfirmed }) => Boolean(allergens_unconfirmed || allergens?.includes(ASK_STAFF));
+export const isUnconfirmed = ({ allergens, allergens_unconfirmed }) =>
+  Boolean(allergens_unconfirmed || allergens?.includes(ASK_STAFF));
 
 /**
  * Returns a text such as "gluten (wheat), milk; may contain nuts", or "ask staff". It is empty if nothing is declared.
  * @param {Statement} statement
  * @returns {string}
  */
-export const describeStatement = statement => (isUnconfirmed(statement) ? t("statement.ask_staff") : describeAsRead(statement));
+export const describeStatement = statement =>
+  isUnconfirmed(statement) ? t("statement.ask_staff") : describeAsRead(statement);
 
 /**
  * Returns a text that needs no heading, such as "allergens: ask staff" or "allergens: none declared".
  * @param {Statement} statement
  * @returns {string}
  */
-export const labelStatement = statement => t("menu.contains", { allergens: describeStatement(statement) || t("menu.undeclared") });
+export const labelStatement = statement =>
+  t("menu.contains", { allergens: describeStatement(statement) || t("menu.undeclared") });
 
 /**
  * Returns the list even if it is unconfirmed. It may be reversed, so show it only where it is edited or confirmed.
@@ -38,7 +56,9 @@ export const labelStatement = statement => t("menu.contains", { allergens: descr
  */
 export function describeAsRead(statement) {
   const { contained, possible } = splitStatement(statement);
-  return [formatKinds(contained), possible.size > 0 && t("statement.may_contain", { allergens: formatKinds(possible) })].filter(Boolean).join("; ");
+  return [formatKinds(contained), possible.size > 0 && t("statement.may_contain", { allergens: formatKinds(possible) })]
+    .filter(Boolean)
+    .join("; ");
 }
 
 /**
@@ -47,8 +67,11 @@ export function describeAsRead(statement) {
  * @param {string} id
  * @returns {Statement}
  */
-export const stateTopping = (dish, id) =>
-  ({ allergens: dish.options?.[id]?.allergens, allergen_details: dish.option_allergen_details?.[id], allergens_unconfirmed: isUnconfirmed(dish) });
+export const stateTopping = (dish, id) => ({
+  allergens: dish.options?.[id]?.allergens,
+  allergen_details: dish.option_allergen_details?.[id],
+  allergens_unconfirmed: isUnconfirmed(dish),
+});
 
 /**
  * Returns a statement that is at least as cautious as each of the given ones: "nuts" and "nuts (almonds)" give "nuts".
@@ -58,8 +81,13 @@ export const stateTopping = (dish, id) =>
 export function mergeStatements(statements) {
   const parts = statements.map(splitStatement);
   const contained = mergeKinds(parts.map(part => part.contained));
-  const possible = [...mergeKinds(parts.map(part => part.possible))].filter(([tag, kinds]) => !covers(contained.get(tag), kinds));
-  return { ...joinStatement({ contained, possible: new Map(possible) }), allergens_unconfirmed: statements.some(isUnconfirmed) };
+  const possible = [...mergeKinds(parts.map(part => part.possible))].filter(
+    ([tag, kinds]) => !covers(contained.get(tag), kinds),
+  );
+  return {
+    ...joinStatement({ contained, possible: new Map(possible) }),
+    allergens_unconfirmed: statements.some(isUnconfirmed),
+  };
 }
 
 /**
@@ -81,18 +109,28 @@ export function splitStatement({ allergens, allergen_details }) {
  */
 export function joinStatement({ contained, possible }) {
   const named = [...contained].filter(([tag, kinds]) => kinds.length > 0 || possible.has(tag));
-  const details = { ...(named.length > 0 && { contains: Object.fromEntries(named) }), ...(possible.size > 0 && { may_contain: Object.fromEntries(possible) }) };
-  return { allergens: [...new Set([...contained.keys(), ...possible.keys()])].sort(), allergen_details: Object.keys(details).length > 0 ? details : undefined };
+  const details = {
+    ...(named.length > 0 && { contains: Object.fromEntries(named) }),
+    ...(possible.size > 0 && { may_contain: Object.fromEntries(possible) }),
+  };
+  return {
+    allergens: [...new Set([...contained.keys(), ...possible.keys()])].sort(),
+    allergen_details: Object.keys(details).length > 0 ? details : undefined,
+  };
 }
 
 /** @param {Kinds} all */
-const formatKinds = all => [...all].map(([tag, kinds]) => translate("allergen", tag) + (kinds.length > 0 ? ` (${kinds.join(", ")})` : "")).join(", ");
+const formatKinds = all =>
+  [...all]
+    .map(([tag, kinds]) => translate("allergen", tag) + (kinds.length > 0 ? ` (${kinds.join(", ")})` : ""))
+    .join(", ");
 
 /**
  * @param {string[] | undefined} wide
  * @param {string[]} narrow
  */
-const covers = (wide, narrow) => wide && (wide.length === 0 || (narrow.length > 0 && narrow.every(kind => wide.includes(kind))));
+const covers = (wide, narrow) =>
+  wide && (wide.length === 0 || (narrow.length > 0 && narrow.every(kind => wide.includes(kind))));
 
 /** @param {Kinds[]} lists */
 function mergeKinds(lists) {

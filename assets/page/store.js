@@ -2,6 +2,7 @@
 // repeat the kitchen's calculations. Reads go to the replica that sent the event, and each kind of read has a minimum interval.
 
 import { access } from "./access.js";
+import { reportFault } from "./failure.js";
 import { listItems } from "./items.js";
 import { ask, isMember, leave, learn, link } from "./link.js";
 
@@ -22,11 +23,9 @@ const READS = [
   { name: "handout", path: `/v1/orders?status=ready&limit=100&${STALE}`, reversed: true, gap: 1_000, idle: 10_000, wakes: /order/ },
   { name: "later", path: `/v1/orders?status=scheduled&order=oldest&limit=500&${STALE}`, gap: 2_000, idle: 10_000, wakes: /order/ },
   { name: "collected", read: readCollected, gap: 500, idle: 10_000, wakes: /order_changed/ },
-  { name: "ended", path: `/v1/orders?status=ended&limit=12&${STALE}`, gap: 1_000, idle: 10_000, wakes: /order/ },
   { name: "incidents", path: `/v1/incidents?open=true&${STALE}`, gap: 200, idle: 3_000, wakes: /incident/ },
   { name: "escalations", path: `/v1/escalations?${STALE}`, gap: 500, idle: 15_000, wakes: /escalated/ },
   { name: "checklist", path: "/v1/checklist", gap: 2_000, idle: 10_000, wakes: /recipe|menu|device|token|order_changed/, whole: true },
-  { name: "production", path: `/v1/production?by=quarter_hour&${STALE}`, gap: 10_000, idle: 60_000, wakes: /order_changed/, whole: true },
   { name: "recipes", path: `/v1/recipes?${STALE}`, gap: 500, idle: 60_000, wakes: /recipe|menu/, grows: true },
   { name: "settings", path: `/v1/kitchen/settings?${STALE}`, gap: 1_000, idle: 30_000, wakes: /$^/ },
   { name: "menu", path: `/v1/menu?${STALE}`, gap: 1_000, idle: 10_000, wakes: /recipe|menu|order|incident/, whole: true, grows: true },
@@ -94,8 +93,9 @@ async function start(read, now) {
       if (read.name === "kitchen") noteCharge(json.in_charge);
     }
     if (link.state === "live") store.readAt = performance.now();
-  } catch {
-    // Nothing to do: if the replica is dead, the event stream ends, and if the data is old, the page shows a warning.
+  } catch (error) {
+    // If the replica is dead, the event stream ends, and if the data is old, the page shows a warning.
+    reportFault(error);
   }
   read.runs = false;
   listeners.changed();

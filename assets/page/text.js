@@ -3,7 +3,7 @@
 const LANGUAGES = { en: "English", de: "Deutsch" };
 const wanted = [localStorage.getItem("language") ?? "", ...navigator.languages];
 const language = wanted.map(tag => tag.slice(0, 2)).find(code => code in LANGUAGES) ?? "en";
-const texts = await (await fetch(new URL(`../text/${language}.json`, import.meta.url))).json();
+export const texts = await (await fetch(new URL(`../text/${language}.json`, import.meta.url))).json();
 
 /** Locale for numbers and dates. */
 export const locale = navigator.languages.find(tag => tag.startsWith(language)) ?? language;

@@ -1,6 +1,7 @@
 // The user's token, and the dialog that asks for it. A token that is typed in lasts for this browser tab; one from a sign-in link is kept.
 
 import { h, patch } from "./dom.js";
+import { throwNoResponse } from "./failure.js";
 import { t } from "./text.js";
 
 // A proxy can serve several kitchens below different paths. Each has its own token.
@@ -65,7 +66,7 @@ export async function request(url, { body, method = "POST", limitMs = 5_000, mor
   const options = { signal: AbortSignal.timeout(limitMs), cache: "no-store", headers: headers() };
   const isFile = body instanceof Blob, type = isFile ? "application/octet-stream" : "application/json";
   if (body) Object.assign(options, { method, headers: headers({ ...more, "content-type": type }), body: isFile ? body : JSON.stringify(body) });
-  const answer = await fetch(url, options);
+  const answer = await fetch(url, options).catch(throwNoResponse);
   if (answer.ok) return answer;
   const problem = await answer.json().catch(() => ({}));
   throw Object.assign(new Error(problem.detail || problem.title || answer.statusText), { problem, status: answer.status });

@@ -21,4 +21,5 @@ export function upkeep(backups) {
 }
 
 /** @param {Backups} backups */
-const describeCopy = ({ copy_age_ms }) => (copy_age_ms === null ? t("cluster.no_copy") : t("cluster.copy", { hours: Math.floor(copy_age_ms / 3_600_000) }));
+const describeCopy = ({ copy_age_ms }) =>
+  copy_age_ms === null ? t("cluster.no_copy") : t("cluster.copy", { hours: Math.floor(copy_age_ms / 3_600_000) });

@@ -3,10 +3,12 @@
 import { hasConflict } from "./allergy.js";
 import { h } from "./dom.js";
 import { isLate, isLost, needsHands } from "./headline.js";
+import { findHoldingQuestion } from "./shift/questions.js";
+import { listSteps } from "./shift/rescue.js";
+import { toTicket } from "./shift/ticket-data.js";
 import { left, store } from "./store.js";
 import { formatHour, t } from "./text.js";
 import { countLines, drawTicket } from "./ticket.js";
-import { findHoldingQuestion, listSteps, toTicket } from "./todo.js";
 import { nameBriefly } from "./words.js";
 
 const TILES_MAX = 20, READY_MAX = 4;
@@ -40,7 +42,7 @@ function steps() {
     tiles.length > TILES_MAX && h("p.wall-word", { key: "more" }, t("page.more", { count: tiles.length - TILES_MAX })));
 }
 
-const stepTile = ({ key, name, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name),
+const stepTile = ({ key, name, what, shown: [level, time, text] }) => h("article.tile.bad.instruction", { key }, h("span.tile-name", {}, name), what && h("span.tile-pizza", {}, what),
   h("div", { class: level }, h("b.tile-count", {}, time), h("span.tile-what", {}, text)));
 
 function numbers() {

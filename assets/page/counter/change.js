@@ -7,7 +7,8 @@
 
 import { describeConflicts } from "../allergy.js";
 import { h } from "../dom.js";
-import { describeProblem, t } from "../text.js";
+import { explainFailure } from "../failure.js";
+import { t } from "../text.js";
 import { drawBand } from "../ticket.js";
 import { nameOrder } from "../words.js";
 import { Guard } from "./guard.js";
@@ -21,7 +22,8 @@ import { countItems, formatTotal, listConflicts } from "./line.js";
  * @param {string | number | null | undefined} time
  */
 function splitTime(time) {
-  const date = new Date(time ?? Date.now()), local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString();
+  const date = new Date(time ?? Date.now()),
+    local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString();
   return { date: local.slice(0, 10), time: time ? local.slice(11, 16) : "" };
 }
 
@@ -55,22 +57,78 @@ export class Change {
 
   draw() {
     const conflicts = this.#listConflicts();
-    const { lines, fields, edit: { order, close }, page: { changed } } = this, hasStarted = order.status !== "ACCEPTED";
-    const field = (/** @type {keyof typeof fields} */ name, /** @type {object} */ more) => h("label.field", { key: name }, t(`counter.${name}`), h("input", { name, autocomplete: "off",
-      value: this.before[name], disabled: hasStarted && name !== "note", oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { fields[name] = target.value.trim(); changed(); }, ...more }));
-    return h("form.panel.basket.open.changing", { key: `change ${order.id}`, inert: this.isBusy, onsubmit: (/** @type {SubmitEvent} */ event) => { event.preventDefault(); this.save(); } },
-      h("div.row", {}, h("h2", {}, t("counter.change", { order: nameOrder(order) })), h("button.quiet.end", { type: "button", onclick: close }, t("dialog.cancel"))),
-      drawBand(this.guard.avoid), h("ul.cart", { key: "cart" }, lines.map(line => line.draw(changed, () => lines.splice(lines.indexOf(line), 1), this.page.conflicts))),
-      h("div.guest-fields", { key: "fields" }, field("note", { maxlength: 3000 }), field("time", { type: "time" }), fields.time && field("date", { type: "date", required: true })),
+    const {
+        lines,
+        fields,
+        edit: { order, close },
+        page: { changed },
+      } = this,
+      hasStarted = order.status !== "ACCEPTED";
+    const field = (/** @type {keyof typeof fields} */ name, /** @type {object} */ more) =>
+      h(
+        "label.field",
+        { key: name },
+        t(`counter.${name}`),
+        h("input", {
+          name,
+          autocomplete: "off",
+          value: this.before[name],
+          disabled: hasStarted && name !== "note",
+          oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+            fields[name] = target.value.trim();
+            changed();
+          },
+          ...more,
+        }),
+      );
+    return h(
+      "form.panel.basket.open.changing",
+      {
+        key: `change ${order.id}`,
+        inert: this.isBusy,
+        onsubmit: (/** @type {SubmitEvent} */ event) => {
+          event.preventDefault();
+          this.save();
+        },
+      },
+      h(
+        "div.row",
+        {},
+        h("h2", {}, t("counter.change", { order: nameOrder(order) })),
+        h("button.quiet.end", { type: "button", onclick: close }, t("dialog.cancel")),
+      ),
+      drawBand(this.guard.avoid),
+      h(
+        "ul.cart",
+        { key: "cart" },
+        lines.map(line => line.draw(changed, () => lines.splice(lines.indexOf(line), 1), this.page.conflicts)),
+      ),
+      h(
+        "div.guest-fields",
+        { key: "fields" },
+        field("note", { maxlength: 3000 }),
+        field("time", { type: "time" }),
+        fields.time && field("date", { type: "date", required: true }),
+      ),
       hasStarted && h("small.soft", { key: "started" }, t("counter.order_started")),
-      this.guard.drawOverride(conflicts), this.fault && h("p.bad", { key: "fault", role: "alert" }, this.fault),
-      h("button.main", { key: "save", type: "submit", disabled: this.isBusy || countItems(lines) === 0 || !this.guard.permits(conflicts) }, [t("counter.save"), formatTotal(lines)].filter(Boolean).join(" · ")));
+      this.guard.drawOverride(conflicts),
+      this.fault && h("p.bad", { key: "fault", role: "alert" }, this.fault),
+      h(
+        "button.main",
+        {
+          key: "save",
+          type: "submit",
+          disabled: this.isBusy || countItems(lines) === 0 || !this.guard.permits(conflicts),
+        },
+        [t("counter.save"), formatTotal(lines)].filter(Boolean).join(" · "),
+      ),
+    );
   }
 
   async save() {
     Object.assign(this, { isBusy: true, fault: "" });
     this.page.changed();
-    this.fault = await this.#send().catch(({ status, problem }) => (problem && status < 500 ? describeProblem(problem) : t("dialog.no_response")));
+    this.fault = await this.#send().catch(explainFailure);
     this.isBusy = false;
     if (!this.fault) this.edit.close();
     this.page.changed();
@@ -78,19 +136,37 @@ export class Change {
 
   /** Returns the reason why nothing was sent, or an empty text. */
   async #send() {
-    const { fields, before, edit: { order }, page: { ask } } = this, path = `/v1/orders/${order.id}`, items = this.lines.map(line => line.toItem());
-    const isMoved = fields.time !== before.time || (Boolean(fields.time) && fields.date !== before.date), readyAt = fields.time ? new Date(`${fields.date}T${fields.time}`) : null;
+    const {
+        fields,
+        before,
+        edit: { order },
+        page: { ask },
+      } = this,
+      path = `/v1/orders/${order.id}`,
+      items = this.lines.map(line => line.toItem());
+    const isMoved = fields.time !== before.time || (Boolean(fields.time) && fields.date !== before.date),
+      readyAt = fields.time ? new Date(`${fields.date}T${fields.time}`) : null;
     if (isMoved && readyAt && !(readyAt.getTime() > Date.now())) return t("counter.time_passed");
     const allergy = await this.guard.prepareFields(() => this.#listConflicts());
     if (!allergy) return t("problem.allergen-conflict");
-    const details = { ...allergy, ...(fields.note !== before.note && { note: fields.note }), ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }) };
+    const details = {
+      ...allergy,
+      ...(fields.note !== before.note && { note: fields.note }),
+      ...(isMoved && { ready_at: readyAt?.toISOString() ?? null }),
+    };
     if (isSame(details, {})) {
       await ask(`${path}/items`, { method: "PUT", body: { items, previous_items: order.items }, limitMs: 15_000 });
       return "";
     }
     // This route has no `previous_items`, and a note that was added elsewhere may name an allergy.
     const { json: now } = await ask(path);
-    if (!isSame([now.items, now.note, now.ready_at, now.allergy], [order.items, order.note, order.ready_at, order.allergy])) return t("counter.changed_elsewhere");
+    if (
+      !isSame(
+        [now.items, now.note, now.ready_at, now.allergy],
+        [order.items, order.note, order.ready_at, order.allergy],
+      )
+    )
+      return t("counter.changed_elsewhere");
     // The order may be ready by now. It then still takes an allergy or a note, but no items.
     const hasOtherItems = items.length !== order.items.length || this.lines.some(line => line.isNew);
     await ask(path, { method: "PATCH", body: { ...(hasOtherItems && { items }), ...details }, limitMs: 15_000 });

@@ -44,10 +44,11 @@ export class Conflicts {
   follow(menu, avoid) {
     if (menu !== this.#menu) {
       this.#menu = menu;
-      this.offers = new Map([...menu?.items ?? [], ...menu?.sold_out ?? []].map(offer => [offer.recipe, offer]));
+      this.offers = new Map([...(menu?.items ?? []), ...(menu?.sold_out ?? [])].map(offer => [offer.recipe, offer]));
       this.#dueAt = 0;
     }
-    if (String(avoid) !== String(this.#avoid) || (!this.#isReading && performance.now() >= this.#dueAt)) this.refresh(avoid);
+    if (String(avoid) !== String(this.#avoid) || (!this.#isReading && performance.now() >= this.#dueAt))
+      this.refresh(avoid);
   }
 
   /** @param {string[]} avoid */
@@ -87,11 +88,17 @@ export class Conflicts {
  * Judges by the menu alone, because the main backend lists no conflicts. Any tag besides the 14 counts as unknown, so none is missed.
  * @type {ReadConflicts}
  */
-export const estimateConflicts = async (avoid, offers) => offers.flatMap(offer => [undefined, ...Object.keys(offer.options ?? {})].flatMap(option => {
-  const isUndeclared = !option && !offer.kind && !offer.allergens?.length;
-  const judge = (/** @type {string} */ allergen) => (isUndeclared ? "unknown" : findCause(option ? stateTopping(offer, option) : offer, allergen));
-  return avoid.map(allergen => ({ recipe: offer.recipe, options: option ? [option] : [], allergen, cause: judge(allergen) })).filter(({ cause }) => cause);
-}));
+export const estimateConflicts = async (avoid, offers) =>
+  offers.flatMap(offer =>
+    [undefined, ...Object.keys(offer.options ?? {})].flatMap(option => {
+      const isUndeclared = !option && !offer.kind && !offer.allergens?.length;
+      const judge = (/** @type {string} */ allergen) =>
+        isUndeclared ? "unknown" : findCause(option ? stateTopping(offer, option) : offer, allergen);
+      return avoid
+        .map(allergen => ({ recipe: offer.recipe, options: option ? [option] : [], allergen, cause: judge(allergen) }))
+        .filter(({ cause }) => cause);
+    }),
+  );
 
 /**
  * @param {Statement} statement
@@ -108,4 +115,7 @@ function findCause(statement, allergen) {
  * @param {DishStatement} dish
  * @param {string} [option]
  */
-const summarize = (dish, option) => JSON.stringify(option ? stateTopping(dish, option) : [dish.allergens, dish.allergen_details, dish.allergens_unconfirmed]);
+const summarize = (dish, option) =>
+  JSON.stringify(
+    option ? stateTopping(dish, option) : [dish.allergens, dish.allergen_details, dish.allergens_unconfirmed],
+  );

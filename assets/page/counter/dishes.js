@@ -11,8 +11,6 @@ import { drawMark } from "./guard.js";
 
 /** Number of dishes that are drawn. The search finds the others. */
 const SHOWN_MAX = 150;
-/** Topping colours by the name of a pizza. Other pizzas are drawn plain. */
-const TOPPINGS = /** @type {[RegExp, string][]} */ ([[/margh|verd|spina|veg/i, "#3f8f3a"], [/fungh|mushroom|tonno|olive/i, "#6b4a32"], [/diavola|salam|pepperoni|prosciutto/i, "#c8352b"], [/formaggi|cheese|marinara|bufala/i, "#fff6e0"]]);
 
 /** @param {OfferView} offer */
 export const nameOffer = offer => offer.title || offer.recipe;
@@ -21,7 +19,11 @@ export class DishList {
   search = "";
   category = "";
   /** The sorted offers are kept until the menu changes. */
-  #sorted = { menu: /** @type {unknown} */ (null), offers: /** @type {OfferView[]} */ ([]), categories: /** @type {string[]} */ ([]) };
+  #sorted = {
+    menu: /** @type {unknown} */ (null),
+    offers: /** @type {OfferView[]} */ ([]),
+    categories: /** @type {string[]} */ ([]),
+  };
 
   /**
    * @param {(offer: OfferView) => void} add
@@ -37,9 +39,17 @@ export class DishList {
   /** @param {{ items: OfferView[], sold_out?: OfferView[] } | undefined} menu */
   #sort(menu) {
     if (menu !== this.#sorted.menu) {
-      const offers = [...menu?.items ?? [], ...menu?.sold_out ?? []]
-        .sort((a, b) => Number(Boolean(a.kind)) - Number(Boolean(b.kind)) || compareNames(a.category ?? "", b.category ?? "") || compareNames(nameOffer(a), nameOffer(b)));
-      this.#sorted = { menu, offers, categories: [...new Set(offers.map(offer => offer.category ?? ""))].filter(Boolean) };
+      const offers = [...(menu?.items ?? []), ...(menu?.sold_out ?? [])].sort(
+        (a, b) =>
+          Number(Boolean(a.kind)) - Number(Boolean(b.kind)) ||
+          compareNames(a.category ?? "", b.category ?? "") ||
+          compareNames(nameOffer(a), nameOffer(b)),
+      );
+      this.#sorted = {
+        menu,
+        offers,
+        categories: [...new Set(offers.map(offer => offer.category ?? ""))].filter(Boolean),
+      };
     }
     return this.#sorted;
   }
@@ -49,20 +59,55 @@ export class DishList {
    * @param {(recipe: string) => number} countChosen
    * @param {boolean} isBusy
    * @param {{ button: unknown, panel: unknown }} allergy
+   * @param {unknown} wishes The sizes and toppings of the selected line.
    */
-  draw(menu, countChosen, isBusy, allergy) {
-    const { offers, categories } = this.#sort(menu), category = categories.includes(this.category) ? this.category : "";
+  draw(menu, countChosen, isBusy, allergy, wishes) {
+    const { offers, categories } = this.#sort(menu),
+      category = categories.includes(this.category) ? this.category : "";
     // A search covers all categories.
-    const found = offers.filter(offer => (this.search ? matches(this.search, nameOffer(offer), offer.category) : !category || offer.category === category));
-    const tab = (/** @type {string} */ name) => h("button", { key: name, "aria-pressed": String(name === category && !this.search), onclick: () => this.#choose(name) }, name || t("counter.all"));
-    return h("div.offers", { inert: isBusy },
-      h("div.finder", {}, h("input", { type: "search", name: "search", "aria-label": t("counter.search"), placeholder: t("counter.search"), autocomplete: "off", value: this.search,
-        oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => { this.search = target.value.trim(); this.changed(); },
-        onkeydown: (/** @type {KeyboardEvent} */ { key }) => { if (key === "Enter" && found.length === 1 && !found[0].sold_out && !isBusy) this.add(found[0]); } }),
-      allergy.button, categories.length > 1 && h("div.categories", {}, ["", ...categories.slice(0, 40)].map(tab))),
-      allergy.panel, h("div.dishes", { key: "dishes", class: offers.length > 12 && "many" }, found.slice(0, SHOWN_MAX).map(offer => this.#drawDish(offer, countChosen(offer.recipe), isBusy)),
+    const found = offers.filter(offer =>
+      this.search ? matches(this.search, nameOffer(offer), offer.category) : !category || offer.category === category,
+    );
+    const tab = (/** @type {string} */ name) =>
+      h(
+        "button",
+        { key: name, "aria-pressed": String(name === category && !this.search), onclick: () => this.#choose(name) },
+        name || t("counter.all"),
+      );
+    return h(
+      "div.offers",
+      { inert: isBusy },
+      h(
+        "div.finder",
+        {},
+        h("input", {
+          type: "search",
+          name: "search",
+          "aria-label": t("counter.search"),
+          placeholder: t("counter.search"),
+          autocomplete: "off",
+          value: this.search,
+          oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+            this.search = target.value.trim();
+            this.changed();
+          },
+          onkeydown: (/** @type {KeyboardEvent} */ { key }) => {
+            if (key === "Enter" && found.length === 1 && !found[0].sold_out && !isBusy) this.add(found[0]);
+          },
+        }),
+        allergy.button,
+        categories.length > 1 && h("div.categories", {}, ["", ...categories.slice(0, 40)].map(tab)),
+      ),
+      allergy.panel,
+      h(
+        "div.dishes",
+        { key: "dishes" },
+        found.slice(0, SHOWN_MAX).map(offer => this.#drawDish(offer, countChosen(offer.recipe), isBusy)),
         found.length > SHOWN_MAX && h("p.soft", { key: "more" }, t("page.more", { count: found.length - SHOWN_MAX })),
-        menu && found.length === 0 && h("p.soft", { key: "none" }, t("counter.nothing_found"))));
+        menu && found.length === 0 && h("p.soft", { key: "none" }, t("counter.nothing_found")),
+      ),
+      wishes,
+    );
   }
 
   /** @param {string} category */
@@ -78,18 +123,23 @@ export class DishList {
    * @param {boolean} isBusy
    */
   #drawDish(offer, chosen, isBusy) {
-    return h("button.dish", { key: offer.recipe, disabled: isBusy || Boolean(offer.sold_out), onclick: () => this.add(offer) },
-      drawIcon(offer), h("span.chosen", { hidden: !chosen }, `${chosen} ×`), h("span", {}, nameOffer(offer)),
-      h("small", {}, offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency)),
-      h("small.soft", {}, isUnconfirmed(offer) ? labelStatement(offer) : describeStatement(offer)), drawMark(this.conflicts.find(offer.recipe)));
+    return h(
+      "button.dish",
+      {
+        key: offer.recipe,
+        class: offer.kind && "side",
+        disabled: isBusy || Boolean(offer.sold_out),
+        onclick: () => this.add(offer),
+      },
+      h("span.chosen", { hidden: !chosen }, `${chosen} ×`),
+      h("span", {}, nameOffer(offer)),
+      h(
+        "small",
+        {},
+        offer.sold_out ? t("menu.sold_out") : offer.price && formatPrice(offer.price.amount, offer.price.currency),
+      ),
+      h("small.soft", {}, isUnconfirmed(offer) ? labelStatement(offer) : describeStatement(offer)),
+      drawMark(this.conflicts.find(offer.recipe)),
+    );
   }
-}
-
-/** @param {OfferView} offer */
-function drawIcon(offer) {
-  const frame = (/** @type {unknown[]} */ ...shapes) => h("svg", { viewBox: "-26 -26 52 52", "aria-hidden": "true" }, shapes);
-  if (offer.kind) return frame(h("path", { d: "M-17-10h34l3 34h-40z", fill: "#e0bd8b" }), h("path", { d: "M-8-4v-9a8 8 0 0 1 16 0v9", fill: "none", stroke: "#8a6a3c", "stroke-width": 3 }));
-  const fill = TOPPINGS.find(([name]) => name.test(nameOffer(offer)))?.[1] ?? "none", base = /marinara/i.test(nameOffer(offer)) ? "#cf4a2e" : "#f6cf6b";
-  const spots = Array.from({ length: 10 }, (_, n) => `M${(5.6 * Math.sqrt(n + 1) * Math.cos(n * 2.4)).toFixed(1)} ${(5.6 * Math.sqrt(n + 1) * Math.sin(n * 2.4)).toFixed(1)}h0`);
-  return frame([[26, "#d9a05b"], [23, "#cf4a2e"], [21.5, base]].map(([r, fill]) => h("circle", { r, fill })), h("path", { d: spots.join(""), stroke: fill, "stroke-width": 6, "stroke-linecap": "round" }));
 }

@@ -34,9 +34,14 @@ export class Guard {
       this.page.changed();
     };
     const hasAllergy = this.avoid.length > 0;
-    return [this.isPicking && drawPicker(this.added, this.fixed, toggle),
-      (this.isPicking || hasAllergy) && h("small.soft", { key: "shared" }, t("allergy.shared"), this.isPicking && ` ${t("allergy.others")}`),
-      hasAllergy && this.page.conflicts.hasFailed && h("p.bad", { key: "failed", role: "alert" }, t("allergy.not_loaded"))];
+    return [
+      this.isPicking && drawPicker(this.added, this.fixed, toggle),
+      (this.isPicking || hasAllergy) &&
+        h("small.soft", { key: "shared" }, t("allergy.shared"), this.isPicking && ` ${t("allergy.others")}`),
+      hasAllergy &&
+        this.page.conflicts.hasFailed &&
+        h("p.bad", { key: "failed", role: "alert" }, t("allergy.not_loaded")),
+    ];
   }
 
   /** @param {string[]} conflicts */
@@ -52,8 +57,24 @@ export class Guard {
       this.#accepted = target.checked ? key : "";
       this.page.changed();
     };
-    return conflicts.length > 0 && h("div.override", { key }, h("ul", {}, conflicts.map(text => h("li.conflict", {}, text))),
-      h("label", {}, h("input", { type: "checkbox", name: "override", checked: key === this.#accepted, onchange }), t("allergy.override")));
+    return (
+      conflicts.length > 0 &&
+      h(
+        "div.override",
+        { key },
+        h(
+          "ul",
+          {},
+          conflicts.map(text => h("li.conflict", {}, text)),
+        ),
+        h(
+          "label",
+          {},
+          h("input", { type: "checkbox", name: "override", checked: key === this.#accepted, onchange }),
+          t("allergy.override"),
+        ),
+      )
+    );
   }
 
   /**
@@ -64,7 +85,10 @@ export class Guard {
     await this.page.conflicts.refresh(this.avoid);
     const conflicts = listConflicts();
     if (!this.permits(conflicts)) return null;
-    return { ...(this.added.length > 0 && { avoid_allergens: this.added }), ...(conflicts.length > 0 && { accept_allergen_conflicts: true }) };
+    return {
+      ...(this.added.length > 0 && { avoid_allergens: this.added }),
+      ...(conflicts.length > 0 && { accept_allergen_conflicts: true }),
+    };
   }
 }
 
@@ -72,4 +96,7 @@ export class Guard {
  * Returns the mark of a dish or a topping, or false if it needs none.
  * @param {ReturnType<Conflicts["find"]>} conflicts
  */
-export const drawMark = conflicts => (conflicts ? conflicts.length > 0 && h("b.conflict", { key: "mark" }, describeCauses(conflicts)) : h("b.unchecked", { key: "mark" }, t("allergy.unchecked")));
+export const drawMark = conflicts =>
+  conflicts
+    ? conflicts.length > 0 && h("b.conflict", { key: "mark" }, describeCauses(conflicts))
+    : h("b.unchecked", { key: "mark" }, t("allergy.unchecked"));

@@ -19,13 +19,23 @@ export class KeptLine extends Line {
    * @param {OfferView[]} offers
    */
   constructor(order, n, offers) {
-    const item = order.items[n], fields = /** @type {Fields} */ (typeof item === "string" ? { recipe: item } : item), { recipe, size = "", options = [], note = "" } = fields;
-    const names = order.lines[n], offer = offers.find(it => it.recipe === recipe), isOffered = offer && canShow(offer, fields);
+    const item = order.items[n],
+      fields = /** @type {Fields} */ (typeof item === "string" ? { recipe: item } : item),
+      { recipe, size = "", options = [], note = "" } = fields;
+    const names = order.lines[n],
+      offer = offers.find(it => it.recipe === recipe),
+      isOffered = offer && canShow(offer, fields);
     super(isOffered ? offer : /** @type {OfferView} */ ({ recipe, title: names.title }));
     Object.assign(this, { size, note, usualSize: size && this.usualSize });
-    if (isOffered) this.choices = new Map(options.map(({ id, quantity = 1, part = "whole" }) => [id, { quantity, part }]));
+    if (isOffered)
+      this.choices = new Map(options.map(({ id, quantity = 1, part = "whole" }) => [id, { quantity, part }]));
     this.hasStarted = (order.pizzas[n]?.state ?? "QUEUED") !== "QUEUED";
-    this.kept = { fields, names, isFixed: this.hasStarted || !isOffered, asShown: JSON.stringify({ ...super.toItem(), quantity: undefined }) };
+    this.kept = {
+      fields,
+      names,
+      isFixed: this.hasStarted || !isOffered,
+      asShown: JSON.stringify({ ...super.toItem(), quantity: undefined }),
+    };
   }
 
   get isPlain() {
@@ -37,13 +47,19 @@ export class KeptLine extends Line {
   }
 
   listAdded() {
-    const { isFixed, fields: { options = [] } } = this.kept;
+    const {
+      isFixed,
+      fields: { options = [] },
+    } = this.kept;
     return isFixed ? options.filter(({ quantity }) => quantity !== 0).map(({ id }) => id) : super.listAdded();
   }
 
   toItem() {
     const { quantity, ...item } = super.toItem();
-    return /** @type {ReturnType<Line["toItem"]>} */ ({ ...(this.kept.isFixed || JSON.stringify(item) === this.kept.asShown ? this.kept.fields : item), quantity });
+    return /** @type {ReturnType<Line["toItem"]>} */ ({
+      ...(this.kept.isFixed || JSON.stringify(item) === this.kept.asShown ? this.kept.fields : item),
+      quantity,
+    });
   }
 
   /**
@@ -52,13 +68,44 @@ export class KeptLine extends Line {
    * @param {Conflicts} conflicts
    */
   draw(changed, remove, conflicts) {
-    const { fields: { options = [], note }, names, isFixed } = this.kept;
+    const {
+      fields: { options = [], note },
+      names,
+      isFixed,
+    } = this.kept;
     if (!isFixed) return super.draw(changed, remove, conflicts);
-    const wishes = [names.size, ...options.map((option, n) => describeChoice(names.options[n] ?? option.id, option)), note && `“${note}”`].filter(Boolean).join(", ");
-    return h("li", { key: this.key },
-      h("div.row.head", {}, h("b", {}, names.title), this.hasStarted ? h("span.end.soft", {}, t("counter.started"))
-        : h("button.quiet.end", { type: "button", onclick: () => { remove(); changed(); } }, t("orders.remove_dish", { dish: names.title }))),
-      wishes && h("p", {}, wishes), h("small.soft.allergens", {}, labelStatement(names)), this.describeConflicts(conflicts).map(({ text }) => h("b.conflict", {}, text)));
+    const wishes = [
+      names.size,
+      ...options.map((option, n) => describeChoice(names.options[n] ?? option.id, option)),
+      note && `“${note}”`,
+    ]
+      .filter(Boolean)
+      .join(", ");
+    return h(
+      "li",
+      { key: this.key },
+      h(
+        "div.row.head",
+        {},
+        h("b", {}, names.title),
+        this.hasStarted
+          ? h("span.end.soft", {}, t("counter.started"))
+          : h(
+              "button.quiet.end",
+              {
+                type: "button",
+                onclick: () => {
+                  remove();
+                  changed();
+                },
+              },
+              t("orders.remove_dish", { dish: names.title }),
+            ),
+      ),
+      wishes && h("p", {}, wishes),
+      h("small.soft.allergens", {}, labelStatement(names)),
+      this.describeConflicts(conflicts).map(({ text }) => h("b.conflict", {}, text)),
+    );
   }
 }
 
@@ -68,6 +115,11 @@ export class KeptLine extends Line {
  * @param {Fields} item
  */
 function canShow(offer, { size, options = [] }) {
-  const fits = (/** @type {Option} */ { id, quantity = 1 }) => Number.isInteger(quantity) && quantity <= (offer.options?.[id]?.quantity_max ?? -1);
-  return (!size || Boolean(offer.sizes?.[size])) && options.every(fits) && new Set(options.map(option => option.id)).size === options.length;
+  const fits = (/** @type {Option} */ { id, quantity = 1 }) =>
+    Number.isInteger(quantity) && quantity <= (offer.options?.[id]?.quantity_max ?? -1);
+  return (
+    (!size || Boolean(offer.sizes?.[size])) &&
+    options.every(fits) &&
+    new Set(options.map(option => option.id)).size === options.length
+  );
 }

@@ -1,24 +1,27 @@
 // One line of the basket: a dish with its number, size, toppings and note.
 
-/** @import { OfferView, OptionOffer } from "kitchen-api" */
+/** @import { OfferView } from "kitchen-api" */
 /** @import { Conflicts } from "./conflicts.js" */
 
 import { describeCauses } from "../allergy.js";
 import { h } from "../dom.js";
-import { describeStatement, labelStatement, mergeStatements, stateTopping } from "../statement.js";
+import { labelStatement, mergeStatements, stateTopping } from "../statement.js";
 import { t } from "../text.js";
 import { compareNames, describeChoice, formatPrice } from "../words.js";
 import { nameOffer } from "./dishes.js";
-import { drawMark } from "./guard.js";
 
 const COUNT_MAX = 99;
 let added = 0;
 
 export class Line {
+  /** @type {Line | null} The line whose sizes and toppings are shown. */
+  static selected = null;
+
   key = added++;
   count = 1;
   note = "";
-  showsToppings = false;
+  /** The topping that was chosen last, to which the buttons for halves and amounts apply. */
+  lastTopping = "";
   /** @type {Map<string, { quantity: number, part: string }>} */
   choices = new Map();
 
@@ -26,10 +29,16 @@ export class Line {
   constructor(offer) {
     this.offer = offer;
     this.sizes = Object.entries(offer.sizes ?? {}).sort(([, a], [, b]) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
-    this.options = Object.entries(offer.options ?? {}).sort(([a, one], [b, other]) => compareNames(one.title || a, other.title || b));
+    this.options = Object.entries(offer.options ?? {}).sort(([a, one], [b, other]) =>
+      compareNames(one.title || a, other.title || b),
+    );
     // A size that costs the dish's own price stands for the dish without a size.
     this.usualSize = (offer.price && this.sizes.find(([, size]) => !size.surcharge && !size.sold_out)?.[0]) ?? "";
     this.size = this.usualSize;
+  }
+
+  get hasChoices() {
+    return this.sizes.length + this.options.length > 0;
   }
 
   get isPlain() {
@@ -43,14 +52,25 @@ export class Line {
 
   toItem() {
     const options = [...this.choices].map(([id, choice]) => ({ id, ...choice }));
-    return { recipe: this.offer.recipe, size: this.size || undefined, options, note: this.note.trim() || undefined, quantity: this.count > 1 ? this.count : undefined };
+    return {
+      recipe: this.offer.recipe,
+      size: this.size || undefined,
+      options,
+      note: this.note.trim() || undefined,
+      quantity: this.count > 1 ? this.count : undefined,
+    };
   }
 
   /** Returns the amount for the whole line. A topping on one half costs half as much. */
   sumPrice() {
     const { price, sizes, options } = this.offer;
-    const toppings = [...this.choices].map(([id, { quantity, part }]) => Math.ceil((quantity * (options?.[id].surcharge ?? 0)) / (part === "whole" ? 1 : 2)));
-    return this.count * toppings.reduce((sum, amount) => sum + amount, (price?.amount ?? 0) + (sizes?.[this.size]?.surcharge ?? 0));
+    const toppings = [...this.choices].map(([id, { quantity, part }]) =>
+      Math.ceil((quantity * (options?.[id].surcharge ?? 0)) / (part === "whole" ? 1 : 2)),
+    );
+    return (
+      this.count *
+      toppings.reduce((sum, amount) => sum + amount, (price?.amount ?? 0) + (sizes?.[this.size]?.surcharge ?? 0))
+    );
   }
 
   /** Leaving a topping out removes no allergen, because traces may remain. */
@@ -66,7 +86,9 @@ export class Line {
     return [undefined, ...this.listAdded()].flatMap(id => {
       const found = conflicts.find(this.offer.recipe, id);
       const name = nameOffer(this.offer) + (id ? ` + ${this.offer.options?.[id]?.title || id}` : "");
-      return found?.length === 0 ? [] : [{ text: `${name}: ${found ? describeCauses(found) : t("allergy.unchecked")}`, isKnown: Boolean(found) }];
+      return found?.length === 0
+        ? []
+        : [{ text: `${name}: ${found ? describeCauses(found) : t("allergy.unchecked")}`, isKnown: Boolean(found) }];
     });
   }
 
@@ -76,40 +98,58 @@ export class Line {
    * @param {Conflicts} conflicts
    */
   draw(changed, remove, conflicts) {
-    const { offer, sizes, options, count } = this, name = nameOffer(offer), chosen = [...this.choices].map(([id, choice]) => describeChoice(offer.options?.[id].title || id, choice));
-    const on = (/** @type {(value: string) => void} */ edit) => (/** @type {{ target: HTMLInputElement }} */ { target }) => { edit(target.value); changed(); };
-    const step = (/** @type {string} */ sign, /** @type {string} */ key, /** @type {() => void} */ act) => h("button.step-count", { type: "button", "aria-label": t(key, { name }), onclick: on(act) }, sign);
+    const { offer, count } = this,
+      name = nameOffer(offer);
+    const chosen = [
+      this.size !== this.usualSize && (offer.sizes?.[this.size]?.title || this.size),
+      ...[...this.choices].map(([id, choice]) => describeChoice(offer.options?.[id].title || id, choice)),
+      this.note && `“${this.note}”`,
+    ].filter(Boolean);
+    const on = (/** @type {() => unknown} */ edit) => () => {
+      edit();
+      changed();
+    };
+    const step = (/** @type {string} */ sign, /** @type {string} */ key, /** @type {() => void} */ act) =>
+      h("button.step-count", { type: "button", "aria-label": t(key, { name }), onclick: on(act) }, sign);
     // The dish may have gained an allergen since it was chosen.
     const present = conflicts.offers.get(offer.recipe) ?? offer;
-    const drawAllergens = (/** @type {string} */ id) => [describeStatement(stateTopping(present, id)) && h("small.soft.declared", {}, labelStatement(stateTopping(present, id))), drawMark(conflicts.find(offer.recipe, id))];
-    return h("li", { key: this.key },
-      h("div.row.head", {}, h("b", {}, name), h("span.end", {}, offer.price && formatPrice(this.sumPrice(), offer.price.currency))),
-      h("div.row", {}, step("−", "counter.fewer", () => (count > 1 ? this.count-- : remove())), h("b", {}, count), step("+", "counter.more", () => { this.count = Math.min(COUNT_MAX, count + 1); }),
-        sizes.length > 0 && h("select", { "aria-label": t("counter.size"), onchange: on(size => { this.size = size; }) }, !this.usualSize && h("option", { value: "" }, t("counter.regular")),
-          sizes.map(([id, size]) => h("option", { value: id, selected: id === this.size, disabled: Boolean(size.sold_out) }, size.title || id))),
-        h("button.quiet.end.wishes", { key: "wishes", type: "button", "aria-expanded": String(this.showsToppings), onclick: on(() => { this.showsToppings = !this.showsToppings; }) }, t(options.length > 0 ? "counter.toppings" : "counter.add_note"))),
-      !this.showsToppings && (chosen.length > 0 || this.note) && h("p", { key: "chosen" }, [...chosen, this.note && `“${this.note}”`].filter(Boolean).join(", ")),
-      this.showsToppings && h("div.toppings-list", { key: "toppings" }, options.map(([id, option]) => this.#drawTopping(id, option, on, drawAllergens(id))),
-        h("input", { "aria-label": t("counter.item_note"), placeholder: t("counter.item_note"), maxlength: 3000, value: this.note, oninput: on(note => { this.note = note; }) })),
-      h("small.soft.allergens", { key: "allergens" }, labelStatement(mergeStatements([present, ...this.listAdded().map(id => stateTopping(present, id))]))),
-      this.describeConflicts(conflicts).filter(({ isKnown }) => !isKnown || !this.isNew).map(({ text }) => h("b.conflict", {}, text)));
-  }
-
-  /**
-   * @param {string} id
-   * @param {OptionOffer} option
-   * @param {(edit: (value: string) => void) => unknown} on
-   * @param {unknown} allergens
-   */
-  #drawTopping(id, option, on, allergens) {
-    const name = option.title || id, choice = this.choices.get(id), price = this.offer.price && option.surcharge && formatPrice(option.surcharge, this.offer.price.currency);
-    const offer = (/** @type {number} */ quantity, /** @type {string} */ text) => h("option", { value: quantity, selected: quantity === choice?.quantity, disabled: quantity > 0 && Boolean(option.sold_out) }, text);
-    const setQuantity = (/** @type {string} */ value) => (value ? this.choices.set(id, { part: choice?.part ?? "whole", quantity: Number(value) }) : this.choices.delete(id));
-    return h("div.topping", { key: id }, h("span", {}, name, " ", h("small.soft", {}, option.sold_out ? t("menu.sold_out") : price || ""), allergens),
-      choice && !this.offer.kind && h("select", { key: "part", "aria-label": `${name}: ${t("counter.part")}`, onchange: on(part => { choice.part = part; }) },
-        ["whole", "left", "right"].map(part => h("option", { value: part, selected: part === choice.part }, t(`counter.${part}`)))),
-      h("select", { key: "quantity", "aria-label": name, onchange: on(setQuantity) }, h("option", { value: "" }, "–"),
-        Array.from({ length: option.quantity_max ?? 0 }, (_, n) => offer(n + 1, `${n + 1} ×`)), offer(0, t("counter.none"))));
+    return h(
+      "li",
+      { key: this.key, class: Line.selected === this && "selected" },
+      h(
+        "div.row.head",
+        {},
+        h("b", {}, name),
+        h("span.end", {}, offer.price && formatPrice(this.sumPrice(), offer.price.currency)),
+      ),
+      chosen.length > 0 && h("p", { key: "chosen" }, chosen.join(", ")),
+      h(
+        "div.row",
+        { key: "buttons" },
+        step("−", "counter.fewer", () => (count > 1 ? this.count-- : remove())),
+        h("b", {}, count),
+        step("+", "counter.more", () => {
+          this.count = Math.min(COUNT_MAX, count + 1);
+        }),
+        h(
+          "button.end.wishes",
+          {
+            type: "button",
+            "aria-expanded": String(Line.selected === this),
+            onclick: on(() => (Line.selected = this)),
+          },
+          t(this.hasChoices ? "orders.edit" : "counter.add_note"),
+        ),
+      ),
+      h(
+        "small.soft.allergens",
+        { key: "allergens" },
+        labelStatement(mergeStatements([present, ...this.listAdded().map(id => stateTopping(present, id))])),
+      ),
+      this.describeConflicts(conflicts)
+        .filter(({ isKnown }) => !isKnown || !this.isNew)
+        .map(({ text }) => h("b.conflict", {}, text)),
+    );
   }
 }
 
@@ -122,7 +162,9 @@ export class Line {
 export function listConflicts(lines, conflicts) {
   const added = lines.filter(line => line.isNew).flatMap(line => line.describeConflicts(conflicts));
   const needsOverride = added.length > 0 && added.every(({ isKnown }) => isKnown);
-  return needsOverride ? [...new Set(lines.flatMap(line => line.describeConflicts(conflicts)).map(({ text }) => text))] : [];
+  return needsOverride
+    ? [...new Set(lines.flatMap(line => line.describeConflicts(conflicts)).map(({ text }) => text))]
+    : [];
 }
 
 /** @param {Line[]} lines */
@@ -135,5 +177,10 @@ export const countItems = lines => lines.reduce((sum, line) => sum + line.count,
  */
 export function formatTotal(lines) {
   const currency = lines[0]?.offer.price?.currency;
-  return currency && lines.every(line => line.offer.price?.currency === currency) ? formatPrice(lines.reduce((sum, line) => sum + line.sumPrice(), 0), currency) : "";
+  return currency && lines.every(line => line.offer.price?.currency === currency)
+    ? formatPrice(
+        lines.reduce((sum, line) => sum + line.sumPrice(), 0),
+        currency,
+      )
+    : "";
 }

@@ -8,13 +8,28 @@ import { t, translate } from "../text.js";
 import { clock, formatPrice, table } from "../words.js";
 
 /** The fields that the table of dishes shows, or that have rows of their own. */
-const SUMMARISED = ["title", "kind", "category", "price", "allergens", "allergen_details", "allergens_unconfirmed", "option_allergen_details", "sizes", "options"];
+const SUMMARISED = [
+  "title",
+  "kind",
+  "category",
+  "price",
+  "allergens",
+  "allergen_details",
+  "allergens_unconfirmed",
+  "option_allergen_details",
+  "sizes",
+  "options",
+];
 
 /**
  * @param {Menu} menu
  * @param {string[]} ids
  */
-export const drawDishes = (menu, ids) => table(["field.title", "field.kind", "field.category", "field.price", "field.allergens"], ids.map(id => drawDish(menu, id)));
+export const drawDishes = (menu, ids) =>
+  table(
+    ["field.title", "field.kind", "field.category", "field.price", "field.allergens"],
+    ids.map(id => drawDish(menu, id)),
+  );
 
 /**
  * Returns a row for each distinct recipe, size and topping, with the dishes that have it.
@@ -25,14 +40,31 @@ export function listDetails(menu, ids) {
   /** @type {Map<string, { cells: string[], titles: string[] }>} */
   const details = new Map();
   for (const dish of ids.map(id => menu.dishes[id])) {
-    const own = Object.fromEntries(Object.entries(dish).filter(([name]) => !SUMMARISED.includes(name))), currency = dish.price?.currency;
-    const choices = /** @type {const} */ (["sizes", "options"]).flatMap(list => listChoices(menu, dish, list).map(({ title, ...fields }) => [`${t(`field.${list}`)}: ${title}`, describeFields(fields, currency)]));
-    for (const cells of [[t("column.recipe"), describeFields(own, currency)], ...choices].filter(([, values], n) => n > 0 || values)) {
+    const own = Object.fromEntries(Object.entries(dish).filter(([name]) => !SUMMARISED.includes(name))),
+      currency = dish.price?.currency;
+    const choices = /** @type {const} */ (["sizes", "options"]).flatMap(list =>
+      listChoices(menu, dish, list).map(({ title, ...fields }) => [
+        `${t(`field.${list}`)}: ${title}`,
+        describeFields(fields, currency),
+      ]),
+    );
+    for (const cells of [[t("column.recipe"), describeFields(own, currency)], ...choices].filter(
+      ([, values], n) => n > 0 || values,
+    )) {
       const key = JSON.stringify(cells);
-      details.set(key, details.get(key) ?? { cells, titles: [] }).get(key)?.titles.push(dish.title);
+      details
+        .set(key, details.get(key) ?? { cells, titles: [] })
+        .get(key)
+        ?.titles.push(dish.title);
     }
   }
-  return [...details.values()].map(({ cells, titles }) => h("tr", {}, [...cells, titles.length === ids.length ? t("editor.all_new") : titles.join(", ")].map(text => h("td", {}, text))));
+  return [...details.values()].map(({ cells, titles }) =>
+    h(
+      "tr",
+      {},
+      [...cells, titles.length === ids.length ? t("editor.all_new") : titles.join(", ")].map(text => h("td", {}, text)),
+    ),
+  );
 }
 
 /**
@@ -41,17 +73,30 @@ export function listDetails(menu, ids) {
  * @param {"sizes" | "options"} list
  * @returns {Fields[]}
  */
-const listChoices = (menu, dish, list) => Object.entries(dish[list] ?? {})
-  .map(([id, own]) => ({ ...menu[list][id], .../** @type {Fields} */ (own), ...(list === "options" && { allergen_details: dish.option_allergen_details?.[id] }) }));
+const listChoices = (menu, dish, list) =>
+  Object.entries(dish[list] ?? {}).map(([id, own]) => ({
+    ...menu[list][id],
+    .../** @type {Fields} */ (own),
+    ...(list === "options" && { allergen_details: dish.option_allergen_details?.[id] }),
+  }));
 
 /**
  * @param {Fields} fields
  * @param {string | undefined} currency
  */
 function describeFields({ gates = {}, allergens, allergen_details, ...fields }, currency) {
-  const all = [["allergens", describeAsRead({ allergens, allergen_details })], ...Object.entries(fields), ...Object.entries(gates).map(([step, gate]) => [`gates.${step}`, translate("gate", gate)])];
-  const texts = all.filter(([, value]) => value !== null && value !== undefined).map(([name, value]) => [translate("field", name), formatValue(name, value, currency)]);
-  return texts.filter(([, text]) => text).map(pair => pair.join(": ")).join(" · ");
+  const all = [
+    ["allergens", describeAsRead({ allergens, allergen_details })],
+    ...Object.entries(fields),
+    ...Object.entries(gates).map(([step, gate]) => [`gates.${step}`, translate("gate", gate)]),
+  ];
+  const texts = all
+    .filter(([, value]) => value !== null && value !== undefined)
+    .map(([name, value]) => [translate("field", name), formatValue(name, value, currency)]);
+  return texts
+    .filter(([, text]) => text)
+    .map(pair => pair.join(": "))
+    .join(" · ");
 }
 
 /**
@@ -63,7 +108,11 @@ function formatValue(name, value, currency) {
   if (name === "surcharge" && currency) return formatPrice(value, currency);
   if (name === "bake_temp_c") return `${value.min}–${value.max ?? ""} °C`;
   if (name.endsWith("_ms")) return clock(value);
-  return typeof value === "object" ? Object.entries(value).map(([key, inner]) => `${key} ${JSON.stringify(inner)}`).join(", ") : String(value);
+  return typeof value === "object"
+    ? Object.entries(value)
+        .map(([key, inner]) => `${key} ${JSON.stringify(inner)}`)
+        .join(", ")
+    : String(value);
 }
 
 /**
@@ -74,6 +123,19 @@ function drawDish(menu, id) {
   const { title, kind = "pizza", category, price } = menu.dishes[id];
   const asRead = describeAsRead(menu.dishes[id]) || t("menu.undeclared");
   const sized = listChoices(menu, menu.dishes[id], "sizes").sort((a, b) => (a.surcharge ?? 0) - (b.surcharge ?? 0));
-  const prices = price && [!sized.some(size => !size.surcharge) && formatPrice(price.amount, price.currency), ...sized.map(size => `${size.title} ${formatPrice(price.amount + (size.surcharge ?? 0), price.currency)}`)];
-  return h("tr", { key: id }, [title, t(`kind.${kind}`), category, prices?.filter(Boolean).join(" · "), isUnconfirmed(menu.dishes[id]) ? t("unconfirmed.as_read", { allergens: asRead }) : asRead].map(text => h("td", {}, text)));
+  const prices = price && [
+    !sized.some(size => !size.surcharge) && formatPrice(price.amount, price.currency),
+    ...sized.map(size => `${size.title} ${formatPrice(price.amount + (size.surcharge ?? 0), price.currency)}`),
+  ];
+  return h(
+    "tr",
+    { key: id },
+    [
+      title,
+      t(`kind.${kind}`),
+      category,
+      prices?.filter(Boolean).join(" · "),
+      isUnconfirmed(menu.dishes[id]) ? t("unconfirmed.as_read", { allergens: asRead }) : asRead,
+    ].map(text => h("td", {}, text)),
+  );
 }

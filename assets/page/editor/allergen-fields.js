@@ -27,18 +27,54 @@ export function drawAllergens(draft, entry) {
     change(parts);
     for (const [name, value] of Object.entries(joinStatement(parts))) draft.set(entry, name, value);
   };
-  const store = (/** @type {string[]} */ tags) => edit(parts => {
-    for (const tag of read().filter(old => !tags.includes(old))) LISTS.forEach(list => parts[list].delete(tag));
-    for (const tag of tags.filter(added => !read().includes(added))) parts.contained.set(tag, []);
-  });
-  const others = textInput(read().filter(tag => !ALLERGENS.includes(tag)).join(", "), () => {}, { name: "other_allergens", pattern: "[\\w.:,\\- ]*", "aria-label": t("editor.other_allergens"), placeholder: t("editor.other_allergens"),
-    oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
-      const ticked = [...target.closest(".ticks")?.querySelectorAll(":checked") ?? []].map(box => /** @type {HTMLInputElement} */ (box).value);
-      store([...ticked, ...target.value.toLowerCase().split(/[\s,]+/).filter(Boolean)]);
-    } });
-  const box = (/** @type {string} */ tag) => tick(capital(translate("allergen", tag)), read().includes(tag), has => store(has ? [...read(), tag] : read().filter(other => other !== tag)), { value: tag });
-  return h("fieldset", {}, h("legend", {}, t("field.allergens")), isUnconfirmed(entry) && h("p.warn", { key: "unconfirmed" }, t("unconfirmed.dish")),
-    h("div.ticks", { key: "ticks" }, ALLERGENS.map(box), others), h("div", { key: "details" }, read().map(tag => drawDetails(tag, splitStatement(entry), edit))));
+  const store = (/** @type {string[]} */ tags) =>
+    edit(parts => {
+      for (const tag of read().filter(old => !tags.includes(old))) LISTS.forEach(list => parts[list].delete(tag));
+      for (const tag of tags.filter(added => !read().includes(added))) parts.contained.set(tag, []);
+    });
+  const others = textInput(
+    read()
+      .filter(tag => !ALLERGENS.includes(tag))
+      .join(", "),
+    () => {},
+    {
+      name: "other_allergens",
+      pattern: "[\\w.:,\\- ]*",
+      "aria-label": t("editor.other_allergens"),
+      placeholder: t("editor.other_allergens"),
+      oninput: (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+        const ticked = [...(target.closest(".ticks")?.querySelectorAll(":checked") ?? [])].map(
+          box => /** @type {HTMLInputElement} */ (box).value,
+        );
+        store([
+          ...ticked,
+          ...target.value
+            .toLowerCase()
+            .split(/[\s,]+/)
+            .filter(Boolean),
+        ]);
+      },
+    },
+  );
+  const box = (/** @type {string} */ tag) =>
+    tick(
+      capital(translate("allergen", tag)),
+      read().includes(tag),
+      has => store(has ? [...read(), tag] : read().filter(other => other !== tag)),
+      { value: tag },
+    );
+  return h(
+    "fieldset",
+    {},
+    h("legend", {}, t("field.allergens")),
+    isUnconfirmed(entry) && h("p.warn", { key: "unconfirmed" }, t("unconfirmed.dish")),
+    h("div.ticks", { key: "ticks" }, ALLERGENS.map(box), others),
+    h(
+      "div",
+      { key: "details" },
+      read().map(tag => drawDetails(tag, splitStatement(entry), edit)),
+    ),
+  );
 }
 
 /**
@@ -51,18 +87,41 @@ function drawDetails(tag, shown, edit) {
   const name = capital(translate("allergen", tag));
   const lists = LISTS.filter(list => shown[list].has(tag));
   const level = lists.length > 1 ? "both" : lists[0];
-  const setLevel = (/** @type {string} */ wanted) => edit(parts => {
-    const kinds = parts.contained.get(tag) ?? parts.possible.get(tag) ?? [];
-    for (const list of LISTS) {
-      if (wanted !== list && wanted !== "both") parts[list].delete(tag);
-      else if (!parts[list].has(tag)) parts[list].set(tag, wanted === "both" ? [] : kinds);
-    }
-  });
-  const drawKinds = (/** @type {keyof Parts} */ list) => textInput(shown[list].get(tag)?.join(", "), text => edit(parts => parts[list].set(tag, parseKinds(text))),
-    { key: list, "aria-label": `${name}: ${t(`editor.kinds_${list}`)}`, placeholder: t(`editor.kinds_${list}`) });
-  return h("div.row.allergen-details", { key: tag }, h("b", {}, name),
-    selectInput(level, [...LISTS, "both"].map(own => [own, t(`editor.level_${own}`)]), setLevel, { "aria-label": `${name}: ${t("editor.level")}` }), lists.map(drawKinds));
+  const setLevel = (/** @type {string} */ wanted) =>
+    edit(parts => {
+      const kinds = parts.contained.get(tag) ?? parts.possible.get(tag) ?? [];
+      for (const list of LISTS) {
+        if (wanted !== list && wanted !== "both") parts[list].delete(tag);
+        else if (!parts[list].has(tag)) parts[list].set(tag, wanted === "both" ? [] : kinds);
+      }
+    });
+  const drawKinds = (/** @type {keyof Parts} */ list) =>
+    textInput(shown[list].get(tag)?.join(", "), text => edit(parts => parts[list].set(tag, parseKinds(text))), {
+      key: list,
+      "aria-label": `${name}: ${t(`editor.kinds_${list}`)}`,
+      placeholder: t(`editor.kinds_${list}`),
+    });
+  return h(
+    "div.row.allergen-details",
+    { key: tag },
+    h("b", {}, name),
+    selectInput(
+      level,
+      [...LISTS, "both"].map(own => [own, t(`editor.level_${own}`)]),
+      setLevel,
+      { "aria-label": `${name}: ${t("editor.level")}` },
+    ),
+    lists.map(drawKinds),
+  );
 }
 
 /** @param {string} text */
-const parseKinds = text => [...new Set(text.split(/[,;]/).map(kind => kind.trim()).filter(Boolean))].sort();
+const parseKinds = text =>
+  [
+    ...new Set(
+      text
+        .split(/[,;]/)
+        .map(kind => kind.trim())
+        .filter(Boolean),
+    ),
+  ].sort();

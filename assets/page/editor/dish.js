@@ -18,18 +18,78 @@ const OFFERS_MAX = 150;
  * @param {Fields} dish
  */
 export function drawDish(draft, dish) {
-  const currency = dish.price?.currency ?? draft.currency, isPizza = !dish.kind;
-  const categories = [...new Set(Object.values(draft.menu.dishes).map(other => other.category))].filter(Boolean).slice(0, 100);
+  const currency = dish.price?.currency ?? draft.currency,
+    isPizza = !dish.kind;
+  const categories = [...new Set(Object.values(draft.menu.dishes).map(other => other.category))]
+    .filter(Boolean)
+    .slice(0, 100);
   return [
-    h("div.fields", {}, drawName(draft, dish, 100),
-      field(t("field.price"), moneyInput(dish.price?.amount, currency, amount => draft.set(dish, "price", amount === undefined ? undefined : { amount, currency }), { name: "price" })),
-      field(t("field.category"), textInput(dish.category, category => draft.set(dish, "category", category), { name: "category", maxlength: 60, list: "categories" }),
-        h("datalist", { id: "categories" }, categories.map(value => h("option", { value })))),
-      field(t("field.kind"), selectInput(dish.kind ?? "pizza", ["pizza", "side"].map(kind => [kind, t(`kind.${kind}`)]), kind => changeKind(draft, dish, kind), { name: "kind" }))),
-    isPizza && h("div.fields", { key: "times" }, /** @type {const} */ (["bake_ms", "prep_ms", "finish_ms"]).map(name => drawTime(draft, dish, name, true)),
-      field(t("field.holding_ms"), timeInput(dish.holding_ms, "min", ms => draft.set(dish, "holding_ms", ms || undefined), { name: "holding_ms" }))),
-    h("div", { key: "lists" }, drawAllergens(draft, dish), drawSizes(draft, dish, currency), drawToppings(draft, dish, currency)),
-    h("details", { key: "more" }, h("summary", {}, t(isPizza ? "editor.more" : "field.uses")), h("div.fields", {}, drawIngredients(draft, dish, t(isPizza ? "editor.uses_example" : "editor.own_stock")), isPizza && drawMachineFields(draft, dish))),
+    h(
+      "div.fields",
+      {},
+      drawName(draft, dish, 100),
+      field(
+        t("field.price"),
+        moneyInput(
+          dish.price?.amount,
+          currency,
+          amount => draft.set(dish, "price", amount === undefined ? undefined : { amount, currency }),
+          { name: "price" },
+        ),
+      ),
+      field(
+        t("field.category"),
+        textInput(dish.category, category => draft.set(dish, "category", category), {
+          name: "category",
+          maxlength: 60,
+          list: "categories",
+        }),
+        h(
+          "datalist",
+          { id: "categories" },
+          categories.map(value => h("option", { value })),
+        ),
+      ),
+      field(
+        t("field.kind"),
+        selectInput(
+          dish.kind ?? "pizza",
+          ["pizza", "side"].map(kind => [kind, t(`kind.${kind}`)]),
+          kind => changeKind(draft, dish, kind),
+          { name: "kind" },
+        ),
+      ),
+    ),
+    isPizza &&
+      h(
+        "div.fields",
+        { key: "times" },
+        /** @type {const} */ (["bake_ms", "prep_ms", "finish_ms"]).map(name => drawTime(draft, dish, name, true)),
+        field(
+          t("field.holding_ms"),
+          timeInput(dish.holding_ms, "min", ms => draft.set(dish, "holding_ms", ms || undefined), {
+            name: "holding_ms",
+          }),
+        ),
+      ),
+    h(
+      "div",
+      { key: "lists" },
+      drawAllergens(draft, dish),
+      drawSizes(draft, dish, currency),
+      drawToppings(draft, dish, currency),
+    ),
+    h(
+      "details",
+      { key: "more" },
+      h("summary", {}, t(isPizza ? "editor.more" : "field.uses")),
+      h(
+        "div.fields",
+        {},
+        drawIngredients(draft, dish, t(isPizza ? "editor.uses_example" : "editor.own_stock")),
+        isPizza && drawMachineFields(draft, dish),
+      ),
+    ),
   ];
 }
 
@@ -57,10 +117,41 @@ function drawMachineFields(draft, dish) {
     const { min, max } = range;
     draft.set(dish, "bake_temp_c", (min ?? max) === undefined ? undefined : { min, max });
   };
-  return [/** @type {const} */ (["transfer_ms", "window_ms", "stale_ms"]).map(name => drawTime(draft, dish, name, true)),
-    field(t("field.oven_program"), textInput(dish.oven_program, program => { dish.oven_program = program; draft.noteEdit(); }, { name: "oven_program", maxlength: 100 })),
-    ["prep", "bake", "finish"].map(step => field(t(`field.gates.${step}`), selectInput(dish.gates?.[step] ?? "none", gates, gate => draft.set(dish, "gates", { ...dish.gates, [step]: gate }), { name: `gates.${step}` }))),
-    ["min", "max"].map(end => field(t(`editor.heat_${end}`), numberInput(dish.bake_temp_c?.[end], celsius => setHeat(end, celsius), { unit: "°C", max: 1_000, required: end === "min" && Boolean(dish.bake_temp_c) })))];
+  return [
+    /** @type {const} */ (["transfer_ms", "window_ms", "stale_ms"]).map(name => drawTime(draft, dish, name, true)),
+    field(
+      t("field.oven_program"),
+      textInput(
+        dish.oven_program,
+        program => {
+          dish.oven_program = program;
+          draft.noteEdit();
+        },
+        { name: "oven_program", maxlength: 100 },
+      ),
+    ),
+    ["prep", "bake", "finish"].map(step =>
+      field(
+        t(`field.gates.${step}`),
+        selectInput(
+          dish.gates?.[step] ?? "none",
+          gates,
+          gate => draft.set(dish, "gates", { ...dish.gates, [step]: gate }),
+          { name: `gates.${step}` },
+        ),
+      ),
+    ),
+    ["min", "max"].map(end =>
+      field(
+        t(`editor.heat_${end}`),
+        numberInput(dish.bake_temp_c?.[end], celsius => setHeat(end, celsius), {
+          unit: "°C",
+          max: 1_000,
+          required: end === "min" && Boolean(dish.bake_temp_c),
+        }),
+      ),
+    ),
+  ];
 }
 
 /**
@@ -72,10 +163,22 @@ function drawMachineFields(draft, dish) {
 function listOffers(draft, dish, list) {
   const offer = (/** @type {string} */ id, /** @type {boolean} */ isOffered) => {
     if (isOffered && list === "options") inheritDoubt(draft.menu, id, [dish]);
-    draft.set(dish, list, isOffered ? { ...dish[list], [id]: {} } : Object.fromEntries(Object.entries(dish[list]).filter(([other]) => other !== id)));
+    draft.set(
+      dish,
+      list,
+      isOffered
+        ? { ...dish[list], [id]: {} }
+        : Object.fromEntries(Object.entries(dish[list]).filter(([other]) => other !== id)),
+    );
   };
-  return sortEntries(draft.menu[list], list === "sizes").filter(([id], n) => n < OFFERS_MAX || dish[list]?.[id])
-    .map(([id, shared]) => ({ id, shared, own: /** @type {Fields | undefined} */ (dish[list]?.[id]), box: tick(shared.title, Boolean(dish[list]?.[id]), isOffered => offer(id, isOffered), { value: id }) }));
+  return sortEntries(draft.menu[list], list === "sizes")
+    .filter(([id], n) => n < OFFERS_MAX || dish[list]?.[id])
+    .map(([id, shared]) => ({
+      id,
+      shared,
+      own: /** @type {Fields | undefined} */ (dish[list]?.[id]),
+      box: tick(shared.title, Boolean(dish[list]?.[id]), isOffered => offer(id, isOffered), { value: id }),
+    }));
 }
 
 /**
@@ -86,14 +189,48 @@ function listOffers(draft, dish, list) {
  */
 function drawSizes(draft, dish, currency) {
   const rows = listOffers(draft, dish, "sizes").map(({ id, shared, own, box }) => {
-    const label = (/** @type {string} */ name) => ({ "aria-label": `${shared.title}: ${t(`field.${name}`)}` }), surcharge = { ...shared, ...own }.surcharge ?? 0;
-    return h("tr", { key: id }, h("td", {}, box),
-      h("td", {}, own && moneyInput(own.surcharge === null ? 0 : own.surcharge, currency, amount => draft.set(own, "surcharge", amount), { usual: shared.surcharge ?? 0, min: null, ...label("surcharge") })),
+    const label = (/** @type {string} */ name) => ({ "aria-label": `${shared.title}: ${t(`field.${name}`)}` }),
+      surcharge = { ...shared, ...own }.surcharge ?? 0;
+    return h(
+      "tr",
+      { key: id },
+      h("td", {}, box),
+      h(
+        "td",
+        {},
+        own &&
+          moneyInput(
+            own.surcharge === null ? 0 : own.surcharge,
+            currency,
+            amount => draft.set(own, "surcharge", amount),
+            { usual: shared.surcharge ?? 0, min: null, ...label("surcharge") },
+          ),
+      ),
       h("td", {}, own && dish.price && formatPrice(dish.price.amount + surcharge, currency)),
-      h("td", {}, own && !dish.kind && timeInput(own.bake_ms === null ? dish.bake_ms : own.bake_ms, "min", ms => draft.set(own, "bake_ms", ms), { usual: shared.bake_ms ?? dish.bake_ms, ...label("bake_ms") })));
+      h(
+        "td",
+        {},
+        own &&
+          !dish.kind &&
+          timeInput(own.bake_ms === null ? dish.bake_ms : own.bake_ms, "min", ms => draft.set(own, "bake_ms", ms), {
+            usual: shared.bake_ms ?? dish.bake_ms,
+            ...label("bake_ms"),
+          }),
+      ),
+    );
   });
-  const heads = ["editor.size", "field.surcharge", "field.price", "field.bake_ms"].map(key => h("th", { scope: "col" }, t(key)));
-  return rows.length > 0 && h("fieldset", {}, h("legend", {}, t("field.sizes")), h("div.scroll", {}, h("table", {}, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, rows))));
+  const heads = ["editor.size", "field.surcharge", "field.price", "field.bake_ms"].map(key =>
+    h("th", { scope: "col" }, t(key)),
+  );
+  return (
+    rows.length > 0 &&
+    h(
+      "fieldset",
+      {},
+      h("legend", {}, t("field.sizes")),
+      h("div.scroll", {}, h("table", {}, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, rows))),
+    )
+  );
 }
 
 /**
@@ -102,7 +239,10 @@ function drawSizes(draft, dish, currency) {
  * @param {string} currency
  */
 function drawToppings(draft, dish, currency) {
-  const describe = (/** @type {Fields} */ own) => t("editor.own_values") + ("surcharge" in own ? `: ${formatPrice(own.surcharge ?? 0, currency)}` : "");
-  const boxes = listOffers(draft, dish, "options").map(({ id, own, box }) => h("span", { key: id }, box, own && Object.keys(own).length > 0 && h("small.warn", {}, ` ${describe(own)}`)));
+  const describe = (/** @type {Fields} */ own) =>
+    t("editor.own_values") + ("surcharge" in own ? `: ${formatPrice(own.surcharge ?? 0, currency)}` : "");
+  const boxes = listOffers(draft, dish, "options").map(({ id, own, box }) =>
+    h("span", { key: id }, box, own && Object.keys(own).length > 0 && h("small.warn", {}, ` ${describe(own)}`)),
+  );
   return boxes.length > 0 && h("fieldset", {}, h("legend", {}, t("field.options")), h("div.ticks", {}, boxes));
 }

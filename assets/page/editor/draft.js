@@ -2,6 +2,7 @@
 
 /** @import { MenuDocumentView, MenuPreview } from "kitchen-api" */
 
+import { explainFailure } from "../failure.js";
 import { describeProblem, t } from "../text.js";
 import { fold } from "../words.js";
 import { isSame, mergeMenus, takeDishes } from "./merge.js";
@@ -48,7 +49,16 @@ export class Draft {
    * @param {unknown} value
    */
   set(entry, name, value) {
-    if (value === undefined || value === "" || (typeof value === "object" && value !== null && !Array.isArray(value) && Object.keys(value).length === 0 && ["sizes", "options"].includes(name))) delete entry[name];
+    if (
+      value === undefined ||
+      value === "" ||
+      (typeof value === "object" &&
+        value !== null &&
+        !Array.isArray(value) &&
+        Object.keys(value).length === 0 &&
+        ["sizes", "options"].includes(name))
+    )
+      delete entry[name];
     else entry[name] = value;
     this.noteEdit();
   }
@@ -70,9 +80,15 @@ export class Draft {
    * @param {Fields} entry
    */
   add(list, entry) {
-    const stem = fold(entry.title).replaceAll("ß", "ss").replace(/[^a-z0-9]+/g, "-").slice(0, 40).replace(/^-|-$/g, "") || "item";
+    const stem =
+      fold(entry.title)
+        .replaceAll("ß", "ss")
+        .replace(/[^a-z0-9]+/g, "-")
+        .slice(0, 40)
+        .replace(/^-|-$/g, "") || "item";
     let id = stem;
-    for (let number = 2; id in this.menu[list] || id in (this.base?.menu[list] ?? {}); number += 1) id = `${stem}-${number}`;
+    for (let number = 2; id in this.menu[list] || id in (this.base?.menu[list] ?? {}); number += 1)
+      id = `${stem}-${number}`;
     this.menu[list][id] = entry;
     return id;
   }
@@ -85,8 +101,16 @@ export class Draft {
     if (this.isBusy) return;
     Object.assign(this, { isBusy: true, fault: "", news: "" });
     this.host.changed();
-    await work().catch(({ problem, status }) => {
-      this.fault = status === 413 ? t("import.file_too_large", { max: 8 }) : !problem ? t("dialog.no_response") : /rollout-state$/.test(problem.type) ? problem.detail : describeProblem(problem);
+    await work().catch(error => {
+      const { problem, status } = error;
+      this.fault =
+        status === 413
+          ? t("import.file_too_large", { max: 8 })
+          : !problem
+            ? explainFailure(error)
+            : /rollout-state$/.test(problem.type)
+              ? problem.detail
+              : describeProblem(problem);
     });
     this.isBusy = false;
     this.host.changed();
@@ -103,26 +127,38 @@ export class Draft {
    * @param {Menu} [menu] The draft, if it differs from the view.
    */
   adopt(view, menu) {
-    Object.assign(this, { base: view, menu: menu ?? toDraft(view.menu), currency: view.currency ?? this.currency, isEdited: Boolean(menu), generation: this.generation + 1 });
+    Object.assign(this, {
+      base: view,
+      menu: menu ?? toDraft(view.menu),
+      currency: view.currency ?? this.currency,
+      isEdited: Boolean(menu),
+      generation: this.generation + 1,
+    });
   }
 
   /** Reads the menu, and discards the draft. */
-  load = () => this.run(async () => {
-    this.adopt(await this.ask("/v1/menu/document"));
-    Object.assign(this, { preview: null, upload: null, conflicts: [] });
-  });
+  load = () =>
+    this.run(async () => {
+      this.adopt(await this.ask("/v1/menu/document"));
+      Object.assign(this, { preview: null, upload: null, conflicts: [] });
+    });
 
   /**
    * Adds the dishes that a kitchen serves, and that the draft lacks. Only head office can do this.
    * @param {string} kitchen
    */
-  takeFrom = kitchen => this.run(async () => {
-    if (!this.host.locateMenu) return;
-    /** @type {MenuDocumentView} */
-    const served = await this.ask(this.host.locateMenu(kitchen)), count = takeDishes(this.menu, toDraft(served.menu));
-    if (count > 0) this.redraw();
-    Object.assign(this, { currency: this.base?.currency ?? served.currency ?? this.currency, news: t(count > 0 ? "editor.taken" : "editor.none_taken", { count, kitchen }) });
-  });
+  takeFrom = kitchen =>
+    this.run(async () => {
+      if (!this.host.locateMenu) return;
+      /** @type {MenuDocumentView} */
+      const served = await this.ask(this.host.locateMenu(kitchen)),
+        count = takeDishes(this.menu, toDraft(served.menu));
+      if (count > 0) this.redraw();
+      Object.assign(this, {
+        currency: this.base?.currency ?? served.currency ?? this.currency,
+        news: t(count > 0 ? "editor.taken" : "editor.none_taken", { count, kitchen }),
+      });
+    });
 
   check = () => this.run(() => this.readPreview());
 
@@ -130,11 +166,14 @@ export class Draft {
    * @param {Upload} upload
    * @param {boolean} [isConfirmed] A confirmation covers only the allergens that were shown, so any other answer withdraws it.
    */
-  checkFile = (upload, isConfirmed = false) => this.run(() => this.readPreview({ ...upload, isConfirmed }).catch(error => {
-    // A copy gets a new form, so that no field shows an answer that the preview lacks.
-    this.preview &&= { ...this.preview };
-    throw error;
-  }));
+  checkFile = (upload, isConfirmed = false) =>
+    this.run(() =>
+      this.readPreview({ ...upload, isConfirmed }).catch(error => {
+        // A copy gets a new form, so that no field shows an answer that the preview lacks.
+        this.preview &&= { ...this.preview };
+        throw error;
+      }),
+    );
 
   /**
    * Previews a file, or else the draft. The draft first takes in the changes that others have saved.
@@ -144,8 +183,11 @@ export class Draft {
   async readPreview(upload = null) {
     const query = upload && buildQuery(upload);
     /** @type {MenuPreview} */
-    const preview = await (upload ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file }) : this.ask("/v1/menu/previews", { body: toDocument(this.menu) }));
-    if (upload || !this.base || preview.revision === this.base.revision) return void Object.assign(this, { preview, upload });
+    const preview = await (upload
+      ? this.ask(`/v1/menu/import-previews?${query}`, { body: upload.file })
+      : this.ask("/v1/menu/previews", { body: toDocument(this.menu) }));
+    if (upload || !this.base || preview.revision === this.base.revision)
+      return void Object.assign(this, { preview, upload });
     /** @type {MenuDocumentView} */
     const latest = await this.ask("/v1/menu/document");
     const { menu, conflicts } = mergeMenus(toDraft(this.base.menu), this.menu, toDraft(latest.menu));
@@ -156,29 +198,50 @@ export class Draft {
   }
 
   /** @param {string} group The group that tries the change first, if any. */
-  save = group => this.run(async () => {
-    const body = { revision: this.preview?.revision, menu: this.preview?.menu, group: group || undefined };
-    try {
-      this.adopt(await this.ask("/v1/menu/document", { method: "PUT", body }));
-      Object.assign(this, { preview: null, upload: null, conflicts: [], news: group ? t("rollout.trial", { group }) : t("editor.saved") });
-    } catch (error) {
-      if (/** @type {{ status?: number }} */ (error).status !== 412) throw error;
-      await this.readPreview(this.upload && { ...this.upload, isConfirmed: false });
-      this.fault = t("editor.check_again");
-    }
-  });
+  save = group =>
+    this.run(async () => {
+      const body = { revision: this.preview?.revision, menu: this.preview?.menu, group: group || undefined };
+      try {
+        this.adopt(await this.ask("/v1/menu/document", { method: "PUT", body }));
+        Object.assign(this, {
+          preview: null,
+          upload: null,
+          conflicts: [],
+          news: group ? t("rollout.trial", { group }) : t("editor.saved"),
+        });
+      } catch (error) {
+        if (/** @type {{ status?: number }} */ (error).status !== 412) throw error;
+        await this.readPreview(this.upload && { ...this.upload, isConfirmed: false });
+        this.fault = t("editor.check_again");
+      }
+    });
 
   /** @param {"csv" | "xlsx"} format */
-  download = format => this.run(async () => {
-    const href = URL.createObjectURL(await (await this.host.request(`/v1/menu/export?format=${format}`, { limitMs: LIMIT_MS })).blob());
-    Object.assign(document.createElement("a"), { href, download: `menu.${format}` }).click();
-    setTimeout(() => URL.revokeObjectURL(href), LIMIT_MS);
-  });
+  download = format =>
+    this.run(async () => {
+      const href = URL.createObjectURL(
+        await (await this.host.request(`/v1/menu/export?format=${format}`, { limitMs: LIMIT_MS })).blob(),
+      );
+      Object.assign(document.createElement("a"), { href, download: `menu.${format}` }).click();
+      setTimeout(() => URL.revokeObjectURL(href), LIMIT_MS);
+    });
 }
 
 /** @param {Upload} upload */
 function buildQuery({ keep, currency, columns, headingRow, location, isFreeFrom, corrections, isConfirmed }) {
-  const answers = { keep, currency, heading_row: headingRow, location, free_from: isFreeFrom, confirm_allergens: isConfirmed,
-    columns: JSON.stringify(Object.fromEntries([...columns].filter(([, meaning]) => meaning))), corrections: corrections && JSON.stringify(Object.fromEntries(corrections)) };
-  return new URLSearchParams(Object.entries(answers).filter(([, value]) => value).map(([name, value]) => [name, String(value)]));
+  const answers = {
+    keep,
+    currency,
+    heading_row: headingRow,
+    location,
+    free_from: isFreeFrom,
+    confirm_allergens: isConfirmed,
+    columns: JSON.stringify(Object.fromEntries([...columns].filter(([, meaning]) => meaning))),
+    corrections: corrections && JSON.stringify(Object.fromEntries(corrections)),
+  };
+  return new URLSearchParams(
+    Object.entries(answers)
+      .filter(([, value]) => value)
+      .map(([name, value]) => [name, String(value)]),
+  );
 }

@@ -13,7 +13,10 @@ const isObject = value => typeof value === "object" && value !== null && !Array.
  * @param {any} b
  * @returns {boolean}
  */
-export const isSame = (a, b) => (isObject(a) && isObject(b) ? listKeys(a, b).every(key => isSame(a[key], b[key])) : JSON.stringify(a) === JSON.stringify(b));
+export const isSame = (a, b) =>
+  isObject(a) && isObject(b)
+    ? listKeys(a, b).every(key => isSame(a[key], b[key]))
+    : JSON.stringify(a) === JSON.stringify(b);
 
 /** @param {...object} objects */
 const listKeys = (...objects) => [...new Set(objects.flatMap(Object.keys))];
@@ -31,9 +34,11 @@ export function mergeMenus(base, mine, theirs) {
   const menu = mergeValues(base, mine, theirs, [], paths);
   // A dish of mine may offer a size or a topping that has left all of theirs.
   for (const list of /** @type {const} */ (["sizes", "options"])) {
-    for (const id of Object.values(menu.dishes).flatMap(dish => Object.keys(dish[list] ?? {}))) menu[list][id] ??= mine[list][id] ?? theirs[list][id];
+    for (const id of Object.values(menu.dishes).flatMap(dish => Object.keys(dish[list] ?? {})))
+      menu[list][id] ??= mine[list][id] ?? theirs[list][id];
   }
-  const name = (/** @type {string[]} */ [list, id]) => [mine, theirs].map(side => /** @type {any} */ (side)[list][id]?.title).find(Boolean) ?? id;
+  const name = (/** @type {string[]} */ [list, id]) =>
+    [mine, theirs].map(side => /** @type {any} */ (side)[list][id]?.title).find(Boolean) ?? id;
   const merged = structuredClone(menu);
   limitConfirmations(merged, [mine, theirs]);
   return { menu: merged, conflicts: [...new Set(paths.map(name))] };
@@ -52,14 +57,19 @@ function mergeValues(base, mine, theirs, path, conflicts) {
   if (isSame(base, theirs) || isSame(mine, theirs)) return mine;
   if (isObject(mine) && isObject(theirs)) {
     // The list of a dish or a shared topping is merged together with its details.
-    const statement = path.length === 2 && (mine.allergens || theirs.allergens) ? mergeEdits(base ?? {}, mine, theirs) : {};
-    const merged = listKeys(mine, theirs).filter(key => !Object.hasOwn(statement, key)).map(key => [key, mergeValues(base?.[key], mine[key], theirs[key], [...path, key], conflicts)]);
+    const statement =
+      path.length === 2 && (mine.allergens || theirs.allergens) ? mergeEdits(base ?? {}, mine, theirs) : {};
+    const merged = listKeys(mine, theirs)
+      .filter(key => !Object.hasOwn(statement, key))
+      .map(key => [key, mergeValues(base?.[key], mine[key], theirs[key], [...path, key], conflicts)]);
     return Object.fromEntries([...merged, ...Object.entries(statement)].filter(([, value]) => value !== undefined));
   }
   // An allergen stays unless one of the two has removed it.
   if (path.at(-1) === "allergens") {
     const [before, own, other] = /** @type {string[][]} */ ([base ?? [], mine ?? [], theirs ?? []]);
-    return [...new Set([...own, ...other])].filter(tag => !before.includes(tag) || (own.includes(tag) && other.includes(tag))).sort();
+    return [...new Set([...own, ...other])]
+      .filter(tag => !before.includes(tag) || (own.includes(tag) && other.includes(tag)))
+      .sort();
   }
   conflicts.push(path);
   return mine;
@@ -77,9 +87,13 @@ export function takeDishes(menu, other) {
     for (const list of /** @type {const} */ (["sizes", "options"])) {
       for (const [id, own] of Object.entries(dish[list] ?? {})) {
         if (!Object.hasOwn(menu[list], id)) menu[list][id] = structuredClone(other[list][id]);
-        const shared = menu[list][id], whole = { ...other[list][id], .../** @type {object} */ (own) }, names = Object.keys({ ...shared, ...whole });
+        const shared = menu[list][id],
+          whole = { ...other[list][id], .../** @type {object} */ (own) },
+          names = Object.keys({ ...shared, ...whole });
         const valueOf = (/** @type {string} */ name) => /** @type {Record<string, unknown>} */ (whole)[name] ?? null;
-        dish[list][id] = Object.fromEntries(names.filter(name => !isSame(shared[name] ?? null, valueOf(name))).map(name => [name, valueOf(name)]));
+        dish[list][id] = Object.fromEntries(
+          names.filter(name => !isSame(shared[name] ?? null, valueOf(name))).map(name => [name, valueOf(name)]),
+        );
         // A later "may contain" for the shared list must not weaken the dish's own.
         if ("allergens" in dish[list][id]) dish[list][id].allergen_details = valueOf("allergen_details");
       }

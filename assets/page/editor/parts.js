@@ -8,7 +8,14 @@ import { t } from "../text.js";
 import { compareNames, countMinorDigits } from "../words.js";
 
 /** The times of a pizza, each with the unit in which it is edited. */
-export const TIMES = /** @type {const} */ ({ bake_ms: "min", prep_ms: "min", finish_ms: "min", transfer_ms: "s", window_ms: "min", stale_ms: "min" });
+export const TIMES = /** @type {const} */ ({
+  bake_ms: "min",
+  prep_ms: "min",
+  finish_ms: "min",
+  transfer_ms: "s",
+  window_ms: "min",
+  stale_ms: "min",
+});
 
 /**
  * Returns the entries of a list by name, or sizes by price.
@@ -16,7 +23,9 @@ export const TIMES = /** @type {const} */ ({ bake_ms: "min", prep_ms: "min", fin
  * @param {boolean} [byPrice]
  */
 export const sortEntries = (entries, byPrice = false) =>
-  Object.entries(entries).sort(([, a], [, b]) => (byPrice ? (a.surcharge ?? 0) - (b.surcharge ?? 0) : 0) || compareNames(a.title, b.title));
+  Object.entries(entries).sort(
+    ([, a], [, b]) => (byPrice ? (a.surcharge ?? 0) - (b.surcharge ?? 0) : 0) || compareNames(a.title, b.title),
+  );
 
 /**
  * @param {number | undefined} amount
@@ -34,7 +43,15 @@ export function moneyInput(amount, currency, set, more = {}) {
  * @param {Fields} entry
  * @param {number} maxlength
  */
-export const drawName = (draft, entry, maxlength) => field(t("field.title"), textInput(entry.title, title => title && draft.set(entry, "title", title), { name: "title", required: true, maxlength }));
+export const drawName = (draft, entry, maxlength) =>
+  field(
+    t("field.title"),
+    textInput(entry.title, title => title && draft.set(entry, "title", title), {
+      name: "title",
+      required: true,
+      maxlength,
+    }),
+  );
 
 /**
  * @param {Draft} draft
@@ -42,12 +59,26 @@ export const drawName = (draft, entry, maxlength) => field(t("field.title"), tex
  * @param {keyof typeof TIMES} name
  * @param {boolean} required
  */
-export const drawTime = (draft, entry, name, required) => field(t(`field.${name}`), timeInput(entry[name], TIMES[name], ms => draft.set(entry, name, ms), { name, required }));
+export const drawTime = (draft, entry, name, required) =>
+  field(
+    t(`field.${name}`),
+    timeInput(entry[name], TIMES[name], ms => draft.set(entry, name, ms), { name, required }),
+  );
 
 /**
  * @param {Draft} draft
  * @param {Fields} entry
  * @param {string} placeholder
  */
-export const drawIngredients = (draft, entry, placeholder) => h("div.wide", {}, field(t("field.uses"),
-  amountsInput(entry.uses, uses => draft.set(entry, "uses", Object.keys(uses).length > 0 ? uses : undefined), { name: "uses", placeholder })));
+export const drawIngredients = (draft, entry, placeholder) =>
+  h(
+    "div.wide",
+    {},
+    field(
+      t("field.uses"),
+      amountsInput(entry.uses, uses => draft.set(entry, "uses", Object.keys(uses).length > 0 ? uses : undefined), {
+        name: "uses",
+        placeholder,
+      }),
+    ),
+  );

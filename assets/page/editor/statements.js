@@ -5,7 +5,14 @@
 
 /** @import { Fields, Menu } from "./draft.js" */
 
-import { ASK_STAFF, describeAsRead, isUnconfirmed, joinStatement, mergeStatements, splitStatement } from "../statement.js";
+import {
+  ASK_STAFF,
+  describeAsRead,
+  isUnconfirmed,
+  joinStatement,
+  mergeStatements,
+  splitStatement,
+} from "../statement.js";
 
 /**
  * Returns a copy of a menu from the API, in the form of a draft.
@@ -15,14 +22,19 @@ export function toDraft(document) {
   const menu = /** @type {Menu} */ (structuredClone(document));
   const dishes = Object.values(menu.dishes);
   for (const [id, shared] of Object.entries(menu.options)) {
-    const uses = dishes.filter(dish => Object.hasOwn(dish.options ?? {}, id)).map(dish => ({ own: dish.options[id], details: JSON.stringify(dish.option_allergen_details?.[id] ?? null) }));
-    const usual = findCommonest(uses.filter(({ own }) => !("allergens" in own)).map(({ details }) => details)) ?? "null";
+    const uses = dishes
+      .filter(dish => Object.hasOwn(dish.options ?? {}, id))
+      .map(dish => ({ own: dish.options[id], details: JSON.stringify(dish.option_allergen_details?.[id] ?? null) }));
+    const usual =
+      findCommonest(uses.filter(({ own }) => !("allergens" in own)).map(({ details }) => details)) ?? "null";
     if (usual !== "null") shared.allergen_details = JSON.parse(usual);
-    for (const { own, details } of uses) if ("allergens" in own || details !== usual) own.allergen_details = JSON.parse(details);
+    for (const { own, details } of uses)
+      if ("allergens" in own || details !== usual) own.allergen_details = JSON.parse(details);
   }
   for (const dish of dishes) {
     delete dish.option_allergen_details;
-    if (dish.allergens?.includes(ASK_STAFF)) Object.assign(dish, joinStatement(splitStatement(dish)), { allergens_unconfirmed: true });
+    if (dish.allergens?.includes(ASK_STAFF))
+      Object.assign(dish, joinStatement(splitStatement(dish)), { allergens_unconfirmed: true });
   }
   return menu;
 }
@@ -50,14 +62,18 @@ export function toDocument(draft) {
  * @param {Fields} dish
  * @returns {Fields[]}
  */
-export const listToppings = (menu, dish) => Object.keys(dish.options ?? {}).sort().map(id => ({ ...menu.options[id], ...dish.options[id], id }));
+export const listToppings = (menu, dish) =>
+  Object.keys(dish.options ?? {})
+    .sort()
+    .map(id => ({ ...menu.options[id], ...dish.options[id], id }));
 
 /**
  * Returns a text that changes whenever anything changes that a dish's confirmation covers.
  * @param {Menu} menu
  * @param {Fields} dish
  */
-export const summarizeAllergens = (menu, dish) => JSON.stringify([dish, ...listToppings(menu, dish)].map(entry => [entry.id, describeAsRead(entry)]));
+export const summarizeAllergens = (menu, dish) =>
+  JSON.stringify([dish, ...listToppings(menu, dish)].map(entry => [entry.id, describeAsRead(entry)]));
 
 /**
  * Call this before dishes take a shared topping. If only unconfirmed dishes have it, nobody has checked it, so the takers become unconfirmed.
@@ -93,8 +109,12 @@ export function mergeEdits(base, mine, theirs) {
  */
 export function limitConfirmations(merged, sides) {
   for (const [id, dish] of Object.entries(merged.dishes)) {
-    const hasSeen = (/** @type {Menu} */ side) => side.dishes[id] && !isUnconfirmed(side.dishes[id]) && summarizeAllergens(side, side.dishes[id]) === summarizeAllergens(merged, dish);
-    if (sides.some(side => isUnconfirmed(side.dishes[id] ?? {})) && !sides.some(hasSeen)) dish.allergens_unconfirmed = true;
+    const hasSeen = (/** @type {Menu} */ side) =>
+      side.dishes[id] &&
+      !isUnconfirmed(side.dishes[id]) &&
+      summarizeAllergens(side, side.dishes[id]) === summarizeAllergens(merged, dish);
+    if (sides.some(side => isUnconfirmed(side.dishes[id] ?? {})) && !sides.some(hasSeen))
+      dish.allergens_unconfirmed = true;
   }
 }
 

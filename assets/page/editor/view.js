@@ -51,12 +51,26 @@ class Editor {
    * @param {Kitchen[]} kitchens
    */
   draw(groups, kitchens) {
-    const { draft } = this, isReopened = performance.now() - this.drawnAt > REOPENED_MS;
+    const { draft } = this,
+      isReopened = performance.now() - this.drawnAt > REOPENED_MS;
     this.drawnAt = performance.now();
     if (isReopened && !draft.isEdited && !draft.preview) queueMicrotask(draft.load);
-    return [h("div.editor", { "aria-busy": String(draft.isBusy) },
-      h("p.notice", { role: "status", class: draft.fault ? "bad" : "good" }, draft.fault || draft.news || (draft.isBusy && h("span.soft", {}, t("page.loading")))),
-      draft.preview ? drawPreview(draft, draft.preview, groups) : draft.base ? [kitchens.length > 0 && this.drawKitchenChoice(kitchens), this.drawEditor()] : draft.fault && h("button", { onclick: draft.load }, t("page.reload")))];
+    return [
+      h(
+        "div.editor",
+        { "aria-busy": String(draft.isBusy) },
+        h(
+          "p.notice",
+          { role: "status", class: draft.fault ? "bad" : "good" },
+          draft.fault || draft.news || (draft.isBusy && h("span.soft", {}, t("page.loading"))),
+        ),
+        draft.preview
+          ? drawPreview(draft, draft.preview, groups)
+          : draft.base
+            ? [kitchens.length > 0 && this.drawKitchenChoice(kitchens), this.drawEditor()]
+            : draft.fault && h("button", { onclick: draft.load }, t("page.reload")),
+      ),
+    ];
   }
 
   /**
@@ -68,24 +82,74 @@ class Editor {
     if (!isFormValid()) return;
     Object.assign(this, change);
     this.draft.host.changed();
-    if (change.chosen && scrolls) setTimeout(() => document.querySelector(".entry")?.scrollIntoView({ block: "end" }), 200);
+    if (change.chosen && scrolls)
+      setTimeout(() => document.querySelector(".entry")?.scrollIntoView({ block: "end" }), 200);
   }
 
   drawEditor() {
-    const { draft, list } = this, entries = draft.menu[list], ids = this.listIds(), chosen = Object.hasOwn(entries, this.chosen) ? this.chosen : ids[0];
-    const tab = (/** @type {keyof Menu} */ name) => h("button", { key: name, name, "aria-pressed": String(name === list), onclick: () => this.show({ list: name, chosen: "", search: "" }) },
-      `${t(name === "dishes" ? "editor.dishes" : `field.${name}`)} (${Object.keys(draft.menu[name]).length})`);
-    return h("div", { key: "editor", inert: draft.isBusy }, h("h2.unseen", {}, t("view.menu")),
+    const { draft, list } = this,
+      entries = draft.menu[list],
+      ids = this.listIds(),
+      chosen = Object.hasOwn(entries, this.chosen) ? this.chosen : ids[0];
+    const tab = (/** @type {keyof Menu} */ name) =>
+      h(
+        "button",
+        {
+          key: name,
+          name,
+          "aria-pressed": String(name === list),
+          onclick: () => this.show({ list: name, chosen: "", search: "" }),
+        },
+        `${t(name === "dishes" ? "editor.dishes" : `field.${name}`)} (${Object.keys(draft.menu[name]).length})`,
+      );
+    return h(
+      "div",
+      { key: "editor", inert: draft.isBusy },
+      h("h2.unseen", {}, t("view.menu")),
       h("div.row.tools", {}, h("div.tabs", {}, LISTS.map(tab)), this.drawFileTools()),
-      drawUnconfirmed(draft, id => this.show({ list: "dishes", chosen: id }, true), () => isFormValid() && draft.check()),
-      h("div.columns", { key: "columns" }, this.drawList(ids, chosen),
-        chosen ? h("form.panel.entry", { key: `${draft.generation} ${list} ${chosen}`, onsubmit: (/** @type {Event} */ event) => event.preventDefault() },
-          list === "dishes" ? drawDish(draft, entries[chosen]) : drawChoice(draft, list, chosen),
-          h("p.row", { key: "remove" }, list === "dishes" && h("button", { type: "button", onclick: () => this.add(t("editor.copy_of", { name: entries[chosen].title }), entries[chosen]) }, t("editor.copy")),
-            h("button.bad", { type: "button", onclick: () => this.remove(chosen) }, t("action.remove"))))
-          : h("p.panel.soft", { key: "empty" }, t(`editor.no_${list}`))),
-      draft.isEdited && h("div.actions", { key: "actions" }, h("b", {}, t("editor.unsaved")),
-        h("button.main", { name: "check", onclick: () => isFormValid() && draft.check() }, t("editor.check")), h("button", { onclick: draft.load }, t("editor.discard"))));
+      drawUnconfirmed(
+        draft,
+        id => this.show({ list: "dishes", chosen: id }, true),
+        () => isFormValid() && draft.check(),
+      ),
+      h(
+        "div.columns",
+        { key: "columns" },
+        this.drawList(ids, chosen),
+        chosen
+          ? h(
+              "form.panel.entry",
+              {
+                key: `${draft.generation} ${list} ${chosen}`,
+                onsubmit: (/** @type {Event} */ event) => event.preventDefault(),
+              },
+              list === "dishes" ? drawDish(draft, entries[chosen]) : drawChoice(draft, list, chosen),
+              h(
+                "p.row",
+                { key: "remove" },
+                list === "dishes" &&
+                  h(
+                    "button",
+                    {
+                      type: "button",
+                      onclick: () => this.add(t("editor.copy_of", { name: entries[chosen].title }), entries[chosen]),
+                    },
+                    t("editor.copy"),
+                  ),
+                h("button.bad", { type: "button", onclick: () => this.remove(chosen) }, t("action.remove")),
+              ),
+            )
+          : h("p.panel.soft", { key: "empty" }, t(`editor.no_${list}`)),
+      ),
+      draft.isEdited &&
+        h(
+          "div.actions",
+          { key: "actions" },
+          h("b", {}, t("editor.unsaved")),
+          h("button.main", { name: "check", onclick: () => isFormValid() && draft.check() }, t("editor.check")),
+          h("button", { onclick: draft.load }, t("editor.discard")),
+        ),
+    );
   }
 
   /**
@@ -95,32 +159,80 @@ class Editor {
   drawKitchenChoice(kitchens) {
     const take = (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
-      if (isFormValid()) this.draft.takeFrom(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("kitchen")).trim());
+      if (isFormValid())
+        this.draft.takeFrom(String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("kitchen")).trim());
     };
-    return h("form.row.from-kitchen", { key: "kitchen", onsubmit: take, inert: this.draft.isBusy },
-      field(t("editor.from_kitchen"), textInput(kitchens[0].id, () => {}, { name: "kitchen", list: "kitchen-ids", required: true })),
-      h("datalist", { id: "kitchen-ids" }, kitchens.map(({ id, name }) => h("option", { key: id, value: id }, name))), h("button", { type: "submit" }, t("editor.take_menu")));
+    return h(
+      "form.row.from-kitchen",
+      { key: "kitchen", onsubmit: take, inert: this.draft.isBusy },
+      field(
+        t("editor.from_kitchen"),
+        textInput(kitchens[0].id, () => {}, { name: "kitchen", list: "kitchen-ids", required: true }),
+      ),
+      h(
+        "datalist",
+        { id: "kitchen-ids" },
+        kitchens.map(({ id, name }) => h("option", { key: id, value: id }, name)),
+      ),
+      h("button", { type: "submit" }, t("editor.take_menu")),
+    );
   }
 
   drawFileTools() {
-    const { draft } = this, hasPrices = Object.values(draft.menu.dishes).some(dish => dish.price);
+    const { draft } = this,
+      hasPrices = Object.values(draft.menu.dishes).some(dish => dish.price);
     const take = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
       const [file] = target.files ?? [];
-      if (file) draft.checkFile({ file, keep: false, currency: "", columns: new Map() }).then(() => { target.value = ""; });
+      if (file)
+        draft.checkFile({ file, keep: false, currency: "", columns: new Map() }).then(() => {
+          target.value = "";
+        });
     };
-    const setCurrency = (/** @type {string} */ code) => { if (/^[a-z]{3}$/i.test(code)) draft.currency = code.toUpperCase(); draft.host.changed(); };
-    return h("div.row.end", {}, !hasPrices && field(t("editor.currency"), textInput(draft.currency, setCurrency, { name: "currency", maxlength: 3, size: 4 })),
-      h("label.file", { key: "import", class: draft.isEdited && "off" }, t("editor.import"), h("input.unseen", { type: "file", accept: ".csv,.tsv,.txt,.xlsx", disabled: draft.isEdited, onchange: take })),
-      /** @type {const} */ (["xlsx", "csv"]).map(format => h("button", { key: format, name: format, disabled: draft.isEdited, onclick: () => draft.download(format) }, t(`editor.export_${format}`))));
+    const setCurrency = (/** @type {string} */ code) => {
+      if (/^[a-z]{3}$/i.test(code)) draft.currency = code.toUpperCase();
+      draft.host.changed();
+    };
+    return h(
+      "div.row.end",
+      {},
+      !hasPrices &&
+        field(
+          t("editor.currency"),
+          textInput(draft.currency, setCurrency, { name: "currency", maxlength: 3, size: 4 }),
+        ),
+      h(
+        "label.file",
+        { key: "import", class: draft.isEdited && "off" },
+        t("editor.import"),
+        h("input.unseen", { type: "file", accept: ".csv,.tsv,.txt,.xlsx", disabled: draft.isEdited, onchange: take }),
+      ),
+      /** @type {const} */ (["xlsx", "csv"]).map(format =>
+        h(
+          "button",
+          { key: format, name: format, disabled: draft.isEdited, onclick: () => draft.download(format) },
+          t(`editor.export_${format}`),
+        ),
+      ),
+    );
   }
 
   listIds() {
-    const { list, draft } = this, entries = draft.menu[list], key = `${draft.generation} ${list}`;
+    const { list, draft } = this,
+      entries = draft.menu[list],
+      key = `${draft.generation} ${list}`;
     if (this.order.key !== key) {
-      const byGroup = (/** @type {Fields} */ a, /** @type {Fields} */ b) => Number(Boolean(a.kind)) - Number(Boolean(b.kind)) || compareNames(a.category ?? "", b.category ?? "");
-      this.order = { key, ids: sortEntries(entries, list === "sizes").sort(([, a], [, b]) => byGroup(a, b)).map(([id]) => id) };
+      const byGroup = (/** @type {Fields} */ a, /** @type {Fields} */ b) =>
+        Number(Boolean(a.kind)) - Number(Boolean(b.kind)) || compareNames(a.category ?? "", b.category ?? "");
+      this.order = {
+        key,
+        ids: sortEntries(entries, list === "sizes")
+          .sort(([, a], [, b]) => byGroup(a, b))
+          .map(([id]) => id),
+      };
     }
-    return this.order.ids.filter(id => id === this.chosen || matches(this.search, entries[id].title, entries[id].category));
+    return this.order.ids.filter(
+      id => id === this.chosen || matches(this.search, entries[id].title, entries[id].category),
+    );
   }
 
   /**
@@ -128,20 +240,63 @@ class Editor {
    * @param {string | undefined} chosen
    */
   drawList(ids, chosen) {
-    const { draft, list } = this, entries = draft.menu[list];
-    const describe = (/** @type {Fields} */ { price, surcharge }) => (price ? formatPrice(price.amount, price.currency) : surcharge ? formatPrice(surcharge, draft.currency) : "");
-    const row = (/** @type {string} */ id, /** @type {number} */ n) => h("li", { key: id },
-      entries[id].category && entries[id].category !== entries[ids[n - 1]]?.category && h("small.soft.category", {}, entries[id].category),
-      h("button", { key: "open", "data-id": id, "aria-current": id === chosen && "true", onclick: () => this.show({ chosen: id }) }, h("span.one-line", {}, entries[id].title || id), h("span.end", {}, describe(entries[id]))));
+    const { draft, list } = this,
+      entries = draft.menu[list];
+    const describe = (/** @type {Fields} */ { price, surcharge }) =>
+      price ? formatPrice(price.amount, price.currency) : surcharge ? formatPrice(surcharge, draft.currency) : "";
+    const row = (/** @type {string} */ id, /** @type {number} */ n) =>
+      h(
+        "li",
+        { key: id },
+        entries[id].category &&
+          entries[id].category !== entries[ids[n - 1]]?.category &&
+          h("small.soft.category", {}, entries[id].category),
+        h(
+          "button",
+          {
+            key: "open",
+            "data-id": id,
+            "aria-current": id === chosen && "true",
+            onclick: () => this.show({ chosen: id }),
+          },
+          h("span.one-line", {}, entries[id].title || id),
+          h("span.end", {}, describe(entries[id])),
+        ),
+      );
     const add = (/** @type {SubmitEvent} */ event) => {
       event.preventDefault();
       const form = /** @type {HTMLFormElement} */ (event.target);
       if (this.add(String(new FormData(form).get("new")).trim())) form.reset();
     };
-    return h("div.panel.entries", { key: list },
-      h("form.adding", { onsubmit: add }, h("input", { name: "new", required: true, pattern: ".*\\S.*", maxlength: 50, autocomplete: "off", "aria-label": t(`editor.new_${list}`), placeholder: t(`editor.new_${list}`) }), h("button", { type: "submit" }, t("editor.add"))),
-      Object.keys(entries).length > 8 && textInput(this.search, search => { this.search = search; draft.host.changed(); }, { key: "search", type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search") }),
-      h("ul", { key: "list" }, ids.slice(0, LISTED_MAX).map(row)), ids.length > LISTED_MAX && h("p.soft", {}, t("page.more", { count: ids.length - LISTED_MAX })));
+    return h(
+      "div.panel.entries",
+      { key: list },
+      h(
+        "form.adding",
+        { onsubmit: add },
+        h("input", {
+          name: "new",
+          required: true,
+          pattern: ".*\\S.*",
+          maxlength: 50,
+          autocomplete: "off",
+          "aria-label": t(`editor.new_${list}`),
+          placeholder: t(`editor.new_${list}`),
+        }),
+        h("button", { type: "submit" }, t("editor.add")),
+      ),
+      Object.keys(entries).length > 8 &&
+        textInput(
+          this.search,
+          search => {
+            this.search = search;
+            draft.host.changed();
+          },
+          { key: "search", type: "search", "aria-label": t("counter.search"), placeholder: t("counter.search") },
+        ),
+      h("ul", { key: "list" }, ids.slice(0, LISTED_MAX).map(row)),
+      ids.length > LISTED_MAX && h("p.soft", {}, t("page.more", { count: ids.length - LISTED_MAX })),
+    );
   }
 
   /**
@@ -153,8 +308,15 @@ class Editor {
     const { draft, list } = this;
     if (!isFormValid()) return false;
     const pizzas = Object.values(draft.menu.dishes).filter(dish => !dish.kind);
-    const listUsual = (/** @type {"sizes" | "options"} */ name) => Object.fromEntries(Object.keys(draft.menu[name]).filter(id => 2 * pizzas.filter(pizza => pizza[name]?.[id]).length >= pizzas.length).map(id => [id, {}]));
-    const start = original ?? (list === "dishes" ? { ...draft.base?.defaults, sizes: listUsual("sizes"), options: listUsual("options") } : {});
+    const listUsual = (/** @type {"sizes" | "options"} */ name) =>
+      Object.fromEntries(
+        Object.keys(draft.menu[name])
+          .filter(id => 2 * pizzas.filter(pizza => pizza[name]?.[id]).length >= pizzas.length)
+          .map(id => [id, {}]),
+      );
+    const start =
+      original ??
+      (list === "dishes" ? { ...draft.base?.defaults, sizes: listUsual("sizes"), options: listUsual("options") } : {});
     if (!original) for (const id of Object.keys(start.options ?? {})) inheritDoubt(draft.menu, id, [start]);
     this.chosen = draft.add(list, { ...structuredClone(start), title });
     if (list !== "dishes") offerEverywhere(draft, list, this.chosen);

@@ -1,6 +1,7 @@
 // Reads and writes the main backend's API for the views of head office.
 
-import { describeProblem, t } from "../text.js";
+import { explainFailure } from "../failure.js";
+import { describeProblem } from "../text.js";
 import { request } from "../token.js";
 
 /** `redraw` shows the page's present state, and `reload` also reads the data again. The page's main loop provides both. */
@@ -32,10 +33,10 @@ export const read = async path => (await ask(path)).json;
  */
 export async function send(method, path, body) {
   try {
-    return { ...await ask(path, { method, body, limitMs: 15_000 }), fault: "" };
+    return { ...(await ask(path, { method, body, limitMs: 15_000 })), fault: "" };
   } catch (error) {
     const { problem } = /** @type {{ problem?: { type: string, status: number, detail: string } }} */ (error);
-    if (!problem) return { fault: t("dialog.no_response") };
+    if (!problem) return { fault: explainFailure(error) };
     return { fault: problem.status === 409 ? problem.detail : describeProblem(problem) };
   } finally {
     page.reload();
@@ -58,4 +59,8 @@ export function readForm(event) {
  * @param {string} path
  * @returns {Promise<T[]>}
  */
-export const readIfAllowed = path => read(path).then(({ items }) => items, error => (error.status === 403 ? [] : Promise.reject(error)));
+export const readIfAllowed = path =>
+  read(path).then(
+    ({ items }) => items,
+    error => (error.status === 403 ? [] : Promise.reject(error)),
+  );

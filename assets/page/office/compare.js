@@ -25,17 +25,42 @@ function choose(change) {
 
 /** @param {OverviewPage} found */
 export function draw(found) {
-  const periods = ["1", "7", "31"].map(days => h("option", { value: days, selected: days === query.days }, t("office.days", { count: days })));
-  const onchange = (/** @type {Event} */ event) => choose({ days: /** @type {HTMLSelectElement} */ (event.target).value });
+  const periods = ["1", "7", "31"].map(days =>
+    h("option", { value: days, selected: days === query.days }, t("office.days", { count: days })),
+  );
+  const onchange = (/** @type {Event} */ event) =>
+    choose({ days: /** @type {HTMLSelectElement} */ (event.target).value });
   const heads = Object.entries(COLUMNS).map(([sort, direction]) =>
-    h("th", { scope: "col", "aria-sort": sort === query.sort && direction }, h("button.quiet", { name: sort, onclick: () => choose({ sort }) }, t(`compare.${sort}`))));
-  return [h("h2", {}, t("view.compare")), search.draw(found, h("select", { key: "days", "aria-label": t("office.period"), onchange }, periods)),
-    h("div.panel.scroll", { key: "table", tabindex: 0 }, h("table.figures", {}, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, found.items.map(drawRow)))),
-    found.since && h("p.soft", {}, t("compare.since", { time: formatTime(found.since) }))];
+    h(
+      "th",
+      { scope: "col", "aria-sort": sort === query.sort && direction },
+      h("button.quiet", { name: sort, onclick: () => choose({ sort }) }, t(`compare.${sort}`)),
+    ),
+  );
+  return [
+    h("h2", {}, t("view.compare")),
+    search.draw(found, h("select", { key: "days", "aria-label": t("office.period"), onchange }, periods)),
+    h(
+      "div.panel.scroll",
+      { key: "table", tabindex: 0 },
+      h("table.figures", {}, h("thead", {}, h("tr", {}, heads)), h("tbody", {}, found.items.map(drawRow))),
+    ),
+    found.since && h("p.soft", {}, t("compare.since", { time: formatTime(found.since) })),
+  ];
 }
 
 /** @param {KitchenSummary} kitchen */
 function drawRow({ id, name, figures }) {
-  const share = (/** @type {number | null | undefined} */ permille) => (typeof permille === "number" ? PERCENT.format(permille / 1_000) : "–");
-  return h("tr", { key: id }, drawCells([linkKitchen(id, name), (figures?.pizzas_packed ?? 0).toLocaleString(locale), share(figures?.punctual_permille), share(figures?.waste_permille)]));
+  const share = (/** @type {number | null | undefined} */ permille) =>
+    typeof permille === "number" ? PERCENT.format(permille / 1_000) : "–";
+  return h(
+    "tr",
+    { key: id },
+    drawCells([
+      linkKitchen(id, name),
+      (figures?.pizzas_packed ?? 0).toLocaleString(locale),
+      share(figures?.punctual_permille),
+      share(figures?.waste_permille),
+    ]),
+  );
 }

@@ -18,10 +18,14 @@ const join = (parts, by) => parts.filter(part => (part || part === 0) && typeof 
 const toList = value => [value ?? []].flat().filter(entry => entry !== null);
 
 /** @param {any} payload */
-const findOrder = payload => payload?.order ?? toList(payload?.data)[0]?.attributes ?? payload?.attributes ?? payload ?? {};
+const findOrder = payload =>
+  payload?.order ?? toList(payload?.data)[0]?.attributes ?? payload?.attributes ?? payload ?? {};
 
 /** @param {any} order One of Square. */
-const listDetails = order => toList(order.fulfillments).flatMap(it => [it.pickup_details, it.delivery_details, it.in_store_details, it.shipment_details]).filter(Boolean);
+const listDetails = order =>
+  toList(order.fulfillments)
+    .flatMap(it => [it.pickup_details, it.delivery_details, it.in_store_details, it.shipment_details])
+    .filter(Boolean);
 
 /**
  * Returns the guest's name and phone number.
@@ -38,16 +42,38 @@ export function nameGuest(payload) {
 export function drawMessage(payload) {
   const order = findOrder(payload);
   const items = toList(order.items ?? order.line_items ?? payload?.order_menus ?? order.order_menus);
-  const notes = [order.note, order.customer?.note, order.comment, order.delivery_comment, ...listDetails(order).flatMap(it => [it.note, it.shipping_note, it.dropoff_notes])];
-  return h("div.platform-order", { key: "message" }, items.length > 0 && h("ul", {}, items.map(item => drawItem(item, true))), drawNotes("ticket.order_note", notes),
-    h("details", { open: items.length === 0 }, h("summary", {}, t("refused_import.original")), h("pre", {}, JSON.stringify(payload, null, 2))));
+  const notes = [
+    order.note,
+    order.customer?.note,
+    order.comment,
+    order.delivery_comment,
+    ...listDetails(order).flatMap(it => [it.note, it.shipping_note, it.dropoff_notes]),
+  ];
+  return h(
+    "div.platform-order",
+    { key: "message" },
+    items.length > 0 &&
+      h(
+        "ul",
+        {},
+        items.map(item => drawItem(item, true)),
+      ),
+    drawNotes("ticket.order_note", notes),
+    h(
+      "details",
+      { open: items.length === 0 },
+      h("summary", {}, t("refused_import.original")),
+      h("pre", {}, JSON.stringify(payload, null, 2)),
+    ),
+  );
 }
 
 /**
  * @param {string} key
  * @param {unknown[]} notes
  */
-const drawNotes = (key, notes) => notes.filter(Boolean).map(note => drawNote(key, typeof note === "string" ? note : JSON.stringify(note)));
+const drawNotes = (key, notes) =>
+  notes.filter(Boolean).map(note => drawNote(key, typeof note === "string" ? note : JSON.stringify(note)));
 
 /**
  * @param {any} item A product, a group or a modifier.
@@ -58,8 +84,18 @@ function drawItem(item, isProduct) {
   const name = join([item.order_option_category, item.name || item.order_option_name || item.plu || item], ": ");
   const count = isProduct || Number(item.quantity) !== 1 ? item.quantity : "";
   const parts = [...toList(item.subItems), ...toList(item.modifiers), ...listOptions(item)];
-  return h("li", {}, h(isProduct ? "b" : "span", {}, join([count, join([name, item.variation_name], ", ")], " × ")),
-    parts.length > 0 && h("ul", {}, parts.map(part => drawItem(part, false))), drawNotes("ticket.note", [item.remark, item.note, item.comment]));
+  return h(
+    "li",
+    {},
+    h(isProduct ? "b" : "span", {}, join([count, join([name, item.variation_name], ", ")], " × ")),
+    parts.length > 0 &&
+      h(
+        "ul",
+        {},
+        parts.map(part => drawItem(part, false)),
+      ),
+    drawNotes("ticket.note", [item.remark, item.note, item.comment]),
+  );
 }
 
 /**
@@ -69,5 +105,11 @@ function drawItem(item, isProduct) {
 function listOptions({ menu_options, option_values }) {
   if (!menu_options) return toList(option_values).filter(values => values !== "a:0:{}");
   if (typeof menu_options !== "object" || Array.isArray(menu_options)) return toList(menu_options);
-  return Object.entries(menu_options).flatMap(([group, options]) => toList(options).map(option => ({ name: join([option], ""), ...option, order_option_category: group || option.order_option_category })));
+  return Object.entries(menu_options).flatMap(([group, options]) =>
+    toList(options).map(option => ({
+      name: join([option], ""),
+      ...option,
+      order_option_category: group || option.order_option_category,
+    })),
+  );
 }

@@ -26,9 +26,15 @@ export const listImports = () => readIfAllowed("/v1/refused-imports");
 
 export async function loadImports() {
   const items = await listImports();
-  for (const [id, { reason }] of contents) if (!items.some(item => item.id === id && item.reason === reason)) contents.delete(id);
-  for (const { id } of items.slice(0, SHOWN_MAX).filter(item => Date.now() - (contents.get(item.id)?.readAt ?? 0) > CONTENT_KEEP_MS)) {
-    await read(`/v1/refused-imports/${id}`).then(content => contents.set(id, { ...content, readAt: Date.now() }), () => {});
+  for (const [id, { reason }] of contents)
+    if (!items.some(item => item.id === id && item.reason === reason)) contents.delete(id);
+  for (const { id } of items
+    .slice(0, SHOWN_MAX)
+    .filter(item => Date.now() - (contents.get(item.id)?.readAt ?? 0) > CONTENT_KEEP_MS)) {
+    await read(`/v1/refused-imports/${id}`).then(
+      content => contents.set(id, { ...content, readAt: Date.now() }),
+      () => {},
+    );
   }
   return items;
 }
@@ -48,12 +54,20 @@ async function settle(id, method, path, body) {
   if (faults.get(id) || (await listImports()).length > 0) return;
   /** @type {{ items: EscalationView[] }} */
   const { items } = await read("/v1/escalations?open=true&limit=100");
-  for (const escalation of items.filter(isAboutImports)) await send("POST", `/v1/escalations/${escalation.id}/acknowledgement`, {});
+  for (const escalation of items.filter(isAboutImports))
+    await send("POST", `/v1/escalations/${escalation.id}/acknowledgement`, {});
 }
 
 /** @param {RefusedImportView[]} imports */
-export const drawImports = imports => imports.length > 0 && h("section.questions", { key: "imports" }, h("h2", {}, t("refused_import.title")),
-  imports.slice(0, SHOWN_MAX).map(drawImport), imports.length > SHOWN_MAX && h("p.soft", {}, t("page.more", { count: imports.length - SHOWN_MAX })));
+export const drawImports = imports =>
+  imports.length > 0 &&
+  h(
+    "section.questions",
+    { key: "imports" },
+    h("h2", {}, t("refused_import.title")),
+    imports.slice(0, SHOWN_MAX).map(drawImport),
+    imports.length > SHOWN_MAX && h("p.soft", {}, t("page.more", { count: imports.length - SHOWN_MAX })),
+  );
 
 /** @param {RefusedImportView} refused */
 function drawImport({ id, platform, reference, reason, refused_at }) {
@@ -61,32 +75,61 @@ function drawImport({ id, platform, reference, reason, refused_at }) {
   const path = `/v1/refused-imports/${id}`;
   const isRemoving = chosen.removing === id;
   const hasQuestion = content?.unknown_group || content?.allergen_conflicts;
-  const button = (/** @type {string} */ name, /** @type {() => unknown} */ onclick, kind = "") => h("button", { key: name, class: kind, disabled: chosen.busy === id, onclick }, t(name));
-  const choose = (/** @type {string} */ removing) => () => { chosen.removing = removing; page.redraw(); };
+  const button = (/** @type {string} */ name, /** @type {() => unknown} */ onclick, kind = "") =>
+    h("button", { key: name, class: kind, disabled: chosen.busy === id, onclick }, t(name));
+  const choose = (/** @type {string} */ removing) => () => {
+    chosen.removing = removing;
+    page.redraw();
+  };
   // A failed request shows its message on the card, and the page's own reads report a lost connection.
-  const act = (/** @type {string} */ method, /** @type {string} */ suffix, body = {}) => () => settle(id, method, path + suffix, body).catch(() => {});
-  return h("article.card.refused", { key: id, "data-tone": "bad" },
-    h("p", {}, h("b", {}, nameGuest(content?.payload) || t("refused_import.no_guest")), h("span.soft", {}, ` · ${[capital(platform), reference, formatTime(refused_at)].filter(Boolean).join(" · ")}`)),
+  const act =
+    (/** @type {string} */ method, /** @type {string} */ suffix, body = {}) =>
+    () =>
+      settle(id, method, path + suffix, body).catch(() => {});
+  return h(
+    "article.card.refused",
+    { key: id, "data-tone": "bad" },
+    h(
+      "p",
+      {},
+      h("b", {}, nameGuest(content?.payload) || t("refused_import.no_guest")),
+      h("span.soft", {}, ` · ${[capital(platform), reference, formatTime(refused_at)].filter(Boolean).join(" · ")}`),
+    ),
     content && [drawBand(content.avoid_allergens ?? []), drawMessage(content.payload)],
-    content?.unknown_group ? drawQuestion({ platform, name: content.unknown_group }, act("POST", "/retry"))
+    content?.unknown_group
+      ? drawQuestion({ platform, name: content.unknown_group }, act("POST", "/retry"))
       : h("p.bad", {}, content?.allergen_conflicts ? t("refused_import.conflict", content) : reason),
     content?.allergen_conflicts && drawAcceptance(reason, act("POST", "/retry", { accept_allergen_conflicts: true })),
     faults.get(id) && h("p.bad", { role: "alert" }, t("refused_import.failed", { reason: faults.get(id) })),
     isRemoving && h("p", {}, t("refused_import.remove_note")),
-    h("div.row", { key: "buttons" }, isRemoving ? [button("refused_import.confirm", act("DELETE", ""), "danger"), button("dialog.cancel", choose(""))]
-      : [button("refused_import.retry", act("POST", "/retry"), hasQuestion ? "" : "main"), button("refused_import.remove", choose(id))]));
+    h(
+      "div.row",
+      { key: "buttons" },
+      isRemoving
+        ? [button("refused_import.confirm", act("DELETE", ""), "danger"), button("dialog.cancel", choose(""))]
+        : [
+            button("refused_import.retry", act("POST", "/retry"), hasQuestion ? "" : "main"),
+            button("refused_import.remove", choose(id)),
+          ],
+    ),
+  );
 }
 
 /**
  * @param {string} reason Other conflicts get a new form, whose box is not ticked.
  * @param {() => unknown} accept
  */
-const drawAcceptance = (reason, accept) => h("form.row.acceptance", { key: reason, onsubmit: (/** @type {SubmitEvent} */ event) => readForm(event)("told") && accept() },
-  h("label", {}, h("input", { type: "checkbox", name: "told", required: true }), " ", t("allergy.override")),
-  h("button.danger", { type: "submit" }, t("refused_import.accept")));
+const drawAcceptance = (reason, accept) =>
+  h(
+    "form.row.acceptance",
+    { key: reason, onsubmit: (/** @type {SubmitEvent} */ event) => readForm(event)("told") && accept() },
+    h("label", {}, h("input", { type: "checkbox", name: "told", required: true }), " ", t("allergy.override")),
+    h("button.danger", { type: "submit" }, t("refused_import.accept")),
+  );
 
 /**
  * The backend's other escalations must stay until a person has seen them.
  * @param {EscalationView} escalation
  */
-export const isAboutImports = ({ detail, device }) => Boolean(detail) && !["allergy", "database", "alerts"].includes(device);
+export const isAboutImports = ({ detail, device }) =>
+  Boolean(detail) && !["allergy", "database", "alerts"].includes(device);

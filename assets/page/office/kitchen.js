@@ -31,7 +31,10 @@ export async function load(id) {
   const kitchen = await read(`/v1/kitchens/${name}`);
   /** @type {[{ items: EscalationView[] }, OrderPage, LogPage]} */
   const [escalations, orders, log] = await Promise.all([
-    read(`/v1/escalations?kitchen=${name}&limit=20`), read(`/v1/orders?kitchen=${name}&limit=10`), read(`/v1/logs?kitchen=${name}&latest=true&limit=400`)]);
+    read(`/v1/escalations?kitchen=${name}&limit=20`),
+    read(`/v1/orders?kitchen=${name}&limit=10`),
+    read(`/v1/logs?kitchen=${name}&latest=true&limit=400`),
+  ]);
   const report = /** @type {Partial<Stored<Report>> | null} */ (kitchen.report);
   return { kitchen, report, escalations: escalations.items, orders: orders.items, log: log.items };
 }
@@ -39,7 +42,8 @@ export async function load(id) {
 /** @typedef {Awaited<ReturnType<typeof load>>} KitchenData */
 
 /** @param {KitchenView} kitchen */
-const describeContact = ({ last_contact_at }) => (last_contact_at ? t("backend.contact", { time: formatTime(last_contact_at) }) : t("backend.no_contact"));
+const describeContact = ({ last_contact_at }) =>
+  last_contact_at ? t("backend.contact", { time: formatTime(last_contact_at) }) : t("backend.no_contact");
 
 /**
  * Returns the headline that the kitchen's staff see. Without a current one, it names the kitchen's status.
@@ -47,28 +51,48 @@ const describeContact = ({ last_contact_at }) => (last_contact_at ? t("backend.c
  */
 export function headline({ kitchen, report }) {
   const { level, messages = [], next_order_at } = report?.overview ?? {};
-  const isSwitchedOff = kitchen.status === "CLOSED" && !messages.some(message => message.key.startsWith("headline.closed"));
-  if (messages.length > 0 && kitchen.status !== "UNREACHABLE" && !isSwitchedOff) return [level, ...messages.map(message => say(message, next_order_at))];
-  const fallback = { bad: "alarm", warn: "warning" }[/** @type {"bad" | "warn"} */ (tone(kitchen.status))] ?? (report ? "ok" : "warning");
+  const isSwitchedOff =
+    kitchen.status === "CLOSED" && !messages.some(message => message.key.startsWith("headline.closed"));
+  if (messages.length > 0 && kitchen.status !== "UNREACHABLE" && !isSwitchedOff)
+    return [level, ...messages.map(message => say(message, next_order_at))];
+  const fallback =
+    { bad: "alarm", warn: "warning" }[/** @type {"bad" | "warn"} */ (tone(kitchen.status))] ??
+    (report ? "ok" : "warning");
   return [fallback, `${kitchen.name}: ${translate("kitchen", kitchen.status)}`, describeContact(kitchen)];
 }
 
 /** @param {KitchenData} data */
 export function draw({ kitchen, report, escalations, orders, log }) {
   const version = report && (report.rules ? t("backend.version", report) : t("backend.old_version"));
-  const facts = [report && t("orders.summary", report), version, t("office.configuration", kitchen), describeContact(kitchen)];
+  const facts = [
+    report && t("orders.summary", report),
+    version,
+    t("office.configuration", kitchen),
+    describeContact(kitchen),
+  ];
   const titles = new Map(Object.entries(report?.menu ?? {}).map(([recipe, offer]) => [recipe, offer.title]));
-  const names = new Map(orders.map(order => [order.id, nameBriefly(order)])), sentences = log.map(line => ({ ...line, text: sayLine(line, names) })).filter(line => line.text);
-  const lines = sentences.slice(-LINES_MAX).map(line => h("tr", { key: line.seq }, drawCells([formatTime(line.at), line.text]))).reverse();
+  const names = new Map(orders.map(order => [order.id, nameBriefly(order)])),
+    sentences = log.map(line => ({ ...line, text: sayLine(line, names) })).filter(line => line.text);
+  const lines = sentences
+    .slice(-LINES_MAX)
+    .map(line => h("tr", { key: line.seq }, drawCells([formatTime(line.at), line.text])))
+    .reverse();
   return [
-    h("div.row.title", {}, h("h2", {}, kitchen.name), drawStatus(kitchen.status, report?.overview?.level),
-      h("a.end", { href: `#counter/${kitchen.id}` }, t("office.order_here"))),
+    h(
+      "div.row.title",
+      {},
+      h("h2", {}, kitchen.name),
+      drawStatus(kitchen.status, report?.overview?.level),
+      h("a.end", { href: `#counter/${kitchen.id}` }, t("office.order_here")),
+    ),
     h("p.soft", {}, facts.filter(Boolean).join(" · ")),
     kitchen.configuration_refused && h("p.warn", {}, t("cluster.refused", { reason: kitchen.configuration_refused })),
     report?.overview && drawLine(report.overview, kitchen.status),
     drawEscalations(escalations),
     h("div.halves", { key: "halves" }, drawHours(kitchen.hours), drawArea(kitchen)),
-    drawOrders(orders, titles), drawList("office.log", ["time", "event"], lines)];
+    drawOrders(orders, titles),
+    drawList("office.log", ["time", "event"], lines),
+  ];
 }
 
 /**
@@ -76,23 +100,59 @@ export function draw({ kitchen, report, escalations, orders, log }) {
  * @param {string} status
  */
 function drawLine({ questions = [], devices = [] }, status) {
-  const isOld = status === "UNREACHABLE", isMuted = isOld || status === "CLOSED";
-  const tiles = devices.map(({ id, state }) => h("li.card", { key: id, "data-tone": isMuted ? "" : tone(state) }, h("b", {}, id), " ", translate("state", state)));
-  return h("section", { key: "line" },
+  const isOld = status === "UNREACHABLE",
+    isMuted = isOld || status === "CLOSED";
+  const tiles = devices.map(({ id, state }) =>
+    h("li.card", { key: id, "data-tone": isMuted ? "" : tone(state) }, h("b", {}, id), " ", translate("state", state)),
+  );
+  return h(
+    "section",
+    { key: "line" },
     isOld && h("p.warn", {}, t("office.old_report")),
-    questions.length > 0 && [h("h2", {}, t("office.questions")), h("ul.questions", {}, questions.map(question => h("li.card", { "data-tone": "warn" }, say(question))))],
-    h("h2", {}, t("office.devices")), h("ul.devices", {}, tiles));
+    questions.length > 0 && [
+      h("h2", {}, t("office.questions")),
+      h(
+        "ul.questions",
+        {},
+        questions.map(question => h("li.card", { "data-tone": "warn" }, say(question))),
+      ),
+    ],
+    h("h2", {}, t("office.devices")),
+    h("ul.devices", {}, tiles),
+  );
 }
 
 /** @param {HoursView | null | undefined} view */
 function drawHours(view) {
-  const section = (/** @type {unknown[]} */ ...content) => h("section", {}, h("h2", {}, t("office.hours")), h("div.panel.hours", {}, content));
+  const section = (/** @type {unknown[]} */ ...content) =>
+    h("section", {}, h("h2", {}, t("office.hours")), h("div.panel.hours", {}, content));
   if (!view?.hours) return section(h("p", {}, t("office.always_open")));
   const { weekly, exceptions = {}, last_order_ms = 0 } = view.hours;
   const drawDay = (/** @type {string} */ name, /** @type {string[]} */ periods = []) =>
-    h("tr", {}, h("th", { scope: "row" }, name), h("td", {}, periods.join(", ").replaceAll("-", "–") || translate("kitchen", "CLOSED")));
+    h(
+      "tr",
+      {},
+      h("th", { scope: "row" }, name),
+      h("td", {}, periods.join(", ").replaceAll("-", "–") || translate("kitchen", "CLOSED")),
+    );
   const week = WEEKDAYS.map((day, n) => drawDay(WEEKDAY.format(FIRST_MONDAY_MS + n * DAY_MS), weekly[day]));
   const coming = Object.entries(exceptions).filter(([date]) => Date.parse(date) > Date.now() - 2 * DAY_MS);
-  return section(h("table", {}, h("tbody", {}, week, coming.map(([date, periods]) => drawDay(DATE.format(Date.parse(date)), periods)))),
-    h("p.soft", {}, t("office.time_zone", view), last_order_ms > 0 && ` ${t("office.last_order", { time: minutes(last_order_ms) })}`));
+  return section(
+    h(
+      "table",
+      {},
+      h(
+        "tbody",
+        {},
+        week,
+        coming.map(([date, periods]) => drawDay(DATE.format(Date.parse(date)), periods)),
+      ),
+    ),
+    h(
+      "p.soft",
+      {},
+      t("office.time_zone", view),
+      last_order_ms > 0 && ` ${t("office.last_order", { time: minutes(last_order_ms) })}`,
+    ),
+  );
 }

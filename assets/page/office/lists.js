@@ -34,19 +34,50 @@ export const drawCells = cells => cells.map(cell => h("td", {}, cell));
  * @param {string[]} columns Names of the columns.
  * @param {unknown[]} rows
  */
-export const drawList = (title, columns, rows) => rows.length > 0 && h("section", { key: title },
-  h("h2", {}, t(title)), h("div.panel.scroll", { tabindex: 0 }, table(columns.map(name => `column.${name}`), rows)));
+export const drawList = (title, columns, rows) =>
+  rows.length > 0 &&
+  h(
+    "section",
+    { key: title },
+    h("h2", {}, t(title)),
+    h(
+      "div.panel.scroll",
+      { tabindex: 0 },
+      table(
+        columns.map(name => `column.${name}`),
+        rows,
+      ),
+    ),
+  );
 
 /** @param {EscalationView[]} escalations */
-export const drawEscalations = escalations => drawList("backend.escalations", ["time", "kitchen", "problem", "status"], escalations.map(drawEscalation));
+export const drawEscalations = escalations =>
+  drawList("backend.escalations", ["time", "kitchen", "problem", "status"], escalations.map(drawEscalation));
 
 /** @param {EscalationView} escalation */
 function drawEscalation(escalation) {
   const { id, at, kitchen, kitchen_name, detail, device, failures, within_ms, acknowledged_by } = escalation;
   // If the request fails, the button remains.
-  const button = h("button.quiet", { onclick: () => send("POST", `/v1/escalations/${id}/acknowledgement`, {}) }, t("backend.mark_seen"));
-  return h("tr", { key: id }, drawCells([formatTime(at), kitchen ? linkKitchen(kitchen, kitchen_name ?? kitchen) : device,
-    detail ?? t(failures ? "cluster.escalation" : "cluster.unanswered", { device, failures, minutes: Math.floor(within_ms / 60_000) }), acknowledged_by ? t("backend.seen_by", escalation) : button]));
+  const button = h(
+    "button.quiet",
+    { onclick: () => send("POST", `/v1/escalations/${id}/acknowledgement`, {}) },
+    t("backend.mark_seen"),
+  );
+  return h(
+    "tr",
+    { key: id },
+    drawCells([
+      formatTime(at),
+      kitchen ? linkKitchen(kitchen, kitchen_name ?? kitchen) : device,
+      detail ??
+        t(failures ? "cluster.escalation" : "cluster.unanswered", {
+          device,
+          failures,
+          minutes: Math.floor(within_ms / 60_000),
+        }),
+      acknowledged_by ? t("backend.seen_by", escalation) : button,
+    ]),
+  );
 }
 
 /**
@@ -54,7 +85,11 @@ function drawEscalation(escalation) {
  * @param {Map<string, string | undefined>} titles Titles by recipe.
  */
 export const drawOrders = (orders, titles) =>
-  drawList("orders.title", ["order", "status", "ready", "kitchen", "pizzas", "promised", "client"], orders.map(order => drawOrder(order, titles)));
+  drawList(
+    "orders.title",
+    ["order", "status", "ready", "kitchen", "pizzas", "promised", "client"],
+    orders.map(order => drawOrder(order, titles)),
+  );
 
 /**
  * @param {OrderView} order
@@ -62,12 +97,35 @@ export const drawOrders = (orders, titles) =>
  */
 function drawOrder(order, titles) {
   const isOpen = ["new", "in_progress"].includes(order.classic_status);
-  const state = isOpen && order.cancel_requested ? "cancelling" : order.requested_items ? "changing" : order.scheduled ? "scheduled" : order.status;
-  const dishes = order.items.map(item => (typeof item === "string" ? item : item.recipe)).map(recipe => titles.get(recipe) || recipe);
-  return h("tr", { key: order.id }, h("td", { title: order.id }, nameOrder(order)),
-    h("td", { class: tone(order.status) }, translate("order", state), order.status === "FAILED" && order.reason && `: ${order.reason}`),
-    drawCells([order.ready_at_p50 ? formatTime(order.ready_at_p50) : "–", order.kitchen ? linkKitchen(order.kitchen, order.kitchen_name ?? order.kitchen) : "–",
-      [dishes.join(", "), drawWarnings(order, dishes)], formatTime(order.promised_at), order.client.replace(/^operator:/, "")]));
+  const state =
+    isOpen && order.cancel_requested
+      ? "cancelling"
+      : order.requested_items
+        ? "changing"
+        : order.scheduled
+          ? "scheduled"
+          : order.status;
+  const dishes = order.items
+    .map(item => (typeof item === "string" ? item : item.recipe))
+    .map(recipe => titles.get(recipe) || recipe);
+  return h(
+    "tr",
+    { key: order.id },
+    h("td", { title: order.id }, nameOrder(order)),
+    h(
+      "td",
+      { class: tone(order.status) },
+      translate("order", state),
+      order.status === "FAILED" && order.reason && `: ${order.reason}`,
+    ),
+    drawCells([
+      order.ready_at_p50 ? formatTime(order.ready_at_p50) : "–",
+      order.kitchen ? linkKitchen(order.kitchen, order.kitchen_name ?? order.kitchen) : "–",
+      [dishes.join(", "), drawWarnings(order, dishes)],
+      formatTime(order.promised_at),
+      order.client.replace(/^operator:/, ""),
+    ]),
+  );
 }
 
 /**
@@ -77,8 +135,14 @@ function drawOrder(order, titles) {
  */
 function drawWarnings(order, dishes) {
   const titled = /** @type {any} */ ({ ...order, lines: dishes.map(title => ({ title, options: [] })) });
-  return h("span.ticket-body", {}, drawAllergy(describeAllergy(titled)), order.note && drawNote("ticket.order_note", order.note),
-    order.requested_allergens && h("b.conflict", {}, t("office.allergy_undelivered", { allergens: listAllergens(order.requested_allergens) })));
+  return h(
+    "span.ticket-body",
+    {},
+    drawAllergy(describeAllergy(titled)),
+    order.note && drawNote("ticket.order_note", order.note),
+    order.requested_allergens &&
+      h("b.conflict", {}, t("office.allergy_undelivered", { allergens: listAllergens(order.requested_allergens) })),
+  );
 }
 
 /**

@@ -11,8 +11,11 @@ import { page, read } from "./api.js";
 let editor = null;
 
 export async function load() {
-  const host = { request: (/** @type {string} */ path, /** @type {any} */ options) => request(`.${path}`, options), changed: () => page.redraw(),
-    locateMenu: (/** @type {string} */ kitchen) => `/v1/kitchens/${encodeURIComponent(kitchen)}/menu` };
+  const host = {
+    request: (/** @type {string} */ path, /** @type {any} */ options) => request(`.${path}`, options),
+    changed: () => page.redraw(),
+    locateMenu: (/** @type {string} */ kitchen) => `/v1/kitchens/${encodeURIComponent(kitchen)}/menu`,
+  };
   editor ??= (await import("../editor/view.js")).createEditor(host);
   /** @type {OverviewPage} */
   const { groups, items } = await read("/v1/overview?limit=20&sort=name");
@@ -20,4 +23,7 @@ export async function load() {
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
-export const draw = ({ groups, kitchens }) => [h("p.soft", {}, t("editor.for_all"), " ", h("a", { href: "#changes" }, t("view.changes"))), editor?.(groups, kitchens)];
+export const draw = ({ groups, kitchens }) => [
+  h("p.soft", {}, t("editor.for_all"), " ", h("a", { href: "#changes" }, t("view.changes"))),
+  editor?.(groups, kitchens),
+];

@@ -23,26 +23,58 @@ export async function load(id) {
   const name = encodeURIComponent(found?.items[0]?.id ?? id);
   /** @type {KitchenView} */
   const kitchen = await read(`/v1/kitchens/${name}`);
-  if (counter?.id !== kitchen.id) counter = { id: kitchen.id, draw: (await import("../counter/form.js")).createCounter(askFor(kitchen.id), () => page.redraw()) };
+  if (counter?.id !== kitchen.id)
+    counter = {
+      id: kitchen.id,
+      draw: (await import("../counter/form.js")).createCounter(askFor(kitchen.id), () => page.redraw()),
+    };
   return { kitchen, menu: await read(`/v1/menu?kitchen=${name}`), canChange: !found };
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
 export function draw(data) {
   if ("found" in data) return drawChoice(data.found);
-  const { kitchen: { name }, menu, canChange } = data, opensAt = menu.hours?.opens_at;
-  return [h("div.row.title", {}, h("h2", {}, t("office.order_for", { name })), canChange && h("a", { href: "#counter" }, t("office.other_kitchen"))),
-    opensAt && h("p.warn", {}, t("office.opens", { time: formatTime(opensAt) })), h("div", { key: "counter" }, counter?.draw(menu))];
+  const {
+      kitchen: { name },
+      menu,
+      canChange,
+    } = data,
+    opensAt = menu.hours?.opens_at;
+  return [
+    h(
+      "div.row.title",
+      {},
+      h("h2", {}, t("office.order_for", { name })),
+      canChange && h("a", { href: "#counter" }, t("office.other_kitchen")),
+    ),
+    opensAt && h("p.warn", {}, t("office.opens", { time: formatTime(opensAt) })),
+    h("div", { key: "counter" }, counter?.draw(menu)),
+  ];
 }
 
 /**
  * Returns a function like `ask`, which adds the kitchen to each new order.
  * @param {string} kitchen
  */
-const askFor = kitchen => (/** @type {string} */ path, /** @type {{ method?: string, body?: object }} */ options = {}) =>
-  ask(path, options.method === "PUT" ? { ...options, body: { ...options.body, kitchen } } : options);
+const askFor =
+  kitchen =>
+  (/** @type {string} */ path, /** @type {{ method?: string, body?: object }} */ options = {}) =>
+    ask(path, options.method === "PUT" ? { ...options, body: { ...options.body, kitchen } } : options);
 
 /** @param {OverviewPage} found */
-const drawChoice = found => [h("h2", {}, t("office.which_kitchen")), search.draw(found),
-  h("div.cards", { key: "cards" }, found.items.map(({ id, name, status, level }) =>
-    h("a.card.row.choice", { key: id, href: `#counter/${id}` }, h("b", {}, name), h("span.end", {}, drawStatus(status, level)))))];
+const drawChoice = found => [
+  h("h2", {}, t("office.which_kitchen")),
+  search.draw(found),
+  h(
+    "div.cards",
+    { key: "cards" },
+    found.items.map(({ id, name, status, level }) =>
+      h(
+        "a.card.row.choice",
+        { key: id, href: `#counter/${id}` },
+        h("b", {}, name),
+        h("span.end", {}, drawStatus(status, level)),
+      ),
+    ),
+  ),
+];

@@ -23,11 +23,17 @@ const menu = { readAt: 0, titles: new Map() };
 export async function load() {
   const kitchens = await search.load();
   /** @type {[OrderPage, { items: EscalationView[] }]} */
-  const [orders, escalations] = await Promise.all([read("/v1/orders?limit=20"), read("/v1/escalations?open=true&limit=10")]);
+  const [orders, escalations] = await Promise.all([
+    read("/v1/orders?limit=20"),
+    read("/v1/escalations?open=true&limit=10"),
+  ]);
   if (orders.items.length > 0 && Date.now() - menu.readAt > MENU_KEEP_MS) {
     /** @type {MenuView} */
     const { items, sold_out } = await read("/v1/menu");
-    Object.assign(menu, { readAt: Date.now(), titles: new Map([...items, ...sold_out].map(offer => [offer.recipe, offer.title])) });
+    Object.assign(menu, {
+      readAt: Date.now(),
+      titles: new Map([...items, ...sold_out].map(offer => [offer.recipe, offer.title])),
+    });
   }
   /** @type {ImportGroupView[]} */
   const groups = await readIfAllowed("/v1/import-groups");
@@ -42,32 +48,56 @@ export async function load() {
  */
 export function headline({ items, counts }, escalations = [], waiting = 0) {
   const describe = (/** @type {"alarm" | "warning"} */ level) => {
-    const names = items.filter(kitchen => kitchen.level === level).map(kitchen => kitchen.name), count = counts[level];
-    return count > 0 && (names.length === count ? t(`backend.${level}_in`, { kitchens: names.join(", ") }) : t(`backend.${level}_count`, { count }));
+    const names = items.filter(kitchen => kitchen.level === level).map(kitchen => kitchen.name),
+      count = counts[level];
+    return (
+      count > 0 &&
+      (names.length === count
+        ? t(`backend.${level}_in`, { kitchens: names.join(", ") })
+        : t(`backend.${level}_count`, { count }))
+    );
   };
   const hasLostAllergy = escalations.some(({ detail, device }) => detail && device === "allergy");
-  const problems = [hasLostAllergy && t("backend.lost_allergy"), describe("alarm"), waiting > 0 && t("backend.waiting_guests", { count: waiting }), describe("warning")].filter(Boolean);
+  const problems = [
+    hasLostAllergy && t("backend.lost_allergy"),
+    describe("alarm"),
+    waiting > 0 && t("backend.waiting_guests", { count: waiting }),
+    describe("warning"),
+  ].filter(Boolean);
   if (problems.length > 0) return [counts.alarm > 0 || hasLostAllergy ? "alarm" : "warning", ...problems];
   if (counts.all === 0) return ["warning", t("backend.none")];
   if (escalations.some(isAboutImports)) return ["warning", t("backend.refused_imports")];
-  if (escalations.some(escalation => escalation.device === "alerts" && escalation.detail)) return ["warning", t("backend.open_escalation")];
+  if (escalations.some(escalation => escalation.device === "alerts" && escalation.detail))
+    return ["warning", t("backend.open_escalation")];
   return ["ok", t(counts.closed === counts.all ? "backend.all_closed" : "headline.ok")];
 }
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
 export const draw = ({ kitchens, orders, escalations, imports, groups }) => [
-  drawImports(imports), drawEscalations(escalations.filter(escalation => !isAboutImports(escalation) || imports.length === 0)), h("h2", { key: "title" }, t("view.kitchens")), search.draw(kitchens),
-  h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)), drawOrders(orders, menu.titles), drawAnswers(groups)];
+  drawImports(imports),
+  drawEscalations(escalations.filter(escalation => !isAboutImports(escalation) || imports.length === 0)),
+  h("h2", { key: "title" }, t("view.kitchens")),
+  search.draw(kitchens),
+  h("div.cards", { key: "cards" }, kitchens.items.map(drawCard)),
+  drawOrders(orders, menu.titles),
+  drawAnswers(groups),
+];
 
 /** @param {KitchenSummary} kitchen */
 function drawCard(kitchen) {
   const { id, name, status, level, messages, next_order_at, last_contact_at, open_escalations } = kitchen;
-  const contact = last_contact_at ? t("backend.contact", { time: formatTime(last_contact_at) }) : t("backend.no_contact");
-  const isSilent = ["UNREACHABLE", "UNKNOWN"].includes(status), isResting = status === "CLOSED" && level === "ok";
-  return h("article.card", { key: id, "data-tone": isResting ? "" : TONES[level] },
+  const contact = last_contact_at
+    ? t("backend.contact", { time: formatTime(last_contact_at) })
+    : t("backend.no_contact");
+  const isSilent = ["UNREACHABLE", "UNKNOWN"].includes(status),
+    isResting = status === "CLOSED" && level === "ok";
+  return h(
+    "article.card",
+    { key: id, "data-tone": isResting ? "" : TONES[level] },
     h("div.row", {}, h("b", {}, linkKitchen(id, name)), h("span.end", {}, drawStatus(status, level))),
     messages.length > 0 && h("p", {}, messages.map(message => say(message, next_order_at)).join(" ")),
     open_escalations > 0 && h("p.warn", {}, t("office.escalations", { count: open_escalations })),
     kitchen.configuration_rejected && h("p.warn", {}, t("office.rejected")),
-    h("p.soft", {}, isSilent ? contact : t("orders.summary", kitchen)));
+    h("p.soft", {}, isSilent ? contact : t("orders.summary", kitchen)),
+  );
 }

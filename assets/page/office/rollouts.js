@@ -30,11 +30,25 @@ export async function load() {
 
 /** @param {Awaited<ReturnType<typeof load>>} data */
 export const draw = ({ rollouts, kitchens }) => [
-  h("div.halves", { key: "halves" },
+  h(
+    "div.halves",
+    { key: "halves" },
     h("section", {}, h("h2", {}, t("rollout.new")), drawForm(kitchens.groups)),
-    h("section.rollouts", {}, h("h2", {}, t("view.changes")), rollouts.length > 0 ? rollouts.map(drawRollout) : h("p.soft", {}, t("rollout.none")))),
-  h("h2", {}, t("rollout.versions")), search.draw(kitchens),
-  h("div.panel.scroll", { key: "versions", tabindex: 0 }, table(["column.kitchen", "column.configuration", "column.software"], kitchens.items.map(drawVersions)))];
+    h(
+      "section.rollouts",
+      {},
+      h("h2", {}, t("view.changes")),
+      rollouts.length > 0 ? rollouts.map(drawRollout) : h("p.soft", {}, t("rollout.none")),
+    ),
+  ),
+  h("h2", {}, t("rollout.versions")),
+  search.draw(kitchens),
+  h(
+    "div.panel.scroll",
+    { key: "versions", tabindex: 0 },
+    table(["column.kitchen", "column.configuration", "column.software"], kitchens.items.map(drawVersions)),
+  ),
+];
 
 /** @param {Partial<typeof draft>} change */
 function update(change) {
@@ -44,24 +58,63 @@ function update(change) {
 
 /** @param {string[]} groups */
 function drawForm(groups) {
-  const field = (/** @type {string} */ name, /** @type {unknown} */ input) => h("label.field", {}, t(`rollout.${name}`), input);
+  const field = (/** @type {string} */ name, /** @type {unknown} */ input) =>
+    h("label.field", {}, t(`rollout.${name}`), input);
   const time = (/** @type {string} */ name) => field(name, h("input", { name, type: "datetime-local" }));
   const { checked, fault } = draft;
   // Any edit discards the preview, so that only a change whose difference was shown can start.
-  return h("form.panel", { key: draft.started, onsubmit: check, oninput: () => update({ checked: null, fault: "" }) },
-    field("change", h("textarea", { name: "change", required: true, rows: 6, spellcheck: "false", placeholder: EXAMPLE })),
-    field("group", h("select", { name: "group" }, groups.map(group => h("option", { key: group, value: group }, group)), h("option", { key: "", value: "" }, t("rollout.no_group")))),
+  return h(
+    "form.panel",
+    { key: draft.started, onsubmit: check, oninput: () => update({ checked: null, fault: "" }) },
+    field(
+      "change",
+      h("textarea", { name: "change", required: true, rows: 6, spellcheck: "false", placeholder: EXAMPLE }),
+    ),
+    field(
+      "group",
+      h(
+        "select",
+        { name: "group" },
+        groups.map(group => h("option", { key: group, value: group }, group)),
+        h("option", { key: "", value: "" }, t("rollout.no_group")),
+      ),
+    ),
     h("div.pairs", {}, time("start_at"), time("release_at")),
     fault && h("p.bad", { role: "alert" }, fault),
-    checked && h("div.preview", { key: "preview" }, drawDifferences(checked.preview.differences), checked.preview.warnings.map(warning => h("p.warn", {}, warning))),
-    checked && checked.preview.warnings.length > 0 && h("label.row", { key: `confirm ${checked.id}` }, h("input", { type: "checkbox", name: "confirm", required: true, oninput: (/** @type {Event} */ event) => event.stopPropagation() }), t("editor.confirm")),
-    checked ? h("button.main", { key: "start", type: "button", name: "start", onclick: start }, t("rollout.start", { count: checked.preview.kitchens }))
-      : h("button", { key: "check", type: "submit" }, t("rollout.check")));
+    checked &&
+      h(
+        "div.preview",
+        { key: "preview" },
+        drawDifferences(checked.preview.differences),
+        checked.preview.warnings.map(warning => h("p.warn", {}, warning)),
+      ),
+    checked &&
+      checked.preview.warnings.length > 0 &&
+      h(
+        "label.row",
+        { key: `confirm ${checked.id}` },
+        h("input", {
+          type: "checkbox",
+          name: "confirm",
+          required: true,
+          oninput: (/** @type {Event} */ event) => event.stopPropagation(),
+        }),
+        t("editor.confirm"),
+      ),
+    checked
+      ? h(
+          "button.main",
+          { key: "start", type: "button", name: "start", onclick: start },
+          t("rollout.start", { count: checked.preview.kitchens }),
+        )
+      : h("button", { key: "check", type: "submit" }, t("rollout.check")),
+  );
 }
 
 /** @param {SubmitEvent} event */
 async function check(event) {
-  const get = readForm(event), time = (/** @type {string} */ name) => (get(name) ? new Date(get(name)).toISOString() : null);
+  const get = readForm(event),
+    time = (/** @type {string} */ name) => (get(name) ? new Date(get(name)).toISOString() : null);
   let change;
   try {
     change = JSON.parse(get("change"));
@@ -86,8 +139,11 @@ async function start({ target }) {
 /** @param {Difference[]} differences */
 function drawDifferences(differences) {
   if (differences.length === 0) return h("p.soft", {}, t("rollout.no_difference"));
-  const show = (/** @type {unknown} */ value, /** @type {string} */ absent) => (value === null ? h("span.soft", {}, t(absent)) : JSON.stringify(value));
-  const rows = differences.map(({ field, before, after }) => h("tr", {}, drawCells([field, show(before, "rollout.own"), show(after, "rollout.removed")])));
+  const show = (/** @type {unknown} */ value, /** @type {string} */ absent) =>
+    value === null ? h("span.soft", {}, t(absent)) : JSON.stringify(value);
+  const rows = differences.map(({ field, before, after }) =>
+    h("tr", {}, drawCells([field, show(before, "rollout.own"), show(after, "rollout.removed")])),
+  );
   return h("div.scroll", { tabindex: 0 }, table(["column.field", "column.before", "column.after"], rows));
 }
 
@@ -95,18 +151,59 @@ function drawDifferences(differences) {
 function drawRollout(rollout) {
   const { id, state, group, version, progress, held, differences } = rollout;
   const nextAt = state === "scheduled" ? rollout.start_at : state === "trial" && rollout.release_at;
-  const button = (/** @type {keyof StepPreviews} */ step, /** @type {boolean} */ disabled) => h("button", { key: step, name: step, disabled, onclick: () => checkStep(id, step) }, t(`rollout.${step}`));
-  return h("article.card", { key: id, "data-tone": TONES[state] },
-    h("div.row", {}, h("b", {}, t(`rollout.${state}`, { group })), h("span.soft.end", { title: id }, `${rollout.added_by} · ${formatTime(rollout.changed_at)}`)),
+  const button = (/** @type {keyof StepPreviews} */ step, /** @type {boolean} */ disabled) =>
+    h("button", { key: step, name: step, disabled, onclick: () => checkStep(id, step) }, t(`rollout.${step}`));
+  return h(
+    "article.card",
+    { key: id, "data-tone": TONES[state] },
+    h(
+      "div.row",
+      {},
+      h("b", {}, t(`rollout.${state}`, { group })),
+      h("span.soft.end", { title: id }, `${rollout.added_by} · ${formatTime(rollout.changed_at)}`),
+    ),
     version > 0 && h("p", {}, t("rollout.progress", { version, ...progress })),
-    nextAt && h("p", {}, t(state === "trial" ? "rollout.released_at" : "rollout.starts_at", { time: formatTime(nextAt) })),
-    progress.behind.filter(kitchen => kitchen.rejection).map(kitchen => h("p.bad", {}, linkKitchen(kitchen.id, kitchen.name), `: ${kitchen.rejection}`)),
-    h("details", { key: "details" }, h("summary", {}, t("rollout.differences", { count: differences.length })), drawDifferences(differences)),
+    nextAt &&
+      h("p", {}, t(state === "trial" ? "rollout.released_at" : "rollout.starts_at", { time: formatTime(nextAt) })),
+    progress.behind
+      .filter(kitchen => kitchen.rejection)
+      .map(kitchen => h("p.bad", {}, linkKitchen(kitchen.id, kitchen.name), `: ${kitchen.rejection}`)),
+    h(
+      "details",
+      { key: "details" },
+      h("summary", {}, t("rollout.differences", { count: differences.length })),
+      drawDifferences(differences),
+    ),
     refusal.id === id && refusal.fault && h("p.bad", { role: "alert" }, refusal.fault),
-    doubt.id === id && h("div.doubts", { key: "doubt", role: "alert" }, doubt.warnings.map(warning => h("p.warn", {}, warning)),
-      h("p.row", {}, h("button.main", { name: "anyway", onclick: () => takeStep(id, doubt.step) }, `${t("rollout.anyway")}: ${t(`rollout.${doubt.step}`)}`),
-        h("button", { onclick: () => { doubt = { ...doubt, id: "" }; page.redraw(); } }, t("editor.back")))),
-    state !== "rolled_back" && doubt.id !== id && h("div.row", { key: "steps" }, state === "trial" && button("release", Boolean(held)), button("rollback", false)));
+    doubt.id === id &&
+      h(
+        "div.doubts",
+        { key: "doubt", role: "alert" },
+        doubt.warnings.map(warning => h("p.warn", {}, warning)),
+        h(
+          "p.row",
+          {},
+          h(
+            "button.main",
+            { name: "anyway", onclick: () => takeStep(id, doubt.step) },
+            `${t("rollout.anyway")}: ${t(`rollout.${doubt.step}`)}`,
+          ),
+          h(
+            "button",
+            {
+              onclick: () => {
+                doubt = { ...doubt, id: "" };
+                page.redraw();
+              },
+            },
+            t("editor.back"),
+          ),
+        ),
+      ),
+    state !== "rolled_back" &&
+      doubt.id !== id &&
+      h("div.row", { key: "steps" }, state === "trial" && button("release", Boolean(held)), button("rollback", false)),
+  );
 }
 
 /**
@@ -136,7 +233,17 @@ async function takeStep(id, step) {
 /** @param {KitchenSummary} kitchen */
 function drawVersions(kitchen) {
   const { id, name, status, configuration, configuration_wanted, configuration_rejected } = kitchen;
-  const note = configuration_rejected ? t("office.rejected") : configuration < configuration_wanted && t("rollout.awaits", { version: configuration_wanted });
-  const software = kitchen.rules ? t("backend.version", kitchen) : status === "UNKNOWN" ? translate("kitchen", status) : t("backend.old_version");
-  return h("tr", { key: id }, drawCells([linkKitchen(id, name), [String(configuration), note && h("span.warn", {}, ` · ${note}`)], software]));
+  const note = configuration_rejected
+    ? t("office.rejected")
+    : configuration < configuration_wanted && t("rollout.awaits", { version: configuration_wanted });
+  const software = kitchen.rules
+    ? t("backend.version", kitchen)
+    : status === "UNKNOWN"
+      ? translate("kitchen", status)
+      : t("backend.old_version");
+  return h(
+    "tr",
+    { key: id },
+    drawCells([linkKitchen(id, name), [String(configuration), note && h("span.warn", {}, ` · ${note}`)], software]),
+  );
 }

@@ -39,7 +39,10 @@ export class Reading {
   async #read(path) {
     [this.#path, this.#dueAt] = [path, Infinity];
     const began = performance.now();
-    const result = await read(path).then(data => ({ data, fault: "" }), error => ({ data: this.data, fault: describeFailure(error) }));
+    const result = await read(path).then(
+      data => ({ data, fault: "" }),
+      error => ({ data: this.data, fault: describeFailure(error) }),
+    );
     if (path !== this.#path) return;
     Object.assign(this, result);
     const lifetime = result.fault ? RETRY_MS : this.findLifetime(result.data);

@@ -18,12 +18,15 @@ let found = { orders: [], fault: "" };
  * @param {string} name
  * @param {object} attributes
  */
-const field = (name, attributes) => h("label.field", {}, t(`report.field.${name}`), h("input", { name, required: true, ...attributes }));
+const field = (name, attributes) =>
+  h("label.field", {}, t(`report.field.${name}`), h("input", { name, required: true, ...attributes }));
 
 /** @param {SubmitEvent} event */
 function readForm(event) {
   event.preventDefault();
-  return /** @type {Record<string, string>} */ (Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (event.target))));
+  return /** @type {Record<string, string>} */ (
+    Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (event.target)))
+  );
 }
 
 /**
@@ -31,7 +34,9 @@ function readForm(event) {
  * @param {string} name
  */
 export const saveFile = (path, name) =>
-  download(path, `${/** @type {any} */ (store).kitchen?.kitchen ?? "kitchen"}-${name}`).catch(error => confirm(t("report.not_saved"), [], [describeFailure(error)]));
+  download(path, `${/** @type {any} */ (store).kitchen?.kitchen ?? "kitchen"}-${name}`).catch(error =>
+    confirm(t("report.not_saved"), [], [describeFailure(error)]),
+  );
 
 /** @param {SubmitEvent} event */
 async function findOrder(event) {
@@ -47,19 +52,50 @@ async function findOrder(event) {
 }
 
 /** @param {KitchenReport} report */
-export const drawSearch = ({ last_day, today }) => drawPanel("search",
-  h("form.row", { key: last_day, onsubmit: findOrder }, field("number", { type: "number", min: 1, max: 4e9, inputmode: "numeric" }),
-    field("day", { type: "date", value: last_day < today ? last_day : today }), h("button", { type: "submit" }, t("timeline.show"))),
-  found.fault && h("p.bad", { role: "alert" }, found.fault),
-  h("div.row", {}, found.orders.map(order => h("button", { onclick: () => openTimeline(order.id, nameOrder(order)) }, `${nameOrder(order)} · ${formatTime(order.placed_at)}`))));
+export const drawSearch = ({ last_day, today }) =>
+  drawPanel(
+    "search",
+    h(
+      "form.row",
+      { key: last_day, onsubmit: findOrder },
+      field("number", { type: "number", min: 1, max: 4e9, inputmode: "numeric" }),
+      field("day", { type: "date", value: last_day < today ? last_day : today }),
+      h("button", { type: "submit" }, t("timeline.show")),
+    ),
+    found.fault && h("p.bad", { role: "alert" }, found.fault),
+    h(
+      "div.row",
+      {},
+      found.orders.map(order =>
+        h(
+          "button",
+          { onclick: () => openTimeline(order.id, nameOrder(order)) },
+          `${nameOrder(order)} · ${formatTime(order.placed_at)}`,
+        ),
+      ),
+    ),
+  );
 
 /** @param {SubmitEvent} event */
 function saveRecords(event) {
-  const { from, to } = readForm(event), [first, last] = [from, to].sort();
-  return saveFile(`/v1/food-safety?format=csv&from=${first}&to=${addDays(last, 1)}`, `food-safety-${first}-to-${last}.csv`);
+  const { from, to } = readForm(event),
+    [first, last] = [from, to].sort();
+  return saveFile(
+    `/v1/food-safety?format=csv&from=${first}&to=${addDays(last, 1)}`,
+    `food-safety-${first}-to-${last}.csv`,
+  );
 }
 
 /** @param {KitchenReport} report */
-export const drawInspector = ({ first_day, last_day }) => drawPanel("inspector", h("p.soft", {}, t("report.inspector_note")),
-  h("form.row", { key: first_day + last_day, onsubmit: saveRecords }, field("from", { type: "date", value: first_day }), field("to", { type: "date", value: last_day }),
-    h("button.main", { type: "submit" }, t("report.inspector_save"))));
+export const drawInspector = ({ first_day, last_day }) =>
+  drawPanel(
+    "inspector",
+    h("p.soft", {}, t("report.inspector_note")),
+    h(
+      "form.row",
+      { key: first_day + last_day, onsubmit: saveRecords },
+      field("from", { type: "date", value: first_day }),
+      field("to", { type: "date", value: last_day }),
+      h("button.main", { type: "submit" }, t("report.inspector_save")),
+    ),
+  );

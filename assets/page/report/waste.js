@@ -12,16 +12,39 @@ const MISHAPS_SHOWN = 5;
 
 /** @param {KitchenReport} report */
 export function drawWaste({ waste }) {
-  const name = (/** @type {WasteCause} */ it) => it.device ?? h("span.soft", {}, t(it.is_cause_known ? "report.no_device" : "report.unknown"));
-  return waste.length > 0 && drawPanel("waste", drawTable(["reason", "cause", "#pizzas"],
-    waste.map(it => [[capital(translate("spoiled", it.reason)), drawShares(["bad", it.pizzas / waste[0].pizzas])], name(it), it.pizzas])));
+  const name = (/** @type {WasteCause} */ it) =>
+    it.device ?? h("span.soft", {}, t(it.is_cause_known ? "report.no_device" : "report.unknown"));
+  return (
+    waste.length > 0 &&
+    drawPanel(
+      "waste",
+      drawTable(
+        ["reason", "cause", "#pizzas"],
+        waste.map(it => [
+          [capital(translate("spoiled", it.reason)), drawShares(["bad", it.pizzas / waste[0].pizzas])],
+          name(it),
+          it.pizzas,
+        ]),
+      ),
+    )
+  );
 }
 
 /** @param {KitchenReport} report */
 export function drawMishaps(report) {
-  const { mishaps } = report, rest = mishaps.slice(MISHAPS_SHOWN), list = (/** @type {Mishap[]} */ some) => h("ul.mishaps", {}, some.map(it => drawMishap(report, it)));
-  return drawPanel("mishaps", mishaps.length > 0 ? list(mishaps.slice(0, MISHAPS_SHOWN)) : h("p.good", {}, t("report.no_mishaps")),
-    rest.length > 0 && h("details", {}, h("summary", {}, t("page.more", { count: rest.length })), list(rest)));
+  const { mishaps } = report,
+    rest = mishaps.slice(MISHAPS_SHOWN),
+    list = (/** @type {Mishap[]} */ some) =>
+      h(
+        "ul.mishaps",
+        {},
+        some.map(it => drawMishap(report, it)),
+      );
+  return drawPanel(
+    "mishaps",
+    mishaps.length > 0 ? list(mishaps.slice(0, MISHAPS_SHOWN)) : h("p.good", {}, t("report.no_mishaps")),
+    rest.length > 0 && h("details", {}, h("summary", {}, t("page.more", { count: rest.length })), list(rest)),
+  );
 }
 
 /**
@@ -29,7 +52,20 @@ export function drawMishaps(report) {
  * @param {Mishap} mishap
  */
 function drawMishap(report, { at, order, daily_number, dish, reason, device, words }) {
-  const name = nameBriefly({ id: order, daily_number }), what = reason === "FAILED" ? t("report.order_failed") : translate("spoiled", reason);
-  return h("li", {}, h("button", { onclick: () => openTimeline(order, name) },
-    h("span.soft", {}, formatMoment(report, at)), " ", h("b", {}, name), " ", [dish, what, device].filter(Boolean).join(" · "), words && h("q", {}, words)));
+  const name = nameBriefly({ id: order, daily_number }),
+    what = reason === "FAILED" ? t("report.order_failed") : translate("spoiled", reason);
+  return h(
+    "li",
+    {},
+    h(
+      "button",
+      { onclick: () => openTimeline(order, name) },
+      h("span.soft", {}, formatMoment(report, at)),
+      " ",
+      h("b", {}, name),
+      " ",
+      [dish, what, device].filter(Boolean).join(" · "),
+      words && h("q", {}, words),
+    ),
+  );
 }

@@ -8,7 +8,17 @@ import { store } from "../store.js";
 import { t } from "../text.js";
 
 /** @type {Record<string, string>} */
-const PLACES = { menu: "menu", allergens: "menu", devices: "people", hours: "setup", people: "people", nodes: "people", backups: "setup/backups", alerts: "setup/alerts", pizza: "counter" };
+const PLACES = {
+  menu: "menu",
+  allergens: "menu",
+  devices: "people",
+  hours: "setup",
+  people: "people",
+  nodes: "people",
+  backups: "setup/backups",
+  alerts: "setup/alerts",
+  pizza: "counter",
+};
 const HIDDEN = "checklist-hidden";
 
 /** @type {{ checklist?: Checklist, kitchen?: { demo_url?: string } }} */
@@ -19,13 +29,43 @@ const data = /** @type {any} */ (store);
  * @param {boolean} isFirstScreen
  */
 export function drawChecklist(isFirstScreen) {
-  const { items = [], is_new = false } = data.checklist ?? {}, done = items.filter(item => item.is_done).length;
-  const isWanted = !isFirstScreen || (is_new && data.kitchen && !data.kitchen.demo_url && !localStorage.getItem(HIDDEN));
+  const { items = [], is_new = false } = data.checklist ?? {},
+    done = items.filter(item => item.is_done).length;
+  const isWanted =
+    !isFirstScreen || (is_new && data.kitchen && !data.kitchen.demo_url && !localStorage.getItem(HIDDEN));
   if (done === items.length || !isWanted || !may("/v1/menu/document", "PUT")) return [];
-  return [h("div.panel.first-steps", { key: "checklist" },
-    h("div.row", {}, h("h2", {}, t("checklist.title", { done, of: items.length })),
-      isFirstScreen && h("button.quiet.end", { onclick: () => localStorage.setItem(HIDDEN, "yes") }, t("checklist.hide"))),
-    h("ol", {}, items.map(({ id, is_done }) => h("li", { key: id, "data-id": id, "data-done": is_done },
-      h("span.tick-mark", { role: "img", "aria-label": t(is_done ? "checklist.done" : "checklist.open") }, is_done && "✓"),
-      h("span", {}, h("a", { href: `#${PLACES[id] ?? "setup"}` }, t(`checklist.${id}`)), h("small.soft", {}, t(`checklist.${id}.note`)))))))];
+  return [
+    h(
+      "div.panel.first-steps",
+      { key: "checklist" },
+      h(
+        "div.row",
+        {},
+        h("h2", {}, t("checklist.title", { done, of: items.length })),
+        isFirstScreen &&
+          h("button.quiet.end", { onclick: () => localStorage.setItem(HIDDEN, "yes") }, t("checklist.hide")),
+      ),
+      h(
+        "ol",
+        {},
+        items.map(({ id, is_done }) =>
+          h(
+            "li",
+            { key: id, "data-id": id, "data-done": is_done },
+            h(
+              "span.tick-mark",
+              { role: "img", "aria-label": t(is_done ? "checklist.done" : "checklist.open") },
+              is_done && "✓",
+            ),
+            h(
+              "span",
+              {},
+              h("a", { href: `#${PLACES[id] ?? "setup"}` }, t(`checklist.${id}`)),
+              h("small.soft", {}, t(`checklist.${id}.note`)),
+            ),
+          ),
+        ),
+      ),
+    ),
+  ];
 }

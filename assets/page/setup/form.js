@@ -15,7 +15,8 @@ const REOPENED_MS = 2_000;
  * @param {object} [body]
  * @returns {Promise<any>}
  */
-export const send = async (path, method, body) => (await ask(path, /** @type {any} */ ({ method, body, limitMs: 15_000 }))).json;
+export const send = async (path, method, body) =>
+  (await ask(path, /** @type {any} */ ({ method, body, limitMs: 15_000 }))).json;
 
 /** @template Data */
 export class Form {
@@ -41,7 +42,11 @@ export class Form {
 
   /** @param {boolean} [isStructural] True if fields have been added or removed. */
   noteEdit(isStructural = false) {
-    Object.assign(this, { isEdited: true, status: { level: "", text: "" }, generation: this.generation + Number(isStructural) });
+    Object.assign(this, {
+      isEdited: true,
+      status: { level: "", text: "" },
+      generation: this.generation + Number(isStructural),
+    });
     listeners.changed();
   }
 
@@ -50,7 +55,12 @@ export class Form {
     this.isBusy = true;
     try {
       if (edited) await this.write(edited);
-      Object.assign(this, { data: await this.read(), isEdited: false, generation: this.generation + 1, status: { level: "good", text: edited ? t("form.saved") : "" } });
+      Object.assign(this, {
+        data: await this.read(),
+        isEdited: false,
+        generation: this.generation + 1,
+        status: { level: "good", text: edited ? t("form.saved") : "" },
+      });
     } catch (error) {
       this.status = { level: "bad", text: describeFailure(error) };
     }
@@ -62,10 +72,27 @@ export class Form {
   draw(drawFields) {
     if (performance.now() - this.drawnAt > REOPENED_MS && !this.isEdited && !this.isBusy) this.refresh(null);
     this.drawnAt = performance.now();
-    const save = (/** @type {Event} */ event) => { event.preventDefault(); if (!this.isBusy) this.refresh(this.data); };
-    return h("form.panel", { key: this.name, name: this.name, onsubmit: save }, h("h2", {}, t(this.name)),
+    const save = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      if (!this.isBusy) this.refresh(this.data);
+    };
+    return h(
+      "form.panel",
+      { key: this.name, name: this.name, onsubmit: save },
+      h("h2", {}, t(this.name)),
       h("div", { key: this.generation, inert: this.isBusy }, this.data ? drawFields(this.data) : null),
-      h("div.row", { key: "save" }, h("button.main", { type: "submit", disabled: !this.isEdited || this.isBusy }, t("form.save")),
-        (this.isEdited || !this.data) && h("button", { type: "button", onclick: () => this.refresh(null) }, t(this.data ? "editor.discard" : "page.reload")), h("span", { key: "status", role: "status", class: this.status.level }, this.status.text)));
+      h(
+        "div.row",
+        { key: "save" },
+        h("button.main", { type: "submit", disabled: !this.isEdited || this.isBusy }, t("form.save")),
+        (this.isEdited || !this.data) &&
+          h(
+            "button",
+            { type: "button", onclick: () => this.refresh(null) },
+            t(this.data ? "editor.discard" : "page.reload"),
+          ),
+        h("span", { key: "status", role: "status", class: this.status.level }, this.status.text),
+      ),
+    );
   }
 }

@@ -9,7 +9,9 @@ import { Form, send } from "./form.js";
 
 /** @typedef {{ key: string, periods: string[][] }} Day A weekday or a date, with the opening and closing time of each period. */
 
-const PATH = "/v1/kitchen/hours", WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"], PERIODS_MAX = 6;
+const PATH = "/v1/kitchen/hours",
+  WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"],
+  PERIODS_MAX = 6;
 const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: "long", timeZone: "UTC" });
 
 /**
@@ -18,27 +20,58 @@ const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: "long", timeZone: "UT
  * @param {string[]} periods
  * @returns {Day}
  */
-const readDay = (key, periods) => ({ key, periods: periods.map(period => period.replace("24:00", "00:00").split("-")) });
+const readDay = (key, periods) => ({
+  key,
+  periods: periods.map(period => period.replace("24:00", "00:00").split("-")),
+});
 
 /** @param {Day[]} days */
-const writeDays = days => Object.fromEntries(days.map(({ key, periods }) => [key, periods.map(([opens, closes]) => `${opens}-${closes === "00:00" ? "24:00" : closes}`)]));
+const writeDays = days =>
+  Object.fromEntries(
+    days.map(({ key, periods }) => [
+      key,
+      periods.map(([opens, closes]) => `${opens}-${closes === "00:00" ? "24:00" : closes}`),
+    ]),
+  );
 
 async function readHours() {
   /** @type {[HoursView, KitchenView]} */
   const [{ hours, orders_outside }, { time_zone }] = [await send(PATH), await send("/v1/kitchen")];
-  return { isAlwaysOpen: !hours, zone: time_zone, outside: orders_outside?.length ?? 0, lastOrderMs: hours?.last_order_ms ?? 0,
-    weekly: WEEKDAYS.map(day => readDay(day, hours ? hours.weekly[day] ?? [] : ["11:00-22:00"])), exceptions: Object.entries(hours?.exceptions ?? {}).map(([date, periods]) => readDay(date, periods)) };
+  return {
+    isAlwaysOpen: !hours,
+    zone: time_zone,
+    outside: orders_outside?.length ?? 0,
+    lastOrderMs: hours?.last_order_ms ?? 0,
+    weekly: WEEKDAYS.map(day => readDay(day, hours ? (hours.weekly[day] ?? []) : ["11:00-22:00"])),
+    exceptions: Object.entries(hours?.exceptions ?? {}).map(([date, periods]) => readDay(date, periods)),
+  };
 }
 
 const form = new Form("office.hours", readHours, ({ isAlwaysOpen, weekly, exceptions, lastOrderMs }) =>
-  (isAlwaysOpen ? send(PATH, "DELETE", {}) : send(PATH, "PUT", { weekly: writeDays(weekly), exceptions: writeDays(exceptions), last_order_ms: lastOrderMs })));
+  isAlwaysOpen
+    ? send(PATH, "DELETE", {})
+    : send(PATH, "PUT", { weekly: writeDays(weekly), exceptions: writeDays(exceptions), last_order_ms: lastOrderMs }),
+);
 
 /**
  * @param {string} text
  * @param {string} label
  * @param {() => unknown} change Adds or removes fields.
  */
-const button = (text, label, change) => h("button.quiet", { type: "button", "aria-label": label, title: label, onclick: () => { change(); form.noteEdit(true); } }, text);
+const button = (text, label, change) =>
+  h(
+    "button.quiet",
+    {
+      type: "button",
+      "aria-label": label,
+      title: label,
+      onclick: () => {
+        change();
+        form.noteEdit(true);
+      },
+    },
+    text,
+  );
 
 /**
  * @param {Day} day
@@ -46,10 +79,37 @@ const button = (text, label, change) => h("button.quiet", { type: "button", "ari
  */
 function drawPeriods({ periods }, name) {
   const time = (/** @type {string[]} */ period, /** @type {number} */ end) =>
-    textInput(period[end], value => { period[end] = value; form.noteEdit(); }, { type: "time", required: true, "aria-label": `${name}: ${t(end ? "hours.closes" : "hours.opens")}` });
-  return h("td", {}, h("div.row", {}, periods.length === 0 && h("span.soft", {}, t("hours.closed")),
-    periods.map((period, n) => h("span.period", {}, time(period, 0), "–", time(period, 1), button("×", `${name}: ${t("hours.remove_period")}`, () => periods.splice(n, 1)))),
-    periods.length < PERIODS_MAX && button("+", `${name}: ${t("hours.add_period")}`, () => periods.push(periods.length > 0 ? ["", ""] : ["11:00", "22:00"]))));
+    textInput(
+      period[end],
+      value => {
+        period[end] = value;
+        form.noteEdit();
+      },
+      { type: "time", required: true, "aria-label": `${name}: ${t(end ? "hours.closes" : "hours.opens")}` },
+    );
+  return h(
+    "td",
+    {},
+    h(
+      "div.row",
+      {},
+      periods.length === 0 && h("span.soft", {}, t("hours.closed")),
+      periods.map((period, n) =>
+        h(
+          "span.period",
+          {},
+          time(period, 0),
+          "–",
+          time(period, 1),
+          button("×", `${name}: ${t("hours.remove_period")}`, () => periods.splice(n, 1)),
+        ),
+      ),
+      periods.length < PERIODS_MAX &&
+        button("+", `${name}: ${t("hours.add_period")}`, () =>
+          periods.push(periods.length > 0 ? ["", ""] : ["11:00", "22:00"]),
+        ),
+    ),
+  );
 }
 
 /**
@@ -58,23 +118,81 @@ function drawPeriods({ periods }, name) {
  */
 function drawException(day, all) {
   const setDate = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
-    target.setCustomValidity(all.some(other => other !== day && other.key === target.value) ? t("hours.date_twice") : "");
+    target.setCustomValidity(
+      all.some(other => other !== day && other.key === target.value) ? t("hours.date_twice") : "",
+    );
     day.key = target.value;
     form.noteEdit();
   };
-  return h("tr", {}, h("td", {}, h("span.period", {}, h("input", { type: "date", required: true, value: day.key, "aria-label": t("counter.date"), oninput: setDate }),
-    button("×", t("hours.remove_date"), () => all.splice(all.indexOf(day), 1)))), drawPeriods(day, day.key));
+  return h(
+    "tr",
+    {},
+    h(
+      "td",
+      {},
+      h(
+        "span.period",
+        {},
+        h("input", { type: "date", required: true, value: day.key, "aria-label": t("counter.date"), oninput: setDate }),
+        button("×", t("hours.remove_date"), () => all.splice(all.indexOf(day), 1)),
+      ),
+    ),
+    drawPeriods(day, day.key),
+  );
 }
 
-export const drawHours = () => form.draw(data => [
-  tick(t("hours.always_open"), data.isAlwaysOpen, isAlwaysOpen => { data.isAlwaysOpen = isAlwaysOpen; form.noteEdit(); }, { name: "always" }),
-  data.outside > 0 && h("p.warn", {}, t("hours.outside", { count: data.outside })),
-  !data.isAlwaysOpen && [h("p.soft", {}, t("hours.zone", { zone: data.zone })),
-    h("div.scroll", {}, h("table", {}, h("tbody", {}, data.weekly.map((day, n) => {
-      // The first of January 2024 was a Monday.
-      const name = WEEKDAY.format(Date.UTC(2024, 0, 1 + n));
-      return h("tr", {}, h("th", { scope: "row" }, name), drawPeriods(day, name));
-    }), data.exceptions.map(day => drawException(day, data.exceptions))))),
-    h("p", {}, button(t("hours.add_date"), t("hours.add_date"), () => data.exceptions.push({ key: "", periods: [] }))),
-    h("div.fields", {}, field(t("hours.last_order"), timeInput(data.lastOrderMs, "min", ms => { data.lastOrderMs = ms ?? 0; form.noteEdit(); }, { name: "last_order_ms", max: 720 })))],
-]);
+export const drawHours = () =>
+  form.draw(data => [
+    tick(
+      t("hours.always_open"),
+      data.isAlwaysOpen,
+      isAlwaysOpen => {
+        data.isAlwaysOpen = isAlwaysOpen;
+        form.noteEdit();
+      },
+      { name: "always" },
+    ),
+    data.outside > 0 && h("p.warn", {}, t("hours.outside", { count: data.outside })),
+    !data.isAlwaysOpen && [
+      h("p.soft", {}, t("hours.zone", { zone: data.zone })),
+      h(
+        "div.scroll",
+        {},
+        h(
+          "table",
+          {},
+          h(
+            "tbody",
+            {},
+            data.weekly.map((day, n) => {
+              // The first of January 2024 was a Monday.
+              const name = WEEKDAY.format(Date.UTC(2024, 0, 1 + n));
+              return h("tr", {}, h("th", { scope: "row" }, name), drawPeriods(day, name));
+            }),
+            data.exceptions.map(day => drawException(day, data.exceptions)),
+          ),
+        ),
+      ),
+      h(
+        "p",
+        {},
+        button(t("hours.add_date"), t("hours.add_date"), () => data.exceptions.push({ key: "", periods: [] })),
+      ),
+      h(
+        "div.fields",
+        {},
+        field(
+          t("hours.last_order"),
+          timeInput(
+            data.lastOrderMs,
+            "min",
+            ms => {
+              data.lastOrderMs = ms ?? 0;
+              form.noteEdit();
+            },
+            { name: "last_order_ms", max: 720 },
+          ),
+        ),
+      ),
+    ],
+  ]);

@@ -8,5 +8,13 @@ const COMMANDS = {
   alerts: "brigade ctl webhooks put phone URL --alerts && brigade ctl webhooks test",
 };
 
-export const drawSafeguards = () => Object.entries(COMMANDS).map(([name, command]) => h("section.panel", { key: name, id: `setup/${name}` },
-  h("h2", {}, t(`checklist.${name}`)), h("p", {}, t(`checklist.${name}.how`)), h("code.copy", {}, command)));
+export const drawSafeguards = () =>
+  Object.entries(COMMANDS).map(([name, command]) =>
+    h(
+      "section.panel",
+      { key: name, id: `setup/${name}` },
+      h("h2", {}, t(`checklist.${name}`)),
+      h("p", {}, t(`checklist.${name}.how`)),
+      h("code.copy", {}, command),
+    ),
+  );

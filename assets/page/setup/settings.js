@@ -7,28 +7,103 @@ import { Form, send } from "./form.js";
 
 const PATH = "/v1/kitchen/settings";
 /** The API omits these settings while they have their defaults. */
-const OMITTED = { overdue_ms: 7_200_000, preheat_ms: 2_700_000, robot_cleaning_ms: 0, oven_cleaning_ms: 0, one_door_ovens: [] };
+const OMITTED = {
+  overdue_ms: 7_200_000,
+  preheat_ms: 2_700_000,
+  robot_cleaning_ms: 0,
+  oven_cleaning_ms: 0,
+  one_door_ovens: [],
+};
 
 /** @type {Record<string, Record<string, "s" | "min" | "h" | "">>} The numbers in each group, with their units of time. */
 const GROUPS = {
-  orders: { promise_ms: "min", admit_late_ms: "min", overdue_ms: "min", pizzas_per_order_max: "", open_pizzas_max: "", remakes_max: "" },
+  orders: {
+    promise_ms: "min",
+    admit_late_ms: "min",
+    overdue_ms: "min",
+    pizzas_per_order_max: "",
+    open_pizzas_max: "",
+    remakes_max: "",
+  },
   cleaning: { robot_cleaning_ms: "h", oven_cleaning_ms: "h" },
-  devices: { preheat_ms: "min", failures_max: "", failure_window_ms: "min", quarantine_ms: "min", verdict_wait_ms: "s", uncertain_ms: "s", return_after_ms: "min", overtake_ms: "min", burn_price: "" },
-  technical: { archive_orders_max: "", food_safety_records_max: "", lease_ms: "s", orphan_ms: "s", election_max_ms: "s", start_within_ms: "s", stuck_grace_ms: "s" },
+  devices: {
+    preheat_ms: "min",
+    failures_max: "",
+    failure_window_ms: "min",
+    quarantine_ms: "min",
+    verdict_wait_ms: "s",
+    uncertain_ms: "s",
+    return_after_ms: "min",
+    overtake_ms: "min",
+    burn_price: "",
+  },
+  technical: {
+    archive_orders_max: "",
+    food_safety_records_max: "",
+    lease_ms: "s",
+    orphan_ms: "s",
+    election_max_ms: "s",
+    start_within_ms: "s",
+    stuck_grace_ms: "s",
+  },
 };
 
-const readSettings = async () => ({ values: /** @type {Record<string, any>} */ ({ ...OMITTED, ...await send(PATH) }), changes: /** @type {Record<string, unknown>} */ ({}) });
-
-const form = new Form("settings.title", readSettings, async ({ changes }) => send(PATH, "PUT", { ...await send(PATH), ...changes }));
-
-export const drawSettings = () => form.draw(({ values, changes }) => {
-  const setter = (/** @type {string} */ name) => (/** @type {unknown} */ value) => { changes[name] = value ?? values[name]; form.noteEdit(); };
-  const draw = (/** @type {string} */ group) => Object.entries(GROUPS[group]).map(([name, unit]) =>
-    field(t(`setting.${name}`), unit ? timeInput(values[name], unit, setter(name), { name, required: true }) : numberInput(values[name], setter(name), { name, required: true })));
-  const policies = ["priced", "strict", "shelf", "off"].map(policy => [policy, t(`policy.${policy}`)]);
-  return [["orders", "cleaning"].map(group => h("fieldset", {}, h("legend", {}, t(`settings.${group}`)), h("div.fields", {}, draw(group)))),
-    h("details", {}, h("summary", {}, t("settings.devices")), h("div.fields", {}, draw("devices"), field(t("setting.n_minus_one"), selectInput(values.n_minus_one, policies, setter("n_minus_one"))),
-      field(t("setting.one_door_ovens"), textInput(values.one_door_ovens.join(", "), text => setter("one_door_ovens")(text.split(/[\s,]+/).filter(Boolean)), { name: "one_door_ovens", placeholder: "oven1, oven2" })),
-      field(t("setting.shelves"), amountsInput(values.shelves, setter("shelves"), { placeholder: "shelf1 4" }))), tick(t("setting.adopt_at_once"), values.adopt_at_once, setter("adopt_at_once"))),
-    h("details", {}, h("summary", {}, t("settings.technical")), h("p.warn", {}, t("settings.technical_note")), h("div.fields", {}, draw("technical")))];
+const readSettings = async () => ({
+  values: /** @type {Record<string, any>} */ ({ ...OMITTED, ...(await send(PATH)) }),
+  changes: /** @type {Record<string, unknown>} */ ({}),
 });
+
+const form = new Form("settings.title", readSettings, async ({ changes }) =>
+  send(PATH, "PUT", { ...(await send(PATH)), ...changes }),
+);
+
+export const drawSettings = () =>
+  form.draw(({ values, changes }) => {
+    const setter = (/** @type {string} */ name) => (/** @type {unknown} */ value) => {
+      changes[name] = value ?? values[name];
+      form.noteEdit();
+    };
+    const draw = (/** @type {string} */ group) =>
+      Object.entries(GROUPS[group]).map(([name, unit]) =>
+        field(
+          t(`setting.${name}`),
+          unit
+            ? timeInput(values[name], unit, setter(name), { name, required: true })
+            : numberInput(values[name], setter(name), { name, required: true }),
+        ),
+      );
+    const policies = ["priced", "strict", "shelf", "off"].map(policy => [policy, t(`policy.${policy}`)]);
+    return [
+      ["orders", "cleaning"].map(group =>
+        h("fieldset", {}, h("legend", {}, t(`settings.${group}`)), h("div.fields", {}, draw(group))),
+      ),
+      h(
+        "details",
+        {},
+        h("summary", {}, t("settings.devices")),
+        h(
+          "div.fields",
+          {},
+          draw("devices"),
+          field(t("setting.n_minus_one"), selectInput(values.n_minus_one, policies, setter("n_minus_one"))),
+          field(
+            t("setting.one_door_ovens"),
+            textInput(
+              values.one_door_ovens.join(", "),
+              text => setter("one_door_ovens")(text.split(/[\s,]+/).filter(Boolean)),
+              { name: "one_door_ovens", placeholder: "oven1, oven2" },
+            ),
+          ),
+          field(t("setting.shelves"), amountsInput(values.shelves, setter("shelves"), { placeholder: "shelf1 4" })),
+        ),
+        tick(t("setting.adopt_at_once"), values.adopt_at_once, setter("adopt_at_once")),
+      ),
+      h(
+        "details",
+        {},
+        h("summary", {}, t("settings.technical")),
+        h("p.warn", {}, t("settings.technical_note")),
+        h("div.fields", {}, draw("technical")),
+      ),
+    ];
+  });

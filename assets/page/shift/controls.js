@@ -1,0 +1,34 @@
+// The buttons for the whole kitchen.
+
+import { may } from "../access.js";
+import { aboutKitchen, aboutZones, holdAll } from "../actions.js";
+import { noteOwnHold } from "../alarm/alerts.js";
+import { data } from "../data.js";
+import { h } from "../dom.js";
+import { isLost } from "../headline.js";
+import { t } from "../text.js";
+
+function hold() {
+  noteOwnHold();
+  holdAll();
+}
+
+/** @param {string} text The key of the button's text. */
+export const drawHoldButton = text =>
+  h("button.danger", { key: "hold", disabled: !may("/v1/kitchen/hold"), onclick: hold }, t(text));
+
+/** "Hold all" comes last, so that it is always in the same place. */
+export function drawControls() {
+  if (!data.kitchen || !may("/v1/kitchen/hold") || isLost()) return [];
+  const zones = [...new Set((data.devices ?? []).map(({ zone }) => zone))].filter(Boolean).sort();
+  const action = data.kitchen.held_zones.includes("") ? "resume" : data.kitchen.draining ? "undrain" : "drain";
+  return [
+    zones.length > 0 && h("button", { key: "zones", onclick: () => aboutZones(zones) }, t("zone.title")),
+    h(
+      "button",
+      { key: action, class: action === "resume" && "main", onclick: () => aboutKitchen(action) },
+      t(`action.kitchen_${action}`),
+    ),
+    drawHoldButton("hold.all"),
+  ];
+}

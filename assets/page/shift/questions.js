@@ -1,0 +1,96 @@
+// The kitchen's open questions, each with the buttons that answer it.
+
+/** @import { IncidentView } from "kitchen-api" */
+/** @import { Order } from "../data.js" */
+
+import { may } from "../access.js";
+import { decide, nameDecision } from "../actions.js";
+import { drawAddendumButton } from "../allergy-actions.js";
+import { data } from "../data.js";
+import { h } from "../dom.js";
+import { isLost, isOld } from "../headline.js";
+import { lazy } from "../lazy.js";
+import { aboutArticle } from "../menu.js";
+import { drawRecipientsButton } from "../recipients.js";
+import { left } from "../store.js";
+import { sayMessage, t } from "../text.js";
+import { drawTicket } from "../ticket.js";
+import { clock, formatTime } from "../words.js";
+import { drawHoldButton } from "./controls.js";
+import { toTicket } from "./ticket-data.js";
+
+const drawPhoto = lazy(async () => (await import("../photos.js")).drawPhoto);
+
+/** The kinds of questions that stop a hand-out. Such a question takes the place of its order's ticket. */
+const BLOCKING = ["holding_limit", "allergy_conflict"];
+
+/** @param {Order} order */
+export const isBlocked = order =>
+  Boolean(data.incidents?.some(({ kind, order: id }) => BLOCKING.includes(kind) && id === order.id));
+
+/** @param {Order} order */
+export const findHoldingQuestion = order =>
+  data.incidents?.find(({ kind, order: id }) => kind === "holding_limit" && id === order.id);
+
+/**
+ * A pizza in a cook's hands is cooling down, and a blocked device may leave others in the oven.
+ * @param {IncidentView} incident
+ */
+const rank = incident => (incident.kind === "pizza_taken_out" ? 0 : incident.blocks_device ? 1 : 2);
+
+/** A copied configuration duplicates many devices at once, so only one such question is shown. */
+export function drawQuestions() {
+  const all = data.incidents ?? [],
+    twin = all.find(({ kind }) => kind === "twin_devices");
+  return all
+    .filter(it => it.kind !== "twin_devices" || it === twin)
+    .sort((a, b) => rank(a) - rank(b))
+    .map(drawQuestion);
+}
+
+/** @param {IncidentView} incident */
+function drawQuestion(incident) {
+  const { id, kind, message, ingredient, decides_itself_in_ms: leftMs } = incident;
+  const drawDecision = (/** @type {string} */ decision) =>
+    h(
+      "button",
+      {
+        key: decision,
+        class: kind === "allergy_conflict" && decision === "hand_out" ? "bad" : "main",
+        disabled: !may(`/v1/incidents/${id}/decision`),
+        onclick: () => decide(incident, decision),
+      },
+      nameDecision(incident, decision),
+    );
+  return h(
+    "article.card.question",
+    { key: id, "data-tone": "bad", "data-id": id },
+    incident.photo && h("div.evidence", { key: "photo" }, drawPhoto(incident.photo.path)),
+    h("p.text", { role: "alert" }, sayMessage(message, isOld() || isLost())),
+    message.values.words && h("p.said", { key: "said" }, t("headline.said", { ...message.values, variant: "" })),
+    drawBlockedOrder(incident),
+    h(
+      "div.row",
+      { key: "buttons" },
+      message.values.variant === "hold" && drawHoldButton("todo.hold"),
+      ingredient &&
+        !incident.device &&
+        h("button.main", { key: "stock", onclick: () => aboutArticle("ingredient", ingredient) }, t("todo.stock")),
+      kind === "allergen_added" && drawRecipientsButton(incident.recipes ?? []),
+      incident.decisions.map(drawDecision),
+      h(
+        "small.soft",
+        {},
+        typeof leftMs !== "number" || kind === "allergy_conflict"
+          ? t("todo.since", { time: formatTime(incident.raised_at) })
+          : t("todo.automatic", { time: clock(left(leftMs, "incidents")) }),
+      ),
+    ),
+  );
+}
+
+/** @param {IncidentView} incident */
+function drawBlockedOrder({ kind, order: id }) {
+  const order = BLOCKING.includes(kind) && [data.handout, data.open, data.later].flat().find(known => known?.id === id);
+  return order && h("div", { key: "order" }, drawTicket(toTicket(order)), drawAddendumButton(order));
+}

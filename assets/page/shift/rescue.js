@@ -1,0 +1,111 @@
+// The steps that save food while no robot empties the ovens: the kitchen's precaution, then each pizza, the most urgent one first.
+
+/** @import { DeviceView, PizzaView } from "kitchen-api" */
+
+import { findHoldLimit } from "../actions.js";
+import { describeRider, riders } from "../belt.js";
+import { data } from "../data.js";
+import { h } from "../dom.js";
+import { findPrecaution, needsHands } from "../headline.js";
+import { describeSlot, isInUse, readLane } from "../line.js";
+import { ahead, idPizzas, nameDish } from "../store.js";
+import { t } from "../text.js";
+import { clock, nameBriefly } from "../words.js";
+import { drawHoldButton } from "./controls.js";
+
+/**
+ * `shown` has the colour, the time and the instruction. `what` names the dish and the order.
+ * @typedef {{ key: string, name: string, what?: string, dueInMs: number, offersHold?: boolean, shown: unknown[] }} Step
+ */
+
+/** A pizza without a timer is the most urgent, because it may be done already. */
+const AT_ONCE = -1e9;
+
+/** @returns {Step[]} */
+export function listSteps() {
+  const { variant, ovens, robots } = findPrecaution(),
+    pizzas = idPizzas();
+  const meant = (data.devices ?? []).filter(
+    ({ id, kind }) => kind === "oven" && (ovens?.split(", ").includes(id) ?? true),
+  );
+  const steps = meant
+    .flatMap(oven => (oven.conveyor ? listBeltSteps : listSlotSteps)(oven, pizzas))
+    .sort((a, b) => a.dueInMs - b.dueInMs);
+  if (variant !== "locked")
+    steps.unshift({
+      key: "robots",
+      name: t("todo.robots"),
+      dueInMs: AT_ONCE,
+      offersHold: variant === "hold",
+      shown: ["bad act", t(`todo.${variant}`), t(`todo.${variant}.note`, { robots })],
+    });
+  return steps.map((step, n) => ({ ...step, name: `${n + 1}. ${step.name}` }));
+}
+
+export const drawSteps = () =>
+  (needsHands() ? listSteps() : listHeldPizzas()).map(({ key, name, what, offersHold, shown: [level, time, text] }) =>
+    h(
+      "article.card.step",
+      { key, class: level, "data-tone": "bad" },
+      h("h3", {}, name),
+      what && h("b", {}, what),
+      offersHold ? drawHoldButton("todo.hold") : h("span.count", {}, time),
+      text,
+    ),
+  );
+
+/** @param {PizzaView | undefined} pizza */
+function namePizza(pizza) {
+  const order = data.open?.find(({ id }) => id === pizza?.order);
+  return pizza && [nameDish(pizza.recipe), order && nameBriefly(order)].filter(Boolean).join(", ");
+}
+
+/**
+ * @param {DeviceView} oven
+ * @param {Map<string, PizzaView>} pizzas
+ * @returns {Step[]}
+ */
+const listSlotSteps = (oven, pizzas) =>
+  oven.lanes.filter(isInUse).map(lane => {
+    const { pizza } = readLane(lane, pizzas),
+      name = oven.lanes.length > 1 ? t("todo.slot", { oven: oven.id, slot: lane.lane }) : oven.id;
+    return {
+      key: `${oven.id}/${lane.lane}`,
+      name,
+      what: namePizza(pizza),
+      dueInMs: pizza?.baked_in_ms === undefined ? AT_ONCE : ahead(pizza, pizza.baked_in_ms),
+      shown:
+        pizza?.state === "DISCARDED"
+          ? ["bad act", t("line.now"), t("line.take_burnt")]
+          : (describeSlot(lane, pizza) ?? []),
+    };
+  });
+
+/**
+ * A conveyor's pizzas all arrive at the same exit, so only the first one has a countdown.
+ * @param {DeviceView} oven
+ * @param {Map<string, PizzaView>} pizzas
+ * @returns {Step[]}
+ */
+function listBeltSteps(oven, pizzas) {
+  const [first] = riders(oven, pizzas),
+    shown = first ? describeRider(first) : ["bad act", t("line.look"), t("line.no_timer")];
+  const what = namePizza(pizzas.get(oven.lanes.find(({ lane }) => lane === first?.key)?.content ?? ""));
+  return oven.lanes.some(isInUse)
+    ? [{ key: oven.id, name: oven.id, what, dueInMs: first?.arrives ?? AT_ONCE, shown }]
+    : [];
+}
+
+/**
+ * Returns the robots on hold whose pizza is lost unless they are resumed in time.
+ * @returns {Step[]}
+ */
+const listHeldPizzas = () =>
+  (data.devices ?? [])
+    .filter(robot => robot.held && findHoldLimit(robot) !== null)
+    .map(robot => ({
+      key: robot.id,
+      name: robot.id,
+      dueInMs: 0,
+      shown: ["bad", clock(findHoldLimit(robot)), t("line.until_lost")],
+    }));

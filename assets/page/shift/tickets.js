@@ -1,0 +1,134 @@
+// The grid of tickets: ready orders first, then open ones, then those for later. Within each group, tickets keep their order.
+
+/** @import { Order } from "../data.js" */
+/** @import { Ticket } from "../ticket.js" */
+
+import { may } from "../access.js";
+import { handOut, rejectReady, undoHandOut } from "../actions.js";
+import { drawAddendumButton } from "../allergy-actions.js";
+import { hasConflict } from "../allergy.js";
+import { data, readClock } from "../data.js";
+import { h } from "../dom.js";
+import { isStopped } from "../headline.js";
+import { labelButton } from "../labels.js";
+import { canUndo } from "../store.js";
+import { t } from "../text.js";
+import { countLines, drawTicket } from "../ticket.js";
+import { clock, formatTime, nameOrder } from "../words.js";
+import { judgeOpen, judgeReady } from "./age.js";
+import { describeRemakes, openOrder } from "./order.js";
+import { isBlocked } from "./questions.js";
+import { toOpenTicket, toTicket } from "./ticket-data.js";
+
+const LATER_MAX = 40;
+/** A ticket with more lines than this takes a second column. */
+const LINES_MAX = 14;
+
+const listReady = () => (data.handout ?? []).filter(order => !isBlocked(order));
+
+export const drawReady = () => listReady().map(drawReadyTicket);
+
+export function drawOpen() {
+  if (!data.open) return [];
+  const more = (data.kitchen?.open_orders ?? 0) - data.open.length;
+  return [
+    ...data.open.map(drawOpenTicket),
+    more > 0 && h("p.soft.across", { key: "more" }, t("page.more", { count: more })),
+    data.open.length + listReady().length === 0 && h("p.soft.across.empty", { key: "none" }, t("orders.none")),
+  ];
+}
+
+export function drawLater() {
+  const next = [...(data.later ?? [])].sort((a, b) => a.promised_at.localeCompare(b.promised_at)).slice(0, LATER_MAX);
+  return next.length > 0
+    ? [
+        h("h3.across", { key: "title" }, t("orders.later", { count: data.kitchen?.scheduled_orders ?? next.length })),
+        ...next.map(drawOpenTicket),
+      ]
+    : [];
+}
+
+export const drawSummary = () =>
+  data.kitchen ? [t("orders.counts", { ready: listReady().length, open: data.kitchen.open_orders })] : [];
+
+/** Offers to undo the last hand-out. Once that is undone, the one before it follows. */
+export function drawUndo() {
+  const order = data.collected?.find(it => canUndo(it) && may(`/v1/orders/${it.id}/collection/undo`));
+  return [
+    order && h("button.quiet", { onclick: () => undoHandOut(order) }, t("todo.undo", { order: nameOrder(order) })),
+  ];
+}
+
+/**
+ * @param {Ticket} ticket
+ * @param {string} time
+ */
+const drawFace = ({ number, ...ticket }, time) => [
+  h("span.ticket-head", {}, h("b.ticket-number", {}, number), h("b.age", {}, time)),
+  drawTicket(ticket),
+];
+
+/** @param {Ticket} ticket */
+const findWidth = ticket => countLines(ticket, 22) > LINES_MAX && "wide";
+
+/**
+ * A ready ticket has a conflict only while its question is missing. The kitchen then refuses the hand-out, and asks again.
+ * @param {Order} order
+ */
+function drawReadyTicket(order) {
+  const ticket = toTicket(order),
+    { ageMs, hasWaited } = judgeReady(order, readClock()),
+    [pizza] = order.pizzas;
+  return h(
+    "article.ticket",
+    {
+      key: order.id,
+      class: findWidth(ticket),
+      "data-tone": hasConflict(order) ? "bad" : "good",
+      "data-waited": hasWaited,
+    },
+    h(
+      "button.face.handout",
+      { disabled: !may(`/v1/orders/${order.id}/collection`), onclick: () => handOut(order) },
+      drawFace(ticket, clock(ageMs)),
+      order.reference && h("small.reference", {}, order.reference),
+      h("b.foot", {}, t(hasConflict(order) ? "allergy.ask_again" : "todo.hand_out")),
+    ),
+    h(
+      "div.row",
+      {},
+      drawAddendumButton(order, true),
+      pizza && labelButton(order),
+      pizza &&
+        may(`/v1/pizzas/${pizza.id}/remake`) &&
+        h(
+          "button.quiet.reject",
+          { onclick: () => rejectReady(order), title: t("todo.reject"), "aria-label": t("todo.reject") },
+          "…",
+        ),
+    ),
+  );
+}
+
+/** @param {Order} order */
+function drawOpenTicket(order) {
+  const ticket = toOpenTicket(order),
+    { tone, ageMs, state } = judgeOpen(order, readClock(), !isStopped());
+  const packed = order.pizzas.filter(pizza => pizza.state === "PACKED").length;
+  const notes = [
+    state !== "due" && t(`orders.is_${state}`),
+    order.priority > 0 && t("orders.urgent"),
+    packed > 0 && t("orders.packed", { packed, of: order.pizzas.length }),
+    describeRemakes(order),
+  ].filter(Boolean);
+  return h(
+    "article.ticket.order",
+    { key: order.id, class: findWidth(ticket), "data-tone": hasConflict(order) ? "bad" : tone },
+    h(
+      "button.face",
+      { "aria-haspopup": "dialog", onclick: () => openOrder(order.id) },
+      drawFace(ticket, ageMs === null ? t("orders.promised", { time: formatTime(order.promised_at) }) : clock(ageMs)),
+      notes.length > 0 && h("small.foot", {}, notes.join(" · ")),
+    ),
+  );
+}
