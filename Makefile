@@ -51,6 +51,7 @@ verify: deps ## Check formatting, lints, types, API docs, prose, advisories and 
 	$(CARGO) clippy --workspace --all-targets -- --deny warnings
 	RUSTDOCFLAGS="--deny warnings" $(CARGO) doc --workspace --no-deps
 	scripts/lint
+	node --import ./tests/page/logic/browser.mjs --test tests/page/logic/*.test.mjs
 	scripts/mutants --check
 	scripts/release-check --check
 	scripts/prose
@@ -61,6 +62,7 @@ verify: deps ## Check formatting, lints, types, API docs, prose, advisories and 
 fix: ## Fix formatting and lints where possible
 	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	$(CARGO) fmt
+	scripts/lint --format
 
 build: deps ## Build the program
 	@[ -e $(TARGET)/debug/brigade ] || echo "The first build compiles RocksDB and all libraries. It takes 10 to 20 minutes on two cores."
@@ -96,9 +98,9 @@ long-ci: deps ## Run the long tests that CI runs, with fixed seeds
 release-check: ## Run or resume the suites that CI omits, and list their results: SUITES="long-page long-day" FRESH=1
 	@scripts/release-check $(if $(FRESH),--fresh) $(SUITES)
 
-test-views: deps ## Open every view of the web pages in Chromium, in both languages
+test-views: deps ## Open every view of the web pages in Chromium, and press the buttons that matter
 	$(BUILD_TESTED)
-	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py
+	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py test_stage.py
 
 long-compatibility: deps ## Run the last release's examples and ctl against this release: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test system ctl_of_last_release -- --ignored

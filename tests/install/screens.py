@@ -71,7 +71,7 @@ def page_opened_by_name_tests_alerts_and_outlives_its_box(network):
         page = open_page(browser.new_context(locale="en-US"), faults)
         page.goto(link.replace(boxes[0].address, "main-street.local"))
         wait_for(page, IS_LIVE)
-        show(page, "whole")
+        show(page, "setup/devices")
         expect(page.get_by_text("No backup has been copied")).to_be_visible()
         page.get_by_role("button", name="Test alerts").click()
         shoot(page, "test-alerts")

@@ -65,6 +65,17 @@ def show(page, view):
     wait_for_redraw(page)
 
 
+def open_order(page, ticket=".ticket.order"):
+    """Taps an open ticket, and returns its dialog."""
+    page.locator(f"{ticket} .face").first.click()
+    return page.locator("#order[open]")
+
+
+def choose(page, group, text):
+    """Presses one of the counter's buttons for the `sizes`, `parts` or `amounts`."""
+    page.locator(f".choices .{group}").get_by_role("button", name=text).click()
+
+
 def fill_dialog(page, choice=None, reason="a test", actor="ann"):
     dialog = page.locator("#dialog[open]")
     if choice:

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from pages import IS_LIVE, shoot, wait_for
+from pages import IS_LIVE, shoot, show, wait_for
 from playwright.sync_api import expect
 
 
@@ -26,14 +26,15 @@ def test_page_without_valid_token_shows_no_data(kitchen, page):
     shoot(page, "door")
     sign_in(page, "brigade_mistyped")
     expect(page.locator("#door [role=alert]")).to_contain_text("not valid")
-    assert page.evaluate("document.querySelector('.device') === null && brigade.store.kitchen === undefined")
+    assert page.evaluate("document.querySelector('.station') === null && brigade.store.kitchen === undefined")
 
 
 def test_viewer_can_change_nothing(kitchen, page):
     page.goto(kitchen.apis[1])
     sign_in(page, kitchen.add_token("wall-screen", "viewer"))
     expect(page.locator("#head")).to_contain_text("wall-screen")
-    page.locator(".device-name").first.click()
+    show(page, "whole")
+    page.locator("#picture .hotspot").first.click()
     expect(page.locator("#dialog")).to_be_visible()
     assert find_actions(page).all_text_contents() == []
     assert page.locator("#dialog input, #dialog [type=submit]").count() == 0

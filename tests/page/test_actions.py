@@ -5,11 +5,9 @@ import time
 
 import pytest
 from inspection import inspect
-from pages import confirm_dialog, fill_dialog, shoot, show, submit_dialog, wait_for, wait_for_redraw, wait_until
+from pages import choose, confirm_dialog, fill_dialog, open_order, shoot, show, submit_dialog, wait_for, wait_until
 from playwright.sync_api import expect
 from recipes import copy_recipe
-
-DOUBLE_TAP_MS = 500
 
 
 def test_new_orders_are_stopped(kitchen, visit):
@@ -21,7 +19,7 @@ def test_new_orders_are_stopped(kitchen, visit):
 
 
 def test_device_is_held(kitchen, visit):
-    page = visit(kitchen)
+    page = visit(kitchen, "setup/devices")
     page.locator(".device-name").first.click()
     expect(fill_dialog(page, "Hold", "looks odd")).to_contain_text("not lock-out/tag-out")
     shoot(page, "hold-dialog")
@@ -29,22 +27,9 @@ def test_device_is_held(kitchen, visit):
     expect(page.locator(".device .state").first).to_have_text("held")
 
 
-@pytest.mark.parametrize(("name", "owner"), [(" ", "admin"), ("Maria", "admin: Maria")])
-def test_one_press_stops_kitchen_and_name_follows(kitchen, visit, name, owner):
-    page = visit(kitchen, "tablet")
-    page.locator("#controls .danger").click()
-    expect(page.locator("#dialog")).to_be_visible()
-    assert kitchen.get("/v1/kitchen")["held_zones"] == [""]
-    expect(page.locator("#headline")).to_have_text(re.compile("^Stopped by"))
-    shoot(page, "hold-all")
-    confirm_dialog(page, reason="strange noise", actor=name)
-    assert [hold["owner"] for hold in kitchen.get("/v1/kitchen")["holds"]] == [owner]
-    expect(page.locator("#headline")).to_contain_text(f"Stopped by {owner}{': strange noise' if name.strip() else ''}.")
-
-
 def test_hold_of_another_person_needs_second_confirmation(kitchen, visit):
     kitchen.ask("/v1/devices/robot4/hold", {"actor": "bob", "reason": "cleaning the gripper"})
-    page = visit(kitchen)
+    page = visit(kitchen, "setup/devices")
     expect(page.locator(".device[data-id=robot4] .state")).to_have_text("held")
     page.evaluate("localStorage.setItem('actor', 'bob')")
     page.locator(".device[data-id=robot4] .device-name").click()
@@ -75,7 +60,7 @@ def test_hand_out_card_shows_allergens_and_note_as_text(kitchen, visit):
     [("option/anchovies", "for a while", "30", "sold out until"), ("ingredient/dough", "delivery", "9000000", " left")],
 )
 def test_stock_is_changed(kitchen, visit, entry, choice, value, shown):
-    page = visit(kitchen, "tablet")
+    page = visit(kitchen, "setup/menu")
     page.locator(f"#menu [data-id='{entry}']").click()
     fill_dialog(page, choice).locator("[name=field]").fill(value)
     submit_dialog(page)
@@ -105,12 +90,13 @@ def test_pizza_that_is_reported_as_bad_is_made_again(kitchen, visit):
     pizza = kitchen.put("/v1/orders/slow", {"items": ["slow"]})["pizzas"][0]["id"]
     wait_until("a robot has started", lambda: kitchen.get(f"/v1/pizzas/{pizza}")["state"] == "PREPPING")
     page = visit(kitchen)
-    wait_for(page, "brigade.store.open?.some(order => order.id === 'slow')")
-    page.locator(f".chip[data-id='{pizza}'] .name").click()
+    wait_for(page, "brigade.store.open?.length === 1 && brigade.store.open[0].id === 'slow'")
+    expect(page.locator(".ticket.order")).to_have_count(1)
+    open_order(page).locator(f".item[data-id='{pizza}'] .remake").click()
     confirm_dialog(page, reason="wrong topping")
     word = kitchen.get(f"/v1/pizzas/{pizza}")["word"]
     assert (word["reason"], word["actor"]) == ("wrong topping", "admin: ann")
-    expect(page.locator("li.order", has_text=re.compile("Made again: .*judged bad"))).to_be_visible()
+    expect(page.locator(".ticket.order", has_text=re.compile("Made again: .*judged bad"))).to_be_visible()
 
 
 def test_order_for_later_is_changed(kitchen, visit):
@@ -118,10 +104,10 @@ def test_order_for_later_is_changed(kitchen, visit):
     order = {"items": ["funghi"], "ready_at": tomorrow, "display_number": "42", "guest_name": "<b>Zoë</b>"}
     kitchen.put("/v1/orders/later", order)
     page = visit(kitchen)
-    page.locator("#later .edit", has_text="Change").click()
-    page.locator(".changing .cart select").first.select_option("large")
+    open_order(page, "#later").locator(".edit").click()
     page.locator(".changing .wishes").click()
-    page.select_option(".changing [aria-label=Anchovies]", "1")
+    choose(page, "sizes", "Large")
+    page.click(".topping[data-id=anchovies]")
     page.locator(".dish", has_text="Diavola").click()
     page.fill(".changing [name=note]", "no garlic")
     page.fill(".changing [name=time]", "23:59")
@@ -133,7 +119,7 @@ def test_order_for_later_is_changed(kitchen, visit):
     assert (first["size"], first["options"][0]["id"], changed["note"]) == ("large", "anchovies", "no garlic")
     assert changed["ready_at"][14:16] == "59"
 
-    page.locator("#later .edit").first.click()
+    open_order(page, "#later").locator(".remove").first.click()
     confirm_dialog(page, reason="the guest called")
     expect(page.locator("#later")).to_contain_text(re.compile("^(?!.*Funghi).*Diavola"))
     shoot(page, "order-changes")
@@ -143,22 +129,9 @@ def test_basket_does_not_overwrite_note_from_elsewhere(kitchen, visit):
     tomorrow = time.strftime("%Y-%m-%dT%H:00:00Z", time.gmtime(time.time() + 86_400))
     kitchen.put("/v1/orders/later", {"items": ["funghi"], "ready_at": tomorrow})
     page = visit(kitchen)
-    page.locator("#later .edit", has_text="Change").click()
+    open_order(page, "#later").locator(".edit").click()
     page.fill(".changing [name=note]", "ring twice")
     kitchen.ask("/v1/orders/later", {"note": "NUT ALLERGY"}, "PATCH")
     page.click(".changing .main")
     expect(page.locator(".changing [role=alert]")).to_contain_text("Someone else")
     assert kitchen.get("/v1/orders/later")["note"] == "NUT ALLERGY"
-
-
-def test_hand_out_is_undone(kitchen, visit):
-    wait_until("the order is ready", lambda: kitchen.get("/v1/orders/table-0")["status"] == "READY")
-    page = visit(kitchen, "tablet")
-    ticket = page.locator(".ticket", has_text="#2")
-    ticket.locator(".handout").click()
-    wait_until("the order is handed out", lambda: kitchen.get("/v1/orders/table-0")["status"] == "COLLECTED")
-    wait_for_redraw(page)
-    wait_for(page, f"performance.now() > {page.evaluate('performance.now()') + DOUBLE_TAP_MS}")
-    page.locator("#undo button").first.click()
-    expect(ticket).to_be_visible()
-    assert kitchen.get("/v1/orders/table-0")["status"] == "READY"

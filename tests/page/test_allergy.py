@@ -5,7 +5,7 @@ import time
 
 import pytest
 from inspection import PHONE, TABLET, inspect
-from pages import confirm_dialog, fill_dialog, shoot, show, wait_until
+from pages import confirm_dialog, fill_dialog, open_order, shoot, show, wait_until
 from playwright.sync_api import expect
 from recipes import add_allergen_dishes, change_recipe
 
@@ -76,7 +76,7 @@ def test_nut_allergy_goes_from_counter_to_label(kitchen, visit, new_page):
     page.click(".cart .wishes")
     expect(page.locator(".topping .conflict")).to_have_text(["may contain nuts", "contains nuts"])
     expect(page.locator(".topping .declared")).to_contain_text(["milk; may contain nuts", "nuts (walnuts)"])
-    page.get_by_label("Walnuts", exact=True).select_option("1")
+    page.click(".topping[data-id=walnuts]")
     expect(page.locator(".counter .main")).to_be_disabled()
     look(page, "counter")
     page.get_by_label("Walnuts", exact=True).select_option("")
@@ -92,7 +92,7 @@ def test_nut_allergy_goes_from_counter_to_label(kitchen, visit, new_page):
     look(guest, "guest")
     for view in ["whole", "wall", "tablet"]:
         show(page, view)
-        expect(page.locator(".card[data-tone=good] .allergy-band:visible")).to_have_text("ALLERGY: nuts")
+        expect(page.locator("article[data-tone=good] .allergy-band:visible")).to_have_text("ALLERGY: nuts")
         look(page, f"ticket-{view}")
     dark_rows = []
     for text in ["#2", "Roma"]:
@@ -165,7 +165,7 @@ def test_changed_order_and_waiting_basket_keep_their_own_allergies(kitchen, visi
     page = visit(kitchen, "counter")
     avoid(page, "fish")
     show(page, "whole")
-    page.locator("#later .edit", has_text="Change").click()
+    open_order(page, "#later").locator(".edit").click()
     expect(page.locator(".changing .allergy-band")).to_have_text("ALLERGY: nuts")
     avoid(page, "soy")
     find_dish(page, "Brownie").click()
@@ -235,6 +235,7 @@ def test_added_allergen_reaches_ticket_and_lists_recipients(kitchen, visit):
     expect(page.locator("#recipients li")).to_have_text([re.compile("gone.*ALLERGIE: Sesam")])
     look(page, "recipients")
     page.keyboard.press("Escape")
+    show(page, "setup/menu")
     page.locator("#menu tr", has_text="Bianca").locator(".recipients").click()
     expect(page.locator("#recipients")).to_contain_text("keine Ausgabe")
     page.keyboard.press("Escape")

@@ -30,7 +30,8 @@ def test_page_can_be_installed(kitchen, browser_type, tmp_path):
 def test_each_stop_alerts_staff_and_page_counts_down(kitchen, visit):
     page = visit(kitchen)
     page.evaluate(SPY)
-    page.locator("#head button", has_text="sound").click()
+    page.click("#headline")
+    expect(page.locator("#head .sound")).to_have_text("Sound: on")
     copy_recipe(kitchen, "slow", title="Calzone", prep_ms=600_000)
     kitchen.put("/v1/orders/slow", {"items": ["slow"]})
     wait_for(page, "brigade.store.open?.some(order => order.id === 'slow' && order.pizzas[0].state === 'PREPPING')")

@@ -3,7 +3,7 @@
 import re
 
 from inspection import inspect
-from pages import scan_code, shoot, show
+from pages import choose, scan_code, shoot, show
 from playwright.sync_api import expect
 from recipes import copy_recipe
 
@@ -13,7 +13,8 @@ def test_order_has_size_name_and_price(kitchen, visit):
     for dish in ["Diavola", "Funghi"]:
         page.locator(".dish", has_text=dish).click()
     expect(page.locator(".chosen:not([hidden])")).to_have_text(["1 ×", "1 ×"])
-    page.locator(".cart select").first.select_option("large")
+    page.locator(".cart .wishes").first.click()
+    choose(page, "sizes", "Large")
     expect(page.locator(".counter .main")).to_contain_text("25.00")
     page.fill("[name=guest_name]", "Zoë")
     inspect(page, "counter")

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 
 # On a 10-inch tablet with 1280 x 800 pixels, letters of this size can be read from a distance of two metres.
 WALL_PX_MIN = 34
-READ_POSITIONS = """[...document.querySelectorAll('main > section, .device, #controls button')]
+READ_POSITIONS = """[...document.querySelectorAll('#work, #picture, #controls button')]
     .map(e => e.getBoundingClientRect().top).join()"""
 MEASURE_WALL = """() => {
     const find = selector => [...document.querySelectorAll(selector)];
@@ -18,7 +18,7 @@ MEASURE_WALL = """() => {
         cut: Math.max(...find("#wall, #headline, #wall .picture, .wall-orders")
             .map(e => e.scrollHeight - e.clientHeight)),
         wide: document.documentElement.scrollWidth - innerWidth,
-        buttons: find("button").filter(button => button.offsetParent).length,
+        buttons: find("button:not(.notice)").filter(button => button.offsetParent).length,
     };
 }"""
 
@@ -42,19 +42,18 @@ def test_nothing_moves_while_kitchen_cooks(busy_kitchen, visit):
 
 def test_button_switches_language(busy_kitchen, visit):
     page = visit(busy_kitchen)
-    for button, title in [("Deutsch", "Die Linie"), ("English", "The line")]:
+    for button, title in [("Deutsch", "Bestellungen"), ("English", "Orders")]:
         page.get_by_role("button", name=button).click()
-        expect(page.locator("#line-title")).to_have_text(title)
+        expect(page.locator("#orders-title")).to_have_text(title)
         expect(page.locator(".order").first).to_be_visible()
         assert find_missing_values(page) == []
         shoot(page, button.lower())
 
 
 def test_keyboard_focus_survives_redraws_and_dialog(busy_kitchen, visit):
-    page, focused = visit(busy_kitchen), "document.activeElement.closest('.device').dataset.id"
+    page, focused = visit(busy_kitchen, "line-title"), "document.activeElement.closest('.device').dataset.id"
     expect(page.locator(".device").first).to_be_visible()
-    page.focus("#line-title")
-    page.keyboard.press("Tab")
+    page.locator(".device-name").first.focus()
     page.keyboard.press("Tab")
     device = page.evaluate(focused)
     wait_for(page, f"brigade.draws > {page.evaluate('brigade.draws')} + 5")
@@ -88,7 +87,6 @@ def test_picture_is_above_fold_and_follows_failover(start_kitchen, visit):
     leader = kitchen.in_charge()
     kitchen.kill(f"node{leader}.toml")
     expect(page.locator("#picture .replica[data-leads]:not([data-leads=false])")).not_to_contain_text(str(leader))
-    expect(page.locator("#demo")).to_contain_text("0 lost")
     page.evaluate("location.hash = 'wall'")
     inspect(page, "picture-wall")
 

@@ -34,11 +34,11 @@ def test_page_continues_without_reload_after_its_replica_is_killed(busy_kitchen,
     page.evaluate(WATCH_FOR_HANDS)
     busy_kitchen.kill(f"node{killed}.toml")
     wait_for(page, f"brigade.link.moves > 0 && {IS_LIVE}")
-    expect(page.locator("body")).to_contain_text(re.compile(f"Computer [^{killed}] is in charge"))
+    expect(page.locator("body")).to_contain_text(re.compile(f"Node [^{killed}] is in charge"))
     wait_for(page, f"brigade.store.events > {page.evaluate('brigade.store.events')} + 5")
     assert page.evaluate("[globalThis.mark, location.origin]") == ["not reloaded", origin]
     assert page.evaluate("globalThis.hands") is None, "a failover must not send staff to the ovens"
-    expect_headline(page, "computer is down")
+    expect_headline(page, "node is down")
     inspect(page, "after-failover")
 
     page.get_by_role("button", name="Stop new orders").click()
@@ -87,7 +87,7 @@ def test_staff_hold_moving_robots_before_they_empty_an_oven(start_kitchen, visit
     wait_for(page, IS_BAKING)
     for robot in kitchen.get("/v1/devices?kind=robot.after_oven")["items"]:
         kitchen.ask(f"/v1/devices/{robot['id']}/hold", {})
-    expect_headline(page, "No robot can take the pizzas out.*Hold the robots.*by hand")
+    expect_headline(page, r"^Hold the robots.*by hand.*\(\d+.*\) in oven\d.* burns in.*No robot can take the pizzas out")
     for view in ["whole", "wall", "tablet"]:
         show(page, view)
         expect_robots_first(page, view)
@@ -101,7 +101,7 @@ def test_checklist_has_one_step_for_whole_belt(start_kitchen, visit, pytestconfi
     line = pytestconfig.rootpath / "../../crates/device-sim/lines/conveyor.toml"
     kitchen = start_kitchen(orders=5, options=["--line", line])
     page = visit(kitchen, width=1280, height=800)
-    expect(page.locator(".rider").nth(1)).to_be_attached()
+    expect(page.locator("#picture .pizza.riding").nth(1)).to_be_attached()
     with kitchen.stopped(2), kitchen.stopped(3):
         wait_for(page, IS_LOST)
         expect(page.locator("#checklist .step")).to_contain_text(["Robots", "take it off the belt"])

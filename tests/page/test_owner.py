@@ -4,7 +4,7 @@ import re
 
 import pytest
 from inspection import inspect
-from pages import shoot, show
+from pages import choose, shoot, show
 from playwright.sync_api import expect
 from recipes import copy_recipe
 
@@ -114,10 +114,10 @@ def test_order_from_long_menu_is_taken_and_handed_out(kitchen, page):
         for _ in range(count):
             page.click(".dish")
     page.fill(".finder input", "")
-    page.locator(".cart select").first.select_option("large")
     page.locator(".cart .wishes").first.click()
-    page.select_option(".cart [aria-label=Olives]", "1")
-    page.select_option(".cart [aria-label^='Olives:']", "left")
+    choose(page, "sizes", "Large")
+    page.locator(".topping", has_text="Olives").click()
+    choose(page, "parts", "left")
     expect(page.locator(".counter .main")).to_contain_text("18.10")
     inspect(page, "long-counter")
     page.click(".counter .main")
@@ -126,7 +126,7 @@ def test_order_from_long_menu_is_taken_and_handed_out(kitchen, page):
     expect(page.locator(".receipt h3")).to_contain_text(str(order["daily_number"]))
 
     show(page, "whole")
-    card = page.locator(".ticket", has_text=re.compile("2.*Cola"))
+    card = page.locator("#ready .ticket", has_text=re.compile("2.*Cola"))
     expect(card).to_be_visible()
     assert order["id"] not in page.inner_text("body")
     shoot(page, "hand-out")

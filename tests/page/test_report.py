@@ -85,12 +85,3 @@ class TestDay:
         page.locator(".first-steps [data-id=alerts] a").click()
         expect(page.locator("#setup code")).to_contain_text("--alerts")
         inspect(page, "checklist", sizes=(TABLET, PHONE))
-
-
-def test_demo_announces_failover(kitchen, visit):
-    kitchen.wait_for_own_order()
-    copy_recipe(kitchen, "busy")
-    kitchen.put("/v1/orders/busy", {"items": ["busy"] * 12})
-    page = visit(kitchen)
-    request(f"{kitchen.get('/v1/kitchen')['demo_url']}/demo/kill-leader", method="POST")
-    expect(page.locator("#demo .news")).to_contain_text("took over in")

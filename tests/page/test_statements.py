@@ -9,7 +9,7 @@ from recipes import add_allergen_dishes, change_recipe
 @pytest.fixture
 def editor(kitchen, visit):
     add_allergen_dishes(kitchen)
-    page = visit(kitchen)
+    page = visit(kitchen, "setup/menu")
     expect(page.locator("#menu tr", has_text="Capers")).to_contain_text("ask staff")
     page.locator("#menu").get_by_role("link", name="Check them").click()
     return page

@@ -73,7 +73,8 @@ def check_ticket(page, language, number, titles, name):
         page.set_viewport_size({"width": width, "height": height})
         wait_for_redraw(page)
         # Nobody can scroll a screen on the wall.
-        shown = page.locator(".ticket-body:visible").evaluate(READ_VISIBLE_WORDS, name == "wall" and width > 1000)
+        ticket = page.locator(":is(.face, .card, #pizza):has(.ticket-body):visible")
+        shown = ticket.evaluate(READ_VISIBLE_WORDS, name == "wall" and width > 1000)
         missing = [part for part in wanted if part not in shown]
         assert (missing, shown.count(allergens)) == ([], len(titles)), f"{name} at {width} px shows {shown}"
     inspect(page, f"ticket-{name}-{language}", sizes=(PHONE, TABLET), schemes=("light",), is_whole=True)
@@ -85,7 +86,7 @@ def test_ready_order_is_whole_on_page_tablet_and_wall(kitchen, visit):
         page = visit(kitchen, locale=locale)
         for view in ["whole", "tablet", "wall"]:
             show(page, view)
-            expect(page.locator(".ticket-body:visible")).to_have_count(1)
+            expect(page.locator(":is(#ready, #wall) .ticket-body:visible")).to_have_count(1)
             check_ticket(page, language, number, TITLES, view)
         page.close()
 
@@ -115,3 +116,5 @@ def test_stand_in_sees_titles_allergens_and_whole_note(kitchen, new_page):
             page.reload()
             wait_for(page, "globalThis.brigade?.desk?.task?.is_ticket_whole")
             check_ticket(page, language, number, TITLES[:1], "stand-in")
+            page.evaluate("scrollTo(0, 0)")
+            expect(page.locator("#clock")).to_be_in_viewport(ratio=1)

@@ -9,13 +9,16 @@ from servers import run_chain, run_planner
 
 # Each view, and an element that it has once its data has arrived.
 KITCHEN_VIEWS = {
+    "demo": "#stage .hotspot",
     "whole": "#picture .station",
-    "tablet": "#menu [data-id]",
+    "tablet": "#tickets :is(.ticket, .empty)",
     "counter": ".dish",
     "wall": "#wall .station",
     "report": ".report [data-part=inspector]",
     "menu": ".editor .entry",
     "setup": "#setup [name=oven_cleaning_ms]",
+    "setup/menu": "#menu [data-id]",
+    "setup/devices": "#cluster tbody tr",
     "people": "#people form",
 }
 OFFICE_VIEWS = {
@@ -62,7 +65,7 @@ class TestKitchen:
     def test_no_view_is_left_out(self, kitchen, visit):
         page = visit(kitchen)
         expect(page.locator("#head nav a[href='#people']")).to_be_attached()
-        assert list_linked_views(page) == set(KITCHEN_VIEWS)
+        assert list_linked_views(page) == {view.split("/")[0] for view in KITCHEN_VIEWS}
 
     def test_sign_in(self, kitchen, new_page, language):
         page = new_page(locale=language)

@@ -1,0 +1,11 @@
+// Supplies the few globals that the pages' modules need while they load, so that Node can test their logic.
+
+import { readFile } from "node:fs/promises";
+
+Object.defineProperty(globalThis, "navigator", { value: { languages: ["en-GB"] } });
+Object.assign(globalThis, {
+  localStorage: { getItem: () => null },
+  document: { documentElement: {}, querySelectorAll: () => [] },
+  addEventListener() {},
+  fetch: async url => new Response(await readFile(url)),
+});

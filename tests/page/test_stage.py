@@ -1,0 +1,59 @@
+"""The demo's stage. CI runs this file (`make test-views`)."""
+
+import re
+import signal
+
+from inspection import inspect
+from playwright.sync_api import expect
+
+
+def click(page, name, tool=None):
+    if tool:
+        page.get_by_role("button", name=tool, exact=True).click()
+    page.click(f".hotspot[data-name='{name}']")
+
+
+def wait_until_whole(page):
+    expect(page.locator("#stage .badge")).to_have_count(0)
+    expect(page.locator("#stage .replica:is([data-tone=good], [data-tone=busy])")).to_have_count(3)
+
+
+def test_visitor_strikes_leaders_reaches_limit_and_loses_no_order(start_kitchen, visit):
+    kitchen = start_kitchen(orders=0, speed=20)
+    kitchen.wait_for_own_order()
+    page = visit(kitchen, "", width=1280, height=800)
+    for tool, word in [("Kill", "is killed"), ("Freeze", "freezes"), ("Cut off", "is cut off")]:
+        wait_until_whole(page)
+        leader = kitchen.in_charge()
+        click(page, f"Node {leader}", tool)
+        steps = page.locator(".steps").first
+        expect(steps).to_contain_text(f"Node {leader}, the leader, {word}")
+        expect(steps).to_contain_text(re.compile(f"new leader, node [^{leader}]"))
+        expect(steps.locator("b")).to_have_text([re.compile(r"[\d,]+ ms")] * 4)
+        expect(page.locator("#stage .badge")).to_have_count(1)
+        click(page, f"Node {leader}")
+
+    wait_until_whole(page)
+    for node in (1, 2):
+        click(page, f"Node {node}", "Kill")
+    expect(page.locator(".failovers")).to_contain_text("This is the limit")
+    expect(page.locator("[data-score=pause] .bad")).to_be_visible()
+    wait_until_whole(page)
+    expect(page.locator("[data-score=pause] .bad")).to_have_count(0)
+    expect(page.locator("[data-score=lost] dd")).to_have_text("0")
+    inspect(page, "stage", sizes=[(1280, 800)], schemes=["light"])
+
+    kitchen.process.send_signal(signal.SIGINT)
+    score = r"Leaders killed: [1-3]\. Pizzas made: \d+\. Orders lost: 0\. Longest pause: \d+\.\d\d s"
+    assert re.search(score, kitchen.process.stderr.read())
+
+
+def test_robots_recover_from_jam_and_power_cut(start_kitchen, visit):
+    kitchen = start_kitchen(orders=12, speed=20)
+    page = visit(kitchen, "demo")
+    click(page, "robot4", "Jam")
+    click(page, "robot1", "Unplug")
+    expect(page.locator("#stage .badge")).to_have_text(["unplugged", "jams"])
+    expect(page.locator("[data-station=robot1]")).to_have_attribute("data-tone", "bad")
+    expect(page.locator("#stage .badge")).to_have_count(0)
+    expect(page.locator("#stage .station[data-tone=bad]")).to_have_count(0)
