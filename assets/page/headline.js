@@ -1,4 +1,4 @@
-// What the page knows about the kitchen's state, and the headline that says it.
+// The page's knowledge of the kitchen's state, and the headline that says it.
 //
 // The kitchen computes the headline. The page adds only what no node can report: that none of them responds, or that the data is old.
 

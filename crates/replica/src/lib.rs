@@ -48,5 +48,6 @@ pub use storage::events::RING_INDICES;
 pub use storage::identity::{Error as IdentityError, Identity, VoteSeen};
 pub use storage::space::Space;
 pub use transport::server;
+pub use transport::wire::FROM_HEADER;
 pub use transport::wire::Refused;
 pub use types::{Observed, Peer};

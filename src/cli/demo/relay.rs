@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use crate::cli::local::Site;
-use crate::raft::transport::wire::FROM_HEADER;
+use crate::raft::FROM_HEADER;
 
 /// The relays of a kitchen. They end when this is dropped.
 #[derive(Default)]
