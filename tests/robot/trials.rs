@@ -43,6 +43,19 @@ fn one_action_moves_only_after_yes_and_shows_its_messages() {
 }
 
 #[test]
+fn second_trial_is_refused_and_does_not_wait_for_the_first() {
+    let dir = create_machine("[ $1 != load ] || sleep 600");
+    let command = create_trial(dir.path(), "--kind before-oven --name one --yes --try load");
+    let _first = Process::start(command, &dir.path().join("log"));
+    wait_for("the first motion", || list_calls(dir.path()).contains("load").then_some(()));
+    for name in ["one", "two"] {
+        let ended = run(create_trial(dir.path(), &format!("--kind before-oven --name {name} --yes --try prep")));
+        assert!(ended.code() == 1 && ended.stderr.contains("another trial is running"), "{}", ended.stderr);
+    }
+    assert!(!list_calls(dir.path()).contains("prep"));
+}
+
+#[test]
 fn trial_fails_with_the_cause_and_starts_no_later_step() {
     let cases = [
         ("--try unload", "", "has no action \"unload\"", ""),

@@ -23,18 +23,20 @@ pub(crate) fn record_machine(machine: &Machine, dir: &Path) {
     let _ = fs::write(dir.join(MACHINE), identify_machine(machine));
 }
 
-/// Returns the locks of the stopped adapters of this machine, so that none starts during the trial. Fails if one is running.
+/// Returns the locks of the stopped adapters of this machine, so that none starts during the trial. Fails if one is running, or another trial.
 ///
 /// Only a name that the user has chosen tells two machines on one computer apart.
 pub(super) fn exclude_kitchens(id: &DeviceId, machine: &Machine, is_named: bool, own: &Path) -> Result<Vec<File>> {
     ensure!(!has_hidden_service(), "a device's service is running on this computer: run this command as root");
     let identity = identify_machine(machine);
-    let mut locks = Vec::new();
-    for dir in list_devices(own) {
-        let name = dir.file_name().unwrap_or_default().to_string_lossy();
-        let is_same =
-            name == id.as_str() || fs::read_to_string(dir.join(MACHINE)).ok().is_none_or(|other| other == identity);
-        let lock = match try_lock_device(&dir) {
+    let is_same = |dir: &PathBuf| {
+        dir.ends_with(id.as_str()) || fs::read_to_string(dir.join(MACHINE)).ok().is_none_or(|other| other == identity)
+    };
+    let (same, others): (Vec<_>, Vec<_>) = list_devices(own).into_iter().partition(is_same);
+    let mut locks = vec![exclude_trials(own)?];
+    for dir in same.iter().chain(&others) {
+        let (name, is_same) = (dir.file_name().unwrap_or_default().to_string_lossy(), same.contains(dir));
+        let lock = match try_lock_device(dir) {
             Err(error) if error.kind() == ErrorKind::NotFound => continue,
             other => other.with_context(|| format!("can't tell whether {name} is working"))?,
         };
@@ -54,12 +56,27 @@ pub(super) fn exclude_kitchens(id: &DeviceId, machine: &Machine, is_named: bool,
     Ok(locks)
 }
 
-/// Returns a hash, because a URL may contain a password. Different paths to one script give the same hash.
+/// A second trial must not wait for the first: it would move the machine just when a person has stopped it.
+fn exclude_trials(own: &Path) -> Result<File> {
+    let dir = own.join(TRIALS);
+    let open = || brigade_net::files::create_private_directory(&dir).and_then(|()| File::create(dir.join("@lock")));
+    let lock = open().with_context(|| format!("can't write to {}", dir.display()))?;
+    lock.try_lock().context("another trial is running on this computer, so nothing was moved: end it first")?;
+    Ok(lock)
+}
+
+/// Returns a hash, because a URL may contain a password. One script has one hash, whatever its path and interpreter.
 fn identify_machine(machine: &Machine) -> String {
     let command = [&machine.exec, &machine.lines, &machine.http, &machine.status].into_iter().flatten().next();
     let base = machine.dir.clone().unwrap_or_default();
     let resolve = |word: &str| base.join(word).canonicalize().unwrap_or_else(|_| word.trim_end_matches('/').into());
-    let words: Vec<PathBuf> = command.into_iter().flat_map(|command| command.split_whitespace()).map(resolve).collect();
+    let is_interpreter = |word: &&str| {
+        let name =
+            word.rsplit('/').next().unwrap_or_default().trim_end_matches(|it: char| it.is_ascii_digit() || it == '.');
+        ["sh", "bash", "env", "python"].contains(&name)
+    };
+    let words = command.into_iter().flat_map(|command| command.split_whitespace());
+    let words: Vec<PathBuf> = words.skip_while(is_interpreter).map(resolve).collect();
     secret::digest(&format!("{words:?}"))
 }
 

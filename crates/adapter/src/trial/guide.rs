@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 use super::Args;
 use super::bench::Bench;
@@ -55,12 +55,17 @@ pub(super) async fn run_steps(
     for (position, step) in steps.iter().enumerate() {
         println!("\nStep {} of {}: {step}", position + 1, steps.len());
         match consent.ask("Run it? [y]es, [s]kip or [N]o").await? {
-            Choice::Yes => run_step(bench, step, args, consent, &mut times).await?,
+            Choice::Yes => run_step(bench, step, args, consent, &mut times)
+                .await
+                .with_context(|| format!("step {} has failed", position + 1))?,
             Choice::Skip => skipped.push(step),
             Choice::No => bail!("the run was ended before step {}", position + 1),
         }
     }
     if steps.iter().any(|step| matches!(step, Step::Interruption(..))) {
+        if args.yes {
+            println!("\nNot confirmed: that the arm really stood still after `stop`. Repeat the run without --yes.");
+        }
         if !declared.home && !declared.stop_retreats {
             println!(
                 "\nThe arm may still be in the oven: move it out by hand. With --home, a kitchen does that without a person."
@@ -83,7 +88,10 @@ async fn run_step(bench: &Bench<'_>, step: &Step, args: &Args, consent: &Consent
             bench.run_step(step, args, times.get(act.as_str()).copied()).await?;
             // Only a person can see whether the confirmation was true.
             let choice = consent.ask("Did the arm stop at once, and is it standing still? [y/N]").await?;
-            ensure!(choice == Choice::Yes, "`stop` must halt the machine, and respond only once it stands still");
+            ensure!(
+                choice == Choice::Yes,
+                "keep away, because the arm may still move: `stop` must halt it, and respond only once it stands still"
+            );
         }
         Step::Selftest | Step::Stop | Step::HeatOff(_) => drop(bench.run_step(step, args, None).await?),
     }

@@ -108,6 +108,10 @@ pub(crate) async fn run(args: &Args, cell: &Cell, setup: &Setup, is_named: bool,
     {
         anyhow::bail!("{} has no slot {}: list its slots with --lanes", device.id, place.slot);
     }
+    for place in places.iter().filter(|_| args.shelf.is_none()) {
+        let oven = cell.line.devices.iter().find(|oven| oven.id == place.name);
+        ensure!(oven.is_none_or(|oven| oven.lanes.contains(&place.slot)), "{} has no slot {}", place.name, place.slot);
+    }
     let single = args.action.as_deref().map(|name| Step::parse(name, args, &places, &facts, declared)).transpose()?;
     let steps = single.clone().map_or_else(|| guide::plan_steps(args, &places, &facts, declared), |step| vec![step]);
     let _locks = exclusion::exclude_kitchens(&device.id, machine, is_named, state_dir)?;
@@ -135,7 +139,7 @@ pub(crate) async fn run(args: &Args, cell: &Cell, setup: &Setup, is_named: bool,
     bench.operate(work).await?;
     // This follows the last `stop`, so that no line of the log gets copied with it.
     if let Some(settings) = settings {
-        print!("\nSave this as cell.toml, and pair with `brigade robot --join CODE --file cell.toml`:\n\n{settings}");
+        print!("\nPut this into cell.toml, and pair with `brigade robot --join CODE --file cell.toml`:\n\n{settings}");
     }
     Ok(())
 }
