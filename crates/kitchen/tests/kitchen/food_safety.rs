@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 use crate::line::Line;
 
 /// Returns the lines of the food-safety record from a replica's archive.
-fn lines(line: &Line) -> Vec<String> {
+pub fn lines(line: &Line) -> Vec<String> {
     let records = line.kitchen().meta().food.records;
     let row = |number| line.main.archive.get(&archive_key(number)).expect("the archive has every record");
     (1..=records).map(|number| KeptRecord::read(row(number)).expect("it can be read").line).collect()
@@ -17,7 +17,7 @@ fn lines(line: &Line) -> Vec<String> {
 
 /// Returns the value of one column in a line.
 #[track_caller]
-fn field(line: &str, column: &str) -> String {
+pub fn field(line: &str, column: &str) -> String {
     let at = COLUMNS.iter().position(|c| *c == column).expect("a known column");
     text::fields(line).expect("a valid CSV line")[at].clone()
 }

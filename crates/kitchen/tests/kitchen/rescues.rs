@@ -2,6 +2,7 @@
 
 use brigade_kitchen::{Decision, DiscardReason, Event, Job, OrderStatus, PizzaId, PizzaState, Question, TaskState};
 
+use crate::food_safety::{field, lines};
 use crate::line::Line;
 use crate::stopped_robots::{await_job, end_running_task};
 use crate::unattended::hold;
@@ -47,7 +48,10 @@ fn pizza_with_good_bake_can_be_packed_by_hand() {
     assert_eq!((line.end_of("o1"), list_discards(&line)), (Some(OrderStatus::Ready), vec![]));
     let packed = line.archived(&"o1".parse().unwrap()).unwrap().pizzas.remove(0);
     assert_eq!((packed.id, packed.state), (pizza, PizzaState::Packed));
-    assert!(packed.history.iter().all(|past| !matches!(past.job, Job::Unload | Job::Finish)), "no robot did these");
+    let record = lines(&line).pop().unwrap();
+    assert_eq!(["ended", "unload_device", "finish_device"].map(|column| field(&record, column)), ["PACKED", "", ""]);
+    assert!(field(&record, "out_of_oven_s").parse::<f64>().is_ok_and(|s| (3.0..40.0).contains(&s)), "{record}");
+    assert!(field(&record, "incidents").contains("taken-out-by-hand: Good by ada"), "{record}");
 }
 
 #[test]

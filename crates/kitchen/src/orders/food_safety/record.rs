@@ -71,6 +71,8 @@ pub(super) struct RecordedPizza<'a> {
     wall: u64,
     history: &'a [PastAttempt],
     judgements: &'a [Judgement],
+    /// Kitchen time by which staff had taken the pizza out, if they have packed it too.
+    taken_out_at: Option<Millis>,
     placed: (Millis, u64),
     format: u32,
 }
@@ -90,6 +92,7 @@ pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<Recorde
                 wall: if d.wall == 0 { wall_of(d.at, placed.0, placed.1) } else { d.wall },
                 history: &d.history,
                 judgements: &d.judgements,
+                taken_out_at: None,
                 placed,
                 format,
             })
@@ -104,6 +107,7 @@ pub(super) fn recorded_pizzas(ended: &ArchivedOrder, format: u32) -> Vec<Recorde
             wall: wall_of(p.since, known.0, known.1),
             history: &p.history,
             judgements: &p.judgements,
+            taken_out_at: p.left_oven_at.filter(|_| p.was_seen_baked && p.history.iter().all(|a| a.job != Job::Finish)),
             placed,
             format,
         }
@@ -182,7 +186,10 @@ impl RecordedPizza<'_> {
 
     /// Returns the device, start time and end time of a step.
     fn step(&self, job: Job) -> [String; 3] {
-        let Some(attempt) = self.decisive_attempt(job) else { return [String::new(), String::new(), String::new()] };
+        let is_by_hand = job == Job::Unload && self.taken_out_at.is_some();
+        let Some(attempt) = self.decisive_attempt(job).filter(|_| !is_by_hand) else {
+            return [String::new(), String::new(), String::new()];
+        };
         [attempt.device.to_string(), self.start(attempt), self.end(attempt)]
     }
 
@@ -191,7 +198,8 @@ impl RecordedPizza<'_> {
         let bake = self.decisive_attempt(Job::Bake);
         let baked_ms = bake.and_then(|b| Some(b.ended_at.saturating_sub(b.started_at?)));
         let out = self.history.iter().rev().find(|a| a.job == Job::Unload && a.outcome.starts_with("SUCCEEDED"));
-        let out_ms = bake.zip(out).map(|(bake, out)| out.ended_at.saturating_sub(bake.ended_at));
+        let out_at = out.map(|out| out.ended_at).or(self.taken_out_at);
+        let out_ms = bake.zip(out_at).map(|(bake, at)| at.saturating_sub(bake.ended_at));
         let temperature = bake.and_then(|b| b.temp_dc).map(celsius);
         let measured = |ms: Option<Millis>, by: [Option<&PastAttempt>; 2]| match ms {
             Some(_) if by.into_iter().flatten().any(|past| !self.knows_end(past)) => UNKNOWN.to_owned(),
