@@ -29,7 +29,7 @@ def test_visitor_strikes_leaders_reaches_limit_and_loses_no_order(start_kitchen,
         steps = page.locator(".steps").first
         expect(steps).to_contain_text(f"Node {leader}, the leader, {word}")
         expect(steps).to_contain_text(re.compile(f"new leader, node [^{leader}]"))
-        expect(steps.locator("b")).to_have_text([re.compile(r"[\d,]+ ms")] * 4)
+        expect(steps).to_contain_text(re.compile(r"\d ms All devices refuse"))
         expect(page.locator("#stage .badge")).to_have_count(1)
         click(page, f"Node {leader}")
 
@@ -44,7 +44,7 @@ def test_visitor_strikes_leaders_reaches_limit_and_loses_no_order(start_kitchen,
     inspect(page, "stage", sizes=[(1280, 800)], schemes=["light"])
 
     kitchen.process.send_signal(signal.SIGINT)
-    score = r"Leaders killed: [1-3]\. Pizzas made: \d+\. Orders lost: 0\. Longest pause: \d+\.\d\d s"
+    score = r"Leaders killed: [1-3]\. Pizzas made: \d+\. Orders lost: 0\..* Longest pause: \d+\.\d\d s"
     assert re.search(score, kitchen.process.stderr.read())
 
 
@@ -53,7 +53,7 @@ def test_robots_recover_from_jam_and_power_cut(start_kitchen, visit):
     page = visit(kitchen, "demo")
     click(page, "robot4", "Jam")
     click(page, "robot1", "Unplug")
-    expect(page.locator("#stage .badge")).to_have_text(["unplugged", "jams"])
+    expect(page.locator("#stage .badge")).to_have_text(["robot1 unplugged", "robot4 jams"])
     expect(page.locator("[data-station=robot1]")).to_have_attribute("data-tone", "bad")
     expect(page.locator("#stage .badge")).to_have_count(0)
     expect(page.locator("#stage .station[data-tone=bad]")).to_have_count(0)

@@ -58,7 +58,8 @@ function drawFailover({ node, fault, successor, first_fenced_ms, leased_ms, all_
       text: successor === null ? t("demo.step.elected") : t("demo.step.leads", { node: successor }),
     },
     { ms: all_fenced_ms, text: t("demo.step.fenced") },
-    { ms: leased_ms, text: t("demo.step.leased") },
+    // A kitchen without work needs no lease.
+    ...(leased_ms === null && all_fenced_ms !== null ? [] : [{ ms: leased_ms, text: t("demo.step.leased") }]),
   ].sort((a, b) => (a.ms ?? Number.MAX_VALUE) - (b.ms ?? Number.MAX_VALUE));
   return h(
     "ol.steps",

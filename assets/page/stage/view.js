@@ -16,6 +16,14 @@ import { drawFailovers, drawScore } from "./score.js";
 
 await loadStyles("stage.css");
 
+// A browser loads modules only from the node that served the page, and the visitor is about to kill that one.
+Promise.allSettled([
+  import("../counter/form.js"),
+  import("../editor/view.js"),
+  import("../report/view.js"),
+  import("../setup/view.js"),
+]);
+
 const POLL_MS = 250;
 
 /** @type {Stage | null} */
@@ -46,9 +54,12 @@ async function act(work) {
 /** @param {string} path */
 const post = path => act(async () => void (await askDemo(path, "POST")));
 
-function killLeader() {
-  const leader = data.kitchen?.in_charge?.node;
-  return post(leader === undefined ? "/kill-leader" : `/nodes/${leader}/kill`);
+/** The page's own data may be older than the last election. */
+async function killLeader() {
+  const { leader } = (await ask("/v1/cluster")).json;
+  if (leader === null) return t("cluster.nobody");
+  await askDemo(`/nodes/${leader}/kill`, "POST");
+  return "";
 }
 
 async function orderPizza() {
@@ -129,11 +140,15 @@ export const drawStage = () => [
     "div.panel.levers",
     { key: "levers" },
     h("p", {}, h("b", {}, "Brigade "), t("demo.about")),
-    h("button.danger", { onclick: killLeader }, t("demo.kill")),
+    h("button.danger", { onclick: () => act(killLeader) }, t("demo.kill")),
     drawTools("node", ["kill", "freeze", ...(stage?.can_cut === false ? [] : ["cut"])]),
     drawTools("robot", ["jam", "unplug"]),
     h("button", { onclick: () => act(orderPizza) }, t("demo.order")),
-    h("p.soft.news", { role: "status" }, news),
+    h(
+      "p.soft.news",
+      { role: "status" },
+      data.incidents?.length ? h("a", { href: "#whole" }, t("demo.question")) : news,
+    ),
   ),
   drawFailovers(stage),
 ];

@@ -12,8 +12,11 @@ use super::kitchen::Kitchen;
 use super::nodes::NodeFault;
 use super::say;
 use crate::cli::local::Record;
+use crate::clock::boottime_ms;
 
 const POLL: Duration = Duration::from_millis(100);
+/// An ordinary failover ends well within this time.
+const QUIET_MS: u64 = 3_000;
 
 /// The latest failover after a kill.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -27,7 +30,7 @@ pub struct Failover {
 
 /// Never returns.
 pub async fn follow_record(kitchen: &Kitchen, path: &Path) {
-    let mut offset = 0;
+    let (mut offset, mut ready_at_ms) = (0, None);
     loop {
         sleep(POLL).await;
         // A strike holds this lock until the score knows of it, so that the score sees the fault before its effects.
@@ -37,10 +40,22 @@ pub async fn follow_record(kitchen: &Kitchen, path: &Path) {
             let mut score = kitchen.score.lock();
             record.facts().iter().for_each(|fact| score.observe(fact));
         }
+        // The record has had its chance to end the pause, because it was read after that time.
+        if let Some(at_ms) = ready_at_ms.filter(|_| kitchen.outages.lock().is_empty()) {
+            kitchen.score.lock().end_pause_without_failover(at_ms);
+        }
         let kill = kills.len();
         drop(kills);
         announce_failover(kitchen, kill).await;
+        ready_at_ms = find_quiet_recovery(kitchen).await;
     }
+}
+
+/// A leader that keeps its place and has no work leaves no trace in the record. Its pause ends once all nodes are ready.
+async fn find_quiet_recovery(kitchen: &Kitchen) -> Option<u64> {
+    let is_paused = kitchen.score.lock().measure_standstill(boottime_ms()).is_some_and(|ms| ms > QUIET_MS);
+    let may_have_ended = is_paused && kitchen.outages.lock().is_empty();
+    (may_have_ended && timeout(10 * POLL, kitchen.client.are_all_ready()).await == Ok(true)).then(boottime_ms)
 }
 
 /// A failover that the next one overtakes is not announced.

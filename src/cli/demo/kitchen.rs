@@ -1,6 +1,6 @@
 //! A running demo kitchen, shared by the demo and its control API. It kills replicas and robots on request, and later restarts them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,10 +18,11 @@ use super::nodes::{self, NodeFault, Outage};
 use super::relay::Relays;
 use super::robots::Robots;
 use super::score::Score;
-use super::tally::Tally;
+use super::tally::{Tally, list_removed_by_staff};
 use super::{Args, control, guests, say};
 use crate::cli::local::{Client, Processes, Record, Site};
 use crate::clock::boottime_ms;
+use crate::kitchen::PizzaId;
 use crate::protocol::{Action, DeviceId};
 
 /// Interval between checks for replicas and robots that need to be restarted.
@@ -69,6 +70,8 @@ struct Live {
     record: Record,
     offset: u64,
     tally: Tally,
+    /// Packed pizzas that the kitchen had given up, and that staff have since thrown away.
+    recalled: BTreeSet<PizzaId>,
     /// The tally is kept until then.
     kept_until: Option<Instant>,
 }
@@ -145,7 +148,9 @@ impl Kitchen {
     /// Returns the score as a sentence.
     pub(super) async fn describe_score(&self) -> String {
         let (kills, score) = (self.kills.lock().await.len(), self.score.lock());
-        let lost = self.counted.lock().as_ref().map_or("not counted".to_owned(), |tally| tally.lost.to_string());
+        let lost = self.counted.lock().as_ref().map_or("not counted".to_owned(), |tally| {
+            format!("{}. Made twice: {}. Burnt: {}", tally.lost, tally.made_twice, tally.burnt)
+        });
         let pause = score.longest_pause_ms.max(score.measure_standstill(boottime_ms()));
         let pause = pause.map_or("none".to_owned(), |ms| format!("{:.2} s", ms as f64 / 1_000.0));
         format!(
@@ -191,7 +196,7 @@ impl Kitchen {
         // Read the accepted IDs before fetching the order list. Otherwise, an order accepted between the two reads would be missing from
         // the list and would appear to be lost.
         let (accepted, began) = (self.accepted.lock().clone(), Instant::now());
-        let Live { record, offset, tally, kept_until } = &mut *self.live.lock().await;
+        let Live { record, offset, tally, recalled, kept_until } = &mut *self.live.lock().await;
         if kept_until.is_some_and(|until| began < until) {
             return Ok(tally.clone());
         }
@@ -201,6 +206,10 @@ impl Kitchen {
         match orders {
             Some(orders) => {
                 *tally = Tally::count(&orders, record, &accepted);
+                if tally.made_twice > 0 {
+                    recalled.extend(self.list_recalled().await);
+                    tally.made_twice = record.made_twice_except(&(&list_removed_by_staff(&orders) | recalled));
+                }
                 self.losses.lock().report(&tally.lost_orders, &orders, record);
                 *self.counted.lock() = Some(tally.clone());
             }
@@ -209,6 +218,13 @@ impl Kitchen {
         // A count reads every order, so it takes longer the longer the demo runs. It may use a tenth of the time.
         *kept_until = (accepted.len() > COUNTED_FREELY).then(|| began + 10 * began.elapsed());
         Ok(tally.clone())
+    }
+
+    async fn list_recalled(&self) -> Vec<PizzaId> {
+        let closed = self.client.get("/v1/incidents?open=false").await.unwrap_or_default();
+        let incidents = closed["items"].as_array().into_iter().flatten();
+        let answered = incidents.filter(|it| it["kind"] == "remove_from_counter" && it["open"] == false);
+        answered.filter_map(|incident| incident["pizza"].as_str()?.parse().ok()).collect()
     }
 
     /// Returns true if any count so far has had a lost order.

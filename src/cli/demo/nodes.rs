@@ -14,7 +14,7 @@ use crate::clock::boottime_ms;
 /// Long enough to strike a second node, and to see the kitchen stand still.
 const DOWN_TIME: Duration = Duration::from_secs(15);
 /// Without a majority, the nodes may name no leader.
-const LEADER_LIMIT: Duration = Duration::from_millis(500);
+const LEADER_LIMIT: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -51,6 +51,9 @@ pub(super) async fn strike(kitchen: &Kitchen, node: u64, fault: NodeFault) -> Re
     };
     kitchen.client.avoid(node, true);
     kitchen.outages.lock().insert(node, Outage { fault, ends_at: Instant::now() + DOWN_TIME });
+    if 2 * kitchen.outages.lock().len() > kitchen.nodes.len() {
+        kitchen.score.lock().begin_pause(at_ms);
+    }
     if is_leader {
         kitchen.score.lock().note_struck_leader(node, fault, at_ms);
         kills.extend((fault == NodeFault::Kill).then_some(at_ms));

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::nodes::NodeFault;
 use crate::history::DeviceFact;
 
-/// A leader renews each lease well within this time, so a longer silence is a standstill even if no other leader follows.
+/// A leader that is cut off stops within this time, and a new one has reached the devices within it.
 const LEASE_MS: u64 = 3_000;
 /// The page shows this many failovers.
 const FAILOVERS_MAX: usize = 3;
@@ -20,7 +20,7 @@ pub(super) struct Takeover {
     pub successor: Option<u64>,
     /// A device has heard a new leader, and refuses the old one.
     pub first_fenced_ms: Option<u64>,
-    /// A device has a lease from the new leader, so it may start work.
+    /// A device has a lease for its work from the new leader. It stays None in a kitchen that has no work.
     pub leased_ms: Option<u64>,
     /// Each device that obeyed the old leader obeys the new one.
     pub all_fenced_ms: Option<u64>,
@@ -40,10 +40,8 @@ pub(super) struct Score {
     epoch: u64,
     /// The devices that have power, and obey the present leader.
     obeying: BTreeSet<String>,
-    /// The last time at which a device got a lease.
-    leased_at_ms: Option<u64>,
-    /// The epoch of that lease.
-    leased_epoch: u64,
+    /// When control was taken away, until the devices show that it is back.
+    paused_at_ms: Option<u64>,
 }
 
 impl Score {
@@ -53,10 +51,28 @@ impl Score {
 
     /// Returns the length of the standstill that is going on, if any.
     pub fn measure_standstill(&self, now_ms: u64) -> Option<u64> {
-        self.leased_at_ms.map(|at| now_ms.saturating_sub(at)).filter(|ms| *ms > LEASE_MS)
+        self.paused_at_ms.map(|at| now_ms.saturating_sub(at))
+    }
+
+    /// Notes that the leader or the majority is gone. A quiet record is no sign of that, because idle devices record nothing.
+    pub fn begin_pause(&mut self, at_ms: u64) {
+        self.paused_at_ms.get_or_insert(at_ms);
+    }
+
+    /// Ends the pause of a leader that has kept its place, so that its failover never comes.
+    pub fn end_pause_without_failover(&mut self, at_ms: u64) {
+        self.takeovers.retain(|it| it.first_fenced_ms.is_some() || it.at_ms > at_ms);
+        self.end_pause(at_ms);
+    }
+
+    fn end_pause(&mut self, at_ms: u64) {
+        if let Some(began) = self.paused_at_ms.take_if(|began| *began <= at_ms) {
+            self.longest_pause_ms = self.longest_pause_ms.max(Some(at_ms - began));
+        }
     }
 
     pub fn note_struck_leader(&mut self, node: u64, fault: NodeFault, at_ms: u64) {
+        self.begin_pause(at_ms);
         self.takeovers.truncate(FAILOVERS_MAX - 1);
         self.takeovers.push_front(Takeover {
             node,
@@ -86,6 +102,7 @@ impl Score {
         if epoch > self.epoch {
             self.epoch = epoch;
             self.obeying.clear();
+            self.end_pause(fact.t_ms);
         }
         self.obeying.insert(fact.device.clone());
         for takeover in self.takeovers.iter_mut().filter(|it| epoch > it.epoch && fact.t_ms >= it.at_ms) {
@@ -98,22 +115,14 @@ impl Score {
     }
 
     fn note_lease(&mut self, fact: &DeviceFact, epoch: u64) {
-        if epoch < self.leased_epoch {
-            return;
+        if epoch == self.epoch && self.paused_at_ms.is_some_and(|at| fact.t_ms > at + LEASE_MS) {
+            self.end_pause_without_failover(fact.t_ms);
         }
-        if let Some(last) = self.leased_at_ms
-            && (epoch > self.leased_epoch || fact.t_ms > last + LEASE_MS)
-        {
-            // The leader was well from its last lease until it was struck.
-            let struck = self.takeovers.iter().map(|it| it.at_ms).filter(|at| (last..=fact.t_ms).contains(at)).min();
-            let began = struck.filter(|at| *at <= last + LEASE_MS).unwrap_or(last);
-            self.longest_pause_ms = self.longest_pause_ms.max(Some(fact.t_ms.saturating_sub(began)));
-        }
-        (self.leased_at_ms, self.leased_epoch) = (self.leased_at_ms.max(Some(fact.t_ms)), epoch);
-        // A leader that is back before the others have noticed keeps its place.
-        self.takeovers.retain(|it| epoch > it.epoch || fact.t_ms < it.at_ms + LEASE_MS);
         for takeover in self.takeovers.iter_mut().filter(|it| epoch > it.epoch && fact.t_ms >= it.at_ms) {
-            takeover.leased_ms.get_or_insert(fact.t_ms - takeover.at_ms);
+            let ms = fact.t_ms - takeover.at_ms;
+            if takeover.first_fenced_ms.is_some_and(|first| ms <= first + LEASE_MS) {
+                takeover.leased_ms.get_or_insert(ms);
+            }
         }
     }
 }
@@ -142,13 +151,16 @@ mod tests {
         score.note_struck_leader(1, NodeFault::Kill, 1_500);
         observe(&mut score, &[(1_640, "arm", "fenced", 2), (1_660, "arm", "leased", 2), (1_700, "oven", "fenced", 2)]);
         let Takeover { first_fenced_ms, leased_ms, all_fenced_ms, .. } = score.takeovers[0];
-        assert_eq!([first_fenced_ms, leased_ms, all_fenced_ms, score.longest_pause_ms], [140, 160, 200, 160].map(Some));
+        assert_eq!([first_fenced_ms, leased_ms, all_fenced_ms, score.longest_pause_ms], [140, 160, 200, 140].map(Some));
     }
 
     #[test]
     fn standstill_counts_without_a_change_of_leader() {
         let mut score = start();
-        assert_eq!([2_000, 9_000].map(|now| score.measure_standstill(now)), [None, Some(8_000)]);
+        assert_eq!(score.measure_standstill(60_000), None, "an idle kitchen does not stand still");
+        score.begin_pause(1_000);
+        observe(&mut score, &[(1_100, "arm", "leased", 1)]);
+        assert_eq!(score.measure_standstill(9_000), Some(8_000));
         observe(&mut score, &[(10_000, "arm", "leased", 1)]);
         assert_eq!((score.longest_pause_ms, score.measure_standstill(10_001)), (Some(9_000), None));
     }

@@ -112,7 +112,7 @@ pub fn count_items(order: &Value) -> usize {
 
 /// Returns the pizzas that were cancelled, rejected or kept for too long, or that may have been rejected. Staff remove these pizzas from the
 /// counter by hand, so no device records their removal.
-fn list_removed_by_staff(orders: &[Value]) -> BTreeSet<PizzaId> {
+pub(super) fn list_removed_by_staff(orders: &[Value]) -> BTreeSet<PizzaId> {
     let discarded = orders.iter().filter_map(|order| order["discarded"].as_array()).flatten();
     let binned = discarded.filter(|pizza| match pizza["reason"].as_str() {
         Some("STALE") => pizza["state"] == "PACKED",
