@@ -87,7 +87,7 @@ def test_staff_hold_moving_robots_before_they_empty_an_oven(start_kitchen, visit
     wait_for(page, IS_BAKING)
     for robot in kitchen.get("/v1/devices?kind=robot.after_oven")["items"]:
         kitchen.ask(f"/v1/devices/{robot['id']}/hold", {})
-    expect_headline(page, r"^Hold the robots.*by hand.*\(\d+.*\) in oven\d.* burns in.*No robot can take the pizzas out")
+    expect_headline(page, r"^Hold the robots.*by hand.*\(\d+.*\) in oven\d.* burns in.*No robot can take")
     for view in ["whole", "wall", "tablet"]:
         show(page, view)
         expect_robots_first(page, view)

@@ -7,7 +7,7 @@ from unittest import mock
 
 import pytest
 from inspection import PHONE, TABLET, inspect
-from kitchen import Kitchen, request
+from kitchen import Kitchen
 from pages import show, wait_until
 from playwright.sync_api import expect
 from recipes import copy_recipe

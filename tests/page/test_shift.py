@@ -4,7 +4,7 @@ import re
 
 import pytest
 from kitchen import Kitchen
-from pages import choose, confirm_dialog, find_launch_options, shoot, show, wait_for, wait_until
+from pages import IS_LIVE, choose, confirm_dialog, find_launch_options, open_page, shoot, show, wait_for, wait_until
 from playwright.sync_api import expect
 from recipes import copy_recipe
 
@@ -81,9 +81,10 @@ def test_one_press_stops_kitchen_and_name_follows(kitchen, visit, name, owner):
 
 
 def test_fault_of_page_is_not_shown_as_missing_response(kitchen, browser):
-    with browser.new_context() as context:
-        page = context.new_page()
+    with browser.new_context(service_workers="block") as context:
+        page = open_page(context, [])
         page.goto(f"{kitchen.apis[1]}/#token={kitchen.token}")
+        wait_for(page, IS_LIVE)
         show(page, "counter")
         page.locator(".dish", has_text="Funghi").click()
         page.route("**/v1/orders/counter-*", lambda route: route.abort())
@@ -97,7 +98,7 @@ def test_fault_of_page_is_not_shown_as_missing_response(kitchen, browser):
 def test_alarm_says_that_it_is_blocked_and_then_sounds_until_it_is_silenced(kitchen, browser_type):
     policy = ["--autoplay-policy=document-user-activation-required"]
     with browser_type.launch(args=policy, **find_launch_options()) as browser:
-        page = browser.new_page()
+        page = open_page(browser.new_context(), [])
         page.add_init_script(LISTEN)
         session = page.context.new_cdp_session(page)
 

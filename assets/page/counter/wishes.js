@@ -75,7 +75,14 @@ const drawSegments = (name, label, segments, on) =>
  * @returns {Segment[]}
  */
 function listSizes(line) {
-  const sizes = line.sizes.map(([id, size]) => ({ id, text: size.title || id, isDisabled: Boolean(size.sold_out) }));
+  const { price } = line.offer;
+  const sizes = line.sizes.map(([id, size]) => ({
+    id,
+    text: [size.title || id, price && size.surcharge && `+${formatPrice(size.surcharge, price.currency)}`]
+      .filter(Boolean)
+      .join(" "),
+    isDisabled: Boolean(size.sold_out),
+  }));
   return [...(line.usualSize ? [] : [{ id: "", text: t("counter.regular") }]), ...sizes].map(size => ({
     ...size,
     isChosen: size.id === line.size,

@@ -196,7 +196,7 @@ function drawButtons({ findDeviceButton, findNodeButton }, devices, layout) {
             height: percent(height, layout.height),
           },
         },
-        button.badge && h("span.badge", {}, button.badge),
+        button.badge && h("span.badge", {}, h("span", {}, name), " ", h("span", {}, button.badge)),
       ),
   );
 }
