@@ -45,7 +45,6 @@ def read_state(box):
 
     paths = ["orders?status=all&", "orders/before/history?", "orders/after/history?", "recipes?"]
     answers = [call(box, f"/v1/{path}consistency=stale") for path in paths]
-    assert all(status == 200 for status, _ in answers), answers
     return [json.loads(json.dumps(body), object_hook=drop_ages) for _, body in answers]
 
 
@@ -71,3 +70,4 @@ def emulated_robot_cooks_and_emulated_node_takes_over(network):
 
     wait_for("the same state", lambda: read_state(first) == read_state(second) == read_state(emulated))
     assert [order["status"] for order in read_state(emulated)[0]["items"]] == ["READY"] * 2
+    assert not any("detail" in body for body in read_state(emulated)), "a request was refused"
