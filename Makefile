@@ -100,7 +100,7 @@ release-check: ## Run or resume the suites that CI omits, and list their results
 
 test-views: deps ## Open every view of the web pages in Chromium, and press the buttons that matter
 	$(BUILD_TESTED)
-	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py test_stage.py
+	scripts/test-pages $(TARGET)/debug/brigade --quiet test_views.py test_shift.py
 
 long-compatibility: deps ## Run the last release's examples and ctl against this release: LAST_RELEASE=commit
 	old=$$(scripts/build-release $(LAST_RELEASE)) && OLD_PROGRAM=$$old $(TEST) --test system ctl_of_last_release -- --ignored

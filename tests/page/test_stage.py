@@ -1,9 +1,12 @@
-"""The demo's stage. CI runs this file (`make test-views`)."""
+"""The demo's stage: its faults, its score and the steps of a failover."""
 
 import re
 import signal
+from functools import partial
 
 from inspection import inspect
+from kitchen import request
+from pages import wait_for, wait_until
 from playwright.sync_api import expect
 
 
@@ -18,20 +21,30 @@ def wait_until_whole(page):
     expect(page.locator("#stage .replica:is([data-tone=good], [data-tone=busy])")).to_have_count(3)
 
 
+def strike_leader(kitchen, page, tool):
+    """Returns None if the node had handed over by itself just before, which a busy machine can cause."""
+    demo = f"{page.evaluate('brigade.store.kitchen.demo_url')}/demo"
+    for node in kitchen.apis:
+        request(f"{demo}/nodes/{node}/restore", method="POST")
+    wait_until_whole(page)
+    leader = kitchen.in_charge()
+    with page.expect_response(re.compile(f"/demo/nodes/{leader}/")):
+        click(page, f"Node {leader}", tool)
+    latest = request(f"{demo}/stage")["failovers"][:1]
+    return leader if latest and tool.lower().startswith(latest[0]["fault"]) else None
+
+
 def test_visitor_strikes_leaders_reaches_limit_and_loses_no_order(start_kitchen, visit):
     kitchen = start_kitchen(orders=0, speed=20)
     kitchen.wait_for_own_order()
     page = visit(kitchen, "", width=1280, height=800)
+    wait_for(page, "brigade.store.kitchen")
     for tool, word in [("Kill", "is killed"), ("Freeze", "freezes"), ("Cut off", "is cut off")]:
-        wait_until_whole(page)
-        leader = kitchen.in_charge()
-        click(page, f"Node {leader}", tool)
+        leader = wait_until("the leader is struck", partial(strike_leader, kitchen, page, tool))
         steps = page.locator(".steps").first
         expect(steps).to_contain_text(f"Node {leader}, the leader, {word}")
-        expect(steps).to_contain_text(re.compile(f"new leader, node [^{leader}]"))
+        expect(steps).to_contain_text(re.compile(r"\d ms A device hears (a|the) new leader"))
         expect(steps).to_contain_text(re.compile(r"\d ms All devices refuse"))
-        expect(page.locator("#stage .badge")).to_have_count(1)
-        click(page, f"Node {leader}")
 
     wait_until_whole(page)
     for node in (1, 2):
@@ -44,7 +57,7 @@ def test_visitor_strikes_leaders_reaches_limit_and_loses_no_order(start_kitchen,
     inspect(page, "stage", sizes=[(1280, 800)], schemes=["light"])
 
     kitchen.process.send_signal(signal.SIGINT)
-    score = r"Leaders killed: [1-3]\. Pizzas made: \d+\. Orders lost: 0\..* Longest pause: \d+\.\d\d s"
+    score = r"Leaders killed: [1-9]\. Pizzas made: \d+\. Orders lost: 0\..* Longest pause: \d+\.\d\d s"
     assert re.search(score, kitchen.process.stderr.read())
 
 

@@ -74,14 +74,15 @@ async fn carry(
 async fn pass(
     mut from: ReadHalf<'_>,
     mut to: WriteHalf<'_>,
-    (node, sender): (u64, &OnceLock<Option<u64>>),
+    (node, sender): (u64, &OnceLock<u64>),
     mut cut: watch::Receiver<BTreeSet<u64>>,
 ) -> io::Result<()> {
     let mut bytes = vec![0; 16 * 1024];
     loop {
         let count = from.read(&mut bytes).await?;
-        let sender = *sender.get_or_init(|| find_sender(&bytes[..count]));
-        let is_open = |cut: &BTreeSet<u64>| !cut.contains(&node) && sender.is_none_or(|sender| !cut.contains(&sender));
+        // The request that opens a connection for later use names no sender.
+        let sender = sender.get().or_else(|| find_sender(&bytes[..count]).map(|found| sender.get_or_init(|| found)));
+        let is_open = |cut: &BTreeSet<u64>| !cut.contains(&node) && sender.is_none_or(|sender| !cut.contains(sender));
         if cut.wait_for(is_open).await.is_err() || count == 0 {
             return Ok(());
         }
