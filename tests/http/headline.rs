@@ -27,11 +27,10 @@ async fn poll(kitchen: &Kitchen, node: u64, path: &str, holds: impl Fn(&Value) -
 async fn replica_without_majority_reports_alarm_in_headline_readiness_and_metrics() {
     let mut kitchen = Kitchen::open(2).await;
     kitchen.stop(2).await;
-    let readiness = poll(&kitchen, 1, "/readyz", |body| body["headline"].to_string().contains("Nobody")).await;
-    assert_eq!(readiness["ready"], false);
     let text =
         "Nobody controls the kitchen. Stop the robots with their own buttons. Check the ovens, and empty them by hand.";
-    assert_eq!(readiness["headline"], text);
+    // On a busy machine, the devices can miss their leases before the node misses its majority.
+    poll(&kitchen, 1, "/readyz", |body| body["ready"] == false && body["headline"] == text).await;
     let headline = kitchen.get("/v1/headline").await.expect(StatusCode::OK);
     assert_eq!((headline["level"].as_str(), headline["text"].as_str()), (Some("alarm"), Some(text)));
     assert!(kitchen.get("/metrics").await.text.contains(&format!("brigade_headline_level{{text=\"{text}\"}} 2")));

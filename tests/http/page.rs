@@ -49,8 +49,10 @@ async fn page_is_compressed_and_self_contained() {
         for outside in ["http:", "https:", "url(", "@import", "eval(", "innerHTML"] {
             assert!(!text.contains(outside), "{path} contains `{outside}`");
         }
-        for imported in file.text.split("from \"./").skip(1).filter_map(|rest| rest.split('"').next()) {
-            assert!(files.iter().any(|(path, _)| *path == format!("/page/{imported}")), "{imported} is not preloaded");
+        let base = reqwest::Url::parse(&kitchen.url(1, path)).unwrap();
+        let names = file.text.split("from \"").skip(1).filter_map(|rest| rest.split('"').next());
+        for imported in names.filter(|name| name.starts_with('.')).map(|name| base.join(name).unwrap()) {
+            assert!(files.iter().any(|(path, _)| path == imported.path()), "{imported} is not preloaded");
         }
     }
 }

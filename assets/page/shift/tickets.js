@@ -21,7 +21,7 @@ import { isBlocked } from "./questions.js";
 import { toOpenTicket, toTicket } from "./ticket-data.js";
 
 const LATER_MAX = 40;
-/** A ticket with more lines than this takes a second column. */
+/** A ticket with more lines than this takes a second column, and with twice as many the whole row. */
 const LINES_MAX = 14;
 
 const listReady = () => (data.handout ?? []).filter(order => !isBlocked(order));
@@ -69,7 +69,10 @@ const drawFace = ({ number, ...ticket }, time) => [
 ];
 
 /** @param {Ticket} ticket */
-const findWidth = ticket => countLines(ticket, 22) > LINES_MAX && "wide";
+function findWidth(ticket) {
+  const lines = countLines(ticket, 22);
+  return lines > 2 * LINES_MAX ? "widest" : lines > LINES_MAX && "wide";
+}
 
 /**
  * A ready ticket has a conflict only while its question is missing. The kitchen then refuses the hand-out, and asks again.
