@@ -6,7 +6,7 @@ import subprocess
 from functools import partial
 
 from clocks import reboot
-from kitchen import read
+from kitchen import read, restart
 from machines import wait_for
 from owner import extend_configuration
 from premises import Premises, examine
@@ -67,10 +67,15 @@ def list_faults(site):
         path.write_text(f"typo = 1\n{text}")
         return lambda: path.write_text(text)
 
+    def stop_oven():
+        oven.stop()
+        return lambda: restart(oven)
+
     def change_setting():
         extend_configuration(other, other.state / "node.toml", "[backup]", "[backup]\nkeep = 3")
 
     return [
+        (oven, "machine .*is ready", stop_oven),
         (box, "alerts .*has taken", refuse_alerts),
         (box, "settings ", change_setting),
         (box, "backups .*newest copy", lose_storage),

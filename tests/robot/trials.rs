@@ -82,7 +82,7 @@ fn ctrl_c_stops_the_motion() {
     let mut trial = Process::start(command, &dir.path().join("log"));
     wait_for("the motion", || list_calls(dir.path()).contains("load").then_some(()));
     trial.signal(Signal::INT);
-    assert_eq!(trial.exit_code(), Some(1));
+    assert_eq!(wait_for("the end", || trial.exit_code()), 1);
     assert!(list_calls(dir.path()).starts_with("stop, load oven 0, stop"));
 }
 
