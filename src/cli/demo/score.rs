@@ -54,7 +54,7 @@ impl Score {
         self.paused_at_ms.map(|at| now_ms.saturating_sub(at))
     }
 
-    /// Notes that the leader or the majority is gone. A quiet record is no sign of that, because idle devices record nothing.
+    /// Notes that the leader or the majority is gone. A quiet record does not show that, because idle devices record nothing.
     pub fn begin_pause(&mut self, at_ms: u64) {
         self.paused_at_ms.get_or_insert(at_ms);
     }
