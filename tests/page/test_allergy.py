@@ -79,8 +79,8 @@ def test_nut_allergy_goes_from_counter_to_label(kitchen, visit, new_page):
     page.click(".topping[data-id=walnuts]")
     expect(page.locator(".counter .main")).to_be_disabled()
     look(page, "counter")
-    page.get_by_label("Walnuts", exact=True).select_option("")
-    page.get_by_label("Basil", exact=True).select_option("1")
+    page.click(".topping[data-id=walnuts]")
+    page.click(".topping[data-id=basil]")
     page.fill("[name=note]", "<b>severe</b>")
     order = place(page, kitchen)
     assert order["allergy"] == {"avoid": ["nuts"], "conflicts": [], "accepted": []}
@@ -96,7 +96,7 @@ def test_nut_allergy_goes_from_counter_to_label(kitchen, visit, new_page):
         look(page, f"ticket-{view}")
     dark_rows = []
     for text in ["#2", "Roma"]:
-        page.locator(".ticket", has_text=text).get_by_text("Labels").click()
+        page.locator("#ready .ticket", has_text=text).get_by_text("Labels").click()
         dark_rows.append(page.locator("#labels[open] img").first.evaluate(COUNT_DARK_ROWS))
         shoot(page, "allergy-label")
         page.keyboard.press("Escape")
@@ -180,7 +180,7 @@ def test_changed_order_and_waiting_basket_keep_their_own_allergies(kitchen, visi
 def test_late_allergy_stops_hand_out_until_remake(kitchen, visit):
     cook(kitchen, "late", [WITH_WALNUTS])
     page = visit(kitchen, "tablet")
-    ticket = page.locator(".ticket", has_text="Roma")
+    ticket = page.locator("#ready .ticket", has_text="Roma")
     ticket.locator(".add-allergy").click()
     page.click("#addendum [value=nuts]")
     page.fill("#addendum [name=note]", "severe")
@@ -229,7 +229,7 @@ def test_added_allergen_reaches_ticket_and_lists_recipients(kitchen, visit):
     cook(kitchen, "waiting", ["roma"])
     change_recipe(kitchen, "roma", allergens=["gluten", "milk", "sesame"])
     page = visit(kitchen, "tablet", locale="de-DE")
-    expect(page.locator(".ticket", has_text="waiting")).to_contain_text("Milch, Sesam")
+    expect(page.locator("#ready .ticket", has_text="waiting")).to_contain_text("Milch, Sesam")
     look(page, "added")
     page.click(".question .recipients")
     expect(page.locator("#recipients li")).to_have_text([re.compile("gone.*ALLERGIE: Sesam")])
@@ -240,6 +240,7 @@ def test_added_allergen_reaches_ticket_and_lists_recipients(kitchen, visit):
     expect(page.locator("#recipients")).to_contain_text("keine Ausgabe")
     page.keyboard.press("Escape")
     page.route("**/v1/recipes/*/orders", lambda route: route.fulfill(json={"items": [], "complete": False}))
+    show(page, "tablet")
     page.click(".question .recipients")
     expect(page.locator("#recipients section p")).to_contain_text("unvollständig")
 
