@@ -45,7 +45,7 @@ pub use audit::{AuditContext, AuditOutcome, AuditRecord};
 pub use brigade_types::{
     ClusterId, Conveyor, Item, Layout, Photo, allergens, dish, ids, item, report, text, vocabulary,
 };
-pub use brigade_types::{Ticket, booking, formula, hours, ticket};
+pub use brigade_types::{Ticket, booking, day_starts, figures, formula, hours, prices, ticket};
 pub use cluster::Rival;
 pub use command::{Act, Command, Directive, Entry, Life, NewOrder, Reply, Source};
 pub use device::{ActionFact, Device, Facts, Standing};
@@ -163,6 +163,8 @@ pub struct Kitchen {
     journal: journal::Journal,
     availability: journal::LastAvailability,
     waste: journal::Waste,
+    ledger: journal::Ledger,
+    index_backlog: orders::status_index::Backlog,
     scratch: Scratch,
 }
 
@@ -183,6 +185,7 @@ impl Kitchen {
         menu::report_removed_allergens(self, entry, archive);
         orders::allergies::spread_added_allergens(self, archive);
         let reply = result.unwrap_or_else(|denial| Reply::Refused(denial.into()));
+        orders::status_index::index_older_orders(self, archive);
         orders::apply_retention_limits(self, archive);
         schedule::settle(self);
         orders::allergies::review_allergies(self, archive);

@@ -141,6 +141,12 @@ impl Rules {
     pub const SHARED_SETTINGS: Self = Self(10);
     /// Staff say what became of a pizza that they took out of an oven (`work::rescues`), and a device's words about a failure are kept.
     pub const RESCUES: Self = Self(10);
+    /// A day ends after closing (`orders::days`), a sale keeps its price, and each day's figures are counted (`journal::ledger`).
+    pub const TRUE_FIGURES: Self = Self(10);
+    /// The kitchen's clocks decide when a backend's order for later is due (`orders::later`).
+    pub const OWN_DUE_TIMES: Self = Self(10);
+    /// Closed orders are listed by status (`orders::status_index`).
+    pub const STATUS_INDEX: Self = Self(10);
     /// Newest rules version that this release supports.
     pub const NEWEST: Self = Self(10);
 }
@@ -360,6 +366,12 @@ predicates! {
     records_alerts: Self::RECORDED_ALERTS,
     /// A new or restored node gets the settings of the earlier ones.
     shares_settings: Self::SHARED_SETTINGS,
+    /// Days follow the opening hours, orders keep their prices and numbers, and the journal has each day's figures.
+    keeps_figures: Self::TRUE_FIGURES,
+    /// The time of a backend's order for later is read on the kitchen's clocks.
+    reads_own_clocks: Self::OWN_DUE_TIMES,
+    /// The archive lists closed orders by status.
+    indexes_statuses: Self::STATUS_INDEX,
 }
 
 impl Rules {

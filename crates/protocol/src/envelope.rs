@@ -1,4 +1,4 @@
-//! The messages of the exchange together with their member `allergies`. Programs build the types in `exchange`, so those can't have it.
+//! The messages of the exchange together with their newer members. Programs build the types in `exchange`, so those can't have them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 
 use brigade_types::allergens::Allergy;
+use brigade_types::figures::DayFigures;
 
 use super::Id;
 use super::exchange::{ExchangeAnswer, ExchangeRequest, Held};
@@ -18,7 +19,7 @@ use super::exchange::{ExchangeAnswer, ExchangeRequest, Held};
 /// Maximum size of one order's decisions as JSON. They share a kitchen's log entry with the largest order.
 const DECISIONS_BYTES_MAX: usize = 4_096;
 
-/// A kitchen's request, with the allergies of its orders.
+/// A kitchen's request, with the allergies of its orders, its time and its past days.
 #[derive(Clone, Debug, PartialEq, Serialize, ToSchema)]
 #[non_exhaustive]
 pub struct RequestEnvelope {
@@ -27,7 +28,17 @@ pub struct RequestEnvelope {
     /// The allergies of the orders in `held`, `recalled` and the outcomes with a `change`. Omitted if the kitchen can't keep allergies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allergies: Option<Vec<OrderAllergy>>,
+    /// The time on the kitchen's clocks, in milliseconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wall: Option<u64>,
+    /// The figures of the latest business days before the one in `report.statistics`, by days since 1970. Sent with a full `report`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<BTreeMap<String, DayFigures>>)]
+    pub days: Option<PastDays>,
 }
+
+/// Figures by business day, in days since 1970.
+pub type PastDays = BTreeMap<u64, DayFigures>;
 
 /// The backend's response, with the allergies of its orders.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, ToSchema)]
@@ -78,11 +89,17 @@ impl OrderAllergy {
     }
 }
 
+/// The members of an envelope that its message lacks.
+trait Extras: Default {
+    /// Reads a member's value. Returns false, and reads nothing, if the member belongs to the message.
+    fn read<'de, Map: MapAccess<'de>>(&mut self, key: &str, map: &mut Map) -> Result<bool, Map::Error>;
+}
+
 macro_rules! wrap {
-    ($envelope:ty, $message:ty, $allergies:ty) => {
+    ($envelope:ty, $message:ty, $extras:ident { allergies: $allergies:ty $(, $member:ident: $type:ty)* }) => {
         impl $envelope {
             pub fn new(message: $message, allergies: $allergies) -> Self {
-                Self { message, allergies }
+                Self { message, allergies $(, $member: None)* }
             }
         }
 
@@ -100,50 +117,66 @@ macro_rules! wrap {
             }
         }
 
+        #[derive(Default)]
+        struct $extras {
+            allergies: $allergies,
+            $($member: Option<$type>,)*
+        }
+
+        impl Extras for $extras {
+            fn read<'de, Map: MapAccess<'de>>(&mut self, key: &str, map: &mut Map) -> Result<bool, Map::Error> {
+                match key {
+                    "allergies" => self.allergies = map.next_value()?,
+                    $(stringify!($member) => self.$member = map.next_value()?,)*
+                    _ => return Ok(false),
+                }
+                Ok(true)
+            }
+        }
+
         impl<'de> Deserialize<'de> for $envelope {
             fn deserialize<D: Deserializer<'de>>(input: D) -> Result<Self, D::Error> {
-                let (message, allergies) = input.deserialize_map(Opener(PhantomData))?;
-                Ok(Self { message, allergies })
+                let (message, $extras { allergies $(, $member)* }) = input.deserialize_map(Opener(PhantomData))?;
+                Ok(Self { message, allergies $(, $member)* })
             }
         }
     };
 }
 
-wrap!(RequestEnvelope, ExchangeRequest, Option<Vec<OrderAllergy>>);
-wrap!(AnswerEnvelope, ExchangeAnswer, Vec<OrderAllergy>);
+wrap!(RequestEnvelope, ExchangeRequest, RequestExtras { allergies: Option<Vec<OrderAllergy>>, wall: u64, days: PastDays });
+wrap!(AnswerEnvelope, ExchangeAnswer, AnswerExtras { allergies: Vec<OrderAllergy> });
 
 /// Reads an envelope in one pass. serde's `flatten` would copy each message first, and its errors would name no field.
-struct Opener<M, A>(PhantomData<(M, A)>);
+struct Opener<M, E>(PhantomData<(M, E)>);
 
-impl<'de, M: Deserialize<'de>, A: Deserialize<'de> + Default> Visitor<'de> for Opener<M, A> {
-    type Value = (M, A);
+impl<'de, M: Deserialize<'de>, E: Extras> Visitor<'de> for Opener<M, E> {
+    type Value = (M, E);
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a JSON object")
     }
 
-    fn visit_map<Map: MapAccess<'de>>(self, map: Map) -> Result<(M, A), Map::Error> {
-        let mut members = Members { map, allergies: A::default() };
+    fn visit_map<Map: MapAccess<'de>>(self, map: Map) -> Result<(M, E), Map::Error> {
+        let mut members = Members { map, extras: E::default() };
         let message = M::deserialize(MapAccessDeserializer::new(&mut members))?;
-        Ok((message, members.allergies))
+        Ok((message, members.extras))
     }
 }
 
-/// Passes on all members except `allergies`.
-struct Members<Map, A> {
+/// Passes on the members of the message.
+struct Members<Map, E> {
     map: Map,
-    allergies: A,
+    extras: E,
 }
 
-impl<'de, Map: MapAccess<'de>, A: Deserialize<'de>> MapAccess<'de> for Members<Map, A> {
+impl<'de, Map: MapAccess<'de>, E: Extras> MapAccess<'de> for Members<Map, E> {
     type Error = Map::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Map::Error> {
         while let Some(key) = self.map.next_key::<String>()? {
-            if key != "allergies" {
+            if !self.extras.read(&key, &mut self.map)? {
                 return seed.deserialize(key.into_deserializer()).map(Some);
             }
-            self.allergies = self.map.next_value()?;
         }
         Ok(None)
     }

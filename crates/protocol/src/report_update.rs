@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 use super::Id;
 use super::exchange::Report;
 use super::offer::{Offer, Stock};
+use super::statistics::identify_past_days;
 
 /// A report without `menu`, `hours` and `stock.recipes`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -24,7 +25,9 @@ pub struct ReportUpdate {
 impl Report {
     /// Returns true if an update is enough to turn one report into the other.
     pub fn has_same_catalogue(&self, other: &Self) -> bool {
+        // The past days travel only with a full report.
         self.hours == other.hours
+            && identify_past_days(&self.statistics) == identify_past_days(&other.statistics)
             && self.stock.as_ref().map(|stock| &stock.recipes) == other.stock.as_ref().map(|stock| &stock.recipes)
             && self.menu.keys().eq(other.menu.keys())
             && self.menu.values().zip(other.menu.values()).all(|(one, other)| is_same_offer(one, other))

@@ -171,7 +171,7 @@ impl Zone {
 
     /// Converts a local time. A time that daylight saving skips is moved on by the length of the gap. For a time that occurs twice, the
     /// first occurrence is used.
-    fn to_wall(&self, local_ms: u64) -> u64 {
+    pub fn to_wall(&self, local_ms: u64) -> u64 {
         let shift = |ms: u64, seconds: i64| ms.saturating_add_signed(seconds * 1_000);
         let has_happened =
             |pair: &&[Offset]| shift(pair[1].from_wall, pair[0].seconds.max(pair[1].seconds).into()) <= local_ms;

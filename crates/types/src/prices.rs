@@ -4,6 +4,9 @@ use crate::Item;
 use crate::dish::Price;
 use crate::ids::OptionId;
 
+/// The code that ISO 4217 has for an amount whose currency is not known.
+pub const NO_CURRENCY: &str = "XXX";
+
 impl Price {
     /// Adds the surcharges of an item's size and toppings. A topping on one half costs half as much, rounded up. None if the sum overflows.
     pub fn add_extras(
@@ -28,6 +31,25 @@ impl Price {
             Some(Self { amount, ..total })
         })
     }
+}
+
+/// Formats an amount in minor units as a plain number, such as `-12.50`. All programs write money with this function.
+pub fn format_amount(amount: impl Into<i128>, currency: &str) -> String {
+    format_decimal(amount.into(), crate::dish::count_minor_digits(currency))
+}
+
+/// Formats a number of units, tenths, hundredths and so on.
+pub fn format_decimal(amount: i128, digits: u32) -> String {
+    let digits = digits as usize;
+    let number = format!("{:01$}", amount.unsigned_abs(), digits + 1);
+    let (whole, fraction) = number.split_at(number.len() - digits);
+    format!("{}{whole}{}{fraction}", if amount < 0 { "-" } else { "" }, if digits > 0 { "." } else { "" })
+}
+
+/// Formats an amount for a person, such as `12.50 EUR`.
+pub fn format_money(amount: impl Into<i128>, currency: &str) -> String {
+    let number = format_amount(amount, currency);
+    if currency == NO_CURRENCY { number } else { format!("{number} {currency}") }
 }
 
 #[cfg(test)]

@@ -80,12 +80,14 @@ pub(crate) fn take_assignment(
     if kitchen.orders.contains(&assigned.id) {
         return Ok(Reply::Unchanged);
     }
+    let (promise_ms, late_ms) =
+        orders::time_assignment(kitchen, assigned.ready_wall, assigned.promise_ms, assigned.late_ms);
     let new = NewOrder {
         id: assigned.id.clone(),
         items: assigned.items.clone(),
         note: assigned.note.clone(),
         priority: assigned.priority,
-        promise_ms: Some(assigned.promise_ms),
+        promise_ms: Some(promise_ms),
         ticket: assigned.ticket.clone(),
         ready_wall: assigned.ready_wall,
         allergy: assigned.allergy.clone(),
@@ -95,7 +97,7 @@ pub(crate) fn take_assignment(
         Ok(()) => {
             orders::add_order(kitchen, &new, Some(Assignment::new(assigned.assignment)), None);
             kitchen.orders.keep_receipt(&new.id, &assigned.receipt);
-            orders::note_late_arrival(kitchen, &new.id, assigned.late_ms);
+            orders::note_late_arrival(kitchen, &new.id, late_ms);
             Ok(Reply::Placed { number: kitchen.index(), created: true })
         }
         Err(denial) => {

@@ -4,17 +4,20 @@
 //! however long the history is. The kitchen never uses the journal to make a decision.
 
 mod availability;
+mod ledger;
 mod notes;
 mod series;
 mod waste;
 
 pub use availability::{Availability, Stop};
+pub use ledger::LedgerCover;
 pub use notes::Note;
 pub use series::Series;
 
 // Entry points for other folders.
 pub(crate) use availability::{LastAvailability, note_availability};
-pub(crate) use notes::{note_answer, note_closing, note_standstill, note_words};
+pub(crate) use ledger::{Counted, Ledger, count_closing, count_waste, describe_counted, open_ledger};
+pub(crate) use notes::{note_answer, note_closing, note_late_hand_out, note_standstill, note_words};
 pub(crate) use waste::{Waste, blame_device, note_waste};
 
 use serde::{Deserialize, Serialize};
@@ -39,6 +42,9 @@ pub(crate) struct Book {
     earlier_discards: u64,
     notes: Extent,
     availability: Extent,
+    /// Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    hours: Extent,
 }
 
 /// The current entry's additions to the journal.
@@ -48,14 +54,32 @@ pub(crate) struct Draft {
     availability: Option<Availability>,
     /// The device whose work an inspection has just rejected.
     blamed: Option<DeviceId>,
+    /// The node that was in charge before this entry's takeover.
+    predecessor: Option<crate::NodeId>,
+    has_new_hours: bool,
 }
 
 /// Starts the journal. A kitchen that has never had an order has missed nothing.
 pub(crate) fn begin_journal(kitchen: &mut Kitchen) {
     let meta = kitchen.meta();
-    let has_history = meta.ended != [0; 4] || !kitchen.orders.is_empty();
-    let since_wall = if has_history { kitchen.wall() } else { 0 };
+    let since_wall = if kitchen.has_had_orders() { kitchen.wall() } else { 0 };
     kitchen.journal.rows.insert(0, Book { since_wall, earlier_discards: meta.discarded, ..Book::default() });
+}
+
+/// Records the opening hours, so that a report judges each day by its own.
+pub(crate) fn note_hours(kitchen: &mut Kitchen) {
+    kitchen.scratch.journal.has_new_hours = kitchen.rules().keeps_figures();
+}
+
+/// Must be called before another node takes charge.
+pub(crate) fn note_predecessor(kitchen: &mut Kitchen) {
+    let is_kept = kitchen.rules().keeps_figures();
+    kitchen.scratch.journal.predecessor = kitchen.in_charge().map(|it| it.node).filter(|_| is_kept);
+}
+
+/// Decodes a row of `Series::Hours`. None means that the kitchen has no opening hours.
+pub fn read_hours(bytes: &[u8]) -> Result<Option<crate::hours::Hours>, String> {
+    crate::rows::decode(bytes)
 }
 
 /// Writes the entry's rows. `before` is the clock of the previous entry.
@@ -63,9 +87,12 @@ pub(crate) fn record_entry(kitchen: &mut Kitchen, entry: &Entry, before: Clock, 
     if !kitchen.rules().keeps_journal() {
         return;
     }
-    let Draft { mut notes, availability, .. } = std::mem::take(&mut kitchen.scratch.journal);
-    notes.extend(kitchen.scratch.events.iter().filter_map(|event| Note::of_event(event, entry, before, kitchen.clock)));
-    if notes.is_empty() && availability.is_none() {
+    let Draft { mut notes, availability, predecessor, has_new_hours, .. } =
+        std::mem::take(&mut kitchen.scratch.journal);
+    let of_event = |event| Note::of_event(event, entry, (before, kitchen.clock), predecessor);
+    notes.extend(kitchen.scratch.events.iter().filter_map(of_event));
+    let hours = has_new_hours.then(|| crate::rows::encode(&kitchen.hours()));
+    if notes.is_empty() && availability.is_none() && hours.is_none() {
         return;
     }
     let Some(book) = kitchen.journal.rows.get_mut(&0) else { return };
@@ -73,6 +100,9 @@ pub(crate) fn record_entry(kitchen: &mut Kitchen, entry: &Entry, before: Clock, 
     if !notes.is_empty() {
         rows.extend(book.notes.append(Series::Notes, position, crate::rows::encode(&notes), archive));
         book.since_wall = book.since_wall.max(book.notes.find_kept_wall());
+    }
+    if let Some(hours) = hours {
+        rows.extend(book.hours.append(Series::Hours, position, hours, archive));
     }
     if let Some(availability) = availability {
         rows.extend(book.availability.append(

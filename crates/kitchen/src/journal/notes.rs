@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::dish::Price;
 use crate::message::Ending;
+use crate::order::RemakeRequest;
 use crate::state::clock::Clock;
 use crate::{
     AttemptId, Command, Decision, DeviceId, Entry, Event, Incident, Item, Kitchen, NodeId, Order, OrderId, OrderStatus,
@@ -27,6 +28,9 @@ pub enum Note {
         last_wall: u64,
         /// True if all nodes had stopped.
         is_outage: bool,
+        /// The node that was in charge before. Since rules version 10.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        predecessor: Option<NodeId>,
     },
     /// An order was closed for the first time.
     Closed {
@@ -34,7 +38,7 @@ pub enum Note {
         number: u64,
         /// Negative if the order was early. None unless it became READY.
         late_ms: Option<i64>,
-        /// The menu's price for each different item that has one. The items have no notes.
+        /// The menu's price for each different item that has one. The items have no notes. Since rules version 10, the order has them.
         prices: Vec<(Item, Price)>,
     },
     /// An order's items, time or note were changed.
@@ -49,6 +53,8 @@ pub enum Note {
     Answered { incident: Box<Incident>, decision: Option<Decision> },
     /// No device had a lease between these wall-clock times. Since rules version 10.
     Standstill { from_wall: u64, to_wall: u64 },
+    /// A pizza was handed out after its holding limit, by this person's decision. Since rules version 10.
+    HandedOutLate { order: OrderId, pizza: PizzaId, word: Option<RemakeRequest> },
 }
 
 impl Note {
@@ -57,13 +63,18 @@ impl Note {
         crate::rows::decode(bytes)
     }
 
-    pub(super) fn of_event(event: &Event, entry: &Entry, before: Clock, clock: Clock) -> Option<Self> {
+    pub(super) fn of_event(
+        event: &Event,
+        entry: &Entry,
+        (before, clock): (Clock, Clock),
+        predecessor: Option<NodeId>,
+    ) -> Option<Self> {
         match (event, &entry.command) {
             (Event::InCharge { node, .. }, Command::TakeCharge { gap_measured, .. }) => {
                 // Kitchen time is exact, unlike the difference between two nodes' wall clocks.
                 let measured_wall = clock.wall().saturating_sub(clock.now() - before.now());
                 let last_wall = if *gap_measured { measured_wall } else { before.wall().min(clock.wall()) };
-                Some(Self::TookCharge { node: *node, last_wall, is_outage: !gap_measured })
+                Some(Self::TookCharge { node: *node, last_wall, is_outage: !gap_measured, predecessor })
             }
             (Event::DeviceFailed { device, .. }, _) => Some(Self::Failed { device: device.clone() }),
             (Event::OrderAmended { order, .. }, _) => {
@@ -85,12 +96,18 @@ pub(crate) fn note_standstill(kitchen: &mut Kitchen, ended_ms_ago: u64, duration
     Reply::Done
 }
 
+pub(crate) fn note_late_hand_out(kitchen: &mut Kitchen, pizza: &crate::Pizza, word: Option<RemakeRequest>) {
+    if kitchen.rules().keeps_figures() {
+        add_note(kitchen, Note::HandedOutLate { order: pizza.order.clone(), pizza: pizza.id, word });
+    }
+}
+
 pub(crate) fn note_closing(kitchen: &mut Kitchen, order: &Order) {
     if !kitchen.rules().keeps_journal() {
         return;
     }
     let late_ms = (order.status == OrderStatus::Ready).then(|| order.measure_lateness(kitchen.now()));
-    let sold = late_ms.map(|_| order.list_items()).unwrap_or_default();
+    let sold = late_ms.filter(|_| !kitchen.rules().keeps_figures()).map(|_| order.list_items()).unwrap_or_default();
     let items: BTreeSet<Item> = sold.into_iter().map(|item| Item { note: String::new(), ..item }).collect();
     let price = |item: Item| kitchen.recipes.get(&item.recipe)?.price_item(&item).map(|price| (item, price));
     let prices = items.into_iter().filter_map(price).collect();

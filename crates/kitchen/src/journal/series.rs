@@ -18,6 +18,8 @@ pub enum Series {
     Notes,
     /// Each row has an `Availability`.
     Availability,
+    /// Each row has the opening hours from its time on. Since rules version 10.
+    Hours,
 }
 
 impl Series {
@@ -44,6 +46,7 @@ impl Series {
         match self {
             Self::Notes => b"j/",
             Self::Availability => b"v/",
+            Self::Hours => b"h/",
         }
     }
 }

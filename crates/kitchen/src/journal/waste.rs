@@ -26,6 +26,7 @@ pub(crate) fn note_waste(kitchen: &mut Kitchen, pizza: &Pizza, reason: DiscardRe
     if pizza.state == PizzaState::Queued || !kitchen.rules().keeps_journal() {
         return;
     }
+    super::count_waste(kitchen);
     let device = blamed.or_else(|| find_culprit(kitchen, pizza, reason).cloned());
     if let Some(device) = &device {
         kitchen.waste.rows.insert(device.clone(), kitchen.waste.get(device).map_or(1, |count| count + 1));

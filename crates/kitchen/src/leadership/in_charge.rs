@@ -91,6 +91,14 @@ pub(crate) fn raise_rules(kitchen: &mut Kitchen, to: Rules) -> Reply {
     if !from.keeps_journal() && to.keeps_journal() {
         journal::begin_journal(kitchen);
     }
+    if !from.keeps_figures() && to.keeps_figures() {
+        orders::review_day_start(kitchen, kitchen.find_configured_start());
+        journal::open_ledger(kitchen);
+        journal::note_hours(kitchen);
+    }
+    if !from.indexes_statuses() && to.indexes_statuses() {
+        orders::status_index::begin_index(kitchen);
+    }
     if !from.has_shop_role() && to.keeps_order_rights() {
         kitchen.tokens.keep_order_rights();
     }
@@ -116,6 +124,7 @@ pub(crate) fn take_charge(
 ) -> Result<Reply, Denial> {
     let incarnation = incarnation.max(cluster::incarnation(kitchen));
     let epoch = Epoch::new(incarnation, kitchen.index());
+    journal::note_predecessor(kitchen);
     kitchen.leadership.in_charge = Some(InCharge { node, epoch, since: kitchen.now() });
     if kitchen.leadership.born_wall == 0 {
         kitchen.leadership.born_wall = kitchen.wall().max(1);

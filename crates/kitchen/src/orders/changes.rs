@@ -277,6 +277,10 @@ pub(super) fn rewrite_items(
         kitchen.orders.review_at = Some(kitchen.now());
     }
     added.into_iter().for_each(|item| add_item(kitchen, id, item));
+    let prices = kitchen.orders.get(id).map(|order| kitchen.list_prices(order));
+    if let Some((order, prices)) = kitchen.orders.get_mut(id).zip(prices) {
+        order.prices = prices;
+    }
     kitchen.orders.index_sides(id);
     kitchen.event(Event::OrderAmended { order: id.clone(), pizzas });
 }
@@ -305,6 +309,7 @@ fn undo_collection(kitchen: &mut Kitchen, order: &Order, archive: &dyn Archive) 
         return Err(refuse(order, Hint::UndoExpired { minutes: UNDO_MS / 60_000 }));
     };
     (archived.order.status, archived.order.collected) = (OrderStatus::Ready, None);
+    super::status_index::move_order(kitchen, &archived.order, Some(OrderStatus::Collected));
     kitchen.update_allergens(&mut archived);
     kitchen.scratch.archive.push(Row { key: archive_key(&order.id), value: Some(encode(&archived)) });
     let packed = archived.pizzas.iter().filter_map(|pizza| holding::describe_packed(kitchen, &archived.order, pizza));

@@ -25,11 +25,24 @@ pub(crate) struct Listed {
     /// Index of the log entry that made the order READY.
     index: u64,
     recipes: BTreeSet<RecipeId>,
+    #[serde(default)]
+    daily_number: u32,
 }
 
 owns_rows!(Counter, OrderId, Listed);
 
+impl Kitchen {
+    /// Returns the orders at the counter that have this daily number.
+    pub fn list_ready_with_number(&self, number: u32) -> Vec<OrderId> {
+        self.counter.list_numbers().filter(|(_, own)| *own == number).map(|(id, _)| id.clone()).collect()
+    }
+}
+
 impl Counter {
+    pub(super) fn list_numbers(&self) -> impl Iterator<Item = (&OrderId, u32)> {
+        self.iter().map(|(id, listed)| (id, listed.daily_number))
+    }
+
     pub(super) fn list_with_any(&self, recipes: &BTreeSet<RecipeId>) -> Vec<OrderId> {
         self.iter().filter(|(_, listed)| !listed.recipes.is_disjoint(recipes)).map(|(id, _)| id.clone()).collect()
     }
@@ -53,7 +66,8 @@ pub(super) fn note_status(kitchen: &mut Kitchen, order: &Order) {
         kitchen.counter.rows.remove(&oldest);
     }
     let items = order.items.iter().chain(order.sides.iter().map(|side| &side.item));
-    let listed = Listed { index: kitchen.index(), recipes: items.map(|item| item.recipe.clone()).collect() };
+    let recipes = items.map(|item| item.recipe.clone()).collect();
+    let listed = Listed { index: kitchen.index(), recipes, daily_number: order.daily_number };
     kitchen.counter.rows.insert(order.id.clone(), listed);
 }
 

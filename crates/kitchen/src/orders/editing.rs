@@ -134,7 +134,9 @@ fn move_order(
 
 fn find_due_in_ms(kitchen: &Kitchen, time: Timing) -> Result<Millis, Denial> {
     match (time.promise_ms, time.ready_wall) {
-        (Some(promise_ms), _) => Ok(booking::validate_time(promise_ms, 0)?),
+        (Some(promise_ms), ready_wall) => {
+            Ok(booking::validate_time(later::time_assignment(kitchen, ready_wall, promise_ms, 0).0, 0)?)
+        }
         (None, Some(ready_wall)) => Ok(booking::validate_time(ready_wall, kitchen.wall())?),
         (None, None) => Ok(kitchen.settings().promise_ms),
     }

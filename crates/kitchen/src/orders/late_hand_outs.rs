@@ -30,6 +30,7 @@ pub(super) fn record_hand_out(kitchen: &mut Kitchen, ready: &ArchivedOrder) -> R
     }
     for (pizza, packed) in expired {
         food_safety::record_late_hand_out(kitchen, &ready.order, pizza, &packed);
+        crate::journal::note_late_hand_out(kitchen, pizza, packed.release);
     }
     Ok(())
 }

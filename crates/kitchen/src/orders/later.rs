@@ -5,6 +5,7 @@
 //! exception is an outage of all nodes. Kitchen time stops during such an outage, so the elapsed time must come from the wall clock (`outage`).
 
 use brigade_types::booking::{self, Booking};
+use brigade_types::hours::DAY_MS;
 
 use super::{lifecycle, opening};
 use crate::limit::{Line, SteadyRate, Workload, steady_rate};
@@ -33,7 +34,27 @@ pub fn is_late(late_ms: i64, is_for_later: bool) -> bool {
     late_ms > if is_for_later { LATE_MS_MAX as i64 } else { 0 }
 }
 
-/// Returns the time until a new order is due. For backend orders, the backend computes this value and sends it as `promise_ms`.
+/// Returns the time until a backend's order is due, and how late it is already. The arguments have both by the backend's clock.
+///
+/// The kitchen's clocks decide about an order for later, unless they put it so far away that they must be wrong, as after a start in 1970.
+pub(crate) fn time_assignment(
+    kitchen: &Kitchen,
+    ready_wall: Option<u64>,
+    promise_ms: Millis,
+    late_ms: Millis,
+) -> (Millis, Millis) {
+    let wall = kitchen.wall();
+    let is_plausible = |ready_wall: &u64| {
+        booking::validate_time(*ready_wall, wall.min(*ready_wall)).is_ok()
+            && wall.saturating_sub(*ready_wall) <= late_ms.saturating_add(DAY_MS)
+    };
+    match ready_wall.filter(|_| kitchen.rules().reads_own_clocks()).filter(is_plausible) {
+        Some(ready_wall) => (ready_wall.saturating_sub(wall), wall.saturating_sub(ready_wall)),
+        None => (promise_ms, late_ms),
+    }
+}
+
+/// Returns the time until a new order is due. For a backend's order, `promise_ms` is the result of `time_assignment`.
 pub(super) fn compute_due_in_ms(kitchen: &Kitchen, new: &NewOrder) -> Millis {
     let until_ready = new.ready_wall.map(|wall| wall.saturating_sub(kitchen.wall()));
     new.promise_ms.or(until_ready).unwrap_or(kitchen.settings().promise_ms)

@@ -5,6 +5,7 @@
 pub mod allergies;
 pub mod changes;
 mod counter;
+mod days;
 pub mod editing;
 pub mod food_safety;
 mod holding;
@@ -25,17 +26,22 @@ mod remake;
 pub mod reopening;
 mod restart;
 mod retention;
+mod sales;
 mod shops;
 pub mod sides;
+pub mod status_index;
 pub mod stranded;
 
 // Entry points for other folders.
 pub(crate) use changes::change_order;
 pub(crate) use counter::Counter;
+pub(crate) use days::review_day_start;
 pub(crate) use holding::{Holding, ask_about_held_pizzas, check_holding_decision, follow_holding_decision};
 pub(crate) use identity::{cancel_or_remember, measure_age};
 pub(crate) use late_hand_outs::measure_holding_age;
-pub(crate) use later::{check_room, compute_installed_rate, reschedule_order, review_scheduled_orders};
+pub(crate) use later::{
+    check_room, compute_installed_rate, reschedule_order, review_scheduled_orders, time_assignment,
+};
 pub(crate) use lifecycle::{apply_pizza_input, discard, index_pizza, retry_item, update_contents};
 pub(crate) use numbering::{Numbering, set_business_day, turn_day};
 pub(crate) use opening::{StoredHours, check_hours, list_orders_outside_hours, localize_hours, put_hours};
@@ -100,6 +106,11 @@ keeps_in_meta!(Orders {
 });
 
 impl Orders {
+    /// Returns the numbers of orders that were first closed as ready, cancelled, failed and returned.
+    pub(crate) fn count_first_endings(&self) -> [u64; 4] {
+        self.ended
+    }
+
     /// Returns true while the kitchen accepts no new orders.
     pub(crate) fn is_draining(&self) -> bool {
         self.is_draining

@@ -1,9 +1,11 @@
 //! Gives each order a short number, which starts again at 1 with each business day. Since rules version 8.
 //!
-//! An order that is still open when a day begins keeps its number, and no other order gets that number on that day.
+//! An order that is still open when a day begins keeps its number, and no other order gets that number on that day. Since rules version
+//! 10, that also holds for an order that waits at the counter.
 
 use std::collections::BTreeSet;
 
+use brigade_types::day_starts::DayStarts;
 use brigade_types::hours::{DAY_MS, Zone};
 use serde::{Deserialize, Serialize};
 
@@ -42,6 +44,9 @@ pub(crate) struct Calendar {
     pub day: Option<BusinessDay>,
     /// The numbers of the orders that were open when the day began.
     taken: BTreeSet<u32>,
+    /// Replaces the start in `day`. Since rules version 10.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub starts: Option<DayStarts>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -54,12 +59,19 @@ owns_rows!(Numbering, u8, Calendar);
 keeps_in_meta!(Numbering { count: daily_count });
 
 impl Numbering {
-    fn find_day(&self, wall: u64) -> u64 {
+    pub(super) fn to_local(&self, wall: u64) -> u64 {
+        self.get(&0).and_then(|calendar| calendar.day.as_ref()).map_or(wall, |day| day.zone.to_local(wall))
+    }
+
+    pub(super) fn find_day(&self, wall: u64) -> u64 {
+        if let Some(starts) = self.get(&0).and_then(|calendar| calendar.starts.as_ref()) {
+            return starts.find_day(self.to_local(wall));
+        }
         let shift = |day: &BusinessDay| day.zone.to_local(wall).saturating_sub(u64::from(day.starts_minute) * 60_000);
         self.get(&0).and_then(|calendar| calendar.day.as_ref()).map_or(wall, shift) / DAY_MS
     }
 
-    fn change_calendar(&mut self, change: impl FnOnce(&mut Calendar)) {
+    pub(super) fn change_calendar(&mut self, change: impl FnOnce(&mut Calendar)) {
         let mut calendar = self.get(&0).cloned().unwrap_or_default();
         change(&mut calendar);
         self.rows.insert(0, calendar);
@@ -70,7 +82,9 @@ pub(crate) fn set_business_day(kitchen: &mut Kitchen, day: &BusinessDay) -> Resu
     if !day.zone.is_within_limits() {
         return Err(Violation::Hours.into());
     }
+    let configured_before = kitchen.find_configured_start();
     kitchen.numbering.change_calendar(|calendar| calendar.day = Some(day.clone()));
+    super::days::review_day_start(kitchen, configured_before);
     // A new time zone does not begin a new day.
     kitchen.numbering.count.day = kitchen.numbering.find_day(kitchen.wall());
     Ok(Reply::Done)
@@ -84,7 +98,8 @@ pub(crate) fn turn_day(kitchen: &mut Kitchen) {
     }
     let today = kitchen.numbering.find_day(kitchen.wall());
     if today > day || today + 1 < day {
-        let taken = kitchen.orders.values().map(|order| order.daily_number).collect();
+        let open = kitchen.orders.values().map(|order| order.daily_number);
+        let taken = open.chain(kitchen.counter.list_numbers().map(|(_, number)| number)).collect();
         kitchen.numbering.change_calendar(|calendar| calendar.taken = taken);
         kitchen.numbering.count = DailyCount { day: today, last: 0 };
     }

@@ -34,6 +34,8 @@ pub(crate) fn put_hours(kitchen: &mut Kitchen, hours: Option<&Hours>) -> Result<
         Some(hours) => kitchen.hours.rows.insert(0, hours.clone()),
         None => drop(kitchen.hours.rows.remove(&0)),
     }
+    super::days::review_day_start(kitchen, kitchen.find_configured_start());
+    crate::journal::note_hours(kitchen);
     let outside = list_orders_outside_hours(kitchen).filter(|order| order.is_returnable());
     for id in outside.map(|order| order.id.clone()).collect::<Vec<OrderId>>() {
         placing::abandon_order(kitchen, &id, OrderStatus::Returned, OrderReason::Closed);

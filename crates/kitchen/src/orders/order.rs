@@ -190,6 +190,9 @@ pub struct Order {
     /// The guest's allergy. Since rules version 10.
     #[serde(default, skip_serializing_if = "crate::is_zero")]
     pub allergy: crate::allergens::Allergy,
+    /// The price of each different item when it was ordered. The items have no notes. Since rules version 10.
+    #[serde(default, skip_serializing_if = "crate::is_zero")]
+    pub prices: Vec<(Item, crate::dish::Price)>,
 }
 
 impl Order {

@@ -1,7 +1,8 @@
 //! Places, cancels and closes orders, and records that they have been collected. Also starts and ends draining.
 
 use super::{
-    allergies, counter, food_safety, holding, identity, later, lifecycle, numbering, opening, overdue, retention, sides,
+    allergies, counter, food_safety, holding, identity, later, lifecycle, numbering, opening, overdue, retention,
+    sides, status_index,
 };
 use crate::assignment::Assignment;
 use crate::command::{NewOrder, PROMISE_MS_MAX, Reply, Source};
@@ -54,6 +55,7 @@ pub(crate) fn add_order(
     let now = kitchen.now();
     let mut order = new_order(kitchen, new, assignment, placed_by);
     order.daily_number = numbering::draw_number(kitchen);
+    order.prices = kitchen.list_prices(&order);
     order.quoted_p95_at = schedule::sample_quote(kitchen, &order);
     let mut pizzas = Vec::with_capacity(order.items.len());
     for (n, item) in order.items.clone().iter().enumerate() {
@@ -112,6 +114,7 @@ fn new_order(kitchen: &Kitchen, new: &NewOrder, assignment: Option<Assignment>, 
         sides: new.items.iter().filter_map(|item| sides::build_side(kitchen, item)).collect(),
         reopened: None,
         allergy: new.allergy.clone(),
+        prices: Vec::new(),
     }
 }
 
@@ -227,6 +230,7 @@ pub(crate) fn collect_order(kitchen: &mut Kitchen, id: &OrderId, archive: &dyn A
     allergies::check_hand_out(kitchen, &mut archived)?;
     super::late_hand_outs::record_hand_out(kitchen, &archived)?;
     archived.order.status = OrderStatus::Collected;
+    status_index::move_order(kitchen, &archived.order, Some(OrderStatus::Ready));
     archived.order.collected = (kitchen.rules().records_collection_times()).then_some((kitchen.now(), kitchen.wall()));
     kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
     archived.order.pizzas.iter().for_each(|pizza| holding::forget_pizza(kitchen, id, *pizza, Ending::OrderClosed));
@@ -271,6 +275,7 @@ pub(super) fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus
     order.status = status;
     order.reason = reason.map(|reason| kitchen.store_text(reason));
     order.is_scheduled = false;
+    order.prices = kitchen.list_prices(&order);
     order.ended_at = Some(kitchen.now());
     order.ended_wall = Some(kitchen.wall());
     let mut pizzas: Vec<Pizza> = order.pizzas.iter().filter_map(|p| lifecycle::take_pizza(kitchen, *p)).collect();
@@ -291,6 +296,8 @@ pub(super) fn end_order(kitchen: &mut Kitchen, id: &OrderId, status: OrderStatus
         retention::postpone_deletion(kitchen, &order);
     }
     let archived = ArchivedOrder { order, pizzas };
+    journal::count_closing(kitchen, &archived);
+    status_index::move_order(kitchen, &archived.order, None);
     food_safety::record_pizzas(kitchen, &archived);
     kitchen.scratch.archive.push(Row { key: archive_key(id), value: Some(encode(&archived)) });
 }

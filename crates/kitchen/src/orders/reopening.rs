@@ -16,6 +16,9 @@ pub struct Recorded {
     pub discarded: usize,
     /// Item number and generation of each packed pizza. A restore changes the rest of a pizza's ID.
     pub packed: Vec<(u16, u16)>,
+    /// The order's part in the figures of a day. Since rules version 10.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) counted: Option<crate::journal::Counted>,
 }
 
 impl Recorded {
@@ -37,13 +40,15 @@ pub(super) fn check_reopening(kitchen: &Kitchen, ArchivedOrder { order, .. }: &A
 /// Moves a READY order back into the state. `check_reopening` must have accepted it.
 pub(super) fn reopen_order(kitchen: &mut Kitchen, mut ready: ArchivedOrder) {
     kitchen.update_allergens(&mut ready);
+    let counted = crate::journal::describe_counted(kitchen, &ready);
     let ArchivedOrder { mut order, pizzas } = ready;
     let keys = [archive_key(&order.id), archive_number_key(order.number)];
     kitchen.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
     let packed = pizzas.iter().map(|pizza| (pizza.id.item, pizza.id.generation)).collect();
-    order.reopened = Some(Recorded { discarded: order.discarded.len(), packed });
+    order.reopened = Some(Recorded { discarded: order.discarded.len(), packed, counted });
     (order.status, order.ended_at, order.ended_wall) = (OrderStatus::InProgress, None, None);
     order.delay.accepted_late_ms = order.measure_lateness(kitchen.now()).max(0) as u64;
+    super::status_index::move_order(kitchen, &order, Some(OrderStatus::Ready));
     overdue::watch_order(kitchen, &order);
     placing::announce_order(kitchen, &order);
     kitchen.orders.insert(order);

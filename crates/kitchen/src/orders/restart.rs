@@ -38,6 +38,7 @@ fn restart_order(kitchen: &mut Kitchen, mut order: Order, number: u64, old: &mut
         kitchen.pizzas.insert(new, Waiting::ToBegin);
         if previous.state != PizzaState::Queued {
             kitchen.pizzas.discarded += 1;
+            crate::journal::count_waste(kitchen);
             order.discarded.push(lost_pizza_record(kitchen, previous));
         }
     }

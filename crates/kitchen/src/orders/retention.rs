@@ -4,11 +4,12 @@
 //! The limits are row counts, not ages. They bound the disk usage and do not depend on a clock, so a clock that jumps can't empty the
 //! archive. Each log entry deletes only a few rows, so lowering a limit does not stall the kitchen.
 
+use super::status_index;
 use crate::food_safety;
 use crate::order::{archive_key, archive_number_key, number_of};
 use crate::placing::archived_order;
 use crate::rows::{Row, decode, encode};
-use crate::{Archive, Kitchen, Order, OrderId};
+use crate::{Archive, Kitchen, Order, OrderId, OrderStatus};
 
 /// Maximum number of deletions per log entry, counted separately for orders and records.
 const DELETED_MAX: usize = 4;
@@ -62,7 +63,9 @@ fn delete_postponed_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
     }
     kitchen.orders.deleted += 1;
     // If the order was returned to the backend and then assigned again, the archive may hold a newer row under the same ID.
-    let is_current = archived_order(archive, &id).is_some_and(|archived| archived.order.number == number);
+    let current = archived_order(archive, &id).filter(|archived| archived.order.number == number);
+    let is_current = current.is_some();
+    status_index::remove_order(kitchen, current.map_or(OrderStatus::Returned, |it| it.order.status), number);
     let keys = [key, archive_number_key(number)].into_iter().chain(is_current.then(|| archive_key(&id)));
     kitchen.scratch.archive.extend(keys.map(|key| Row { key, value: None }));
 }
@@ -79,7 +82,7 @@ fn delete_oldest_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
         return;
     };
     let archived = id.as_ref().and_then(|id| archived_order(archive, id));
-    if archived.is_some_and(|archived| archived.order.ready_wall.is_some()) {
+    if archived.as_ref().is_some_and(|archived| archived.order.ready_wall.is_some()) {
         kitchen.orders.deleted_upto = number;
         return;
     }
@@ -90,6 +93,8 @@ fn delete_oldest_order(kitchen: &mut Kitchen, archive: &dyn Archive) {
     }
     kitchen.orders.deleted += 1;
     kitchen.orders.deleted_upto = number;
+    let current = archived.filter(|archived| archived.order.number == number);
+    status_index::remove_order(kitchen, current.map_or(OrderStatus::Returned, |it| it.order.status), number);
     kitchen.scratch.archive.push(Row { key: archive_number_key(number), value: None });
     kitchen.scratch.archive.extend(id.map(|id| Row { key: archive_key(&id), value: None }));
 }

@@ -114,10 +114,12 @@ enum RowKey {
     Waste,
     Obstruction,
     Counter,
+    Ledger,
+    IndexBacklog,
 }
 
 impl RowKey {
-    const ALL: [Self; 41] = [
+    const ALL: [Self; 43] = [
         Self::Meta,
         Self::Settings,
         Self::Recipe,
@@ -159,6 +161,8 @@ impl RowKey {
         Self::Waste,
         Self::Obstruction,
         Self::Counter,
+        Self::Ledger,
+        Self::IndexBacklog,
     ];
 
     fn byte(self) -> u8 {
@@ -204,6 +208,8 @@ impl RowKey {
             Self::Waste => b'W',
             Self::Obstruction => b'B',
             Self::Counter => b'Q',
+            Self::Ledger => b'G',
+            Self::IndexBacklog => b'X',
         }
     }
 }
@@ -296,6 +302,8 @@ macro_rules! each_table {
         $do!(Waste, waste);
         $do!(Obstruction, obstructions);
         $do!(Counter, counter);
+        $do!(Ledger, ledger);
+        $do!(IndexBacklog, index_backlog);
     };
 }
 

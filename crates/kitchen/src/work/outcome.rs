@@ -144,12 +144,17 @@ pub(crate) fn record_overtaken(kitchen: &Kitchen, pizza: &mut Pizza) {
 fn past(kitchen: &Kitchen, attempt: &Attempt, outcome: String) -> PastAttempt {
     let times = attempt.times.unwrap_or_default();
     let ended_at = attempt.ended_at(kitchen.now());
+    // Kitchen time stands still in an outage of unknown length. The start that an oven reports afterwards is then the earlier one.
+    let started_at = match kitchen.rules().keeps_figures() {
+        true => attempt.started_at.into_iter().chain(times.began_at).min(),
+        false => attempt.started_at.or(times.began_at),
+    };
     PastAttempt {
         job: attempt.id.task.job,
         number: attempt.id.number,
         device: attempt.device.clone(),
         opened_at: attempt.opened_at,
-        started_at: attempt.started_at.or(times.began_at),
+        started_at,
         ended_at,
         outcome,
         ended_wall: kitchen.wall().saturating_sub(kitchen.now() - ended_at),

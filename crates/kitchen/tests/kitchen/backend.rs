@@ -194,3 +194,19 @@ fn outcomes_are_kept_in_order_until_acknowledged() {
     assert_eq!(line.kitchen().feed().count(), 1);
     line.assert_sound();
 }
+
+#[test]
+fn kitchens_clock_times_order_for_later_unless_it_is_far_off() {
+    const HOUR: u64 = 3_600_000;
+    // Each case has the time until the order is due by the kitchen's clock and by the backend's, and the time that counts.
+    for (by_kitchen, by_backend, expected) in [(HOUR, 0, HOUR), (HOUR, 2 * HOUR, HOUR), (500_000 * HOUR, HOUR, HOUR)] {
+        let mut line = line();
+        let ready_wall = line.kitchen().wall() + by_kitchen;
+        let assigned = serde_json::json!({
+            "id": "a", "assignment": 1, "items": ["plain"], "priority": 0, "promise_ms": by_backend, "ready_wall": ready_wall,
+        });
+        line.tenure(Command::TakeAssignment(serde_json::from_value(assigned).unwrap()));
+        let order = line.kitchen().orders().next().unwrap();
+        assert_eq!((order.promised_at - order.placed_at).div_ceil(60_000), expected / 60_000, "{by_backend}");
+    }
+}

@@ -204,3 +204,17 @@ fn bake_start_is_taken_from_oven_report_after_downtime_of_unknown_length() {
     report(&mut line, "oven1", |r| r.tasks[0].ages = Some(ages));
     assert_eq!(line.pizza().bake_end, Some(20_000));
 }
+
+#[test]
+fn recorded_bake_includes_downtime_of_unknown_length() {
+    let mut line = running(Job::Bake);
+    let started_at =
+        line.kitchen().attempts().find_map(|a| a.started_at.filter(|_| a.id.task.job == Job::Bake)).unwrap();
+    line.take_charge(false);
+    // The oven has baked for three seconds that the kitchen's clock did not count.
+    let ages = Ages { began_ms: Some(line.now - started_at + 3_000), ended_ms: None, is_measured: true };
+    report(&mut line, "oven1", |r| r.tasks[0].ages = Some(ages));
+    line.until("the bake is recorded", |l| l.pizza().history.iter().any(|past| past.job == Job::Bake));
+    let bake = line.pizza().history.iter().find(|past| past.job == Job::Bake).unwrap();
+    assert_eq!(bake.started_at, Some(started_at - 3_000));
+}

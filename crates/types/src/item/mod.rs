@@ -33,6 +33,11 @@ pub struct Item {
 }
 
 impl Item {
+    /// Returns true if two items differ at most in their notes, and so have the same price.
+    pub fn is_same_dish(&self, other: &Self) -> bool {
+        (&self.recipe, &self.size, &self.options) == (&other.recipe, &other.size, &other.options)
+    }
+
     /// Returns true if the item consists only of a recipe.
     pub fn is_plain(&self) -> bool {
         self.size.is_none() && self.options.is_empty() && self.note.is_empty()
